@@ -14,7 +14,7 @@ V ?= 0
 # -Werror: a warning ends the build.
 STRICT ?=
 
-DEPS := inih librabbitmq openssl libpcre2-8
+DEPS := inih jansson librabbitmq openssl libpcre2-8
 WARNINGS := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes \
 	-Wmissing-prototypes -Wold-style-definition -Wcast-qual -Wundef \
 	-Wpointer-arith -Wwrite-strings -Wvla -Wformat=2 -Wswitch-enum $(STRICT)
@@ -24,8 +24,7 @@ override LDFLAGS += $(SANITIZE)
 # libcurl is loaded when it is needed, not linked: see lib/broker/management_curl.h
 DEP_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(DEPS) libcurl 2>/dev/null)
 DEP_LIBS := $(shell $(PKG_CONFIG) --libs $(DEPS) 2>/dev/null)
-# jansson is the tests' judge of what the library reads and writes.
-TEST_LIBS := $(DEP_LIBS) $(shell $(PKG_CONFIG) --libs jansson 2>/dev/null)
+TEST_LIBS := $(DEP_LIBS)
 
 LIB_SOURCES := $(wildcard lib/*.c lib/*/*.c lib/*/*/*.c)
 CLI_SOURCES := $(wildcard cli/*.c cli/*/*.c)

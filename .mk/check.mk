@@ -69,7 +69,8 @@ $(PEER_TESTS:%.c=$(BUILD)/%): $(PEER_PARTS:%.c=$(BUILD)/obj/%.o)
 
 $(PURE_BINARIES): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a
 	@mkdir -p $(@D)
-	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ -lcmocka -lm
+	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ -lcmocka \
+		$(shell $(PKG_CONFIG) --libs jansson) -lm
 
 $(LINKED_BINARIES): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a
 	@mkdir -p $(@D)

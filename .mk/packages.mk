@@ -2,16 +2,16 @@
 # missing ones of a list.
 
 BUILD_PACKAGES := gcc libc6-dev make pkgconf libinih-dev librabbitmq-dev \
-	 libssl-dev libcurl4-openssl-dev libpcre2-dev
-TEST_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev libjansson-dev rabbitmq-server amqp-tools \
+	libjansson-dev libssl-dev libcurl4-openssl-dev libpcre2-dev
+TEST_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev rabbitmq-server amqp-tools \
 	ca-certificates clang curl openssl graphviz jq libclang-rt-dev lld locales-all mandoc \
 	librsvg2-bin prometheus python3-jsonschema python3-pika shellcheck zsh fish
-LINT_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev libjansson-dev clang clang-format clang-tidy \
+LINT_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev clang clang-format clang-tidy \
 	cppcheck mandoc shellcheck
 DEB_PACKAGES := $(BUILD_PACKAGES) build-essential debhelper
 DEB_LINT_PACKAGES := $(DEB_PACKAGES) lintian
-FUZZ_PACKAGES := $(BUILD_PACKAGES) libjansson-dev clang libclang-rt-dev
-BENCH_PACKAGES := $(BUILD_PACKAGES) libjansson-dev
+FUZZ_PACKAGES := $(BUILD_PACKAGES) clang libclang-rt-dev
+BENCH_PACKAGES := $(BUILD_PACKAGES)
 BENCH_BROKER_PACKAGES := $(BENCH_PACKAGES) rabbitmq-server curl jq openssl python3
 COVERAGE_PACKAGES := $(TEST_PACKAGES) gcovr
 VALGRIND_PACKAGES := $(TEST_PACKAGES) valgrind

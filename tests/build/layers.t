@@ -67,11 +67,10 @@ is "$(strays cli base | grep -Ev "\"($own_headers|model/schema\.h)\"")" '' \
 like "$(users 'std.*' none)" ': <stddef\.h>' 'the users of a header can be listed'
 is "$(users 'ini\.h' 'lib/config/ini\.c')" '' \
     'inih is used in config/ini.c only'
-is "$(users 'jansson\.h' none)" '' 'jansson is for tests only'
 is "$(users '(rabbitmq-c/|amqp).*' 'lib/broker/amqp/[a-z_]*\.[ch]')" '' \
     'rabbitmq-c is used in broker/amqp/ only'
-is "$(users 'openssl/.*' 'lib/(base/sha256|broker/(amqp/tls|connection))\.c')" '' \
-    'OpenSSL is used in base/sha256.c, broker/amqp/tls.c and connection.c only'
+is "$(users 'openssl/.*' 'lib/(base/(sha256|base64)|broker/(amqp/tls|connection))\.c')" '' \
+    'OpenSSL is used in sha256.c, base64.c, broker/amqp/tls.c and connection.c only'
 is "$(users 'curl/.*|dlfcn\.h' 'lib/broker/http/curl\.[ch]')" '' \
     'libcurl is loaded in broker/http/curl.[ch] only'
 is "$(users 'pcre2\.h' 'lib/policy/pcre\.c')" '' \
@@ -85,14 +84,14 @@ own='(sys|netinet|arpa)/[a-z]*\.h|assert\.h|ctype\.h|dirent\.h|dlfcn\.h|errno\.h
 own+='|float\.h|getopt\.h|inttypes\.h|limits\.h|locale\.h|math\.h|netdb\.h'
 own+='|poll\.h|pthread\.h|pwd\.h|signal\.h|std[a-z]*\.h|string\.h|strings\.h|termios\.h'
 own+='|time\.h|unistd\.h'
-known="$own|ini\.h|pcre2\.h|curl/curl\.h|openssl/[a-z0-9_]*\.h"
+known="$own|jansson\.h|ini\.h|pcre2\.h|curl/curl\.h|openssl/[a-z0-9_]*\.h"
 known+='|(rabbitmq-c/|amqp)[a-z_]*\.h'
 is "$(grep -rn --include='*.[ch]' '^#include <' lib cli |
     grep -Ev "#include <($known)>")" '' 'no other library is used'
 is "$(grep -rn --include='*.[ch]' '^#include <' \
     lib/base lib/json lib/model lib/letter lib/plan lib/live lib/compare lib/lint lib/explain lib/render |
-    grep -Ev "^lib/base/sha256\.c:|#include <($own)>")" '' \
-    'what plans, compares, judges and renders uses no third-party header'
+    grep -Ev "^lib/base/(sha256|base64)\.c:|#include <($own|jansson\.h)>")" '' \
+    'what plans, compares, judges and renders uses no library but jansson'
 
 # Who looks for a type finds one.
 tags() {
