@@ -14,7 +14,7 @@
 
 #define TOTALS                                                                 \
     "?disable_stats=true&enable_queue_totals=true"                             \
-    "&columns=name,type,messages_ready,messages_unacknowledged"
+    "&columns=name,type,messages"
 
 enum lq_status lq_gauge_open(struct lq_gauge *gauge, struct lq_desk *desk)
 {
@@ -85,8 +85,8 @@ static void take_queue(const struct lq_gauge *gauge,
     if (level) {
         level->classic = type && type->kind == LQ_NODE_STRING &&
                          lq_str_equal(lq_node_text(type), "classic");
-        level->messages = number(queue, "messages_ready") +
-                          number(queue, "messages_unacknowledged");
+        /* only this total includes dead letters held for a full target */
+        level->messages = number(queue, "messages");
     }
 }
 
