@@ -22,7 +22,7 @@
 extern "C" {
 #endif
 
-#define LILYQ_VERSION "0.1.0"
+#define LILYQ_VERSION "0.2.0"
 
 #define LILYQ_API __attribute__((visibility("default")))
 
@@ -82,6 +82,49 @@ LILYQ_API struct lilyq *lilyq_new(void);
 
 /* Releases the run and everything it returned; does nothing for NULL. */
 LILYQ_API void lilyq_free(struct lilyq *run);
+
+/* Options of a run. New ones are appended; a value never changes. */
+enum lilyq_option {
+    /* text: the URL of a proxy for the management API; default: none */
+    LILYQ_OPTION_HTTP_PROXY,
+    /* 0 or 1: no other topology shares the virtual host; default: 0 */
+    LILYQ_OPTION_OWNS_VHOST,
+    /* text: deletionPolicy of Kubernetes resources, "retain" or "delete" */
+    LILYQ_OPTION_DELETION_POLICY,
+};
+
+/*
+ * Sets an option for all later calls on the run. A text is copied; NULL
+ * restores its default. LILYQ_OK, LILYQ_NOMEM, or LILYQ_INVALID: this library
+ * has no such option, or the value has the wrong type or is not allowed. The
+ * option then keeps its value, and the run remains usable.
+ */
+LILYQ_API enum lilyq_status lilyq_set_option_text(struct lilyq *run,
+                                                  enum lilyq_option option,
+                                                  const char *value);
+LILYQ_API enum lilyq_status lilyq_set_option_number(struct lilyq *run,
+                                                    enum lilyq_option option,
+                                                    int64_t value);
+
+/* Results of a run. New ones are appended; a value never changes. */
+enum lilyq_info {
+    /* number: the warnings among the problems so far */
+    LILYQ_INFO_WARNING_COUNT,
+    /* text: the message of the first error among the problems */
+    LILYQ_INFO_FIRST_ERROR,
+};
+
+/*
+ * Reads a result; one that is not known is -1 or NULL. LILYQ_OK, or
+ * LILYQ_INVALID: this library has no such result, or it has the other type.
+ * These functions add no problem to the run.
+ */
+LILYQ_API enum lilyq_status lilyq_get_info_number(const struct lilyq *run,
+                                                  enum lilyq_info info,
+                                                  int64_t *out);
+LILYQ_API enum lilyq_status lilyq_get_info_text(const struct lilyq *run,
+                                                enum lilyq_info info,
+                                                const char **out);
 
 /*
  * Adds a file. LILYQ_INVALID if its content is wrong, or if lilyq_plan() was
@@ -1196,8 +1239,78 @@ lilyq_render_rehearsal(struct lilyq *run, enum lilyq_rehearsal_format format,
 /* The version of the library: LILYQ_VERSION at the time of its build. */
 LILYQ_API const char *lilyq_version(void);
 
+/* lilyq_render() with no option but `vhost`, which may be NULL. */
+LILYQ_API enum lilyq_status lilyq_render_vhost(struct lilyq *run,
+                                               enum lilyq_format format,
+                                               const char *vhost,
+                                               const struct lilyq_sink *sink);
+
+/*
+ * lilyq_render() of LILYQ_FORMAT_DEFINITIONS with policies. `vhost` may be
+ * NULL; so may `options`, which is the same as all zeros.
+ */
+LILYQ_API enum lilyq_status
+lilyq_render_definitions(struct lilyq *run, const char *vhost,
+                         const struct lilyq_policy_options *options,
+                         const struct lilyq_sink *sink);
+
+/* lilyq_render_lint() with no style but `fails_from`. */
+LILYQ_API enum lilyq_status
+lilyq_render_lint_severity(struct lilyq *run, enum lilyq_lint_format format,
+                           enum lilyq_severity fails_from,
+                           const struct lilyq_sink *sink);
+
 #ifdef __cplusplus
 }
+#endif
+
+/*
+ * In the first release, the third argument of lilyq_render() was a virtual host
+ * and that of lilyq_render_lint() a severity. Its type selects the function.
+ */
+#ifndef LILYQ_NO_OVERLOADS
+#ifdef __cplusplus
+
+/* Templates, so that the functions above win when both fit, as for NULL. */
+extern "C++" {
+template <typename Format>
+inline lilyq_status lilyq_render(struct lilyq *run, Format format,
+                                 const char *vhost, const lilyq_sink *sink)
+{
+    return lilyq_render_vhost(run, format, vhost, sink);
+}
+
+template <typename Format>
+inline lilyq_status lilyq_render_lint(struct lilyq *run, Format format,
+                                      lilyq_severity fails_from,
+                                      const lilyq_sink *sink)
+{
+    return lilyq_render_lint_severity(run, format, fails_from, sink);
+}
+}
+
+#else
+
+/*
+ * The preprocessor would split a compound literal at its commas, so
+ * __builtin_choose_expr() picks the first of the last two arguments. Type class
+ * 1 is that of integers and enumerations.
+ */
+/* clang-format off */
+#define lilyq_render(run, format, ...)                                         \
+    (__extension__ _Generic(__builtin_choose_expr(1, __VA_ARGS__),             \
+        char *: lilyq_render_vhost,                                            \
+        const char *: lilyq_render_vhost,                                      \
+        default: lilyq_render))(run, format, __VA_ARGS__)
+
+#define lilyq_render_lint(run, format, ...)                                    \
+    __builtin_choose_expr(                                                     \
+        __builtin_classify_type(__builtin_choose_expr(1, __VA_ARGS__)) == 1,   \
+        lilyq_render_lint_severity,                                            \
+        lilyq_render_lint)(run, format, __VA_ARGS__)
+/* clang-format on */
+
+#endif
 #endif
 
 #endif

@@ -213,6 +213,7 @@ static enum lq_status render(struct lilyq *run, enum lilyq_lint_format format,
                     (int)format);
 }
 
+#undef lilyq_render_lint
 enum lilyq_status lilyq_render_lint(struct lilyq *run,
                                     enum lilyq_lint_format format,
                                     const struct lilyq_lint_style *style,

@@ -73,6 +73,7 @@ static enum lq_status render(struct lilyq *run, enum lilyq_format format,
                     (int)format);
 }
 
+#undef lilyq_render
 enum lilyq_status lilyq_render(struct lilyq *run, enum lilyq_format format,
                                const struct lilyq_render_options *options,
                                const struct lilyq_sink *sink)

@@ -243,7 +243,7 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
     }
     status = lq_plan_build(run->config.entries.items, run->config.entries.count,
                            &run->diags, &topology);
-    if (status == LQ_OK && run->diags.error_count > 0) {
+    if (status == LQ_OK && run->diags.error_count > run->option_errors) {
         status = LQ_INVALID;
     }
     run->stage = LQ_STAGE_PLANNED;

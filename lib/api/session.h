@@ -1,6 +1,7 @@
 #ifndef LQ_API_SESSION_H
 #define LQ_API_SESSION_H
 
+#include "api/option.h"
 #include "apply/apply.h"
 #include "base/diag.h"
 #include "config/load.h"
@@ -28,6 +29,8 @@ struct lilyq {
     struct lq_arena arena;
     struct lq_diags diags;
     struct lq_config config;
+    struct lq_option_value *options; /* by enum lilyq_option; NULL: none set */
+    size_t option_errors; /* errors in `diags` that do not prevent a plan */
     const struct lq_broker_settings *environment; /* that counts before
                                                      [broker]; or NULL */
     struct lq_array problems; /* struct lilyq_problem *, one for each diag */

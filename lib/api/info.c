@@ -1,0 +1,60 @@
+/* The results of a run. A new one is an enum value and a row of `getters`. */
+#include "api/session.h"
+
+/* One of the two is set. It returns -1 or NULL for an unknown result. */
+struct info_getter {
+    int64_t (*number)(const struct lilyq *run);
+    const char *(*text)(const struct lilyq *run);
+};
+
+static int64_t warning_count(const struct lilyq *run)
+{
+    int64_t count = 0;
+
+    for (size_t i = 0; i < lilyq_problem_count(run); ++i) {
+        count += lilyq_problem_at(run, i)->warning;
+    }
+    return count;
+}
+
+static const char *first_error(const struct lilyq *run)
+{
+    for (size_t i = 0; i < lilyq_problem_count(run); ++i) {
+        const struct lilyq_problem *const problem = lilyq_problem_at(run, i);
+
+        if (!problem->warning) {
+            return problem->message;
+        }
+    }
+    return NULL;
+}
+
+static const struct info_getter getters[] = {
+    [LILYQ_INFO_WARNING_COUNT] = {.number = warning_count},
+    [LILYQ_INFO_FIRST_ERROR] = {.text = first_error},
+};
+
+static struct info_getter find_getter(enum lilyq_info info)
+{
+    return (size_t)info < sizeof(getters) / sizeof(getters[0])
+               ? getters[info]
+               : (struct info_getter){0};
+}
+
+enum lilyq_status lilyq_get_info_number(const struct lilyq *run,
+                                        enum lilyq_info info, int64_t *out)
+{
+    const struct info_getter getter = find_getter(info);
+
+    *out = getter.number ? getter.number(run) : -1;
+    return getter.number ? LILYQ_OK : LILYQ_INVALID;
+}
+
+enum lilyq_status lilyq_get_info_text(const struct lilyq *run,
+                                      enum lilyq_info info, const char **out)
+{
+    const struct info_getter getter = find_getter(info);
+
+    *out = getter.text ? getter.text(run) : NULL;
+    return getter.text ? LILYQ_OK : LILYQ_INVALID;
+}

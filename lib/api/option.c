@@ -1,0 +1,132 @@
+/* The options of a run. A new one is an enum value and a row of `options`. */
+#include "api/option.h"
+
+#include "api/session.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+enum option_type { OPTION_TEXT = 1, OPTION_NUMBER };
+
+struct option_spec {
+    const char *name; /* for messages */
+    enum option_type type;
+    int64_t maximum;     /* of a number; the minimum and default is 0 */
+    const char *choices; /* of a text, separated by '|'; NULL: any text */
+};
+
+struct lq_option_value {
+    const char *text;
+    int64_t number;
+};
+
+#define TEXT(option, choices) [option] = {#option, OPTION_TEXT, 0, choices}
+#define NUMBER(option, most) [option] = {#option, OPTION_NUMBER, most, NULL}
+
+static const struct option_spec options[] = {
+    TEXT(LILYQ_OPTION_HTTP_PROXY, NULL),
+    NUMBER(LILYQ_OPTION_OWNS_VHOST, 1),
+    TEXT(LILYQ_OPTION_DELETION_POLICY, "retain|delete"),
+};
+
+#define OPTION_COUNT (sizeof(options) / sizeof(options[0]))
+
+static bool is_choice(const char *choices, const char *text)
+{
+    while (*choices) {
+        const size_t length = strcspn(choices, "|");
+
+        if (strncmp(choices, text, length) == 0 && text[length] == '\0') {
+            return true;
+        }
+        choices += length + (choices[length] == '|');
+    }
+    return false;
+}
+
+/* No message repeats a text: it may contain a password. */
+static enum lq_status check(enum lilyq_option option, enum option_type type,
+                            struct lq_option_value value,
+                            struct lq_diags *diags)
+{
+    const struct option_spec *const spec =
+        (size_t)option < OPTION_COUNT ? &options[option] : NULL;
+
+    if (!spec || !spec->name) {
+        return lq_error(diags, NULL, "liblilyq %s has no option %d",
+                        LILYQ_VERSION, (int)option);
+    }
+    if (spec->type != type) {
+        return lq_error(diags, NULL, "%s takes %s", spec->name,
+                        spec->type == OPTION_TEXT ? "a text" : "a number");
+    }
+    if (value.number < 0 || value.number > spec->maximum) {
+        return lq_error(diags, NULL,
+                        "%s must be from 0 to %" PRId64 ", not %" PRId64,
+                        spec->name, spec->maximum, value.number);
+    }
+    if (value.text && spec->choices && !is_choice(spec->choices, value.text)) {
+        return lq_error(diags, NULL, "%s must be one of %s", spec->name,
+                        spec->choices);
+    }
+    return LQ_OK;
+}
+
+static enum lq_status store(struct lilyq *run, enum lilyq_option option,
+                            struct lq_option_value value)
+{
+    if (!run->options) {
+        run->options =
+            lq_alloc_array(&run->arena, OPTION_COUNT, sizeof(*run->options));
+    }
+    if (value.text) {
+        value.text = lq_strdup(&run->arena, value.text);
+    }
+    if (!run->options || run->arena.failed) {
+        return LQ_NOMEM;
+    }
+    run->options[option] = value;
+    return LQ_OK;
+}
+
+static enum lilyq_status set(struct lilyq *run, enum lilyq_option option,
+                             enum option_type type,
+                             struct lq_option_value value)
+{
+    const size_t first = run->diags.items.count;
+    const size_t errors = run->diags.error_count;
+    enum lq_status status = check(option, type, value, &run->diags);
+
+    /* A program may try an option that an older library lacks, and continue. */
+    run->option_errors += run->diags.error_count - errors;
+    if (status == LQ_OK) {
+        status = store(run, option, value);
+    }
+    return lq_session_end(run, first, status);
+}
+
+enum lilyq_status lilyq_set_option_text(struct lilyq *run,
+                                        enum lilyq_option option,
+                                        const char *value)
+{
+    return set(run, option, OPTION_TEXT,
+               (struct lq_option_value){.text = value});
+}
+
+enum lilyq_status lilyq_set_option_number(struct lilyq *run,
+                                          enum lilyq_option option,
+                                          int64_t value)
+{
+    return set(run, option, OPTION_NUMBER,
+               (struct lq_option_value){.number = value});
+}
+
+const char *lq_option_text(const struct lilyq *run, enum lilyq_option option)
+{
+    return run->options ? run->options[option].text : NULL;
+}
+
+int64_t lq_option_number(const struct lilyq *run, enum lilyq_option option)
+{
+    return run->options ? run->options[option].number : 0;
+}
