@@ -141,6 +141,15 @@ LILYQ_API enum lilyq_status lilyq_load_text(struct lilyq *run, const char *name,
                                             const char *text, size_t length,
                                             enum lilyq_input input);
 
+enum lilyq_name_kind { LILYQ_NAME_QUEUE, LILYQ_NAME_ENVIRONMENT };
+
+/*
+ * The name of a loaded entry or [broker:NAME] section, in input order; needs no
+ * plan. "" for an entry without a valid name; NULL past the last one.
+ */
+LILYQ_API const char *lilyq_name_at(const struct lilyq *run,
+                                    enum lilyq_name_kind kind, size_t index);
+
 /*
  * Plans everything that was loaded. Call it after a failed load too, to find
  * every problem at once: it then returns LILYQ_INVALID, and there is nothing to
