@@ -71,12 +71,7 @@ is "$(files stage/usr)" "./bin/lilyq
 ./share/lilyq/lilyq-rehearsal.schema.json
 ./share/lilyq/lilyq-steps.schema.json
 ./share/lilyq/lilyq-terraform.schema.json
-./share/man/man1/lilyq-dlq.1
-./share/man/man1/lilyq-migrate.1
-./share/man/man1/lilyq.1
-./share/man/man3/liblilyq.3
-./share/man/man5/lilyq.ini.5
-./share/man/man7/lilyq-lint.7
+$(cd "$root/man" && printf '%s\n' *.[1357] | sed -E 's,.*(.)$,./share/man/man\1/&,' | sort)
 ./share/zsh/$zsh/_lilyq" 'installs these files and no other'
 run stage/usr/bin/lilyq --version
 exits 0 'the installed program runs'

@@ -244,14 +244,14 @@ for option in definitions=new.json url=amqp://h management-url=http://h \
     exits 2 "--${option%%=*} does not go with it"
 done
 
-# The example of the README.
+# The example of the guide.
 mkdir readme && cd readme || exit
 awk '/^```ini$/ { on = !seen++; next } /^```/ { on = 0 } on' "$root/README.md" \
     >before.ini
 sed 's/^retry_attempts = 3/retry_attempts = 5\nretry_backoff_millis = 3000/' \
     before.ini >lilyq.ini
 run "$lilyq" diff --against before.ini
-is "$err" "$(sed -n '/^\$ lilyq diff --against/,/^```$/{/^[`$]/d;p}' "$root/README.md")" \
-    'the README shows what a change takes'
+is "$err" "$(example lilyq-guide.7 'lilyq diff --against')" \
+    'the guide shows what a change takes'
 
 done_testing

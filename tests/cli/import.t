@@ -112,8 +112,8 @@ binding shop created orders
 END
 import rabbit.json -q
 exits 3 'what others declared is not adopted as it is'
-is "$out" "$(sed -n '/^\$ lilyq import/,/^```$/{/^[`$]/d;p}' "$root/README.md")" \
-    'the README shows the entry that is nearest'
+is "$out" "$(example lilyq-import.1 'lilyq import')" \
+    'the manual shows the entry that is nearest'
 hasnt "$out" c2VjcmV0 'the passwords of users stay where they are'
 printf '%s\n' "$out" >nearest.ini
 run "$lilyq" plan -q -o tree nearest.ini

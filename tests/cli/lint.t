@@ -612,8 +612,8 @@ block() {
 }
 block ini 1 >lilyq.ini
 { "$lilyq" lint 2>&1; } >shown
-sed -n '/^\$ lilyq lint$/,/^```$/{/^[`$]/d;p}' "$root/README.md" >want
-same shown want 'the README shows what is found in its example'
+example lilyq-lint.1 'lilyq lint' >want
+same shown want 'the manual shows what is found in it'
 
 # --- size --------------------------------------------------------------------------------
 

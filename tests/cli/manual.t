@@ -3,6 +3,7 @@
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
 man=$root/man
+pages=("$man"/*.[1357])
 header=$root/lib/lilyq.h
 
 # The lines of a page from `.Sh NAME` to the next section, as mdoc.
@@ -24,7 +25,7 @@ words() {
 }
 
 if command -v mandoc >/dev/null; then
-    for page in lilyq.1 lilyq-dlq.1 lilyq-migrate.1 lilyq.ini.5 liblilyq.3 lilyq-lint.7; do
+    for page in "${pages[@]##*/}"; do
         # In this directory, mandoc finds the pages that they refer to.
         run sh -c 'cd "$1" && mandoc -Tlint -Wstyle "$2"' - "$man" "$page"
         is "$out$err" '' "$page is clean mdoc"
@@ -34,7 +35,7 @@ else
 fi
 
 version=$(sed -n 's/^#define LILYQ_VERSION "\(.*\)"/\1/p' "$header")
-for page in lilyq.1 lilyq-dlq.1 lilyq-migrate.1 lilyq.ini.5 liblilyq.3 lilyq-lint.7; do
+for page in "${pages[@]##*/}"; do
     is "$(sed -n 's/^\.Os //p' "$man/$page")" "lilyq $version" \
         "$page carries the version of the header"
     dated=$(sed -n 's/^\.Dd //p' "$man/$page")
@@ -65,7 +66,7 @@ prototypes() {
 if command -v mandoc >/dev/null; then
     is "$(mandoc -Tascii "$man/liblilyq.3" | col -bx |
         sed -n '/^SYNOPSIS/,/^DESCRIPTION/p' | prototypes)" \
-        "$(prototypes <"$header")" \
+        "$(sed '/^#ifndef LILYQ_NO_OVERLOADS/,$d' "$header" | prototypes)" \
         'the synopsis of liblilyq(3) has the prototypes of lilyq.h'
 fi
 
@@ -96,80 +97,72 @@ help_options() {
     grep -oE '^ +(-[a-zA-Z], )?--[a-z-]+( [A-Z]+)?' | sed 's/^ *//; s/,//' |
         sort
 }
-# The same from the part of a page with that heading.
+# The same from mdoc.
 manual_options() {
-    awk -v want=".Ss $2" '/^\.S[sh] / { on = ($0 == want) } on' "$man/$1" |
-        sed -nE 's/^\.It (Fl [a-zA-Z]( Ar [A-Z]+)? , )?Fl -/\1--/p' |
-        sed -E 's/^Fl ([a-zA-Z])( Ar [A-Z]+)? , /-\1 /; s/ Ar / /' | sort
+    sed -nE 's/^\.It (Fl [a-zA-Z]( Ar [A-Z]+)? , )?Fl -/\1--/p' |
+        sed -E 's/^Fl ([a-zA-Z])( Ar [A-Z]+)? , /-\1 /; s/ Ar / /; s/ , .*//' | sort -u
 }
-# page_of COMMAND: some have a page of their own.
-page_of() {
+# part PAGE ERE: the text from each matching heading to the next heading.
+part() {
+    awk -v want="^.S[sh] ($2)\$" '/^\.S[sh] / { on = ($0 ~ want) } on' "$man/$1"
+}
+# The text about the options that only this command has.
+own_text() {
     case $1 in
-    *' '*) echo "lilyq-${1% *}.1" ;;
-    migrate | prune) echo lilyq-migrate.1 ;;
-    *) echo lilyq.1 ;;
+    'dlq '*) part lilyq-dlq.1 "lilyq $1" ;;
+    dlq) part lilyq-dlq.1 NAME ;;
+    migrate | prune) part lilyq-migrate.1 "lilyq $1" ;;
+    init | keys | completion | help) part lilyq.1 "lilyq $1" ;;
+    *) part "lilyq-$1.1" OPTIONS ;;
     esac
 }
-mapfile -t commands < <(sed -n 's/^\.Ss lilyq //p' "$man"/lilyq{,-dlq}.1)
+# The text about the options that it may share with others.
+shared_text() {
+    section lilyq.1 OPTIONS
+    part lilyq-connection.7 OPTIONS
+    part lilyq-policies.1 'Policy options'
+    [[ $1 != 'dlq '* ]] || part lilyq-dlq.1 '[A-Z][a-z].*'
+}
+mapfile -t commands < <(sed -n 's/^const struct command cmd_\([a-z_]*\) = {$/\1/p' \
+    "$root"/cli/cmd_*.c | tr _ ' ' | sort)
+is "$(part lilyq.1 '[A-Z][a-z].*' | sed -n 's/^\.It Cm //p' | sort)" \
+    "$(printf '%s\n' "${commands[@]}" | grep -v ' ')" 'lilyq(1) lists all commands'
+run "$lilyq" help nonesuch
+exits 2 'an unknown command is refused'
+"$lilyq" --help | help_options >all-options
+is "$(part lilyq.1 'Options of every command' | manual_options)" "$(<all-options)" \
+    'lilyq(1) has the options before a command'
 for command in "${commands[@]}"; do
     group=${command% *}
     [[ $group != "$command" ]] || group=''
     # shellcheck disable=SC2086 # none or one word
     run "$lilyq" $group --help
     like "$out" $'\n +'"${command##* } " "lilyq $group --help names '$command'"
-done
-run "$lilyq" help nonesuch
-exits 2 'an unknown command is refused'
-is "$(sed -n 's/^const struct command cmd_\([a-z_]*\) = {$/\1/p' \
-    "$root"/cli/cmd_*.c | tr _ ' ' | sort)" \
-    "$(printf '%s\n' "${commands[@]}" | sort)" 'the pages have all commands'
-manual_options lilyq.1 'Options of every command' >common
-manual_options lilyq-dlq.1 Connection >connection
-manual_options lilyq-dlq.1 'Which letters' >letters
-manual_options lilyq-dlq.1 Runs >runs
-for command in "${commands[@]}"; do
     # shellcheck disable=SC2086 # words
     run "$lilyq" $command --help
     exits 0 "'$command --help' succeeds"
-    shared=()
-    [[ $(page_of "$command") == lilyq.1 || $out != *--url* ]] ||
-        shared=(connection)
-    [[ $command != *' '* || $out != *--event-id* ]] || shared+=(letters)
-    [[ $command != *' '* || $out != *--expect* ]] || shared+=(runs)
-    is "$(manual_options "$(page_of "$command")" "lilyq $command" |
-        sort - "${shared[@]}" <(grep -v -e '--version' common))" \
-        "$(help_options <"$out_file")" \
-        "the manual has the options of '$command', and no other"
-done
-run "$lilyq" --help
-is "$(cat common)" "$(help_options <"$out_file")" \
-    'lilyq(1) has the options before a command'
-
-# The text about an option has the default that --help gives.
-for command in plan apply diff migrate prune rehearse lint explain alerts policies permissions import \
-    'dlq list' 'dlq show' 'dlq export' \
-    'dlq replay' 'dlq discard' 'dlq restore' 'dlq verify'; do
-    # shellcheck disable=SC2086 # words
-    run "$lilyq" $command --help
-    pages=("$man/$(page_of "$command")")
-    [[ ${pages[0]} == */lilyq.1 ]] || pages+=("$man/lilyq-dlq.1" "$man/lilyq.1")
+    help_options <"$out_file" | tee -a all-options >options
+    own_text "$command" >own
+    shared_text "$command" | cat own - >text
+    ok "the manual describes '$command'" test -s own
+    is "$(manual_options <text | comm -13 - options)" '' 'with all its options'
+    is "$(manual_options <own | comm -23 - options)" '' 'and no other'
     while read -r option preset; do
-        like "$(awk -v want="^.Ss (lilyq $command|Connection|Runs|Options of every command)\$" \
-            -v option="Fl -${option#--}" '
-            /^\.S[sh] / { on = ($0 ~ want) }
-            /^\.It Fl / { item = (index($0, option) > 0) }
-            on && item' "${pages[@]}" | tr '\n' ' ')" \
+        like "$(awk -v option="Fl -${option#--}( |\$)" '
+            /^\.(It Fl|S[sh]) / { item = ($0 ~ option) } item' text | tr '\n' ' ')" \
             "(^| )$preset([ ,.]|\$)" \
             "the manual has the default of '$command $option'"
     done < <(tr -s '\n ' ' ' <"$out_file" | sed 's/ --/\n--/g' |
         sed -nE 's/^(--[a-z-]+) .*\(default: ([a-z0-9/]+)[,)].*/\1 \2/p')
 done
+is "$(shared_text 'dlq show' | manual_options | comm -23 - <(sort -u all-options))" '' \
+    'each shared option of the manual belongs to a command'
 
 is "$(section lilyq.1 'EXIT STATUS' | sed -n 's/^\.It //p')" \
     "$(sed -nE 's/^ *EXIT_[A-Z]+ = ([0-9]+).*/\1/p' "$root/cli/report.h")" \
     'lilyq(1) has every exit status'
 
-is "$(section lilyq.1 FILES | sed -n 's,^\.It Pa share/lilyq/,,p' | sort)" \
+is "$(section lilyq.1 FILES | sed -n 's/^\.It Li \(.*\)/lilyq-\1.schema.json/p' | sort)" \
     "$(cd "$man" && printf '%s\n' lilyq-input.schema.json *.schema.json | sort)" \
     'lilyq(1) has every JSON Schema'
 
@@ -179,9 +172,9 @@ program_codes() {
         tr -d '{"' | sort -u
 }
 isnt "$(program_codes)" '' 'findings have codes'
-is "$(section lilyq.1 COMPARING | sed -n 's/^\.It Li //p' | tr -d ' ' |
+is "$(section lilyq-diff.1 COMPARING | sed -n 's/^\.It Li //p' | tr -d ' ' |
     tr , '\n' | grep -E '^[a-z].*-' | sort)" "$(program_codes)" \
-    'lilyq(1) has each of them once'
+    'lilyq-diff(1) has each of them once'
 
 # The keys of a page, each as "NAME: what it accepts; its default".
 manual_keys() {
@@ -215,34 +208,20 @@ is "$(section lilyq.ini.5 'BROKER KEYS' | sed -n 's/^\.It Cm //p' | sort)" \
     "$(program_keys '[broker]' <"$out_file" | sed 's/:.*//' | sort)" \
     'lilyq.ini(5) has the keys of [broker]'
 
-# The examples of lilyq(1) that need no broker.
+# The examples of plan and explain that need no broker.
 mkdir bin shell
 ln -s "$lilyq" bin/lilyq
-cat >shell/lily.toml <<'END'
-[[rabbitmq.topology.queues]]
-name = "billing"
-exchange_name = "billing"
-routing_key = "billing"
-[rabbitmq.topology.queues.retention]
-main_max_messages = 1
-main_max_bytes = 1
-retry_bucket_max_messages = 1
-retry_bucket_max_bytes = 1
-dead_letter_max_messages = 1
-dead_letter_max_bytes = 1
-END
 {
-    display lilyq.1 EXAMPLES 1
-    section lilyq.1 EXAMPLES | sed -n 's/^\.Dl //p'
-    display lilyq.1 EXAMPLES 2
+    display lilyq-plan.1 EXAMPLES 1
+    section lilyq-plan.1 EXAMPLES | sed -n 's/^\.Dl //p'
+    section lilyq-explain.1 EXAMPLES | sed -n 's/^\.Dl //p'
 } >examples.sh
-is "$(grep -c lilyq examples.sh)" 6 'lilyq(1) has six examples without a broker'
+is "$(grep -c lilyq examples.sh)" 5 'the manual has five examples without a broker'
 run env PATH="$PWD/bin:$PATH" bash -c \
     'cd shell && set -eo pipefail && . ../examples.sh'
-exits 0 'the examples of lilyq(1) run'
+exits 0 'the examples of plan and explain run'
 has "$out" '     -> orders.created.retry.v2.4000ms' 'and print a tree'
-has "$out" $'\norders.created.dlq.v2\n' 'and names'
-has "$(tail -n 30 <<<"$out")" '"name": "billing.dlq.v2"' 'and the plan of TOML'
+has "$out" $'\norders.created.dlq.v2' 'and names'
 has "$(<shell/topology.svg)" '</svg>' 'and leave a picture'
 has "$(<shell/outage.svg)" '</svg>' 'and another one'
 

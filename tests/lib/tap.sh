@@ -33,6 +33,7 @@
 #   same FILE FILE NAME   equal bytes
 #   pass NAME, fail NAME, skip NAME REASON
 #   diag TEXT...          a comment in the output
+#   example PAGE COMMAND  prints what man/PAGE shows below "$ COMMAND..."
 #   pause SECONDS         as sleep, without a process: for loops that wait
 #   at_exit CMD           evaluated when the script ends, however it ends
 #   skip_all REASON       ends the script: nothing here can run
@@ -88,6 +89,14 @@ pause() {
 
 at_exit() {
     tap_exit_commands+=("$1")
+}
+
+example() {
+    awk -v start="\$ $2" '
+        index($0, start) == 1 { on = 1; continued = 1 }
+        continued { continued = /\\e$/; next }
+        on && /^(\.Ed|\$ )/ { exit }
+        on' "$root/man/$1"
 }
 
 diag() {

@@ -51,8 +51,8 @@ changes_delays() {
     has "$err" 'nothing to prune' 'and it says so'
 }
 
-# The example of the README, as it is.
-shows_what_the_readme_says() {
+# The example of the guide, as it is.
+shows_what_the_guide_says() {
     local -r readme=$root/README.md
     new_vhost
     sed -n '/^\[queue:orders.created\]/,/^```/p' "$readme" | grep -v '```' >lilyq.ini
@@ -61,13 +61,13 @@ shows_what_the_readme_says() {
     apply -q
     prune --dry-run
     is "$out"$'\n'"${err//"127.0.0.1:$BROKER_PORT vhost '$vhost'"/"rabbit:5672 vhost '/'"}" \
-        "$(sed -n '/^\$ lilyq prune --dry-run/,/^```/p' "$readme" | sed '1d; $d')" \
-        'the README shows what a dry run prints'
+        "$(example lilyq-guide.7 'lilyq prune --dry-run')" \
+        'the guide shows what a dry run prints'
 }
 
 changes_delays classic
 changes_delays quorum
-shows_what_the_readme_says
+shows_what_the_guide_says
 
 no_password_shown
 done_testing
