@@ -2,6 +2,7 @@
 
 #include "broker/url.h"
 #include "policy/pcre.h"
+#include "policy/retained.h"
 
 static enum lq_status find_policies(struct lq_policy_job *job,
                                     const struct lq_policy_wants *wants,
@@ -16,8 +17,8 @@ static enum lq_status find_policies(struct lq_policy_job *job,
         job->version = live->version;
     }
     job->policies = found;
-    return found ? lq_own_policies_build(job->topology, &learnt, job->diags,
-                                         found)
+    return found ? lq_own_policies_for(job->topology, &learnt, live, job->diags,
+                                       found)
                  : LQ_NOMEM;
 }
 

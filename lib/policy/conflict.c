@@ -374,7 +374,9 @@ static void judge_queue(struct lq_judge *judge, size_t index,
 {
     const struct lq_live_policy *const own = judge->future.then[index];
     const enum lq_target target =
-        lq_target_of(queue->logical->entry->queue_type);
+        judge->own->list[index].kind == LQ_POLICY_DLQ_CLASSIC
+            ? LQ_TARGET_CLASSIC
+            : LQ_TARGET_QUORUM;
     const struct lq_winner others =
         winner_of(judge, &judge->others, target, queue->name);
     struct lq_meeting met = {.own = index, .queue = queue->name};
@@ -400,6 +402,8 @@ static void judge_queues(struct lq_judge *judge)
 
         for (size_t at = 0; at < policy->queue_count; ++at) {
             judge_queue(judge, i, policy->queues[at]);
+            (void)lq_map_keep(&judge->listed, policy->queues[at]->name,
+                              &judge->out[i]);
         }
     }
 }
@@ -469,7 +473,8 @@ static void judge_strangers(struct lq_judge *judge)
     for (size_t i = 0; any && i < live->queues.count; ++i) {
         const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
 
-        if (!is_planned(judge, queue->name)) {
+        if (!is_planned(judge, queue->name) &&
+            !lq_map_get(&judge->listed, queue->name)) {
             judge_stranger(judge, queue);
         }
     }
@@ -484,6 +489,7 @@ static enum lq_status prepare(struct lq_judge *judge,
         lq_policy_future_init(&judge->future, judge->live, judge->own, arena);
 
     lq_array_init(&judge->meetings, sizeof(struct lq_meeting));
+    lq_map_init(&judge->listed, arena);
     if (status == LQ_OK) {
         status = lq_own_init(&judge->names, plan, arena);
     }

@@ -110,6 +110,7 @@ struct lq_judge {
     struct lq_policies now;
     struct lq_policies others; /* without those named like ours */
     struct lq_own names;
+    struct lq_map listed;     /* the step of each queue that `own` lists */
     struct lq_array meetings; /* struct lq_meeting */
 };
 

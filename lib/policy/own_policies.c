@@ -268,19 +268,50 @@ static void find_keys(struct queue_group *list,
     }
 }
 
+static void add_queue(struct queue_group *list, const struct lq_queue *queue,
+                      struct lq_arena *arena)
+{
+    const struct lq_queue **const slot = lq_array_push(&list->queues, arena);
+
+    if (slot) {
+        *slot = queue;
+    }
+}
+
+/* Whether a DLQ that is planned as classic is still a quorum queue. */
+static bool is_retained(const struct lq_policy_wants *wants,
+                        const struct lq_queue *queue)
+{
+    for (size_t i = 0; i < wants->retained_count; ++i) {
+        if (lq_str_equal(wants->retained[i].name, queue->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void find_queues(struct queue_group *list,
                         const struct lq_topology *topology,
+                        const struct lq_policy_wants *wants,
                         struct lq_arena *arena)
 {
+    const bool classic = list->kind == LQ_POLICY_DLQ_CLASSIC;
+
     lq_array_init(&list->queues, sizeof(const struct lq_queue *));
     for (size_t i = 0; i < topology->queue_count; ++i) {
-        const struct lq_queue **const slot =
-            is_of(&topology->queues[i], list->kind)
-                ? lq_array_push(&list->queues, arena)
-                : NULL;
+        const struct lq_queue *const queue = &topology->queues[i];
 
-        if (slot) {
-            *slot = &topology->queues[i];
+        if (is_of(queue, list->kind) &&
+            !(classic && is_retained(wants, queue))) {
+            add_queue(list, queue, arena);
+        }
+    }
+    for (size_t i = 0; i < wants->retained_count && !classic; ++i) {
+        const struct lq_queue *const queue = &wants->retained[i];
+
+        if ((queue->role == LQ_ROLE_DEAD_LETTER) ==
+            (list->kind == LQ_POLICY_DLQ)) {
+            add_queue(list, queue, arena);
         }
     }
 }
@@ -326,7 +357,7 @@ enum lq_status lq_own_policies_build(const struct lq_topology *topology,
 
         find_keys(&list, wants, diags->arena);
         if (list.keys.count > 0) {
-            find_queues(&list, topology, diags->arena);
+            find_queues(&list, topology, wants, diags->arena);
             add_policies(&builder, &list);
         }
     }

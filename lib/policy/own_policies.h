@@ -46,6 +46,9 @@ struct lq_policy_wants {
     unsigned priority;
     unsigned dlq_delivery_limit;   /* 0: no limit */
     uint64_t dlq_retention_millis; /* 0: for ever */
+    /* quorum queues on a broker to list after the plan's: policy/retained.h */
+    const struct lq_queue *retained;
+    size_t retained_count;
 };
 
 /*
