@@ -1,7 +1,10 @@
 #include "base/text.h"
 #include "command.h"
 #include "completion.h"
+#include "input.h"
 #include "output.h"
+
+#include <string.h>
 
 static const struct {
     const char *name;
@@ -15,6 +18,45 @@ static const struct {
 #define SHELL_COUNT (sizeof(shells) / sizeof(shells[0]))
 
 const char *const completion_shells[] = {"bash", "zsh", "fish", NULL};
+
+static const char *const name_kinds[] = {[LILYQ_NAME_QUEUE] = "queues",
+                                         [LILYQ_NAME_ENVIRONMENT] =
+                                             "environments",
+                                         NULL};
+
+static const struct option_row option_list = {
+    .name = "list",
+    .kind = OPTION_CHOICE,
+    .metavar = "KIND",
+    .choices = name_kinds,
+    .help = "print the names that the scripts offer, one on each line"};
+
+static const struct option_row *const own_options[] = {&option_list, NULL};
+
+/* Omits names with control or invisible characters: no prompt shows them. */
+static enum exit_code list_names(struct invocation *invocation)
+{
+    const enum lilyq_name_kind kind =
+        (enum lilyq_name_kind)option_number(invocation, &option_list);
+    struct output output = {0};
+    const char *name = NULL;
+
+    if (invocation->options.operand_count > 0) {
+        report_error(&invocation->reporter, "'--list' takes no shell or file");
+        return EXIT_INVALID;
+    }
+    if (!input_load_default(invocation)) {
+        return command_out_of_memory(invocation);
+    }
+    for (size_t i = 0; (name = lilyq_name_at(invocation->run, kind, i)); ++i) {
+        if (*name && lq_str_equal(name, lq_printable(invocation->arena, name,
+                                                     strlen(name)))) {
+            output_format(&output, "%s\n", name);
+        }
+    }
+    return output_close(&output, &invocation->reporter) ? EXIT_DONE
+                                                        : EXIT_FAILED;
+}
 
 static enum exit_code report_shell(const struct invocation *invocation,
                                    const char *given)
@@ -39,6 +81,9 @@ static enum exit_code run_command(struct invocation *invocation)
         options->operand_count > 0 ? options->operands[0] : NULL;
     struct output output = {0};
 
+    if (option_text(invocation, &option_list)) {
+        return list_names(invocation);
+    }
     for (size_t i = 0; shell && i < SHELL_COUNT; ++i) {
         if (lq_str_equal(shells[i].name, shell)) {
             shells[i].print(&output);
@@ -60,5 +105,6 @@ const struct command cmd_completion = {
              "  zsh   source <(lilyq completion zsh)\n"
              "  fish  lilyq completion fish | source",
     .operands = OPERAND_SHELL,
+    .options = {own_options},
     .run = run_command,
 };

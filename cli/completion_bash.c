@@ -1,38 +1,99 @@
 #include "command.h"
 #include "completion.h"
 
-/* Runs where $command is known and $previous is an option. */
-static const char *const head =
+static const char *const helpers =
     "# bash completion for lilyq, from 'lilyq completion bash'\n"
     "\n"
-    "# Adds the entries of lilyq.ini that begin so.\n"
-    "_lilyq_queues() {\n"
-    "    local name\n"
-    "    while IFS= read -r name; do\n"
-    "        [[ $name == ' '* || $name != \"$1\"* ]] || "
-    "COMPREPLY+=(\"$name\")\n"
-    "    done < <(lilyq plan -q -o tree 2>/dev/null)\n"
+    "# Splits $1 into the array 'typed' and removes quotes, but expands\n"
+    "# nothing. Sets 'quote' to the quote that is open at the end.\n"
+    "_lilyq_split() {\n"
+    "    local word='' char i\n"
+    "    typed=() quote=''\n"
+    "    for ((i = 0; i < ${#1}; i++)); do\n"
+    "        char=${1:i:1}\n"
+    "        if [[ $char == \"$quote\" ]]; then\n"
+    "            quote=''\n"
+    "        elif [[ $char == \\\\ && $quote != \\' ]]; then\n"
+    "            i=$((i + 1)) char=${1:i:1}\n"
+    "            [[ $quote$char != \\\"[^\\$\\`\\\"\\\\] ]] || word+=\\\\\n"
+    "            word+=$char\n"
+    "        elif [[ -z $quote && $char == [\\\"\\'] ]]; then\n"
+    "            quote=$char\n"
+    "        elif [[ -z $quote && $char == [[:blank:]] ]]; then\n"
+    "            [[ -z $word ]] || typed+=(\"$word\")\n"
+    "            word=''\n"
+    "        else\n"
+    "            word+=$char\n"
+    "        fi\n"
+    "    done\n"
+    "    typed+=(\"$word\")\n"
     "}\n"
     "\n"
-    "# Prints the environments of lilyq.ini.\n"
-    "_lilyq_environments() {\n"
-    "    sed -n 's/^\\[broker:\\([^]]*\\)].*/\\1/p' lilyq.ini 2>/dev/null\n"
-    "}\n"
-    "\n"
-    "_lilyq() {\n"
-    "    local current=${COMP_WORDS[COMP_CWORD]}\n"
-    "    local previous=${COMP_WORDS[COMP_CWORD - 1]}\n"
-    "    local command='' words='' files='' queues='' before='' i\n"
-    "\n"
-    "    # bash takes --option=value apart\n"
-    "    if [[ $current == '=' ]]; then\n"
-    "        current=''\n"
-    "    elif [[ $previous == '=' ]]; then\n"
-    "        previous=${COMP_WORDS[COMP_CWORD - 2]}\n"
+    "# Offers $1, quoted for a position where 'quote' is open.\n"
+    "_lilyq_offer() {\n"
+    "    local text='' char i\n"
+    "    if [[ $1 != *[^[:alnum:]._-]* ]]; then\n"
+    "        COMPREPLY+=(\"$1\")\n"
+    "        return\n"
     "    fi\n"
-    "    for ((i = 1; i < COMP_CWORD; i++)); do\n"
-    "        if [[ ${COMP_WORDS[i]} != -* ]]; then\n"
-    "            command=${COMP_WORDS[i]}\n"
+    "    for ((i = 0; i < ${#1}; i++)); do\n"
+    "        char=${1:i:1}\n"
+    "        case $quote$char in\n"
+    "        \\'\\' | \\\"!) text+=$quote\\\\$char$quote ;;\n"
+    "        [._/+%-]) text+=$char ;;\n"
+    "        \\\"[\\$\\`\\\"\\\\] | [[:punct:]\\ ]) text+=\\\\$char ;;\n"
+    "        *) text+=$char ;;\n"
+    "        esac\n"
+    "    done\n"
+    "    # readline takes a quote at either end for the enclosing one\n"
+    "    [[ $text != \"$quote\"* ]] || text=$quote$text\n"
+    "    [[ $text != *\"$quote\" ]] || text+=$quote\n"
+    "    COMPREPLY+=(\"$text\")\n"
+    "}\n"
+    "\n"
+    "# Offers the queues or environments ($1) that begin with 'current'.\n"
+    "# They come from a file: never pass them to compgen, which expands.\n"
+    "_lilyq_names() {\n"
+    "    local name kept quote typed\n"
+    "    # readline replaces only what follows a ':', '=' or open quote\n"
+    "    _lilyq_split \"${line%\"$replaced\"}\"\n"
+    "    kept=${typed[${#typed[@]} - 1]#\"$option\"}\n"
+    "    while IFS= read -r name; do\n"
+    "        if [[ -n $files && $name == \"$previous\" ]]; then\n"
+    "            COMPREPLY=() # files follow the queue\n"
+    "            return\n"
+    "        fi\n"
+    "        # as an operand, such a name would be an option\n"
+    "        [[ -n $files && $name == -* ]] && continue\n"
+    "        [[ $name != \"$current\"* ]] || _lilyq_offer "
+    "\"${name#\"$kept\"}\"\n"
+    "    done < <(lilyq completion --list \"$1\" 2>/dev/null)\n"
+    "}\n"
+    "\n";
+
+static const char *const head =
+    "_lilyq() {\n"
+    "    local command='' words='' files='' names='' before='' option=''\n"
+    "    local line typed quote last current previous replaced i\n"
+    "\n"
+    "    COMPREPLY=()\n"
+    "    if [[ -n ${COMP_LINE-} ]]; then\n"
+    "        line=${COMP_LINE:0:COMP_POINT}\n"
+    "    else # called by another function\n"
+    "        line=${COMP_WORDS[*]:0:COMP_CWORD+1}\n"
+    "        line=${line// = /=} line=${line/% =/=}\n"
+    "    fi\n"
+    "    _lilyq_split \"$line\"\n"
+    "    last=$((${#typed[@]} - 1))\n"
+    "    current=${typed[last]} previous=${typed[last - 1]}\n"
+    "    if [[ $current == --*=* ]]; then\n"
+    "        previous=${current%%=*} current=${current#*=}\n"
+    "        option=$previous=\n"
+    "    fi\n"
+    "    replaced=${2-$current}\n"
+    "    for ((i = 1; i < last; i++)); do\n"
+    "        if [[ ${typed[i]} != -* ]]; then\n"
+    "            command=${typed[i]}\n"
     "            break\n"
     "        fi\n"
     "    done\n"
@@ -40,14 +101,16 @@ static const char *const head =
 
 static const char *const tail =
     "    esac\n"
-    "    if [[ -n $files ]]; then\n"
-    "        compopt -o filenames 2>/dev/null\n"
-    "        mapfile -t COMPREPLY < <(compgen -f -- \"$current\")\n"
-    "    elif [[ -z $queues ]]; then\n"
-    "        mapfile -t COMPREPLY < <(compgen -P \"$before\" -W \"$words\" "
-    "-- \"${current#\"$before\"}\")\n"
+    "    if [[ -n $names ]]; then\n"
+    "        _lilyq_names \"$names\"\n"
+    "    elif [[ -z $files ]]; then\n"
+    "        mapfile -t COMPREPLY < <(compgen -P \"$before\" -W \"$words\" \\\n"
+    "            -- \"${current#\"$before\"}\")\n"
     "    fi\n"
-    "    [[ -z $queues ]] || _lilyq_queues \"$current\"\n"
+    "    if [[ -n $files && ${#COMPREPLY[@]} == 0 ]]; then\n"
+    "        compopt -o filenames 2>/dev/null\n"
+    "        mapfile -t COMPREPLY < <(compgen -f -- \"$replaced\")\n"
+    "    fi\n"
     "}\n"
     "\n"
     "complete -F _lilyq lilyq\n";
@@ -81,15 +144,15 @@ static void print_groups(struct output *output)
         if (commands[i]->operands == OPERAND_VERB) {
             output_format(
                 output,
-                "    if [[ $command == help && ${COMP_WORDS[i + 1]} == %s ]] "
+                "    if [[ $command == help && ${typed[i + 1]-} == %s ]] "
                 "&&\n"
-                "        ((i + 1 < COMP_CWORD)); then\n"
-                "        command=${COMP_WORDS[++i]}\n"
+                "        ((i + 1 < last)); then\n"
+                "        command=${typed[++i]}\n"
                 "    fi\n"
                 "    if [[ $command == %s ]]; then\n"
-                "        for ((i++; i < COMP_CWORD; i++)); do\n"
-                "            [[ ${COMP_WORDS[i]} != -* ]] || continue\n"
-                "            command+=\" ${COMP_WORDS[i]}\"\n"
+                "        for ((i++; i < last; i++)); do\n"
+                "            [[ ${typed[i]} != -* ]] || continue\n"
+                "            command+=\" ${typed[i]}\"\n"
                 "            break\n"
                 "        done\n"
                 "    fi\n",
@@ -111,9 +174,9 @@ static void print_value_case(struct output *output, const char *command,
     if (option_is_file(row)) {
         output_text(output, "files=1 ;;\n");
     } else if (row->kind == OPTION_QUEUES) {
-        output_text(output, "queues=1 ;;\n");
+        output_text(output, "names=queues ;;\n");
     } else if (row->kind == OPTION_ENVIRONMENT) {
-        output_text(output, "words=$(_lilyq_environments) ;;\n");
+        output_text(output, "names=environments ;;\n");
     } else if (row->choices) {
         output_text(output, "words='");
         print_words(output, row->choices);
@@ -159,7 +222,7 @@ static void print_operands(struct output *output, const struct command *command)
         output_text(output, "files=1");
         break;
     case OPERAND_QUEUE:
-        output_text(output, "files=1 queues=1");
+        output_text(output, "files=1 names=queues");
         break;
     case OPERAND_COMMAND:
         output_text(output, "words='");
@@ -181,6 +244,7 @@ static void print_operands(struct output *output, const struct command *command)
 
 void completion_bash(struct output *output)
 {
+    output_text(output, helpers);
     output_text(output, head);
     print_groups(output);
     print_value_cases(output);

@@ -23,15 +23,15 @@ static const char *const head =
     "    test \"$command\" = \"$argv[1]\"\n"
     "end\n"
     "\n"
-    "# the entries of lilyq.ini\n"
-    "function __lilyq_queues\n"
-    "    lilyq plan -q -o tree 2>/dev/null | string match -v -- ' *'\n"
+    "# The queues or environments of the default file. fish quotes\n"
+    "# them, except for a leading '~'.\n"
+    "function __lilyq_names\n"
+    "    lilyq completion --list $argv 2>/dev/null | string match -rv '^~'\n"
     "end\n"
     "\n"
-    "# its environments\n"
-    "function __lilyq_environments\n"
-    "    cat lilyq.ini 2>/dev/null |\n"
-    "        string match -rg '^\\[broker:([^]]*)\\]'\n"
+    "# as an operand, -name would be an option\n"
+    "function __lilyq_queue_operands\n"
+    "    __lilyq_names queues | string match -rv '^-'\n"
     "end\n"
     "\n"
     "# these words, each behind what the last comma ends\n"
@@ -88,9 +88,9 @@ static void print_option(struct output *output, const char *command,
         output_text(output, " -x");
     }
     if (row->kind == OPTION_QUEUES) {
-        output_text(output, " -a '(__lilyq_queues)'");
+        output_text(output, " -a '(__lilyq_names queues)'");
     } else if (row->kind == OPTION_ENVIRONMENT) {
-        output_text(output, " -a '(__lilyq_environments)'");
+        output_text(output, " -a '(__lilyq_names environments)'");
     }
     if (row->choices) {
         print_choices(output, row);
@@ -144,7 +144,7 @@ static void print_operands(struct output *output, const struct command *command)
         break;
     case OPERAND_QUEUE:
         begin(output, command->name);
-        output_text(output, " -F -a '(__lilyq_queues)'\n");
+        output_text(output, " -F -a '(__lilyq_queue_operands)'\n");
         break;
     case OPERAND_FILES:
     case OPERAND_PLAN:

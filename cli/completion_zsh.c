@@ -5,19 +5,12 @@ static const char *const head =
     "#compdef lilyq\n"
     "# zsh completion for lilyq, from 'lilyq completion zsh'\n"
     "\n"
-    "# the entries of lilyq.ini\n"
-    "_lilyq_queues() {\n"
+    "# Offers the queues or environments of the default file; compadd\n"
+    "# quotes them. As an operand, -name would be an option.\n"
+    "_lilyq_names() {\n"
     "    local -a names\n"
-    "    names=(${(f)\"$(lilyq plan -q -o tree 2>/dev/null)\"})\n"
-    "    names=(${names:# *})\n"
-    "    compadd -a names\n"
-    "}\n"
-    "\n"
-    "# its environments\n"
-    "_lilyq_environments() {\n"
-    "    local -a names\n"
-    "    names=(${(f)\"$(sed -n 's/^\\[broker:\\([^]]*\\)].*/\\1/p' lilyq.ini "
-    "2>/dev/null)\"})\n"
+    "    names=(${(f)\"$(lilyq completion --list $1 2>/dev/null)\"})\n"
+    "    [[ $2 != operand ]] || names=(${names:#-*})\n"
     "    compadd -a names\n"
     "}\n"
     "\n";
@@ -75,9 +68,9 @@ static void print_action(struct output *output, const struct option_row *row)
     if (option_is_file(row)) {
         output_text(output, "_files");
     } else if (row->kind == OPTION_QUEUES) {
-        output_text(output, "_lilyq_queues");
+        output_text(output, "{_lilyq_names queues}");
     } else if (row->kind == OPTION_ENVIRONMENT) {
-        output_text(output, "_lilyq_environments");
+        output_text(output, "{_lilyq_names environments}");
     } else if (row->choices) {
         print_choices(output, row);
     } else {
@@ -160,8 +153,9 @@ static void print_operands(struct output *output, const struct command *command)
         output_text(output, "            '*:file:_files'\n");
         break;
     case OPERAND_QUEUE:
-        output_text(output, "            '1:queue:_lilyq_queues' \\\n"
-                            "            '*:file:_files'\n");
+        output_text(output,
+                    "            '1:queue:{_lilyq_names queues operand}' \\\n"
+                    "            '*:file:_files'\n");
         break;
     case OPERAND_COMMAND:
         output_text(output,

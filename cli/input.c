@@ -405,6 +405,13 @@ static enum exit_code load_named(struct invocation *invocation,
     return EXIT_DONE;
 }
 
+bool input_load_default(struct invocation *invocation)
+{
+    invocation->run = lilyq_new();
+    return invocation->run && lilyq_load_file(invocation->run, DEFAULT_FILE,
+                                              LILYQ_INPUT_AUTO) != LILYQ_NOMEM;
+}
+
 enum exit_code input_plan(struct invocation *invocation)
 {
     struct loading loading;

@@ -30,6 +30,12 @@ extern const struct option_row option_definitions;
 enum exit_code input_plan(struct invocation *invocation);
 
 /*
+ * Loads as much of the default file as is valid into a new run, and reports
+ * nothing. False: out of memory.
+ */
+bool input_load_default(struct invocation *invocation);
+
+/*
  * Takes the name of an entry from the operands, which leaves the files; NULL
  * after saying that there is none, and what naming one does, such as "explains
  * one entry".
