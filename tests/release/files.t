@@ -1,0 +1,120 @@
+#!/bin/bash
+#
+# The files that releases wrote (see record-files) are read whole.
+
+. "${BASH_SOURCE[0]%/*}/lib.sh"
+
+# Succeeds if the JSON file $2 has every value of $1 in the same place. Python
+# compares, because jq rounds large integers.
+has_all_of() {
+    /usr/bin/python3 "$releases/contains.py" "$@"
+}
+
+# The digests of an export or journal, which cover the bytes of each message.
+digests() {
+    grep -oE '"digest": ?"[0-9a-f]{64}' "$1" | grep -oE '[0-9a-f]{64}'
+}
+
+export_queue() {
+    rm -f now.jsonl
+    must dlq export orders --output-file now.jsonl
+    touch now.jsonl
+}
+
+# The last digits of the event ids in a queue.
+events() {
+    api POST "queues/$vhost/$1/get" \
+        '{"count":99,"ackmode":"ack_requeue_true","encoding":"base64"}' |
+        jq -r 'map(.properties.headers["x-lily-event-id"][-1:]) | join(" ")'
+}
+
+# resume VERB NAME ARGUMENT...
+resume() {
+    run "$lilyq" dlq "$1" --resume "$2.jsonl" --audit "$2.audit.jsonl" "${@:3}"
+    exits 0 "$2.jsonl is resumed"
+}
+
+for name in a433360 44a0f29; do
+    stored=$releases/$name
+    run "$lilyq" plan "$stored/init.ini"
+    exits 0 "$name: the file from 'init' is planned"
+    must plan "$stored/entries.ini"
+    ok "$name: entries give the same plan" \
+        has_all_of "$stored/plan.json" "$out_file"
+    run "$lilyq" diff --against "$stored/plan.json" "$stored/entries.ini"
+    exits 0 "$name: the saved plan matches its entries"
+    sed s/9007199254740993/9007199254740992/ "$stored/entries.ini" >changed.ini
+    run "$lilyq" diff --against "$stored/plan.json" changed.ini
+    exits 3 "$name: and differs from entries with 2^53 in place of 2^53 + 1"
+done
+
+cp "$releases"/44a0f29/* .
+release_vhost
+must apply
+
+run "$lilyq" dlq verify -o json
+exits 0 'the audit verifies'
+is "$(jq .lines <<<"$out")" "$(wc -l <lilyq-audit.jsonl)" 'with all its lines'
+
+for file in export.jsonl discard.jsonl; do
+    refill
+    run "$lilyq" dlq restore --expect 6 "$file"
+    exits 0 "$file is restored"
+    export_queue
+    ok 'with every property, header, body and digest' \
+        has_all_of export.jsonl now.jsonl
+done
+must dlq export orders --output-file export.jsonl
+same export.jsonl "$releases/44a0f29/export.jsonl" \
+    'continuing the export adds no message that it has'
+run "$lilyq" dlq verify
+exits 0 'the audit verifies with new lines after the old ones'
+
+refill
+resume discard discard orders
+resume restore restore discard.jsonl
+resume replay replay --allow-no-consumer orders
+is "$(events orders),$(events orders.dlq.v2)" , 'finished runs repeat nothing'
+
+refill replay-interrupted.queue.jsonl
+resume replay replay-interrupted --allow-no-consumer orders
+is "$(events orders),$(events orders.dlq.v2)" '3 4 5 5,' \
+    'and the remaining messages are replayed'
+
+# The third message was in doubt, so it may be there twice.
+refill restore-interrupted.queue.jsonl
+resume restore restore-interrupted discard.jsonl
+export_queue
+is "$(digests now.jsonl | awk 'NR != 4 || $0 != last; { last = $0 }')" \
+    "$(digests export.jsonl)" 'and the remaining messages are restored'
+
+refill discard-interrupted.queue.jsonl
+resume discard discard-interrupted orders
+is "$(events orders.dlq.v2)" '' 'and the remaining messages are deleted'
+must dlq restore --expect 6 discard-interrupted.jsonl
+export_queue
+ok 'that journal restores all messages' has_all_of export.jsonl now.jsonl
+
+for verb in discard restore replay; do
+    run "$lilyq" dlq verify "$verb-interrupted.audit.jsonl"
+    exits 0 "the audit of the interrupted $verb verifies"
+done
+
+# A later version may take other steps, but must then name the difference.
+refill
+for verb in migrate prune; do
+    run "$lilyq" $verb -n -o json $verb.ini
+    steps=$(jq -S .steps <<<"$out")
+    run "$lilyq" $verb -n --steps $verb-steps.json $verb.ini
+    if [[ $steps == "$(jq -S .steps $verb-steps.json)" ]]; then
+        exits 3 "$verb accepts its saved steps"
+    else
+        like "$status $err" '^3 |^4 .*step [0-9]+ ' \
+            "$verb accepts its saved steps, or names the one that differs"
+    fi
+    run "$lilyq" $verb --steps $verb-steps.json lilyq.ini
+    exits 4 "$verb refuses them for another file"
+    like "$err" "step 1 .*'[^']*orders" 'and names the difference'
+done
+
+done_testing
