@@ -14,6 +14,7 @@
 #define RED "\033[1;31m"
 #define YELLOW "\033[1;33m"
 #define PLAIN "\033[0m"
+#define INDENT "  "
 #define CLEAR_LINE "\r\033[K"
 
 /* Whether a descriptor gets colour. */
@@ -50,6 +51,47 @@ bool report_can_ask(const struct reporter *reporter)
     return reporter->terminal && isatty(STDIN_FILENO);
 }
 
+/*
+ * Prints text after `taken` columns of a line, without a newline at its end. On
+ * a terminal, it wraps between words; a log gets one line for each message.
+ */
+static void print_wrapped(const struct reporter *reporter, size_t taken,
+                          const char *indent, const char *text)
+{
+    const size_t columns = strchr(text, '\n') ? 0 : reporter->columns;
+
+    while (columns > 0) {
+        const size_t length =
+            lq_line_length(text, columns > taken ? columns - taken : 0);
+        const char *const next = text + length + strspn(text + length, " ");
+
+        if (!*next) {
+            break;
+        }
+        (void)fprintf(stderr, "%.*s\n%s", (int)length, text, indent);
+        text = next;
+        taken = strlen(indent);
+    }
+    (void)fputs(text, stderr);
+}
+
+/* The same for a format. It allocates nothing: "out of memory" comes here. */
+__attribute__((format(printf, 3, 0))) static void
+format_wrapped(const struct reporter *reporter, size_t taken,
+               const char *format, va_list args)
+{
+    char text[4096];
+    va_list copy;
+
+    va_copy(copy, args);
+    if ((size_t)vsnprintf(text, sizeof(text), format, copy) < sizeof(text)) {
+        print_wrapped(reporter, taken, taken > 0 ? INDENT : "", text);
+    } else {
+        (void)vfprintf(stderr, format, args);
+    }
+    va_end(copy);
+}
+
 static void say(const struct reporter *reporter, const char *colour,
                 const char *kind, const char *format, va_list args)
     __attribute__((format(printf, 4, 0)));
@@ -61,7 +103,7 @@ static void say(const struct reporter *reporter, const char *colour,
     const char *const end = reporter->colour ? PLAIN : "";
 
     (void)fprintf(stderr, "%slilyq: %s%s", start, kind, end);
-    (void)vfprintf(stderr, format, args);
+    format_wrapped(reporter, strlen("lilyq: ") + strlen(kind), format, args);
     (void)fputc('\n', stderr);
 }
 
@@ -117,15 +159,33 @@ void report_problem(const struct reporter *reporter,
     if (problem->warning && reporter->quiet) {
         return;
     }
-    (void)fprintf(stderr, "%s%s%.*s%s%s\n", reporter->colour ? colour : "",
-                  owner, lead, problem->message, reporter->colour ? PLAIN : "",
-                  problem->text);
+    (void)fprintf(stderr, "%s%s%.*s%s", reporter->colour ? colour : "", owner,
+                  lead, problem->message, reporter->colour ? PLAIN : "");
+    print_wrapped(reporter,
+                  strlen(owner) + lq_columns(problem->message, (size_t)lead),
+                  INDENT, problem->text);
+    (void)fputc('\n', stderr);
+}
+
+void report_paragraph(const struct reporter *reporter, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    format_wrapped(reporter, 0, format, args);
+    va_end(args);
+    (void)fputc('\n', stderr);
 }
 
 void report_transient(const struct reporter *reporter, const char *text)
 {
     if (reporter->terminal && !reporter->quiet) {
-        (void)fprintf(stderr, "%s%s", CLEAR_LINE, text);
+        /* only the last row of a line that wraps could be overwritten */
+        const size_t length = reporter->columns > 0
+                                  ? lq_line_length(text, reporter->columns - 1)
+                                  : strlen(text);
+
+        (void)fprintf(stderr, "%s%.*s", CLEAR_LINE, (int)length, text);
         (void)fflush(stderr);
     }
 }

@@ -66,6 +66,10 @@ void report_detail(const struct reporter *reporter, const char *format, ...)
 void report_problem(const struct reporter *reporter,
                     const struct lilyq_problem *problem);
 
+/* Text before a question: without "lilyq: ", and also when quiet. */
+void report_paragraph(const struct reporter *reporter, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
 /* A line that the next one overwrites; "" removes it. Terminals only. */
 void report_transient(const struct reporter *reporter, const char *text);
 

@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "base/writer.h"
 #include "model/entry.h"
 #include "render/lint.h"
@@ -5,6 +6,7 @@
 #include "render/text.h"
 
 #include <stdbool.h>
+#include <string.h>
 
 const char *lq_lint_message(const struct lq_lint_report *report,
                             const struct lq_lint_finding *finding,
@@ -59,9 +61,9 @@ static void print_advice(struct lint_printer *printer,
     }
 }
 
-/* "orders.ini:1: warning: " */
-static void print_place(struct lint_printer *printer,
-                        const struct lq_lint_finding *finding)
+/* Prints "orders.ini:1: warning: ", and returns its width. */
+static size_t print_place(struct lint_printer *printer,
+                          const struct lq_lint_finding *finding)
 {
     static const char *const colours[LQ_LINT_SEVERITY_COUNT] = {
         [LILYQ_SEVERITY_NOTE] = "\033[1;34m",
@@ -79,22 +81,23 @@ static void print_place(struct lint_printer *printer,
     lq_write_texts(&printer->writer, colour ? colours[severity] : "",
                    lq_lint_severity_word(severity), ":",
                    colour ? LQ_PLAIN " " : " ", NULL);
+    return (*place ? lq_columns(place, strlen(place)) + 2 : 0) +
+           strlen(lq_lint_severity_word(severity)) + 2;
 }
 
 static void print_finding(struct lint_printer *printer,
                           const struct lq_lint_finding *finding)
 {
     const char *const message =
-        lq_lint_message(printer->report, finding, printer->arena);
+        lq_format(printer->arena, "%s %s", lq_lint_rule(finding->code)->code,
+                  lq_lint_message(printer->report, finding, printer->arena));
 
     if (printer->last && printer->last->logical != finding->logical) {
         lq_write_text(&printer->writer, "\n");
     }
-    print_place(printer, finding);
-    lq_write_texts(&printer->writer, lq_lint_rule(finding->code)->code, " ",
-                   NULL);
-    lq_write_shown(&printer->writer, message);
-    lq_write_text(&printer->writer, "\n");
+    lq_write_hanging(&printer->writer,
+                     lq_printable(printer->arena, message, strlen(message)),
+                     print_place(printer, finding), 2, printer->style->columns);
     if (!printer->told[finding->code]) {
         print_advice(printer, finding);
     }

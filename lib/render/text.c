@@ -9,10 +9,15 @@
 void lq_write_prose(struct lq_writer *writer, const char *text, size_t indent,
                     size_t columns)
 {
-    const size_t room = columns > indent ? columns - indent : 0;
+    lq_write_hanging(writer, text, indent, indent, columns);
+}
 
-    while (columns > 0 && *text) {
-        const size_t length = lq_line_length(text, room);
+void lq_write_hanging(struct lq_writer *writer, const char *text, size_t taken,
+                      size_t indent, size_t columns)
+{
+    for (; columns > 0 && *text; taken = indent) {
+        const size_t length =
+            lq_line_length(text, columns > taken ? columns - taken : 0);
 
         lq_write_bytes(writer, text, length);
         text += length;

@@ -16,6 +16,10 @@
 void lq_write_prose(struct lq_writer *writer, const char *text, size_t indent,
                     size_t columns);
 
+/* The same for prose whose first line starts after `taken` columns. */
+void lq_write_hanging(struct lq_writer *writer, const char *text, size_t taken,
+                      size_t indent, size_t columns);
+
 /*
  * Writes a text of any bytes. `replace` gives the escape of a character, or
  * NULL if it needs none. Any other character for which lq_is_shown() is false,
