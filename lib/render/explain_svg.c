@@ -176,8 +176,8 @@ static void draw_given(const struct lq_chart *chart)
                        given->message_bytes > 0 ? "" : " (the largest)");
     }
     (void)snprintf(text, sizeof(text),
-                   "what the queues hold at %s/s%s, of which %s %% fail, and "
-                   "in an outage of %s all",
+                   "queue depth at %s/s%s; failure rate %s %%, and 100 %% "
+                   "during an outage of %s",
                    lq_decimal_of(given->rate_per_second, 6).text, size,
                    lq_decimal_of(given->failure_ratio * 100, 4).text,
                    lq_duration_of(given->outage_millis).text);
@@ -206,7 +206,7 @@ static void draw_outage(const struct lq_chart *chart)
     draw_band(chart, "outage", 0, seen);
     (void)snprintf(
         text, sizeof(text), "outage%s%s",
-        end > seen ? ", which goes on until " : "",
+        end > seen ? ", which lasts until " : "",
         end > seen ? lq_duration_about(chart->load->given.outage_millis).text
                    : "");
     lq_svg_label(chart->writer, "band",

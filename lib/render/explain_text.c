@@ -538,13 +538,13 @@ static void write_given(struct lq_writer *writer,
 
     lq_write_texts(writer, "\nLoad: ", rate.text,
                    strcmp(rate.text, "1") == 0 ? " message" : " messages",
-                   " a second, of which ",
-                   lq_decimal_of(given->failure_ratio * 100, 4).text, " % fail",
-                   NULL);
+                   " a second. Normally, ",
+                   lq_decimal_of(given->failure_ratio * 100, 4).text,
+                   " % of deliveries fail", NULL);
     if (given->outage_millis > 0) {
-        lq_write_texts(writer, ",\nand an outage of ",
+        lq_write_texts(writer, ".\nDuring an outage of ",
                        lq_duration_of(given->outage_millis).text,
-                       " in which all of them do", NULL);
+                       ", every delivery fails", NULL);
     }
     lq_write_text(writer, ".\n");
 }

@@ -56,7 +56,7 @@ draws 'dead letters and a main queue that are full, in bytes' plain.ini \
 has "$(<drawing.svg)" '2  after 25.6 s: the main queue is full, in bytes: publishers are refused, 50/s' \
     'shows when publishers are refused'
 has "$(<drawing.svg)" 'main queue and dead letters, in GiB' 'draws bytes'
-has "$(<drawing.svg)" 'outage, which goes on until 15 min' \
+has "$(<drawing.svg)" 'outage, which lasts until 15 min' \
     'and not the time in which nothing happens'
 draws 'many delays' jitter.ini orders.created --rate 3000/m --outage 15m
 look=''

@@ -142,8 +142,8 @@ is "$err" '' 'without a message'
 cp "$out_file" load.txt
 cat >want.load <<'END'
 
-Load: 50 messages a second, of which 1 % fail,
-and an outage of 15 min in which all of them do.
+Load: 50 messages a second. Normally, 1 % of deliveries fail.
+During an outage of 15 min, every delivery fails.
 Normal, needs: what normal time and an endless outage need, if no queue is
 ever full.
 Full after: how long an outage has lasted by then; for the main queue, how long
@@ -266,7 +266,7 @@ is "$(jq '[.occupancy[].messages | length] | unique | join(" ")' load.json)" \
 is "$(<once.json)" '[[],2,9000]' 'without retries, every failure is a dead letter'
 sed '/^routing_key/a queue_type = quorum' lilyq.ini >quorum.ini
 run "$lilyq" explain --rate 1/d orders.created quorum.ini
-has "$out" 'Load: 0.000012 messages a second, of which 0 % fail.' \
+has "$out" 'Load: 0.000012 messages a second. Normally, 0 % of deliveries fail.' \
     'a small rate is one'
 has "$out" 'disk at worst  2147483648 bytes (2 GiB) on each member' \
     'a quorum queue keeps it more than once'

@@ -214,7 +214,7 @@ ln -s "$lilyq" bin/lilyq
 {
     display lilyq-plan.1 EXAMPLES 1
     section lilyq-plan.1 EXAMPLES | sed -n 's/^\.Dl //p'
-    section lilyq-explain.1 EXAMPLES | sed -n 's/^\.Dl //p'
+    display lilyq-explain.1 EXAMPLES 1
 } >examples.sh
 is "$(grep -c lilyq examples.sh)" 5 'the manual has five examples without a broker'
 run env PATH="$PWD/bin:$PATH" bash -c \
@@ -223,7 +223,7 @@ exits 0 'the examples of plan and explain run'
 has "$out" '     -> orders.created.retry.v2.4000ms' 'and print a tree'
 has "$out" $'\norders.created.dlq.v2' 'and names'
 has "$(<shell/topology.svg)" '</svg>' 'and leave a picture'
-has "$(<shell/outage.svg)" '</svg>' 'and another one'
+has "$(<shell/outage.svg)" '>15 min<' 'and one of the whole outage'
 
 # The examples of lilyq.ini(5).
 display lilyq.ini.5 EXAMPLES 1 >lilyq.ini
