@@ -42,15 +42,13 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_alerts = {
     .name = "alerts",
     .synopsis = "[FILE...]",
-    .summary = "print alerting rules for the queues",
-    .about =
-        "Prints rules for Prometheus that raise an alert when dead letters "
-        "wait, when a queue is nearly full, or when it has no consumer. "
-        "The command needs no broker. Prometheus needs RabbitMQ's metrics "
-        "for each queue, from /metrics/per-object.\n"
-        "\n"
-        "FILE is lilyq.ini in the working directory unless named; '-' is "
-        "standard input. Several files make one topology.",
+    .summary = "print Prometheus alerting rules for the queues",
+    .about = "Prints rules for Prometheus that raise an alert when dead "
+             "letters wait, when a queue is nearly full, or when it has no "
+             "consumer. The command needs no broker. Prometheus needs "
+             "RabbitMQ's metrics for each queue, from /metrics/per-object.",
+    .examples = "  lilyq alerts > lilyq.rules.yml\n",
+    .common = {"vhost"},
     .operands = OPERAND_FILES,
     .options = {options},
     .run = run_command,

@@ -363,13 +363,12 @@ static bool ask(const struct invocation *invocation,
 {
     char line[16] = "";
 
-    (void)fprintf(stderr,
-                  "This %s on %s.\n"
-                  "To go on, type yes; to cancel, press Enter: ",
-                  all_fresh(found) > 0
-                      ? achieved(invocation, found, LILYQ_DRY_RUN)
-                      : "would only bind again what AMQP does not show",
-                  target);
+    report_paragraph(&invocation->reporter, "This %s on %s.",
+                     all_fresh(found) > 0
+                         ? achieved(invocation, found, LILYQ_DRY_RUN)
+                         : "would only bind again what AMQP does not show",
+                     target);
+    (void)fputs("To continue, type yes; to cancel, press Enter: ", stderr);
     (void)fflush(stderr); /* the line has no end */
     if (interrupt_or_line(line, sizeof(line))) {
         line[strcspn(line, "\n")] = '\0';
@@ -537,27 +536,28 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_apply = {
     .name = "apply",
     .synopsis = "[PLAN] [FILE...]",
-    .summary = "declare it on a broker",
-    .about = "Declares what 'lilyq plan' prints on a RabbitMQ broker, and "
-             "reports the outcome. It never deletes or changes what is "
-             "declared, and leaves alone what exists as planned, so you can "
-             "run it again at any time. It checks everything first; with "
-             "'--dry-run' it stops there, and exits with 3 when something is "
-             "missing. With '--policies' it first sets its own policies, and "
-             "changes those that differ.\n"
-             "\n"
-             "The broker is the first of: --url, the environment variables "
-             "LILYQ_URL, RABBITMQ_URL and AMQP_URL, [broker] in the file, and "
-             "amqp://guest:guest@localhost:5672/%2F. Several URLs, separated "
-             "by commas, are tried in turn. The password may also "
-             "be in the environment variable LILYQ_PASSWORD.\n"
-             "\n"
-             "PLAN is a plan saved as JSON: nothing is written unless it is "
-             "still what the files plan. With --confirm, or [broker] confirm = "
-             "yes, somebody at a terminal has to agree.\n"
-             "\n"
-             "FILE is lilyq.ini in the working directory unless named; '-' is "
-             "standard input. Several files make one topology.",
+    .summary = "declare the topology on a broker",
+    .about =
+        "Declares what 'lilyq plan' prints on a RabbitMQ broker, and reports "
+        "the outcome. It never deletes or changes what is declared, and leaves "
+        "alone what exists as planned, so you can run it again at any time. It "
+        "checks everything first; with '--dry-run' it stops there, and exits "
+        "with 3 when something is missing. With '--policies' it first sets its "
+        "own policies, and changes those that differ.\n"
+        "\n"
+        "The broker is the first of: --url, the environment variables "
+        "LILYQ_URL, RABBITMQ_URL and AMQP_URL, [broker] in the file, and "
+        "amqp://guest:guest@localhost:5672/%2F. Several URLs, separated by "
+        "commas, are tried in turn. The password may also be in the "
+        "environment variable LILYQ_PASSWORD.\n"
+        "\n"
+        "PLAN is a plan saved as JSON: nothing is written unless it is still "
+        "what the files plan. With --confirm, or [broker] confirm = yes, "
+        "somebody at a terminal has to agree.",
+    .examples = "  lilyq apply --dry-run\n"
+                "  lilyq apply --url amqps://deployer@rabbit/shop "
+                "--password-file secret\n",
+    .common = {"dry-run", "url", "password-file", "env", "policies"},
     .operands = OPERAND_PLAN,
     .options = {options, policy_name_options, policy_dlq_options,
                 connection_options, apply_options},

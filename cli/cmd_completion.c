@@ -99,11 +99,10 @@ const struct command cmd_completion = {
     .synopsis = "bash|zsh|fish",
     .summary = "print a completion script for a shell",
     .about = "Prints a script that completes commands, options, formats "
-             "and file names:\n"
-             "\n"
-             "  bash  source <(lilyq completion bash)\n"
-             "  zsh   source <(lilyq completion zsh)\n"
-             "  fish  lilyq completion fish | source",
+             "and file names.",
+    .examples = "  bash  source <(lilyq completion bash)\n"
+                "  zsh   source <(lilyq completion zsh)\n"
+                "  fish  lilyq completion fish | source\n",
     .operands = OPERAND_SHELL,
     .options = {own_options},
     .run = run_command,

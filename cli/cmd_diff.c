@@ -493,26 +493,25 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_diff = {
     .name = "diff",
     .synopsis = "[FILE...]",
-    .summary = "compare it with what a broker holds",
+    .summary = "find drift between the topology and a broker",
     .about =
-        "Compares what 'lilyq plan' prints with what a RabbitMQ broker "
-        "holds, prints every finding and what to do about it, and changes "
-        "nothing. It exits with 3 when it finds one of the first four kinds.\n"
+        "Compares what 'lilyq plan' prints with what a RabbitMQ broker holds, "
+        "prints every finding and what to do about it, and changes nothing. It "
+        "exits with 3 when it finds one of the first four kinds.\n"
         "\n"
         "  +  missing     planned, does not exist\n"
         "  ~  different   exists, not as planned\n"
         "  -  unexpected  exists, not planned\n"
-        "  !  shadowed    as planned, but a policy changes what is in "
-        "force\n"
+        "  !  shadowed    as planned, but a policy changes what is in force\n"
         "  ?  unverified  the source does not show it\n"
         "  *  note        as planned, but worth a look\n"
         "\n"
-        "It asks the management API: --management-url, or "
-        "[broker] management_url in the file; without one, it uses AMQP, which "
-        "shows less. The broker, user, password and virtual host "
-        "are found as 'lilyq apply' finds them. With --definitions it "
-        "needs no broker. With --policies it also compares the policies that "
-        "'lilyq policies' prints.\n"
+        "It asks the management API: --management-url, or [broker] "
+        "management_url in the file; without one, it uses AMQP, which shows "
+        "less. The broker, user, password and virtual host are found as 'lilyq "
+        "apply' finds them. With --definitions it needs no broker. With "
+        "--policies it also compares the policies that 'lilyq policies' "
+        "prints.\n"
         "\n"
         "A comment on or above the header of an entry accepts the bindings of "
         "others that take messages from it or bring it some:\n"
@@ -521,10 +520,10 @@ const struct command cmd_diff = {
         "\n"
         "With --against it shows instead what a change from an earlier file "
         "would create, leave behind and fail to change in place. That needs no "
-        "broker either.\n"
-        "\n"
-        "FILE is lilyq.ini in the working directory unless named; '-' is "
-        "standard input. Several files make one topology.",
+        "broker either.",
+    .examples = "  lilyq diff --management-url http://localhost:15672\n"
+                "  git show main:lilyq.ini | lilyq diff --against -\n",
+    .common = {"output", "management-url", "definitions", "against"},
     .operands = OPERAND_FILES,
     .options = {options, policy_name_options, policy_dlq_options,
                 connection_options},

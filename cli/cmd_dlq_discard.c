@@ -18,20 +18,17 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_dlq_discard = {
     .name = "dlq discard",
     .synopsis = "QUEUE [FILE...]",
-    .summary = "delete dead letters, and keep a copy in a file",
-    .about =
-        "Deletes letters from the dead-letter queue of an entry, each after "
-        "the journal has a full copy: 'lilyq dlq restore' brings them back. It "
-        "asks before it starts; without a terminal, --expect gives the number "
-        "of letters. If it finds a different number, it does nothing and exits "
-        "with 4.\n"
-        "\n"
-        "QUEUE is the name of an entry. FILE is lilyq.ini in the working "
-        "directory unless named; '-' is standard input.\n"
-        "\n"
-        "Example:\n"
-        "\n"
-        "  lilyq dlq discard --expect 12 --code ORDER_CANCELLED orders.created",
+    .summary = "delete dead-lettered messages, and keep a copy in a file",
+    .about = "Deletes letters from the dead-letter queue of an entry, each "
+             "after the journal has a full copy: 'lilyq dlq restore' brings "
+             "them back. It asks before it starts; without a terminal, "
+             "--expect gives the number of letters. If it finds a different "
+             "number, it does nothing and exits with 4.\n"
+             "\n"
+             "QUEUE is the name of an entry.",
+    .examples = "  lilyq dlq discard --expect 12 --code ORDER_CANCELLED "
+                "orders.created\n",
+    .common = {"dry-run", "expect", "reason", "journal"},
     .operands = OPERAND_QUEUE,
     .options = {acting_options, letters_options, connection_options},
     .run = run_command,

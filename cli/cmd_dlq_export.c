@@ -69,21 +69,16 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_dlq_export = {
     .name = "dlq export",
     .synopsis = "QUEUE [FILE...]",
-    .summary = "copy whole dead letters to a file",
-    .about = "Writes letters of the dead-letter queue of the entry QUEUE, each "
-             "as a line of JSON that has every property, every header with its "
-             "type, and the body. They stay in the queue as they are. The "
-             "lines go to standard output, or with --output-file to a file "
-             "that only you may read. If an export is interrupted, run it "
-             "again to continue.\n"
-             "\n"
-             "FILE is lilyq.ini in the working directory unless named; '-' is "
-             "standard input. Several files make one topology.\n"
-             "\n"
-             "Example, all letters that were declined:\n"
-             "\n"
-             "  lilyq dlq export orders.created --code CARD_DECLINED "
-             "--output-file declined.jsonl",
+    .summary = "copy dead-lettered messages to a file",
+    .about =
+        "Writes letters of the dead-letter queue of the entry QUEUE, each as a "
+        "line of JSON that has every property, every header with its type, and "
+        "the body. They stay in the queue as they are. The lines go to "
+        "standard output, or with --output-file to a file that only you may "
+        "read. If an export is interrupted, run it again to continue.",
+    .examples =
+        "  lilyq dlq export orders.created --output-file orders.jsonl\n",
+    .common = {"output-file", "reason", "limit"},
     .operands = OPERAND_QUEUE,
     .options = {options, letters_options, connection_options},
     .run = run_command,

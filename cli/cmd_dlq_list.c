@@ -160,18 +160,14 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_dlq_list = {
     .name = "dlq list",
     .synopsis = "[FILE...]",
-    .summary = "count what waits in the dead-letter queues",
+    .summary = "count the messages in the dead-letter queues",
     .about = "Counts the letters in the dead-letter queue of every entry, and "
              "touches none: through the management API if its URL is given, "
              "else over AMQP, which shows less. The API's figures are up to "
-             "ten seconds old.\n"
-             "\n"
-             "FILE is lilyq.ini in the working directory unless named; '-' is "
-             "standard input. Several files make one topology.\n"
-             "\n"
-             "Example, a check that fails when letters wait:\n"
-             "\n"
-             "  lilyq dlq list --fail-above 0 -q",
+             "ten seconds old.",
+    .examples = "  lilyq dlq list --fail-above 0 -q\n",
+    .common = {"output", "fail-above", "management-url"},
+    .heading = "Commands",
     .operands = OPERAND_FILES,
     .options = {options, connection_options},
     .run = run_command,

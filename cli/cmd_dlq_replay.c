@@ -107,28 +107,23 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_dlq_replay = {
     .name = "dlq replay",
     .synopsis = "QUEUE [FILE...]",
-    .summary = "send dead letters back to their consumer",
-    .about =
-        "Publishes letters from the dead-letter queue of an entry to its main "
-        "exchange, as fresh events with the same ids and all their retries. A "
-        "letter leaves the dead-letter queue only after the broker has "
-        "confirmed its replay and the journal says so. None is lost, however "
-        "the run ends.\n"
-        "\n"
-        "It first checks whether a replay can work. If it finds a problem, "
-        "such as a missing consumer or letters that would be refused again, it "
-        "does nothing and exits with 4. It asks before it starts; without a "
-        "terminal, --expect gives the number of letters. It stops as soon as "
-        "letters come back.\n"
-        "\n"
-        "QUEUE is the name of an entry. FILE is lilyq.ini in the working "
-        "directory unless named; '-' is standard input.\n"
-        "\n"
-        "Example, ten letters first, and the others if none of these comes "
-        "back:\n"
-        "\n"
-        "  lilyq dlq replay --expect 840 --canary 10 --rate 50/s "
-        "orders.created",
+    .summary = "send dead-lettered messages back to their consumer",
+    .about = "Publishes letters from the dead-letter queue of an entry to its "
+             "main exchange, as fresh events with the same ids and all their "
+             "retries. A letter leaves the dead-letter queue only after the "
+             "broker has confirmed its replay and the journal says so. None is "
+             "lost, however the run ends.\n"
+             "\n"
+             "It first checks whether a replay can work. If it finds a "
+             "problem, such as a missing consumer or letters that would be "
+             "refused again, it does nothing and exits with 4. It asks before "
+             "it starts; without a terminal, --expect gives the number of "
+             "letters. It stops as soon as letters come back.\n"
+             "\n"
+             "QUEUE is the name of an entry.",
+    .examples = "  lilyq dlq replay --expect 840 --canary 10 --rate 50/s "
+                "orders.created\n",
+    .common = {"dry-run", "expect", "rate", "canary", "resume"},
     .operands = OPERAND_QUEUE,
     .options = {acting_options, letters_options, options, connection_options},
     .run = run_command,

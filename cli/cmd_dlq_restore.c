@@ -32,18 +32,15 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_dlq_restore = {
     .name = "dlq restore",
     .synopsis = "JOURNAL [FILE...]",
-    .summary = "bring discarded letters back",
-    .about =
-        "Puts letters that 'lilyq dlq discard' deleted back into their "
-        "dead-letter queue, as they were. It also reads the files of 'lilyq "
-        "dlq export'.\n"
-        "\n"
-        "JOURNAL is the file that the discard named. FILE is lilyq.ini in the "
-        "working directory unless named; '-' is standard input.\n"
-        "\n"
-        "Example:\n"
-        "\n"
-        "  lilyq dlq restore --expect 12 lilyq-discard-0190a5c2.jsonl",
+    .summary = "return discarded messages to their dead-letter queue",
+    .about = "Puts letters that 'lilyq dlq discard' deleted back into their "
+             "dead-letter queue, as they were. It also reads the files of "
+             "'lilyq dlq export'.\n"
+             "\n"
+             "JOURNAL is the file that the discard named.",
+    .examples =
+        "  lilyq dlq restore --expect 12 lilyq-discard-0190a5c2.jsonl\n",
+    .common = {"dry-run", "expect"},
     .operands = OPERAND_FILES,
     .options = {acting_options, options, connection_options},
     .run = run_command,

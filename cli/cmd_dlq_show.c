@@ -67,21 +67,15 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_dlq_show = {
     .name = "dlq show",
     .synopsis = "QUEUE [FILE...]",
-    .summary = "show dead letters, and whether a replay would help",
+    .summary = "show dead-lettered messages and why they failed",
     .about = "Shows letters of the dead-letter queue of the entry QUEUE, the "
              "first 20 unless --limit says otherwise: why and when each died, "
-             "how often it failed, "
-             "and whether a consumer would take it if it were replayed. The "
-             "letters stay in the queue, unchanged and in order. If reading "
-             "them has a cost on this broker, the command refuses unless you "
-             "give --spend-delivery.\n"
-             "\n"
-             "FILE is lilyq.ini in the working directory unless named; '-' is "
-             "standard input. Several files make one topology.\n"
-             "\n"
-             "Example, what failed in the last hour, with bodies:\n"
-             "\n"
-             "  lilyq dlq show orders.created --after 1h --body",
+             "how often it failed, and whether a consumer would take it if it "
+             "were replayed. The letters stay in the queue, unchanged and in "
+             "order. If reading them has a cost on this broker, the command "
+             "refuses unless you give --spend-delivery.",
+    .examples = "  lilyq dlq show orders.created --after 1h --body\n",
+    .common = {"body", "reason", "limit"},
     .operands = OPERAND_QUEUE,
     .options = {options, letters_options, connection_options},
     .run = run_command,

@@ -116,18 +116,16 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_dlq_verify = {
     .name = "dlq verify",
     .synopsis = "[FILE]",
-    .summary = "check that nobody has changed the audit",
+    .summary = "check that nobody has changed the audit log",
     .about = "Finds lines that were changed, removed or inserted in an audit, "
              "the record of who did what to which letter. Each line has the "
              "hash of the one before it. Nothing in the file proves the last "
              "line, so the command prints its hash: keep it elsewhere.\n"
              "\n"
-             "FILE is " AUDIT " in the working directory unless named; '-' is "
-             "standard input.\n"
-             "\n"
-             "Example, with a hash that was printed a week ago:\n"
-             "\n"
-             "  lilyq dlq verify --known-hash \"$(cat last-week)\"",
+             "FILE is " AUDIT
+             " in the working directory unless named; '-' is standard input.",
+    .examples = "  lilyq dlq verify --known-hash \"$(cat last-week)\"\n",
+    .common = {"output", "known-hash"},
     .operands = OPERAND_FILES,
     .options = {options},
     .run = run_command,

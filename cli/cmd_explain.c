@@ -142,14 +142,14 @@ const struct command cmd_explain = {
     .summary = "show what happens to a message that keeps failing",
     .about = "Shows what happens to a message of the entry QUEUE that fails "
              "each time it is delivered: how long each retry waits and in "
-             "which bucket, the "
-             "headers that it carries, and when and how it is dead-lettered. "
-             "With --rate it also shows how full the queues get, and with "
-             "--outage how they fill and drain when every delivery fails for a "
-             "time. It needs no broker.\n"
-             "\n"
-             "FILE is lilyq.ini in the working directory unless named; '-' is "
-             "standard input. Several files make one topology.",
+             "which bucket, the headers that it carries, and when and how it "
+             "is dead-lettered. With --rate it also shows how full the queues "
+             "get, and with --outage how they fill and drain when every "
+             "delivery fails for a time. It needs no broker.",
+    .examples = "  lilyq explain orders.created\n"
+                "  lilyq explain orders.created --rate 50/s --outage 15m "
+                "--message-size 4KiB\n",
+    .common = {"output", "rate", "outage", "message-size"},
     .operands = OPERAND_QUEUE,
     .options = {options},
     .run = run_command,

@@ -1,11 +1,38 @@
 #include "base/text.h"
 #include "command.h"
+#include "connection.h"
+#include "input.h"
+#include "letters.h"
 #include "output.h"
+#include "policy.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
-#define TERM_WIDTH 31
+#define TERM_WIDTH 28
+
+static const struct option_row *const input_rows[] = {
+    &option_input, &option_env, &option_only, NULL};
+static const struct option_row *const policy_switches[] = {
+    &option_policies, &option_no_policies, NULL};
+
+/* The headings of --help. The first has the options that no other has. */
+static const struct {
+    const char *heading;
+    const struct option_row *const *tables[5]; /* NULL-terminated */
+} sections[] = {
+    {"Options", {NULL}},
+    {"Message selection", {letters_options}},
+    {"Input", {input_rows}},
+    {"Policies",
+     {policy_switches, policy_name_options, broker_version_options,
+      policy_dlq_options}},
+    {"Connection", {connection_options}},
+    {"General", {common_options}},
+};
+
+#define SECTION_COUNT (sizeof(sections) / sizeof(sections[0]))
 
 /* Wraps each line, except those that start with a blank. */
 static void print_paragraphs(struct output *output, struct lq_arena *arena,
@@ -49,60 +76,151 @@ static const char *option_meaning(struct lq_arena *arena,
                        : help;
 }
 
-static void print_term(struct output *output, struct lq_arena *arena,
-                       const char *term, const char *text)
+static void print_option(struct output *output, struct lq_arena *arena,
+                         const struct option_row *row)
 {
-    const char *const lead = lq_format(arena, "%-*s  ", TERM_WIDTH, term);
-    const char *const rest = lq_format(arena, "%-*s  ", TERM_WIDTH, "");
+    const char *term = option_term(arena, row);
 
-    output_wrapped(output, lead, rest, text);
+    if (strlen(term) > TERM_WIDTH) {
+        output_format(output, "%s\n", term);
+        term = "";
+    }
+    output_wrapped(output, lq_format(arena, "%-*s  ", TERM_WIDTH, term),
+                   lq_format(arena, "%-*s  ", TERM_WIDTH, ""),
+                   option_meaning(arena, row));
 }
 
+static bool table_has(const struct option_row *const *table,
+                      const struct option_row *row)
+{
+    while (*table && *table != row) {
+        ++table;
+    }
+    return *table != NULL;
+}
+
+/* The index of an option's heading in `sections`. */
+static size_t section_of(const struct option_row *row)
+{
+    for (size_t i = 0; i < SECTION_COUNT; ++i) {
+        for (size_t t = 0; sections[i].tables[t]; ++t) {
+            if (table_has(sections[i].tables[t], row)) {
+                return i;
+            }
+        }
+    }
+    return 0;
+}
+
+/* All options of a command under their headings; for NULL, those of lilyq. */
 static void print_options(struct output *output, struct lq_arena *arena,
                           const struct command *command)
 {
     const struct option_row *rows[OPTION_MAX];
     const size_t count = options_of(command, rows);
 
-    output_text(output, "\nOptions:\n");
-    for (size_t i = 0; i < count; ++i) {
-        print_term(output, arena, option_term(arena, rows[i]),
-                   option_meaning(arena, rows[i]));
-    }
-}
+    for (size_t section = 0; section < SECTION_COUNT; ++section) {
+        size_t printed = 0;
 
-/* The commands of a group, or with NULL, those in none. */
-static void print_commands(struct output *output, const struct command *group)
-{
-    output_text(output, "\nCommands:\n");
-    for (size_t i = 0; i < COMMAND_COUNT; ++i) {
-        const char *const verb = command_verb(commands[i], group);
-
-        if (verb) {
-            output_format(output, "  %-12s%s\n", verb, commands[i]->summary);
+        for (size_t i = 0; i < count; ++i) {
+            if ((command ? section_of(rows[i]) : 0) != section) {
+                continue;
+            }
+            if (printed++ == 0) {
+                output_format(output, "\n%s:\n", sections[section].heading);
+            }
+            print_option(output, arena, rows[i]);
         }
     }
 }
 
+static void print_common_options(struct output *output, struct lq_arena *arena,
+                                 const struct command *command)
+{
+    const struct option_row *rows[OPTION_MAX];
+    const size_t count = options_of(command, rows);
+
+    output_text(output, command->common[0] ? "\nCommon options:\n" : "");
+    for (size_t c = 0; c < COMMAND_COMMON && command->common[c]; ++c) {
+        for (size_t i = 0; i < count; ++i) {
+            if (lq_str_equal(rows[i]->name, command->common[c])) {
+                print_option(output, arena, rows[i]);
+            }
+        }
+    }
+    output_format(output, "\n'lilyq %s --help' lists all options.\n",
+                  command->name);
+}
+
+/*
+ * The commands of a group, or with NULL, those in none. `gap` comes before each
+ * heading.
+ */
+static void print_commands(struct output *output, const struct command *group,
+                           const char *gap)
+{
+    for (size_t i = 0; i < COMMAND_COUNT; ++i) {
+        const char *const verb = command_verb(commands[i], group);
+
+        if (verb && commands[i]->heading) {
+            output_format(output, "%s%s:\n", gap, commands[i]->heading);
+        }
+        if (verb) {
+            output_format(output, "  %-13s%s\n", verb, commands[i]->summary);
+        }
+    }
+}
+
+static void print_description(struct output *output, struct lq_arena *arena,
+                              const struct command *command)
+{
+    print_paragraphs(output, arena, command->about);
+    if (option_applies(command, &option_input)) {
+        print_paragraphs(
+            output, arena,
+            "\nFILE is lilyq.ini in the working directory unless named; '-' is "
+            "standard input. Several files make one topology.");
+    }
+}
+
 static void print_command(struct output *output, struct lq_arena *arena,
-                          const struct command *command)
+                          const struct command *command, bool is_short)
 {
     output_format(output, "usage: lilyq %s [OPTIONS]%s%s\n\n", command->name,
                   *command->synopsis ? " " : "", command->synopsis);
-    print_paragraphs(output, arena, command->about);
-    if (command->operands == OPERAND_VERB) {
-        print_commands(output, command);
+    if (is_short) {
+        output_format(output, "%c%s.\n",
+                      toupper((unsigned char)*command->summary),
+                      command->summary + 1);
+    } else {
+        print_description(output, arena, command);
     }
-    print_options(output, arena, command);
+    if (command->operands == OPERAND_VERB) {
+        print_commands(output, command, "\n");
+    }
+    if (command->examples) {
+        output_format(output, "\nExample:\n%s", command->examples);
+    }
+    if (is_short) {
+        print_common_options(output, arena, command);
+    } else {
+        print_options(output, arena, command);
+    }
 }
 
-static void print_overview(struct output *output, struct lq_arena *arena)
+static void print_overview(struct output *output, struct lq_arena *arena,
+                           bool is_short)
 {
-    output_text(output, "usage: lilyq COMMAND [OPTIONS] [FILE...]\n\n");
-    output_wrapped(output, "", "",
-                   "Plans the v2 retry topology of RabbitMQ queues and "
-                   "declares it on a broker.");
-    print_commands(output, NULL);
+    output_text(output, "usage: lilyq COMMAND [OPTIONS] [FILE...]\n");
+    if (is_short) {
+        print_commands(output, NULL, "");
+        output_text(output, "Example: lilyq init > lilyq.ini && lilyq plan -o "
+                            "tree; more: lilyq COMMAND -h\n");
+        return;
+    }
+    output_text(output, "\nPlans the v2 retry topology of RabbitMQ queues, "
+                        "declares it, and finds drift.\n");
+    print_commands(output, NULL, "\n");
     print_options(output, arena, NULL);
     output_text(output,
                 "\n"
@@ -114,18 +232,20 @@ static void print_overview(struct output *output, struct lq_arena *arena)
                 "  4  conflicts found, nothing written to the broker\n"
                 "  5  partly applied; the report says what is left to do\n"
                 "\n"
-                "'lilyq help COMMAND' is about one command; the manual is "
-                "lilyq(1).\n");
+                "'lilyq COMMAND -h' shows an example. Manuals: lilyq(1), "
+                "lilyq-guide(7).\n");
 }
 
 enum exit_code help_print(struct invocation *invocation)
 {
+    const bool is_short = invocation->options.short_help;
     struct output output = {0};
 
     if (invocation->command) {
-        print_command(&output, invocation->arena, invocation->command);
+        print_command(&output, invocation->arena, invocation->command,
+                      is_short);
     } else {
-        print_overview(&output, invocation->arena);
+        print_overview(&output, invocation->arena, is_short);
     }
     return output_close(&output, &invocation->reporter) ? EXIT_DONE
                                                         : EXIT_FAILED;
@@ -157,8 +277,9 @@ const struct command cmd_help = {
     .name = "help",
     .synopsis = "[COMMAND]",
     .summary = "print help, about one command if named",
-    .about = "Prints the help of a command, like 'lilyq COMMAND --help', "
-             "or else the list of commands.",
+    .about = "Prints the help of a command, like 'lilyq COMMAND --help', or "
+             "else the list of commands.",
+    .examples = "  lilyq help dlq replay\n",
     .operands = OPERAND_COMMAND,
     .run = run_command,
 };

@@ -135,11 +135,9 @@ const struct command cmd_import = {
         "changes nothing.\n"
         "\n"
         "It needs the management API (--management-url) or exported "
-        "definitions.\n"
-        "\n"
-        "Example:\n"
-        "\n"
-        "  lilyq import --definitions rabbit.json > lilyq.ini",
+        "definitions.",
+    .examples = "  lilyq import --definitions rabbit.json > lilyq.ini\n",
+    .common = {"definitions", "management-url", "queue"},
     .operands = OPERAND_NONE,
     .options = {options, connection_options},
     .run = run_command,

@@ -5,6 +5,38 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+static const struct option_row option_full = {
+    .name = "full", .help = "list and explain every key"};
+static const struct option_row *const options[] = {&option_full, NULL};
+
+/* Plans the same topology as the file of --full. */
+static const char short_file[] =
+    "# 'lilyq plan -o tree' shows what this file expands to, and 'lilyq "
+    "apply'\n"
+    "# declares that on a broker. 'lilyq init --full' explains every key.\n"
+    "\n"
+    "# A classic queue loses the retries that return while it is full. If it "
+    "may\n"
+    "# fill up, set queue_type = quorum and run 'lilyq apply --policies'.\n"
+    "; lilyq:ignore LQ001 consumers keep this queue far below its bounds\n"
+    "[queue:orders.created]\n"
+    "exchange_name = orders\n"
+    "routing_key = orders.created\n"
+    "retry_attempts = 3\n"
+    "\n"
+    "# These bounds apply to every queue entry of this file.\n"
+    "[defaults]\n"
+    "retention.main_max_messages = 100000\n"
+    "retention.main_max_bytes = 1GiB\n"
+    "retention.retry_bucket_max_messages = 10000\n"
+    "retention.retry_bucket_max_bytes = 256MiB\n"
+    "retention.dead_letter_max_messages = 10000\n"
+    "retention.dead_letter_max_bytes = 256MiB\n"
+    "\n"
+    "[broker]\n"
+    ";url = amqp://localhost:5672\n"
+    ";management_url = http://localhost:15672\n";
+
 /* Keys that belong together are printed together, in the schema's order. */
 enum group { GROUP_QUEUE, GROUP_DEFAULTS, GROUP_RUNTIME, GROUP_BROKER };
 
@@ -136,7 +168,11 @@ static enum exit_code run_command(struct invocation *invocation)
 {
     struct output output = {0};
 
-    print_all(&output, invocation->arena);
+    if (option_text(invocation, &option_full)) {
+        print_all(&output, invocation->arena);
+    } else {
+        output_text(&output, short_file);
+    }
     return output_close(&output, &invocation->reporter) ? EXIT_DONE
                                                         : EXIT_FAILED;
 }
@@ -144,11 +180,13 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_init = {
     .name = "init",
     .synopsis = "",
-    .summary = "print a commented file to start from",
-    .about = "Prints a configuration with one queue entry and every key "
-             "explained:\n"
-             "\n"
-             "  lilyq init > lilyq.ini\n"
-             "  lilyq plan -o tree",
+    .summary = "print a file to start from",
+    .about = "Prints a short configuration with one queue entry. With --full, "
+             "the file lists and explains every key.",
+    .examples = "  lilyq init > lilyq.ini\n"
+                "  lilyq plan -o tree\n",
+    .common = {"full"},
+    .heading = "Get started",
+    .options = {options},
     .run = run_command,
 };

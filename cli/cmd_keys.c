@@ -210,11 +210,13 @@ const struct command cmd_keys = {
     .synopsis = "",
     .summary = "list the keys of the configuration",
     .about = "Prints every key with what it accepts, its default and its "
-             "meaning. Key names are the same in INI and JSON; a dot "
-             "stands for a nested object.\n"
+             "meaning. Key names are the same in INI and JSON; a dot stands "
+             "for a nested object.\n"
              "\n"
              "As a JSON Schema, the keys tell an editor how to complete and "
              "check entries in JSON or TOML.",
+    .examples = "  lilyq keys -o schema > lilyq.schema.json\n",
+    .common = {"output"},
     .options = {options},
     .run = run_command,
 };

@@ -211,7 +211,7 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_lint = {
     .name = "lint",
     .synopsis = "[FILE...]",
-    .summary = "find what loses, repeats or stalls messages",
+    .summary = "find what loses, duplicates or stalls messages",
     .about =
         "Finds what would lose, repeat or stall messages in the topology that "
         "'lilyq plan' prints. For each finding it prints the place, what "
@@ -224,10 +224,10 @@ const struct command cmd_lint = {
         "severity. A comment on or above a line of an INI file suppresses a "
         "finding:\n"
         "\n"
-        "  ; lilyq:ignore LQ001 the queue is drained within seconds\n"
-        "\n"
-        "FILE is lilyq.ini in the working directory unless named; '-' is "
-        "standard input. Several files make one topology.",
+        "  ; lilyq:ignore LQ001 the queue is drained within seconds",
+    .examples = "  lilyq lint --fail-on warning\n",
+    .common = {"output", "fail-on", "management-url"},
+    .heading = "Check",
     .operands = OPERAND_FILES,
     .options = {options, policy_name_options, broker_version_options,
                 policy_dlq_options, connection_options},

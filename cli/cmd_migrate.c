@@ -22,7 +22,7 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_migrate = {
     .name = "migrate",
     .synopsis = "[FILE...]",
-    .summary = "bring a broker to it without losing a message",
+    .summary = "replace queues whose arguments changed; keep their messages",
     .about =
         "Brings a broker to what 'lilyq plan' prints, even where 'lilyq apply' "
         "ends with a conflict: queues cannot change in place, so it replaces "
@@ -35,16 +35,13 @@ const struct command cmd_migrate = {
         "long they take at least and what to know about them, and exits with 3 "
         "if there are any. If it is stopped, running it again goes on.\n"
         "\n"
-        "It needs the management API: --management-url, or "
-        "[broker] management_url in the file. The broker, user, password and "
-        "virtual host are found as 'lilyq apply' finds them.\n"
-        "\n"
-        "FILE is lilyq.ini in the working directory unless named; '-' is "
-        "standard input. Several files make one topology.\n"
-        "\n"
-        "Example:\n"
-        "\n"
-        "  lilyq migrate --dry-run orders.ini",
+        "It needs the management API: --management-url, or [broker] "
+        "management_url in the file. The broker, user, password and virtual "
+        "host are found as 'lilyq apply' finds them.",
+    .examples = "  lilyq migrate --dry-run\n"
+                "  lilyq migrate --only orders.created\n",
+    .common = {"dry-run", "only", "url", "management-url"},
+    .heading = "Change and operate",
     .operands = OPERAND_FILES,
     .options = {steps_options, options, connection_options},
     .run = run_command,

@@ -86,22 +86,21 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_permissions = {
     .name = "permissions",
     .synopsis = "[FILE...]",
-    .summary = "print the least permissions that its users need",
-    .about =
-        "Prints the regular expressions that give a user of the broker "
-        "just the permissions to declare, publish to, consume from or "
-        "operate what 'lilyq plan' prints. It needs no broker.\n"
-        "\n"
-        "  deployer   declares the topology, as 'lilyq apply' does\n"
-        "  publisher  publishes to the main exchanges\n"
-        "  consumer   declares the topology, consumes, republishes what "
-        "failed\n"
-        "  operator   reads dead letters, and replays, discards and restores "
-        "them\n"
-        "  viewer     only counts and reads them\n"
-        "\n"
-        "FILE is lilyq.ini in the working directory unless named; '-' is "
-        "standard input. Several files make one topology.",
+    .summary = "print the least permissions that each role needs",
+    .about = "Prints the regular expressions that give a user of the broker "
+             "just the permissions to declare, publish to, consume from or "
+             "operate what 'lilyq plan' prints. It needs no broker.\n"
+             "\n"
+             "  deployer   declares the topology, as 'lilyq apply' does\n"
+             "  publisher  publishes to the main exchanges\n"
+             "  consumer   declares the topology, consumes, republishes what "
+             "failed\n"
+             "  operator   reads dead letters, and replays, discards and "
+             "restores them\n"
+             "  viewer     only counts and reads them",
+    .examples =
+        "  lilyq permissions -o rabbitmqctl --role deployer --user ci\n",
+    .common = {"output", "role", "user", "vhost"},
     .operands = OPERAND_FILES,
     .options = {options},
     .run = run_command,

@@ -132,14 +132,14 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_plan = {
     .name = "plan",
     .synopsis = "[FILE...]",
-    .summary = "print what queue entries expand to",
-    .about = "Reads queue entries, expands each into its exchanges, retry "
-             "buckets and dead-letter queue, and prints the result. It needs "
-             "no broker.\n"
-             "\n"
-             "FILE is lilyq.ini in the working directory unless named; '-' is "
-             "standard input. A name that ends in .json is read as JSON, any "
-             "other as INI. Several files make one topology.",
+    .summary = "print the topology that queue entries expand to",
+    .about =
+        "Reads queue entries, expands each into its exchanges, retry buckets "
+        "and dead-letter queue, and prints the result. It needs no broker.",
+    .examples = "  lilyq plan -o tree\n"
+                "  lilyq plan > plan.json\n",
+    .common = {"output", "only"},
+    .heading = "Plan and deploy",
     .operands = OPERAND_FILES,
     .options = {options, policy_name_options, broker_version_options,
                 policy_dlq_options},

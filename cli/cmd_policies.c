@@ -94,15 +94,15 @@ const struct command cmd_policies = {
              "  lilyq-at-least-once  buckets and main queues keep a message "
              "until its\n"
              "                       dead-letter target has it\n"
-             "  lilyq-dlq            DLQs do not drop messages read too "
-             "often (RabbitMQ 4.0)\n"
+             "  lilyq-dlq            DLQs do not drop messages read too often "
+             "(RabbitMQ 4.0)\n"
              "  lilyq-dlq-classic    classic DLQs, with --dlq-retention only\n"
              "\n"
              "Only one policy is in force for a queue: the one with the "
-             "highest priority.\n"
-             "\n"
-             "FILE is lilyq.ini in the working directory unless named; '-' is "
-             "standard input. Several files make one topology.",
+             "highest priority.",
+    .examples = "  lilyq policies -o rabbitmqctl --broker-version 4.0\n",
+    .common = {"output", "vhost", "broker-version", "dlq-retention"},
+    .heading = "Generate broker settings",
     .operands = OPERAND_FILES,
     .options = {options, policy_name_options, broker_version_options,
                 policy_dlq_options, native_options},

@@ -118,7 +118,7 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_prune = {
     .name = "prune",
     .synopsis = "[FILE...]",
-    .summary = "take away what former plans left on a broker",
+    .summary = "delete empty queues and bindings that former plans left",
     .about =
         "Takes away what 'lilyq diff' finds of former plans: buckets that the "
         "plan no longer has, queues of entries that are gone, their bindings "
@@ -134,15 +134,10 @@ const struct command cmd_prune = {
         "An entry that is gone looks like one of another file, so what it left "
         "stays unless --against names the earlier file that had it.\n"
         "\n"
-        "It needs the management API: --management-url, or "
-        "[broker] management_url in the file.\n"
-        "\n"
-        "FILE is lilyq.ini in the working directory unless named; '-' is "
-        "standard input. Several files make one topology.\n"
-        "\n"
-        "Example:\n"
-        "\n"
-        "  lilyq prune --dry-run --against before.ini orders.ini",
+        "It needs the management API: --management-url, or [broker] "
+        "management_url in the file.",
+    .examples = "  lilyq prune --dry-run --against before.ini\n",
+    .common = {"dry-run", "against", "expect", "management-url"},
     .operands = OPERAND_FILES,
     .options = {steps_options, options, connection_options},
     .run = run_command,

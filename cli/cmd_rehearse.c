@@ -138,7 +138,7 @@ static enum exit_code run_command(struct invocation *invocation)
 const struct command cmd_rehearse = {
     .name = "rehearse",
     .synopsis = "[FILE...]",
-    .summary = "prove it on a broker, in a virtual host of its own",
+    .summary = "test the topology in a temporary virtual host",
     .about =
         "Proves on a RabbitMQ broker that what 'lilyq plan' prints works. It "
         "makes a virtual host, declares everything there under the policies "
@@ -152,17 +152,11 @@ const struct command cmd_rehearse = {
         "shortens that. It exits with 3 if a case failed, and says why.\n"
         "\n"
         "It needs an administrator of the broker and the management API: "
-        "--management-url, or "
-        "[broker] management_url in the file. With "
+        "--management-url, or [broker] management_url in the file. With "
         "--definitions, policies and bindings come from what another broker "
-        "exported.\n"
-        "\n"
-        "FILE is lilyq.ini in the working directory unless named; '-' is "
-        "standard input. Several files make one topology.\n"
-        "\n"
-        "Example:\n"
-        "\n"
-        "  lilyq rehearse --scale 0.01 -o junit orders.ini",
+        "exported.",
+    .examples = "  lilyq rehearse --scale 0.01 -o junit\n",
+    .common = {"output", "scale", "url", "management-url"},
     .operands = OPERAND_FILES,
     .options = {options, policy_name_options, policy_dlq_options,
                 connection_options},

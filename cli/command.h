@@ -35,11 +35,17 @@ enum operand_kind {
 /* The most tables of options that a command may have, with NULL at the end. */
 #define COMMAND_TABLES 8
 
+/* The most options that -h shows: its output fits 24 lines. */
+#define COMMAND_COMMON 6
+
 struct command {
     const char *name;     /* "plan", or in a group: "dlq list" */
     const char *synopsis; /* what follows the options, or "" */
     const char *summary;  /* one sentence, no full stop */
     const char *about;    /* paragraphs, separated by empty lines */
+    const char *examples; /* indented command lines, or NULL */
+    const char *common[COMMAND_COMMON]; /* names of the options that -h shows */
+    const char *heading; /* starts a part of the list of commands, or NULL */
     enum operand_kind operands;
     /* In the order of --help; the common ones of all commands follow. */
     const struct option_row *const *options[COMMAND_TABLES];

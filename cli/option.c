@@ -20,7 +20,7 @@ const struct option_row option_quiet = {
     .letter = 'q',
     .help = "show errors only, no warnings and no summary"};
 const struct option_row option_verbose = {
-    .name = "verbose", .letter = 'v', .help = "show more of what it does"};
+    .name = "verbose", .letter = 'v', .help = "show more details"};
 static const char *const colour_words[] = {[COLOUR_AUTO] = "auto",
                                            [COLOUR_ALWAYS] = "always",
                                            [COLOUR_NEVER] = "never",
@@ -35,11 +35,11 @@ const struct option_row option_color = {
 const struct option_row option_no_color = {
     .name = "no-color", .help = "use no colour, as --color never"};
 const struct option_row option_help = {
-    .name = "help", .letter = 'h', .help = "print this help"};
+    .name = "help", .letter = 'h', .help = "print help; -h prints a summary"};
 const struct option_row option_version = {.name = "version",
                                           .help = "print the version"};
 
-static const struct option_row *const common_options[] = {
+const struct option_row *const common_options[] = {
     &option_quiet,    &option_verbose, &option_color,
     &option_no_color, &option_help,    NULL};
 
@@ -463,6 +463,7 @@ enum exit_code options_read(struct invocation *invocation, int argc,
             report_bad(invocation, &grammar, answer, argv);
             return EXIT_INVALID;
         }
+        invocation->options.short_help |= answer == option_help.letter;
         code = read_value(invocation, row, optarg);
     }
     invocation->options.operands = argv + optind;

@@ -67,6 +67,7 @@ extern const struct option_row option_verbose;
 extern const struct option_row option_color; /* enum colour_choice */
 extern const struct option_row option_no_color;
 extern const struct option_row option_help;
+extern const struct option_row *const common_options[];
 
 /* Before a command's name only. */
 extern const struct option_row option_version;
@@ -105,6 +106,7 @@ struct options {
     size_t count;
     char *const *operands;
     size_t operand_count;
+    bool short_help; /* -h was given, rather than --help */
 };
 
 /*

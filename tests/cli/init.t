@@ -4,13 +4,13 @@
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
-run "$lilyq" init
+run "$lilyq" init --full
 exits 0 'prints a file'
 is "$err" '' 'without a message'
 cp "$out_file" lilyq.ini
 is "$(awk 'length > 80' lilyq.ini)" '' 'no line is over 80 columns'
 is "$(grep -n ' $' lilyq.ini)" '' 'no line ends in a blank'
-run "$lilyq" init
+run "$lilyq" init --full
 same "$out_file" lilyq.ini 'and the same file each time'
 
 run "$lilyq" plan -o tree
@@ -23,6 +23,12 @@ is "$out" 'orders.created
      -> orders.created.retry.v2.4000ms
   -> orders.dlx.v2
      -> orders.created.dlq.v2' 'into the tree of the manual'
+
+"$lilyq" init >short.ini
+ok 'without --full, the file fits a screen' awk 'NR > 24 || length > 80 { exit 1 }' short.ini
+is "$("$lilyq" plan short.ini)" "$("$lilyq" plan)" 'and plans the same'
+run "$lilyq" lint --fail-on warning short.ini
+exits 0 'and passes lint without a warning'
 
 # Keys and their help, as `lilyq keys` lists them.
 while read -r key; do

@@ -91,7 +91,7 @@ run "$lilyq" lint --broker-version 4.3
 hasnt "$out" '(RabbitMQ' 'a known version is not mentioned'
 
 # The findings of the starter file are reported, and do not fail.
-"$lilyq" init >starter.ini
+"$lilyq" init --full >starter.ini
 run "$lilyq" lint -o json starter.ini
 exits 0 'the starter file does not fail'
 is "$(codes "$out_file")" 'LQ001 LQ041' 'but shows what it may lose'

@@ -49,7 +49,7 @@ hasnt "$seen" $'\e' '--color never is --no-color'
 NO_COLOR=1 "$lilyq" plan --color always bad.ini 2>always.err
 has "$(<always.err)" "$red" '--color always wins over a file and NO_COLOR'
 
-"$lilyq" init >lilyq.ini
+"$lilyq" init --full >lilyq.ini
 on_terminal plan -o tree
 is "$seen" "$("$lilyq" plan -o tree)" 'the plan has no colour on a terminal either'
 on_terminal keys
@@ -82,11 +82,16 @@ like "$seen" $'^\e\\[1mlilyq.ini:[0-9]+:\e\\[0m \e\\[1;33mwarning:\e\\[0m LQ001 
 in_columns 60 lint --no-color
 is "$(joined "$seen")" "$(joined "$(cat lint.txt lint.err)")" \
     'a terminal gets the same words'
-is "$(grep '^    ' <<<"$seen" | awk 'length > 60')" '' 'advice is wrapped at its width'
+is "$(awk 'length > 60' <<<"$seen")" '' 'findings are wrapped at its width'
 isnt "$(grep -c '^    ' <<<"$seen")" "$(grep -c '^    ' lint.txt)" 'in more lines'
 in_columns 20 diff --color never --definitions definitions.json
 has "$seen" $'\n  + 5: apply\n       declares it' \
     'what to do after a diff is wrapped below itself'
+for file in bad.ini missing.ini; do
+    in_columns 30 plan --no-color "$file"
+    is "$(awk 'length > 30' <<<"$seen")" '' "the errors of $file are wrapped"
+    is "$(joined "$seen")" "$(joined "$("$lilyq" plan "$file" 2>&1)")" 'between words'
+done
 in_columns 80 keys
 is "$(awk 'length > 80' <<<"$seen")" '' 'the keys fit a terminal'
 has "$seen" '

@@ -4,7 +4,8 @@
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
-commands=(plan apply diff lint explain dlq alerts policies permissions import init keys completion help)
+commands=(plan apply diff lint explain rehearse migrate prune dlq policies permissions alerts
+    init import keys completion help)
 
 run "$lilyq" --version
 exits 0 'prints its version'
@@ -14,7 +15,7 @@ is "$out" "lilyq $(sed -n 's/^#define LILYQ_VERSION "\(.*\)"/\1/p' \
 run "$lilyq"
 exits 2 'needs a command'
 is "$out" '' 'prints nothing then'
-is "$err" "lilyq: no command given: plan, apply, diff, migrate, prune, rehearse, lint, explain, dlq, alerts, policies, permissions, import, init, keys, completion or help; see 'lilyq help'" \
+is "$err" "lilyq: no command given: plan, apply, diff, lint, explain, rehearse, migrate, prune, dlq, policies, permissions, alerts, init, import, keys, completion or help; see 'lilyq help'" \
     'and lists them'
 
 run "$lilyq" help
@@ -24,12 +25,23 @@ overview=$out
 for command in "${commands[@]}"; do
     like "$overview" $'\n'"  $command +[a-z]" "the overview lists $command"
 done
-for option in --help -h; do
-    run "$lilyq" "$option"
-    is "$out" "$overview" "$option alone prints the overview"
-done
+has "$overview" $'Plan and deploy:\n  plan ' 'in groups'
+run "$lilyq" --help
+is "$out" "$overview" '--help alone prints the overview'
+run "$lilyq" apply --help
+is "$(grep -xE '[A-Z][a-z]+:' <<<"$out" | paste -sd ' ')" \
+    'Example: Options: Input: Policies: Connection: General:' 'options have headings'
+run "$lilyq" apply -h
+has "$out" '  -n, --dry-run ' '-h has the common options'
+hasnt "$out" --max-in-flight 'and no others'
 
-for command in "${commands[@]}" 'dlq list' 'dlq verify'; do
+fits_a_screen() {
+    awk 'NR > 24 || length > 80 { exit 1 }' "$out_file"
+}
+run "$lilyq" -h
+ok '-h alone fits a screen' fits_a_screen
+
+for command in "${commands[@]}" 'dlq '{list,show,export,replay,discard,restore,verify}; do
     read -ra words <<<"$command"
     run "$lilyq" "${words[@]}" --help
     exits 0 "$command --help succeeds"
@@ -40,7 +52,8 @@ for command in "${commands[@]}" 'dlq list' 'dlq verify'; do
     run "$lilyq" help "${words[@]}"
     is "$out" "$help" "help $command prints the same"
     run "$lilyq" "${words[@]}" -h
-    is "$out" "$help" "$command -h prints the same"
+    ok "$command -h fits a screen" fits_a_screen
+    like "$out" "Example:.*  .*lilyq $command" "$command -h has an example"
     is "$(awk 'length > 80' <<<"$help")" '' "$command's help fits 80 columns"
 done
 
