@@ -35,6 +35,7 @@ PLAIN_UNITS := $(BUILD)/tests/unit/explain/test_simulation
 PLAIN_SCRIPTS := $(addprefix tests/,cli/vectors.t cli/large-input.t cli/schema.t \
 	cli/usage.t cli/explain.t cli/drawing.t http/secrets.t)
 BROKER_SCRIPTS := $(wildcard tests/broker/*.t tests/dlq/*.t tests/migrate/*.t tests/rehearse/*.t)
+BROKER_SCRIPTS += $(wildcard tests/release/*.t)
 CLUSTER_SCRIPTS := $(wildcard tests/cluster/*.t)
 BROKERS ?= 3.10 4.0 newest
 # The one that takes minutes starts first.

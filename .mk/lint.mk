@@ -10,11 +10,20 @@ LINT_SCRIPTS := $(wildcard tests/lint/*.sh)
 LINTS := lint-format lint-tidy lint-cppcheck lint-sizes lint-manual lint-shell \
 	lint-scripts
 
-.PHONY: lint format $(LINTS)
+.PHONY: lint lint-new lint-new-files format $(LINTS)
 
 lint: ## check format, style, sizes, manual pages and scripts
 	.mk/packages $(LINT_PACKAGES)
 	$(MAKE) -k $(LINTS)
+
+# Two steps, because the packages must be installed before pkg-config is asked.
+lint-new: ## lint the files added since release 44a0f29, or FILES="..."
+	@.mk/packages $(LINT_NEW_PACKAGES)
+	@$(MAKE) lint-new-files
+
+lint-new-files:
+	@JOBS=$(JOBS) TIDY_FLAGS='-std=c11 $(CPPFLAGS) $(DEP_CFLAGS)' \
+		.mk/lint-new $(strip $(FILES))
 
 # Versions disagree about braces in macros: Debian 12's decides.
 lint-format:

@@ -6,8 +6,11 @@ BUILD_PACKAGES := gcc libc6-dev make pkgconf libinih-dev librabbitmq-dev \
 TEST_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev rabbitmq-server amqp-tools \
 	ca-certificates clang curl openssl graphviz jq libclang-rt-dev lld locales-all mandoc \
 	librsvg2-bin prometheus python3-jsonschema python3-pika shellcheck zsh fish
+TEST_PACKAGES += abigail-tools g++
 LINT_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev clang clang-format clang-tidy \
 	cppcheck mandoc shellcheck
+LINT_NEW_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev libjansson-dev clang clang-format \
+	clang-tidy flake8 shellcheck
 DEB_PACKAGES := $(BUILD_PACKAGES) build-essential debhelper
 DEB_LINT_PACKAGES := $(DEB_PACKAGES) lintian
 FUZZ_PACKAGES := $(BUILD_PACKAGES) clang libclang-rt-dev
