@@ -265,6 +265,16 @@ bool lq_live_arguments_equal(const struct lq_live_arguments *a,
     return true;
 }
 
+uint64_t lq_live_queue_room(const struct lq_live *live)
+{
+    const uint64_t count = live->queues.count;
+
+    if (!live->has_max_queues) {
+        return UINT64_MAX;
+    }
+    return live->max_queues > count ? live->max_queues - count : 0;
+}
+
 bool lq_is_same_value(const struct lq_argument *planned,
                       const struct lq_live_argument *actual)
 {

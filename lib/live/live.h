@@ -58,6 +58,8 @@ struct lq_live_queue {
     enum lq_live_flag exclusive;
     bool consumed; /* LQ_LIVE_HAS_SUMS: it has consumers */
     bool counted;  /* messages and consumers are known */
+    bool down;     /* the broker says so, or most of its members are offline */
+    bool leaderless; /* a quorum queue that is known to have no leader */
     struct lq_live_arguments arguments;
     uint64_t messages;
     uint64_t consumers;
@@ -119,7 +121,10 @@ struct lq_live {
     unsigned parts;                 /* enum lq_live_part */
     uint64_t messages;              /* LQ_LIVE_HAS_SUMS: in all queues */
     bool has_unlisted;              /* there are other queues */
-    struct lq_array exchanges;      /* all five: pointers, see ..._at() */
+    bool has_max_queues;            /* the virtual host has the next limit */
+    uint64_t max_queues;
+    enum lq_live_flag permits_transient; /* non-exclusive queues */
+    struct lq_array exchanges;           /* all five: pointers, see ..._at() */
     struct lq_array queues;
     struct lq_array bindings;
     struct lq_array policies;
@@ -212,6 +217,9 @@ const char *lq_live_text(const struct lq_live_queue *queue, const char *key);
 /* Whether the broker is known to be older than major.minor. */
 bool lq_live_is_before(const struct lq_live *live, unsigned major,
                        unsigned minor);
+
+/* How many more queues the virtual host takes; UINT64_MAX: no known limit. */
+uint64_t lq_live_queue_room(const struct lq_live *live);
 
 /* Whether a broker considers two values the same. */
 bool lq_is_same_value(const struct lq_argument *planned,

@@ -2,6 +2,7 @@
 
 #include "broker/url.h"
 #include "live/read.h"
+#include "live/status.h"
 
 /* One request: what to ask for, and what the answer is. */
 struct question {
@@ -29,6 +30,12 @@ static const struct question operator_policies = {
     "operator-policies", "", LQ_DOCUMENT_OPERATOR_POLICIES};
 static const struct question figures = {
     "queues", "?columns=name,vhost,messages,message_bytes,consumers",
+    LQ_DOCUMENT_FIGURES};
+/* with totals, the state is asked of each queue and not taken from a cache */
+static const struct question states = {
+    "queues",
+    "?disable_stats=true&enable_queue_totals=true"
+    "&columns=name,vhost,state,members,online",
     LQ_DOCUMENT_FIGURES};
 /* the least that shows how many queues there are */
 static const struct question page = {
@@ -220,9 +227,36 @@ static void ask_sums(struct api *api)
     }
 }
 
+static bool lacks_queue(const struct lq_live *live,
+                        const struct lq_topology *plan)
+{
+    for (size_t i = 0; plan && i < plan->queue_count; ++i) {
+        if (!lq_live_queue(live, plan->queues[i].name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void ask_leaders(struct api *api, const struct lq_topology *plan)
+{
+    if (!lq_live_has(api->live, LQ_LIVE_HAS_FIGURES)) {
+        try(api, &figures);
+    }
+    if (api->live->has_unlisted) {
+        ask_for_unlisted(api);
+    }
+    try(api, &states);
+    if (api->status == LQ_OK) {
+        api->status =
+            lq_live_ask_leaders(api->management, plan, api->diags, api->live);
+    }
+}
+
 static void ask_all(struct api *api, const struct lq_live_wants *wants)
 {
     bool whole = false;
+    bool limits = false;
 
     /* definitions leave out amq.…, and from 4.3 on what is internal */
     ask(api, &exchanges);
@@ -234,13 +268,22 @@ static void ask_all(struct api *api, const struct lq_live_wants *wants)
         !lq_live_has(api->live, LQ_LIVE_HAS_OPERATOR_POLICIES)) {
         try(api, &operator_policies);
     }
+    limits = wants->limits || lacks_queue(api->live, wants->limits_for);
+    if (limits && api->status == LQ_OK) {
+        api->status = lq_live_ask_limits(api->management, api->live);
+    }
     if (wants->figures) {
         try(api, &figures);
+    } else if (whole && limits) {
+        ask(api, &page);
     } else if (whole && wants->exclusive) {
         look_for_unlisted(api);
     }
     if (whole && api->live->has_unlisted) {
         ask_for_unlisted(api);
+    }
+    if (wants->leaders_of && lq_live_has_quorum(api->live, wants->leaders_of)) {
+        ask_leaders(api, wants->leaders_of);
     }
     if (wants->sums) {
         ask_sums(api);

@@ -237,6 +237,19 @@ static uint64_t take_count(struct lq_intake *intake, const struct lq_node *node)
     return count;
 }
 
+/* Whether a queue's state or its members show that it cannot work. */
+static bool is_down(const struct lq_node *object)
+{
+    const struct lq_node *const state = lq_node_member(object, "state");
+    const struct lq_node *const members = lq_node_member(object, "members");
+    const struct lq_node *const online = lq_node_member(object, "online");
+
+    return (state && state->kind == LQ_NODE_STRING &&
+            lq_str_equal(lq_node_text(state), "down")) ||
+           (members && online && lq_node_count(members) > 0 &&
+            lq_node_count(online) <= lq_node_count(members) / 2);
+}
+
 void lq_take_figures(struct lq_intake *intake, const struct lq_node *object)
 {
     const char *const name = lq_take_text(&intake->taker, object, "name");
@@ -248,7 +261,10 @@ void lq_take_figures(struct lq_intake *intake, const struct lq_node *object)
 
     if (!queue) {
         intake->live->has_unlisted = true;
-    } else if (messages && consumers) {
+        return;
+    }
+    queue->down = queue->down || is_down(object);
+    if (messages && consumers) {
         queue->messages = take_count(intake, messages);
         queue->consumers = take_count(intake, consumers);
         queue->bytes = bytes ? take_count(intake, bytes) : 0;

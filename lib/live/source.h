@@ -12,6 +12,12 @@ struct lq_live_wants {
     bool exclusive; /* exclusive queues too, if anything may be bound to one */
     bool sums;      /* LQ_LIVE_HAS_SUMS, if the user may see them */
     bool figures;   /* messages and consumers of queues; slow on big brokers */
+    bool limits;    /* what keeps a queue from being declared: `max_queues`,
+                       `permits_transient`, and every exclusive queue */
+    /* `limits` only if a queue of this plan is missing; or NULL */
+    const struct lq_topology *limits_for;
+    /* whether the quorum queues of this plan have leaders; or NULL */
+    const struct lq_topology *leaders_of;
 };
 
 /*

@@ -1,0 +1,183 @@
+#include "live/status.h"
+
+#include "base/text.h"
+#include "broker/url.h"
+#include "json/take.h"
+
+/* Takes one element of a list that the API returned. */
+typedef void visit_fn(const struct lq_node *element, void *data);
+
+/* Visits the elements of the list at a path; none for any other answer. */
+static enum lq_status visit_list(struct lq_management *management,
+                                 const char *path, visit_fn *visit, void *data)
+{
+    struct lq_response response;
+    struct lq_arena scratch;
+    struct lq_diags ignored;
+    const struct lq_node *list = NULL;
+    enum lq_status status = lq_management_get(management, path, &response);
+
+    if (status != LQ_OK || response.status != 200) {
+        return status;
+    }
+    lq_arena_init(&scratch);
+    lq_diags_init(&ignored, &scratch);
+    status = lq_response_read(&response, &ignored, &list);
+    if (status == LQ_OK && list->kind == LQ_NODE_LIST) {
+        for (const struct lq_node *at = lq_node_first(list); at;
+             at = lq_node_next(at)) {
+            visit(at, data);
+        }
+    }
+    lq_arena_free(&scratch);
+    return status == LQ_NOMEM ? LQ_NOMEM : LQ_OK;
+}
+
+static bool member_is(const struct lq_node *object, const char *key,
+                      const char *text)
+{
+    const struct lq_node *const member = lq_node_member(object, key);
+
+    return member && member->kind == LQ_NODE_STRING &&
+           lq_str_equal(lq_node_text(member), text);
+}
+
+/* A negative limit means that there is none. */
+static void visit_limits(const struct lq_node *element, void *data)
+{
+    struct lq_live *const live = data;
+    const struct lq_node *const value = lq_node_member(element, "value");
+    const struct lq_node *const limit =
+        value ? lq_node_member(value, "max-queues") : NULL;
+    int64_t number = 0;
+
+    if (limit && lq_node_integer(limit, &number) && number >= 0) {
+        live->has_max_queues = true;
+        live->max_queues = (uint64_t)number;
+    }
+}
+
+/* RabbitMQ 4.0 has no "state", and its configuration can override the phase. */
+static void visit_feature(const struct lq_node *element, void *data)
+{
+    struct lq_live *const live = data;
+
+    if (!member_is(element, "name", "transient_nonexcl_queues")) {
+        return;
+    }
+    if (member_is(element, "state", "permitted")) {
+        live->permits_transient = LQ_LIVE_YES;
+    } else if (member_is(element, "state", "denied")) {
+        live->permits_transient = LQ_LIVE_NO;
+    }
+}
+
+enum lq_status lq_live_ask_limits(struct lq_management *management,
+                                  struct lq_live *live)
+{
+    const char *const path = lq_format(live->arena, "vhost-limits/%s",
+                                       lq_url_encode(live->arena, live->vhost));
+    const enum lq_status status =
+        live->arena->failed ? LQ_NOMEM
+                            : visit_list(management, path, visit_limits, live);
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (lq_live_is_before(live, 3, 13)) {
+        live->permits_transient = LQ_LIVE_YES;
+        return LQ_OK;
+    }
+    return visit_list(management, "deprecated-features", visit_feature, live);
+}
+
+/* The quorum queue that has the name of a planned queue, or NULL. */
+static struct lq_live_queue *find_quorum(const struct lq_live *live,
+                                         const struct lq_queue *planned)
+{
+    struct lq_live_queue *const queue = lq_live_queue(live, planned->name);
+
+    return queue && queue->type && lq_str_equal(queue->type, "quorum") ? queue
+                                                                       : NULL;
+}
+
+bool lq_live_has_quorum(const struct lq_live *live,
+                        const struct lq_topology *plan)
+{
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        if (find_quorum(live, &plan->queues[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void visit_member(const struct lq_node *element, void *data)
+{
+    enum lq_live_flag *const has_leader = data;
+
+    if (*has_leader != LQ_LIVE_YES && lq_node_member(element, "Raft State")) {
+        *has_leader = member_is(element, "Raft State", "leader") ? LQ_LIVE_YES
+                                                                 : LQ_LIVE_NO;
+    }
+}
+
+/* Asks the members of a quorum queue whether one of them is its leader. */
+static enum lq_status ask_members(struct lq_management *management,
+                                  const struct lq_live *live, const char *queue,
+                                  enum lq_live_flag *out)
+{
+    struct lq_arena *const arena = live->arena;
+    const char *const vhost = lq_url_encode(arena, live->vhost);
+    const char *const path = lq_format(arena, "queues/quorum/%s/%s/status",
+                                       vhost, lq_url_encode(arena, queue));
+
+    return arena->failed ? LQ_NOMEM
+                         : visit_list(management, path, visit_member, out);
+}
+
+static void warn_unknown(const char *first, size_t count,
+                         struct lq_diags *diags)
+{
+    lq_warning(diags, NULL,
+               "no statistics for quorum queue '%s'%s: unless the queue is new "
+               "or metrics are disabled, it has no leader; check with "
+               "'rabbitmq-queues quorum_status'",
+               first,
+               count > 1 ? lq_format(diags->arena, " and %zu more", count - 1)
+                         : "");
+}
+
+/*
+ * A queue that the broker forgot in a crash is listed as running, with its last
+ * leader. Only a leader emits statistics, so their absence is the only sign.
+ */
+enum lq_status lq_live_ask_leaders(struct lq_management *management,
+                                   const struct lq_topology *plan,
+                                   struct lq_diags *diags, struct lq_live *live)
+{
+    const char *first_unknown = NULL;
+    size_t unknown = 0;
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < plan->queue_count && status == LQ_OK; ++i) {
+        struct lq_live_queue *const queue = find_quorum(live, &plan->queues[i]);
+        enum lq_live_flag has_leader = LQ_LIVE_UNKNOWN;
+
+        if (!queue || (queue->counted && !queue->down)) {
+            continue;
+        }
+        if (!lq_live_is_before(live, 3, 13)) {
+            status = ask_members(management, live, queue->name, &has_leader);
+        }
+        if (has_leader != LQ_LIVE_UNKNOWN || queue->down) {
+            queue->leaderless = has_leader != LQ_LIVE_YES;
+        } else if (unknown++ == 0) {
+            first_unknown = queue->name;
+        }
+    }
+    if (status == LQ_OK && unknown > 0) {
+        warn_unknown(first_unknown, unknown, diags);
+    }
+    return status;
+}

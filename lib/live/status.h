@@ -1,0 +1,31 @@
+/*
+ * What only a running broker knows, beyond its definitions. A management API
+ * that lacks an endpoint, or denies it to the user, leaves the fact unknown.
+ */
+#ifndef LQ_LIVE_STATUS_H
+#define LQ_LIVE_STATUS_H
+
+#include "broker/http/management.h"
+#include "live/live.h"
+
+/*
+ * Sets `max_queues` and `permits_transient`. LQ_OK, or as lq_management_get().
+ */
+enum lq_status lq_live_ask_limits(struct lq_management *management,
+                                  struct lq_live *live) LQ_CHECK;
+
+/* Whether a queue of the plan exists as a quorum queue. */
+bool lq_live_has_quorum(const struct lq_live *live,
+                        const struct lq_topology *plan);
+
+/*
+ * Sets `leaderless` of the plan's quorum queues, whose `counted` and `down`
+ * must have been read. Warns if the broker is too old to tell a queue without a
+ * leader from a new one. LQ_OK, or as lq_management_get().
+ */
+enum lq_status lq_live_ask_leaders(struct lq_management *management,
+                                   const struct lq_topology *plan,
+                                   struct lq_diags *diags,
+                                   struct lq_live *live) LQ_CHECK;
+
+#endif
