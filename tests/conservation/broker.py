@@ -1,0 +1,129 @@
+"""A virtual host on the test broker, seen through AMQP and the management API."""
+
+import base64
+import contextlib
+import http.client
+import json
+import os
+import time
+import uuid
+from dataclasses import dataclass
+
+import pika
+
+HOST = "127.0.0.1"
+PATIENCE = 300  # seconds after which anything counts as hanging, even on a busy machine
+
+
+class SetupError(Exception):
+    """The state that a scenario asks for could not be built."""
+
+
+def setting(name):
+    """Return a setting of the node that tests/broker/node.sh started."""
+    return os.environ[f"BROKER_{name}"]
+
+
+def version():
+    """Return the broker's (major, minor) version."""
+    return tuple(int(part) for part in setting("VERSION").split(".")[:2])
+
+
+def api(method, path, body=None):
+    """Send a request to the management API and return the decoded answer."""
+    login = base64.b64encode(f"{setting('USER')}:{setting('PASSWORD')}".encode()).decode()
+    headers = {"Authorization": f"Basic {login}", "Content-Type": "application/json"}
+    connection = http.client.HTTPConnection(HOST, int(setting("API_PORT")), timeout=PATIENCE)
+    with contextlib.closing(connection):
+        connection.request(method, f"/api/{path}", json.dumps(body) if body else None, headers)
+        response = connection.getresponse()
+        text = response.read()
+    if response.status >= 400:
+        raise SetupError(f"{method} {path}: {response.status} {text!r}")
+    return json.loads(text) if text else None
+
+
+def wait_until(condition, what):
+    """Poll until the condition holds."""
+    deadline = time.monotonic() + PATIENCE
+    while not condition():
+        if time.monotonic() > deadline:
+            raise SetupError(f"timed out waiting until {what}")
+        time.sleep(1)
+
+
+@dataclass
+class Topology:
+    """What a virtual host has declared, apart from exclusive queues."""
+
+    exchanges: set
+    queues: dict  # arguments by name
+    bindings: set  # of (exchange, routing key, queue)
+    policies: dict  # (pattern, definition) by name
+
+
+class Vhost:
+    """A new virtual host, deleted at the end of a `with` block."""
+
+    def __init__(self, label):
+        self.name = f"{label}-{uuid.uuid4().hex[:8]}"
+        self.channel = None  # for the thread that entered the block
+
+    def __enter__(self):
+        wait_until(self._create, "the virtual host runs")
+        return self
+
+    def __exit__(self, *_):
+        disconnect(self.channel)
+        with contextlib.suppress(SetupError):  # a busy broker times out, but still deletes
+            api("DELETE", f"vhosts/{self.name}")
+
+    def _create(self):
+        permissions = dict.fromkeys(("configure", "write", "read"), ".*")
+        with contextlib.suppress(SetupError, pika.exceptions.AMQPError):
+            api("PUT", f"vhosts/{self.name}")
+            api("PUT", f"permissions/{self.name}/{setting('USER')}", permissions)
+            self.channel = self.connect()
+        return self.channel is not None
+
+    def connect(self):
+        """Return a channel in confirm mode, on a connection of its own."""
+        parameters = pika.ConnectionParameters(
+            HOST, int(setting("PORT")), self.name,
+            pika.PlainCredentials(setting("USER"), setting("PASSWORD")),
+            heartbeat=0, socket_timeout=PATIENCE, stack_timeout=PATIENCE, connection_attempts=3)
+        channel = pika.BlockingConnection(parameters).channel()
+        channel.confirm_delivery()
+        return channel
+
+    def reconnect(self):
+        """Replace the channel: an old one fails on a queue whose type has changed."""
+        disconnect(self.channel)
+        self.channel = self.connect()
+
+    def ready(self, queue):
+        """Return the number of ready messages in a queue at this moment."""
+        return self.channel.queue_declare(queue, passive=True).method.message_count
+
+    def statistics(self):
+        """Return the management API's figures, which lag, for each queue."""
+        return api("GET", f"queues/{self.name}?columns=name,messages,policy")
+
+    def topology(self):
+        """Return what is declared at this moment."""
+        found = api("GET", f"definitions/{self.name}")
+        queues = {queue["name"]: queue["arguments"] for queue in found["queues"]}
+        return Topology(
+            {exchange["name"] for exchange in found["exchanges"]},
+            queues,
+            {(binding["source"], binding["routing_key"], binding["destination"])
+             for binding in found["bindings"] if binding["destination"] in queues},
+            {policy["name"]: (policy["pattern"], policy["definition"])
+             for policy in found["policies"]})
+
+
+def disconnect(channel):
+    """Close a channel's connection, if there is one and it is still open."""
+    if channel:
+        with contextlib.suppress(pika.exceptions.AMQPError):
+            channel.connection.close()

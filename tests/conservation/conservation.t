@@ -1,0 +1,24 @@
+#!/bin/bash
+#
+# No command loses a confirmed message or leaves a queue out of service, whatever
+# state the broker is in. Each seed is one scenario; see main.py.
+#
+#     tests/conservation/conservation.t [OPTION...] [SEED | FIRST-LAST]...
+#
+# Without arguments it runs $SEEDS, or else a few seeds that cover every command.
+
+# shellcheck source=tests/broker/lib.sh
+. "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
+
+read -ra seeds <<<"${SEEDS:-1-8}"
+(($# > 0)) || set -- "${seeds[@]}"
+
+# Statistics lag as on a default broker, but held dead letters are retried after
+# three seconds instead of three minutes.
+node_ctl eval 'application:set_env(rabbit, collect_statistics_interval, 5000),
+    application:set_env(rabbit, dead_letter_worker_publisher_confirm_timeout, 3000).' \
+    >/dev/null || bail_out 'cannot configure the broker'
+
+export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
+tap_done=true # main.py prints the plan
+LILYQ=$lilyq BROKER_VERSION=$release /usr/bin/python3 "$root/tests/conservation/main.py" "$@"

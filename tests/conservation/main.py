@@ -1,0 +1,115 @@
+"""Runs seeded scenarios side by side, each in its own virtual host, and prints TAP.
+
+scenario.py draws a scenario, state.py builds it, trial.py runs a command of
+commands.py on it, and checks.py judges the result. A seed fixes the scenario, but
+not the broker's timing. Start this program through conservation.t.
+"""
+
+import argparse
+import collections
+import sys
+import time
+import traceback
+from concurrent.futures import ThreadPoolExecutor, as_completed
+
+import checks
+from commands import COMMANDS
+from scenario import draw
+from state import new_site
+from trial import Trial
+
+OUTCOMES = ("completed", "refused", "rolled back", "stopped", "killed")
+
+Verdict = collections.namedtuple("Verdict", "scenario outcome problems details")
+
+
+def seed_range(text):
+    first, _, last = text.partition("-")
+    return range(int(first), int(last or first) + 1)
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser(prog="conservation.t", description=__doc__)
+    parser.add_argument("seeds", nargs="+", type=seed_range, metavar="SEED|FIRST-LAST")
+    parser.add_argument("-c", "--command", action="append", choices=COMMANDS,
+                        help="only the seeds that draw this command; may be repeated")
+    parser.add_argument("-j", "--jobs", type=int, default=30, help="scenarios at a time")
+    parser.add_argument("-l", "--list", action="store_true", help="only print the scenarios")
+    parser.add_argument("-v", "--verbose", action="store_true",
+                        help="show details of scenarios that pass, too")
+    return parser.parse_args()
+
+
+def judge(scenario):
+    """Play a scenario and return its verdict."""
+    start = time.monotonic()
+    results = []
+    try:
+        with new_site(scenario) as site:
+            trial = Trial(site)
+            results = trial.results
+            trial.play()
+            problems = checks.problems(trial)
+    except Exception:  # fails this scenario, and lets the others finish
+        return Verdict(scenario, "not judged", [("harness", traceback.format_exc())], results[-3:])
+    sent = collections.Counter(message.group for message in site.ledger.confirmed())
+    found = collections.Counter(delivery.queue for delivery in trial.census.deliveries)
+    return Verdict(scenario, trial.outcome, problems, [
+        *results[-3:], f"confirmed: {counts(sent)}", f"found: {counts(found)}",
+        f"fault met: {trial.fault or 'none'}; took {time.monotonic() - start:.0f} s"])
+
+
+def counts(counter):
+    return ", ".join(f"{count} {name}" for name, count in counter.items()) or "none"
+
+
+def comment(text):
+    for line in str(text).splitlines():
+        print(f"# {line}")
+
+
+def report(number, verdict, verbose):
+    status = "not ok" if verdict.problems else "ok"
+    print(f"{status} {number} - {verdict.scenario}: {verdict.outcome}")
+    for check, text in verdict.problems:
+        comment(f"FAILED {check}: {text}")
+    if verdict.problems or verbose:
+        for detail in verdict.details:
+            comment(detail)
+    sys.stdout.flush()
+
+
+def summarize(verdicts):
+    tally = collections.Counter(dict.fromkeys(OUTCOMES, 0))
+    tally.update(verdict.outcome for verdict in verdicts)
+    comment(f"{len(verdicts)} scenarios: {counts(tally)}")
+    failed = collections.defaultdict(set)
+    for verdict in verdicts:
+        for check, _ in verdict.problems:
+            failed[check].add(verdict.scenario.seed)
+    for check, seeds in sorted(failed.items()):
+        comment(f"seeds that fail {check}: {' '.join(map(str, sorted(seeds)))}")
+
+
+def main():
+    options = parse_arguments()
+    scenarios = [draw(seed) for seeds in options.seeds for seed in seeds]
+    scenarios = [each for each in scenarios if each.command in (options.command or COMMANDS)]
+    if options.list:
+        print(*scenarios, sep="\n")
+        return 0
+    print(f"1..{len(scenarios)}", flush=True)
+    verdicts = []
+    pool = ThreadPoolExecutor(options.jobs)
+    try:
+        for future in as_completed([pool.submit(judge, each) for each in scenarios]):
+            verdicts.append(future.result())
+            report(len(verdicts), verdicts[-1], options.verbose)
+    finally:
+        pool.shutdown(cancel_futures=True)
+    summarize(verdicts)
+    return int(any(verdict.problems for verdict in verdicts))
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,64 @@
+"""Runs the program under test."""
+
+import os
+import subprocess
+from dataclasses import dataclass
+
+import broker
+
+DONE, FAILED, REFUSED, PARTLY = 0, 1, 4, 5
+
+
+@dataclass
+class Result:
+    """How one run ended."""
+
+    arguments: tuple
+    status: int  # negative: the signal that ended it; None: it hung
+    stdout: str
+    stderr: str
+
+    @property
+    def last_line(self):
+        """The last message on standard error, which may be wrapped."""
+        return " ".join(self.stderr.rpartition("\nlilyq: ")[2].split())
+
+    def __str__(self):
+        lines = [f"  {line[:400]}" for line in self.stderr.splitlines()[-12:]]
+        return "\n".join([f"$ lilyq {' '.join(self.arguments)} -> {self.status}", *lines])
+
+
+class Lilyq:
+    """The program, pointed at one virtual host and one working directory."""
+
+    def __init__(self, vhost, directory):
+        self.vhost = vhost
+        self.directory = directory
+        self.process = None  # the latest one
+
+    def run(self, *arguments, port=None):
+        """Run it to its end, through another AMQP port if one is given."""
+        address = f"{broker.HOST}:{port or broker.setting('PORT')}"
+        environment = {
+            **os.environ,
+            "LILYQ_URL": f"amqp://{broker.setting('USER')}@{address}/{self.vhost.name}",
+            "LILYQ_PASSWORD": broker.setting("PASSWORD"),
+            "LILYQ_MANAGEMENT_URL": f"http://{broker.HOST}:{broker.setting('API_PORT')}"}
+        patience = [] if arguments[0] == "plan" else ["--connect-timeout", str(broker.PATIENCE)]
+        self.process = subprocess.Popen(
+            [os.environ["LILYQ"], *arguments, *patience], cwd=self.directory, env=environment,
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+            encoding="utf-8", errors="replace")
+        try:
+            output = self.process.communicate(timeout=2 * broker.PATIENCE)
+        except subprocess.TimeoutExpired:
+            self.process.kill()
+            return Result(arguments, None, *self.process.communicate())
+        return Result(arguments, self.process.returncode, *output)
+
+    def require(self, *arguments):
+        """Run a command that the scenario depends on."""
+        result = self.run(*arguments)
+        if result.status != DONE:
+            raise broker.SetupError(str(result))
+        return result

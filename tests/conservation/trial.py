@@ -1,0 +1,94 @@
+"""Plays one scenario, and keeps the evidence that checks.py judges."""
+
+import collections
+import contextlib
+import time
+
+import control
+import faults
+from census import Census
+from commands import COMMANDS
+from program import DONE, REFUSED
+from publishers import Publisher
+from state import STATISTICS_LAG
+
+
+class Trial:
+    """One scenario's run, and what the broker held before and after it."""
+
+    def __init__(self, site):
+        self.site = site
+        self.scenario = site.scenario
+        self.command = COMMANDS[site.scenario.command]
+        self.results = []  # of every run of the command
+        self.fault = ""  # the fault, if the run got far enough to meet it
+        self.killed = False  # a fatal fault ended the first run, and another resumed it
+        self.before = self.after = None  # topologies
+        self.census = None
+        self.lost = []  # confirmed messages that are nowhere
+        self.control_losses = collections.Counter()  # by group
+
+    @property
+    def result(self):
+        return self.results[-1]
+
+    @property
+    def outcome(self):
+        """How the command ended, for the tally."""
+        if self.killed:
+            return "killed"
+        if self.result.status == DONE:
+            return "completed"
+        if self.result.status == REFUSED:
+            return "refused"
+        # Only a migration has something to undo.
+        return "rolled back" if self.scenario.command == "migrate" else "stopped"
+
+    def play(self):
+        site = self.site
+        site.declare()
+        self.command.before_fill(site)
+        site.fill()
+        self.command.after_fill(site)
+        self.before = site.vhost.topology()
+        with contextlib.ExitStack() as publishers:
+            for kind in self.scenario.publishers:
+                publishers.enter_context(Publisher(kind, site.vhost, site.ledger, site.deployed))
+            self._run()
+            time.sleep(1)  # publishers also try the routes that the command left
+        site.disconnect_clients()
+        self.after = site.vhost.topology()
+        self._count()
+
+    def _run(self):
+        lilyq = self.site.lilyq
+        arguments = self.command.arguments(self.site)
+        if not self.scenario.fault:
+            for _ in range(self.command.repetitions(self.scenario)):
+                self.results.append(lilyq.run(*arguments))
+            return
+        with faults.Relay(self.site) as relay:
+            self.results.append(lilyq.run(*arguments, port=relay.port))
+        self.fault = self.scenario.fault if relay.fired else ""
+        self.killed = self.fault in faults.FATAL and self.result.status != DONE
+        if self.killed:
+            self._resume()
+
+    def _resume(self):
+        # The broker may still list the lock or the consumer of the killed run.
+        for pause in 1, STATISTICS_LAG:
+            time.sleep(pause)
+            self.results.append(self.site.lilyq.run(*self.command.resume_arguments(self.site)))
+            if self.result.status != REFUSED:
+                break
+
+    def _count(self):
+        site = self.site
+        saved = self.command.saved_ids(site)
+        expected = [message for message in site.ledger.confirmed() if message.id not in saved]
+        self.census = Census(site, self.after)
+        self.census.collect(expected)
+        self.lost = self.census.missing(expected)
+        if any(message.group in control.EXPOSED for message in self.lost):
+            migrated = self.scenario.command == "migrate" and self.outcome != "refused"
+            self.control_losses = control.losses(site, self.command, migrated)
