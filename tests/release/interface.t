@@ -1,0 +1,101 @@
+#!/bin/bash
+#
+# Released commands, flags, keys, exit codes and JSON fields remain. To store
+# the lists of a release, given its built source tree:
+#
+#     RECORD=RELEASE BUILD=TREE/build tests/release/interface.t
+
+. "${BASH_SOURCE[0]%/*}/lib.sh"
+
+list() {
+    /usr/bin/python3 "$releases/interface.py" "$@" || bail_out "cannot list $1"
+}
+
+# observe NAME COMMAND ARGUMENT...: notes the exit code and the JSON output.
+observe() {
+    # An older release does not have every command.
+    [[ -z ${RECORD:-} ]] || "$lilyq" help "$2" &>/dev/null || return 0
+    run "$lilyq" "${@:2}"
+    echo "$1 $status" >>exits.txt
+    [[ $out != '{'* ]] || cp "$out_file" "outputs/$1.json"
+}
+
+# Prints the command lines of stdin that lilyq refuses.
+refused() {
+    local words
+    while read -ra words; do
+        "$lilyq" "${words[@]}" --help 2>&1 >/dev/null </dev/null || echo "${words[*]}"
+    done
+}
+
+# Drops a field's line if the next one, with its type, implies it.
+compact() {
+    awk 'NR > 1 && $1 != last { print last } { last = $0 } END { print last }' "$1"
+}
+
+cp "$releases"/44a0f29/{*.ini,export.jsonl} .
+mkdir outputs
+echo '[queue:incomplete]' >invalid.ini
+
+observe unknown-flag plan --no-such-flag
+observe invalid-file plan invalid.ini
+observe missing-file plan missing.ini
+observe plan plan entries.ini
+observe definitions plan -o definitions --policies entries.ini
+observe policies policies entries.ini
+observe permissions permissions entries.ini
+observe explain explain -o json --rate 5/s --outage 1m orders
+observe lint lint -o json --fail-on note entries.ini
+observe against diff -o json --against lilyq.ini migrate.ini
+
+release_vhost
+management=--management-url=$LILYQ_MANAGEMENT_URL
+unset LILYQ_MANAGEMENT_URL
+observe missing diff -o json
+observe dry-run apply --dry-run
+observe apply apply -o json
+observe no-drift diff -o json "$management"
+observe different diff -o json migrate.ini
+observe conflict apply -o json migrate.ini
+LILYQ_PASSWORD=wrong observe wrong-password apply
+observe migrate migrate -n -o json migrate.ini "$management"
+observe prune prune -n -o json prune.ini "$management"
+observe restore dlq restore -o json --expect 6 export.jsonl
+observe list dlq list -o json --scan 6 --fail-above 0
+observe show dlq show -o json --body orders
+observe wrong-count dlq discard --expect 5 orders
+observe replay dlq replay -o json --expect 6 --allow-no-consumer orders
+observe verify dlq verify -o json
+queue other | cat - migrate.ini >partly.ini
+observe partly apply --no-preflight partly.ini
+
+list keys "$lilyq" >keys.txt
+list fields outputs/*.json >fields.txt
+
+if [[ -n ${RECORD:-} ]]; then
+    list flags "$lilyq" >flags.txt
+    list schemas "$build/../man" >schemas.txt
+    # Only what no earlier release had is stored.
+    rm -f "$releases/$RECORD"/*.txt
+    for file in *.txt; do
+        cat "$releases"/*/"$file" >known 2>/dev/null
+        compact "$file" | grep -vxFf known >"$releases/$RECORD/$file"
+    done
+    skip_all "recorded $RECORD"
+fi
+
+list schemas "$root/man" >schemas.txt
+for name in a433360 44a0f29; do
+    is "$(refused 2>&1 <"$releases/$name/flags.txt")" '' \
+        "$name: every command, flag and choice is accepted"
+    for kind in keys exits fields schemas; do
+        is "$(grep -vxFf $kind.txt "$releases/$name/$kind.txt" 2>&1)" '' \
+            "$name: everything in $kind.txt still holds"
+    done
+done
+
+for line in 'gone' 'dlq gone' 'plan --gone' 'plan --output gone'; do
+    isnt "$(refused <<<"$line")" '' "the loss of '$line' would be detected"
+done
+
+done_testing

@@ -1,0 +1,47 @@
+#!/bin/bash
+#
+# Source written for either release compiles without a warning, and works.
+
+. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+
+releases=$root/tests/release
+strict=(-Wall -Wextra -Wpedantic -Wconversion -Wcast-qual -Werror)
+compilers=('gcc -std=c99' 'clang -std=c11' 'g++ -x c++ -std=c++11'
+    'clang -x c++ -std=c++17')
+
+# works COMPILER HEADER_DIRECTORY SOURCE...
+works() {
+    $1 "${strict[@]}" -I"$2" -o program "${@:3}" -L"$build" -llilyq &&
+        LD_LIBRARY_PATH=$build ./program
+}
+
+# detects SED NAME: the uses do not compile with a header changed in this way.
+detects() {
+    sed "$1" "$root/lib/lilyq.h" >lilyq.h
+    run gcc "${strict[@]}" -I. -fsyntax-only a433360.c 44a0f29.c
+    like "$err" '(a433360|44a0f29)\.c:[0-9:]+ error' "$2 is detected"
+}
+
+sed 's/^retry_attempts.*/queue_type = quorum/' "$releases/44a0f29/lilyq.ini" >lilyq.ini
+/usr/bin/python3 "$releases/uses.py" "$releases/a433360/lilyq.h" >a433360.c
+/usr/bin/python3 "$releases/uses.py" "$releases/44a0f29/lilyq.h" --values >44a0f29.c
+
+for name in a433360 44a0f29; do
+    run gcc "${strict[@]}" -I"$releases/$name" -fsyntax-only \
+        "$releases/$name/program.c" "$name.c"
+    exits 0 "$name: the source is valid for that release"
+    for compiler in "${compilers[@]}"; do
+        run works "$compiler" "$root/lib" "$releases/$name/program.c" "$name.c"
+        exits 0 "$name: it works with $compiler"
+    done
+done
+
+run works gcc "$releases/44a0f29" "$releases/44a0f29/program.c" 44a0f29.c
+exits 0 'a binary built with the header of 44a0f29 runs with this library'
+
+detects '1i #define LILYQ_NO_OVERLOADS' 'a changed parameter type'
+detects 's/bool colour;/bool color;/' 'a renamed member'
+detects 's/size_t ignored;/long ignored;/' 'a changed member type'
+detects 's/^    LILYQ_MISSING,/    LILYQ_NEW, &/' 'a renumbered constant'
+
+done_testing
