@@ -9,29 +9,45 @@ DESTDIR ?=
 CC ?= cc
 CFLAGS ?= -O2 -g
 PKG_CONFIG ?= pkg-config
-JOBS ?= $(shell nproc)
+JOBS ?= $(shell nproc 2>/dev/null || sysctl -n hw.ncpu 2>/dev/null || echo 1)
+# The system to build for: Linux, Darwin or FreeBSD.
+SYSTEM := $(shell uname -s)
 V ?= 0
 # -Werror: a warning ends the build.
 STRICT ?=
 
-DEPS := inih jansson librabbitmq openssl libpcre2-8
+DEPS := inih jansson libcurl librabbitmq openssl libpcre2-8
 WARNINGS := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes \
 	-Wmissing-prototypes -Wold-style-definition -Wcast-qual -Wundef \
 	-Wpointer-arith -Wwrite-strings -Wvla -Wformat=2 -Wswitch-enum $(STRICT)
-override CPPFLAGS += -Ilib -D_POSIX_C_SOURCE=200809L
+# macOS and the BSDs declare everything by default, and less with _POSIX_C_SOURCE.
+FEATURES_Linux := -D_POSIX_C_SOURCE=200809L -D_FILE_OFFSET_BITS=64
+override CPPFLAGS += -Ilib $(FEATURES_$(SYSTEM))
 override CFLAGS += -std=c11 -fPIC -fvisibility=hidden $(WARNINGS) $(SANITIZE)
 override LDFLAGS += $(SANITIZE)
-# libcurl is loaded when it is needed, not linked: see lib/broker/management_curl.h
-DEP_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(DEPS) libcurl 2>/dev/null)
-DEP_LIBS := $(shell $(PKG_CONFIG) --libs $(DEPS) 2>/dev/null)
+DEP_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(DEPS) 2>/dev/null)
+# A test program that does not call libcurl then starts without loading it.
+AS_NEEDED_Linux := -Wl,--as-needed
+DEP_LIBS := $(AS_NEEDED_$(SYSTEM)) $(shell $(PKG_CONFIG) --libs $(DEPS) 2>/dev/null)
 TEST_LIBS := $(DEP_LIBS)
 
 LIB_SOURCES := $(wildcard lib/*.c lib/*/*.c lib/*/*/*.c)
 CLI_SOURCES := $(wildcard cli/*.c cli/*/*.c)
 LIB_OBJECTS := $(LIB_SOURCES:%.c=$(BUILD)/obj/%.o)
 CLI_OBJECTS := $(CLI_SOURCES:%.c=$(BUILD)/obj/%.o)
+
+ifeq ($(SYSTEM),Darwin)
+LINK_NAME := liblilyq.dylib
+SONAME := liblilyq.$(SOVERSION).dylib
+SHARED := liblilyq.$(VERSION).dylib
+SHARED_FLAGS = -dynamiclib -Wl,-install_name,$(libdir)/$(SONAME) \
+	-Wl,-current_version,$(VERSION)
+else
+LINK_NAME := liblilyq.so
 SONAME := liblilyq.so.$(SOVERSION)
 SHARED := liblilyq.so.$(VERSION)
+SHARED_FLAGS = -shared -Wl,-soname,$(SONAME) $(if $(SANITIZE),,-Wl,-z,defs)
+endif
 
 ifeq ($(V),0)
 say = @printf '%-7s %s\n' '$(1)' '$(2)';
@@ -43,7 +59,7 @@ endif
 .DELETE_ON_ERROR:
 .PHONY: all clean demo help
 
-PRODUCTS = $(addprefix $(BUILD)/,lilyq liblilyq.a liblilyq.so lilyq.pc)
+PRODUCTS = $(addprefix $(BUILD)/,lilyq liblilyq.a $(LINK_NAME) lilyq.pc)
 
 all: $(PRODUCTS) ## build the program and both libraries
 
@@ -65,11 +81,9 @@ $(BUILD)/liblilyq.a: $(LIB_OBJECTS)
 	$(call say,AR,$@)rm -f $@ && $(AR) rcs $@ $^
 
 $(BUILD)/$(SHARED): $(LIB_OBJECTS)
-	$(call say,LINK,$@)$(CC) -shared -Wl,-soname,$(SONAME) \
-		$(if $(SANITIZE),,-Wl,-z,defs) $(LDFLAGS) -o $@ $^ \
-		$(DEP_LIBS) -lm
+	$(call say,LINK,$@)$(CC) $(SHARED_FLAGS) $(LDFLAGS) -o $@ $^ $(DEP_LIBS) -lm
 
-$(BUILD)/liblilyq.so: $(BUILD)/$(SHARED)
+$(BUILD)/$(LINK_NAME): $(BUILD)/$(SHARED)
 	@ln -sf $(SHARED) $(BUILD)/$(SONAME)
 	@ln -sf $(SONAME) $@
 

@@ -24,7 +24,7 @@ INSTALLED = \
 	644:$(BUILD)/liblilyq.a:$(libdir)/liblilyq.a \
 	755:$(BUILD)/$(SHARED):$(libdir)/$(SHARED) \
 	link:$(SHARED):$(libdir)/$(SONAME) \
-	link:$(SONAME):$(libdir)/liblilyq.so \
+	link:$(SONAME):$(libdir)/$(LINK_NAME) \
 	644:$(BUILD)/lilyq.pc:$(libdir)/pkgconfig/lilyq.pc \
 	644:lib/lilyq.h:$(includedir)/lilyq.h \
 	644:$(BUILD)/completion/bash:$(datadir)/bash-completion/completions/lilyq \
@@ -36,8 +36,9 @@ INSTALLED = \
 		$(schema)))
 
 # Tells the loader which libraries there are. A package does that itself, and a
-# user's own prefix has none that the loader knows.
-LDCONFIG = $(if $(DESTDIR),:,PATH="$$PATH:/sbin:/usr/sbin" ldconfig 2>/dev/null || :)
+# user's own prefix has none that the loader knows. Only Linux calls it this way.
+LDCONFIG = $(if $(DESTDIR)$(filter-out Linux,$(SYSTEM)),:,$(strip \
+	PATH="$$PATH:/sbin:/usr/sbin" ldconfig 2>/dev/null || :))
 
 .PHONY: deb install lint-deb uninstall FORCE
 

@@ -85,8 +85,6 @@ LILYQ_API void lilyq_free(struct lilyq *run);
 
 /* Options of a run. New ones are appended; a value never changes. */
 enum lilyq_option {
-    /* text: the URL of a proxy for the management API; default: none */
-    LILYQ_OPTION_HTTP_PROXY,
     /* 0 or 1: no other topology shares the virtual host; default: 0 */
     LILYQ_OPTION_OWNS_VHOST,
     /* text: deletionPolicy of Kubernetes resources, "retain" or "delete" */
@@ -209,7 +207,8 @@ enum lilyq_setting_kind {
 struct lilyq_setting {
     enum lilyq_setting_kind kind;
     /* the value, the name or the path; a relative path is written from the
-       directory of its document, which precedes it here; NULL: absent */
+       directory of its document, which precedes it here, unless the file is
+       only in the working directory; NULL: absent */
     const char *text;
     /* "lilyq.ini:3: [broker] 'url'", printable; NULL: absent */
     const char *place;
@@ -387,6 +386,15 @@ LILYQ_API enum lilyq_status lilyq_read_url(struct lilyq *run, const char *url,
 LILYQ_API enum lilyq_status
 lilyq_read_management_url(struct lilyq *run, const char *url,
                           const char *source, const struct lilyq_url **out);
+
+/*
+ * Reads the URL of an HTTP proxy, http[s]://user:password@host:port, in the
+ * same way. `*management` is a result of lilyq_read_management_url(); with
+ * LILYQ_OK it is replaced by one whose requests go through the proxy.
+ */
+LILYQ_API enum lilyq_status
+lilyq_read_proxy_url(struct lilyq *run, const char *url, const char *source,
+                     const struct lilyq_url **management);
 
 /*
  * How to reach a broker; zeroed fields mean the default. `url` may be a list,

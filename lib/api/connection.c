@@ -4,7 +4,9 @@
 #include "broker/route.h"
 #include "config/value.h"
 
+#include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 /* "lilyq.ini:3: [broker] 'url'" */
 static const char *place_of(struct lilyq *run,
@@ -16,15 +18,22 @@ static const char *place_of(struct lilyq *run,
                      lq_broker_label(&run->arena, broker), key->name);
 }
 
-/* A path in a document, which counts from the directory of that. */
+/*
+ * A path in a document, which counts from the directory of that; from the
+ * working directory if the file is only there.
+ */
 static const char *path_from(const char *document, const char *path,
                              struct lq_arena *arena)
 {
     const char *const slash = strrchr(document, '/');
     const int length = slash ? (int)(slash + 1 - document) : 0;
+    const char *const beside =
+        *path == '/' ? path
+                     : lq_format(arena, "%.*s%s", length, document, path);
+    const bool missing =
+        access(beside, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
 
-    return *path == '/' ? path
-                        : lq_format(arena, "%.*s%s", length, document, path);
+    return missing && access(path, F_OK) == 0 ? path : beside;
 }
 
 /* What a value refers to; a value that is no reference is text. */
@@ -180,6 +189,16 @@ enum lilyq_status lilyq_read_management_url(struct lilyq *run, const char *url,
 
     return lq_session_end(
         run, first, lq_read_management_url(url, source, &run->diags, out));
+}
+
+enum lilyq_status lilyq_read_proxy_url(struct lilyq *run, const char *url,
+                                       const char *source,
+                                       const struct lilyq_url **management)
+{
+    const size_t first = run->diags.items.count;
+
+    return lq_session_end(
+        run, first, lq_read_proxy_url(url, source, &run->diags, management));
 }
 
 /* "[::1]:5672", or several with commas between them */

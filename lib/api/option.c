@@ -24,7 +24,6 @@ struct lq_option_value {
 #define NUMBER(option, most) [option] = {#option, OPTION_NUMBER, most, NULL}
 
 static const struct option_spec options[] = {
-    TEXT(LILYQ_OPTION_HTTP_PROXY, NULL),
     NUMBER(LILYQ_OPTION_OWNS_VHOST, 1),
     TEXT(LILYQ_OPTION_DELETION_POLICY, "retain|delete"),
 };

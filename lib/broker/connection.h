@@ -21,6 +21,7 @@ struct lq_connection {
      */
     const char *username;
     const char *password; /* never shown, logged or reported */
+    bool external_login;  /* the URL allows SASL EXTERNAL only */
     bool tls;
     bool insecure;           /* neither peer nor host name is verified */
     const char *tls_ca_file; /* NULL: the system's certificates */

@@ -16,7 +16,8 @@ struct endpoint {
     struct lq_place place; /* of the errors in them */
     struct lq_connection *ways;
     size_t count;
-    const char *prefix; /* of a management API */
+    const char *prefix;         /* of a management API */
+    struct lq_connection proxy; /* of the same; no host: none */
 };
 
 static const struct endpoint *endpoint_of(const struct lilyq_url *url)
@@ -30,12 +31,29 @@ static bool is_near(const char *host)
            lq_str_equal(host, "::1") || strncmp(host, "127.", 4) == 0;
 }
 
+static bool is_repeated(const struct lq_diags *diags, size_t index)
+{
+    for (size_t i = 0; i < index; ++i) {
+        if (lq_str_equal(lq_diags_at(diags, i)->text,
+                         lq_diags_at(diags, index)->text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Adds the place to what was found wrong. */
-static void hand_on(const struct lq_diags *told,
-                    const struct endpoint *endpoint, struct lq_diags *diags)
+static void hand_on(const struct lq_diags *told, const struct lq_place *place,
+                    struct lq_diags *diags)
 {
     for (size_t i = 0; i < told->items.count; ++i) {
-        lq_error(diags, &endpoint->place, "%s", lq_diags_at(told, i)->text);
+        const struct lq_diag *const diag = lq_diags_at(told, i);
+
+        if (diag->severity == LQ_ERROR) {
+            lq_error(diags, place, "%s", diag->text);
+        } else if (!told->error_count && !is_repeated(told, i)) {
+            lq_warning(diags, place, "%s", diag->text);
+        }
     }
 }
 
@@ -78,8 +96,8 @@ static enum lq_status read_url(const char *url, bool is_management,
         endpoint->place.file = lq_strdup(diags->arena, source);
     }
     status = read_ways(url, is_management, &told, endpoint);
+    hand_on(&told, &endpoint->place, diags);
     if (status != LQ_OK) {
-        hand_on(&told, endpoint, diags);
         return status;
     }
     for (size_t i = 0; i < endpoint->count; ++i) {
@@ -109,6 +127,32 @@ enum lq_status lq_read_management_url(const char *url, const char *source,
     return read_url(url, true, source, diags, out);
 }
 
+enum lq_status lq_read_proxy_url(const char *url, const char *source,
+                                 struct lq_diags *diags,
+                                 const struct lilyq_url **management)
+{
+    const struct lq_place place = {
+        .file = source ? lq_strdup(diags->arena, source) : NULL};
+    struct endpoint *const copy = lq_alloc(diags->arena, sizeof(*copy));
+    struct lq_diags told;
+    enum lq_status status = LQ_OK;
+
+    if (!copy) {
+        return LQ_NOMEM;
+    }
+    if (!*management) {
+        return lq_error(diags, &place, "a proxy needs a management URL");
+    }
+    *copy = *endpoint_of(*management);
+    lq_diags_init(&told, diags->arena);
+    status = lq_proxy_url_parse(url, &told, &copy->proxy);
+    hand_on(&told, &place, diags);
+    if (status == LQ_OK) {
+        *management = &copy->url;
+    }
+    return status;
+}
+
 bool lq_has_management(const struct lilyq_connection *connection)
 {
     return connection->read_management_url || connection->management_url;
@@ -131,6 +175,48 @@ static bool has_tls_elsewhere(const struct lilyq_connection *connection)
            strncasecmp(connection->management_url, "https://", 8) == 0;
 }
 
+/* Refuses settings that would leave a TLS parameter of the URL unused. */
+static enum lq_status
+check_parameters(const struct lq_connection *way,
+                 const struct lilyq_connection *connection,
+                 const struct lq_place *place, struct lq_diags *diags)
+{
+    const struct {
+        const char *parameter;
+        const char *in_url;
+        const char *given;
+    } files[] = {
+        {"cacertfile", way->tls_ca_file, connection->tls_ca_file},
+        {"certfile", way->tls_cert_file, connection->tls_cert_file},
+        {"keyfile", way->tls_key_file, connection->tls_key_file},
+    };
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < sizeof(files) / sizeof(*files); ++i) {
+        if (files[i].in_url && files[i].given &&
+            !lq_str_equal(files[i].in_url, files[i].given)) {
+            status =
+                lq_error(diags, place,
+                         "broker URL parameter '%s' names '%s', but an option "
+                         "or key names '%s': keep one",
+                         files[i].parameter, files[i].in_url, files[i].given);
+        }
+    }
+    if (way->insecure && !connection->insecure) {
+        status = lq_error(
+            diags, place,
+            "broker URL parameter 'verify=verify_none' turns off certificate "
+            "checks: remove it, or confirm it with '--insecure'");
+    }
+    if (way->external_login &&
+        !(way->tls && (way->tls_cert_file || connection->tls_cert_file))) {
+        status = lq_error(diags, place,
+                          "broker URL parameter 'auth_mechanism=external' "
+                          "needs amqps:// and a client certificate");
+    }
+    return status;
+}
+
 /* Adds what the URL leaves open, and what takes precedence over it. */
 static void complete(struct lq_connection *way,
                      const struct lilyq_connection *connection)
@@ -144,7 +230,12 @@ static void complete(struct lq_connection *way,
         set_if(&way->tls_key_file, connection->tls_key_file);
     }
     way->insecure = connection->insecure;
-    way->connect_timeout_millis = connection->connect_timeout_millis;
+    if (way->external_login) {
+        way->username = NULL;
+    }
+    if (connection->connect_timeout_millis) {
+        way->connect_timeout_millis = connection->connect_timeout_millis;
+    }
     way->timeout_millis = connection->timeout_millis;
     way->answer_timeout_millis = connection->answer_timeout_millis;
     lq_connection_settle(way);
@@ -245,9 +336,13 @@ enum lq_status lq_resolve(const struct lilyq_connection *connection,
     }
     memcpy(out->ways, broker->ways, out->count * sizeof(*out->ways));
     for (size_t i = 0; status == LQ_OK && i < out->count; ++i) {
-        complete(&out->ways[i], connection);
         status =
-            compare_ways(&out->ways[0], &out->ways[i], &broker->place, diags);
+            check_parameters(&out->ways[i], connection, &broker->place, diags);
+        complete(&out->ways[i], connection);
+        if (status == LQ_OK) {
+            status = compare_ways(&out->ways[0], &out->ways[i], &broker->place,
+                                  diags);
+        }
     }
     return status;
 }
@@ -292,6 +387,7 @@ enum lq_status lq_resolve_management(const struct lilyq_connection *connection,
     }
     out->peer = management->ways[0];
     out->prefix = management->prefix;
+    out->proxy = management->proxy;
     status = find_login(way, &management->place, diags, peer);
     peer->vhost = way->vhost;
     peer->insecure = way->insecure;
@@ -302,6 +398,9 @@ enum lq_status lq_resolve_management(const struct lilyq_connection *connection,
         peer->tls_ca_file = connection->tls_ca_file;
         peer->tls_cert_file = connection->tls_cert_file;
         peer->tls_key_file = connection->tls_key_file;
+        set_if(&peer->tls_ca_file, way->tls_ca_file);
+        set_if(&peer->tls_cert_file, way->tls_cert_file);
+        set_if(&peer->tls_key_file, way->tls_key_file);
     }
     lq_management_settle(out);
     return status;

@@ -33,6 +33,14 @@ enum lq_status lq_read_management_url(const char *url, const char *source,
                                       struct lq_diags *diags,
                                       const struct lilyq_url **out) LQ_CHECK;
 
+/*
+ * Reads the URL of an HTTP proxy in the same way, and replaces `*management`
+ * with a copy whose requests go through that proxy.
+ */
+enum lq_status lq_read_proxy_url(const char *url, const char *source,
+                                 struct lq_diags *diags,
+                                 const struct lilyq_url **management) LQ_CHECK;
+
 /* Whether the connection has a management API. */
 bool lq_has_management(const struct lilyq_connection *connection);
 

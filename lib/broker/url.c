@@ -2,12 +2,26 @@
 
 #include "base/text.h"
 #include "broker/connection.h"
+#include "broker/url_query.h"
 
 #include <arpa/inet.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/socket.h>
 
 #define SUBJECT "broker URL" /* begins every message of lq_url_parse() */
+
+static const char stray_comma[] =
+    "takes ',' only before another whole URL, as in amqp://one,amqp://two (in "
+    "a name it is %2C)";
+
+struct lq_url_parts {
+    struct lq_url_part user;
+    struct lq_url_part password;
+    struct lq_url_part host; /* an IPv6 address keeps its brackets */
+    struct lq_url_part port;
+    const char *tail; /* from the first '/', '?' or '#' on; may be "" */
+};
 
 static int hex_value(char c)
 {
@@ -136,9 +150,9 @@ const char *lq_url_encode(struct lq_arena *arena, const char *text)
     return encoded ? encoded : "";
 }
 
-enum lq_status lq_url_peer(const struct lq_url *url,
-                           const struct lq_url_parts *parts,
-                           struct lq_connection *out)
+static enum lq_status read_peer(const struct lq_url *url,
+                                const struct lq_url_parts *parts,
+                                struct lq_connection *out)
 {
     enum lq_status status = read_port(url, parts->port, &out->port);
 
@@ -235,7 +249,7 @@ static enum lq_status split_host(const char *from, const char *end,
     const char *host_end = NULL;
 
     if (find(from, end, ',')) {
-        return lq_url_fail(url, url->comma);
+        return lq_url_fail(url, stray_comma);
     }
     if (from < end && *from == '[') {
         const char *const bracket = find(from, end, ']');
@@ -262,14 +276,13 @@ static enum lq_status split_host(const char *from, const char *end,
     return LQ_OK;
 }
 
-enum lq_status lq_url_split(const struct lq_url *url, const char *text,
-                            struct lq_url_parts *out)
+enum lq_status lq_url_find_host(const struct lq_url *url, const char *text,
+                                const char **out)
 {
     const char *const end = text + strcspn(text, "/?#");
     const char *const stop = end + strlen(end);
     const char *const at = find(text, end, '@');
 
-    *out = (struct lq_url_parts){.tail = end};
     /* whichever '@' ended the password, some of it could pass for a host */
     if (find(end, stop, '@')) {
         return lq_url_fail(url, "must write '/', '?', '#' and '@' in a user "
@@ -280,10 +293,25 @@ enum lq_status lq_url_split(const struct lq_url *url, const char *text,
         return lq_url_fail(url,
                            "must write '@' in a user name or password as %40");
     }
-    if (at) {
-        split_user(text, at, out);
+    *out = at ? at + 1 : text;
+    return LQ_OK;
+}
+
+/* Splits what follows "scheme://"; the parts point into `text`. */
+static enum lq_status split(const struct lq_url *url, const char *text,
+                            struct lq_url_parts *out)
+{
+    const char *host = text;
+    const enum lq_status status = lq_url_find_host(url, text, &host);
+
+    *out = (struct lq_url_parts){.tail = text + strcspn(text, "/?#")};
+    if (status != LQ_OK) {
+        return status;
     }
-    return split_host(at ? at + 1 : text, end, url, out);
+    if (host > text) {
+        split_user(text, host - 1, out);
+    }
+    return split_host(host, out->tail, url, out);
 }
 
 static bool is_start(const char *text)
@@ -334,8 +362,12 @@ static enum lq_status read_one(const char *url, size_t number, size_t count,
     for (size_t i = 0; i < own.items.count; ++i) {
         const char *const text = lq_diags_at(&own, i)->text;
 
-        lq_error(diags, NULL, SUBJECT " %zu of %zu%s", number, count,
-                 *text ? text + strlen(SUBJECT) : "");
+        if (lq_diags_at(&own, i)->severity == LQ_WARNING) {
+            lq_warning(diags, NULL, "%s", text);
+        } else {
+            lq_error(diags, NULL, SUBJECT " %zu of %zu%s", number, count,
+                     *text ? text + strlen(SUBJECT) : "");
+        }
     }
     return status;
 }
@@ -365,23 +397,18 @@ enum lq_status lq_url_list_parse(const char *urls, struct lq_diags *diags,
     return status;
 }
 
-static const char stray_comma[] =
-    "takes ',' only before another whole URL, as in amqp://one,amqp://two (in "
-    "a name it is %2C)";
-
 /* The virtual host follows the slash; without a slash, none is named. */
 static enum lq_status read_vhost(const struct lq_url *url, const char *tail,
                                  const char **out)
 {
     const char *const name = *tail == '/' ? tail + 1 : tail;
-    struct lq_url_part part = {NULL, strlen(name)};
+    struct lq_url_part part = {NULL, strcspn(name, "?")};
     enum lq_status status = LQ_OK;
 
-    if (strpbrk(tail, "?#")) {
-        return lq_url_fail(url, "must end with the virtual host: it takes no "
-                                "'?' query and no '#' fragment");
+    if (strchr(tail, '#')) {
+        return lq_url_fail(url, "takes no '#' fragment");
     }
-    if (strchr(name, '/')) {
+    if (memchr(name, '/', part.length)) {
         return lq_url_fail(url,
                            "must write '/' in the virtual host's name as %2F");
     }
@@ -404,22 +431,27 @@ static enum lq_status read_parts(const struct lq_url *url,
                                  const struct lq_url_parts *parts,
                                  struct lq_connection *out)
 {
-    const enum lq_status status = lq_url_peer(url, parts, out);
+    const char *const query = strchr(parts->tail, '?');
+    enum lq_status status = read_peer(url, parts, out);
 
-    return status == LQ_OK ? read_vhost(url, parts->tail, &out->vhost) : status;
+    if (status == LQ_OK) {
+        status = read_vhost(url, parts->tail, &out->vhost);
+    }
+    return status == LQ_OK && query ? lq_url_query_read(url, query + 1, out)
+                                    : status;
 }
 
 enum lq_status lq_url_parse(const char *text, struct lq_diags *diags,
                             struct lq_connection *out)
 {
-    const struct lq_url url = {SUBJECT, stray_comma, diags};
+    const struct lq_url url = {SUBJECT, diags};
     struct lq_connection read = *out;
     struct lq_url_parts parts = {.user = {0}};
     const char *rest = "";
     enum lq_status status = lq_url_scheme(&url, text, "amqp", &read.tls, &rest);
 
     if (status == LQ_OK) {
-        status = lq_url_split(&url, rest, &parts);
+        status = split(&url, rest, &parts);
     }
     if (status == LQ_OK) {
         status = read_parts(&url, &parts, &read);

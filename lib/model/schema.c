@@ -77,6 +77,24 @@ static const char *short_name(const struct lq_keys *keys,
                : NULL;
 }
 
+/* A key of [broker] is also found as its option spells it, with dashes. */
+static void add_name(struct lq_keys *keys, const char *name,
+                     struct key_row *row, struct lq_arena *arena)
+{
+    void *held = NULL;
+    char *const dashed = keys->section == LQ_SECTION_BROKER && strchr(name, '_')
+                             ? lq_alloc(arena, strlen(name) + 1)
+                             : NULL;
+
+    lq_arena_note(arena, lq_map_add(&keys->rows, name, row, &held));
+    if (dashed) {
+        for (size_t i = 0; name[i]; ++i) {
+            dashed[i] = (char)(name[i] == '_' ? '-' : name[i]);
+        }
+        lq_arena_note(arena, lq_map_add(&keys->rows, dashed, row, &held));
+    }
+}
+
 void lq_keys_init(struct lq_keys *keys, enum lq_section section,
                   const char *prefix, struct lq_arena *arena)
 {
@@ -88,12 +106,13 @@ void lq_keys_init(struct lq_keys *keys, enum lq_section section,
     lq_map_init(&keys->rows, arena);
     for (size_t i = 0; rows && i < lq_key_count; ++i) {
         const char *const name = short_name(keys, &lq_keys[i]);
-        void *held = NULL;
 
         rows[i].key = &lq_keys[i];
         if (name) {
-            lq_arena_note(arena,
-                          lq_map_add(&keys->rows, name, &rows[i], &held));
+            add_name(keys, name, &rows[i], arena);
+        }
+        if (name && lq_keys[i].alias) {
+            add_name(keys, lq_keys[i].alias, &rows[i], arena);
         }
     }
 }

@@ -32,6 +32,7 @@ struct lq_key {
     enum lq_section section;
     enum lq_key_type type;
     const char *name;          /* as in INI, e.g. "retention.main_max_bytes" */
+    const char *alias;         /* a second name, or NULL */
     enum lq_entry_field field; /* LQ_SECTION_QUEUE */
     bool required;
     bool runtime_only;          /* checked, but no part of the topology */

@@ -48,8 +48,8 @@ lilyq: nothing compared" 'but why'
     end_peer
 done <<'CASES'
 login|access is refused: Login failed\x1b[31m (401)|a wrong password
-html|it answers with text/html, not JSON: this is no management API|a page instead of JSON
-redirect|it redirects to 'http://127.0.0.1:1/else\x1bwhere', which is not followed (301)|a redirection
+html|the server answers with text/html, not JSON: this is no management API|a page instead of JSON
+redirect|the server redirects to 'http://127.0.0.1:1/else\x1bwhere', which is not followed (301)|a redirection
 CASES
 
 peer silent

@@ -25,13 +25,13 @@ for mode in garbage amqp http09; do
     fault $mode "$refused" 'API: the peer does not speak HTTP' \
         "a peer that does not speak HTTP ($mode)"
 done
-fault html "$refused" 'API: it answers with text/html, not JSON: this is no management API' \
+fault html "$refused" 'API: the server answers with text/html, not JSON: this is no management API' \
     'a page instead of JSON'
 fault html404 "$refused" 'API: there is no management API (404)' \
     'a web server that knows no such page'
-fault redirect "$refused" "API: it redirects to 'http://127.0.0.1:1/else\\x1bwhere', which is not followed (301)" \
+fault redirect "$refused" "API: the server redirects to 'http://127.0.0.1:1/else\\x1bwhere', which is not followed (301)" \
     'a redirection'
-fault redirect307 "$refused" "API: it redirects to 'http://127.0.0.1:1/else\\x1bwhere', which is not followed (307)" \
+fault redirect307 "$refused" "API: the server redirects to 'http://127.0.0.1:1/else\\x1bwhere', which is not followed (307)" \
     'a temporary redirection'
 
 # --- refusals -----------------------------------------------------------------------
@@ -44,10 +44,10 @@ fault json404 "$refused" 'API: there is no such virtual host, or this user may n
     'a virtual host that is not there'
 fault vhost "$refused" 'API: there is no such virtual host: vhost_not_found (400)' \
     'a virtual host that is not there, in other words'
-fault broken "$lost" 'API: it failed: it broke (500)' 'an API that fails'
-fault silent500 "$lost" 'API: it failed (500)' 'an API that fails in silence'
-fault teapot "$refused" 'API: it refuses (418)' 'a status that nobody expects'
-fault created "$refused" 'API: it refuses (201)' 'another kind of success'
+fault broken "$lost" 'API: the request failed: it broke (500)' 'an API that fails'
+fault silent500 "$lost" 'API: the request failed (500)' 'an API that fails in silence'
+fault teapot "$refused" 'API: the request is refused (418)' 'a status that nobody expects'
+fault created "$refused" 'API: the request is refused (201)' 'another kind of success'
 
 # --- bodies -------------------------------------------------------------------------
 

@@ -78,15 +78,15 @@ fails() {
     end_peer
 }
 fails put400 5 failed "policy 'lilyq-dlq': management API "
-has "$err" 'it refuses: Validation failed\x0a\x0apattern is odd\x0a (400)' \
+has "$err" 'the request is refused: Validation failed\x0a\x0apattern is odd\x0a (400)' \
     'in words of the API'
 is "$(jq -c '.policies[1].code' "$out_file")" 400 'with the status of HTTP'
 fails put401 5 failed \
     'access is refused: User not authorised to access policies (401); the user needs the tag policymaker'
-fails put500 5 uncertain 'it failed: it broke (500)'
+fails put500 5 uncertain 'the request failed: it broke (500)'
 fails puthangup 5 uncertain 'the peer hung up without an answer'
 fails putcut 5 uncertain 'the answer broke off'
-fails put302 5 failed 'it redirects'
+fails put302 5 failed 'the server redirects'
 
 # --- before anything is set -------------------------------------------------------
 

@@ -136,7 +136,7 @@ echoes relative
 file ''
 run "$lilyq" diff --management-url "http://127.0.0.1:$port" \
     --url amqp://someone@127.0.0.1 --password-file password entries.ini
-has "$err" "it redirects to 'http://***@127.0.0.1:$port/login', which is not followed (302)" \
+has "$err" "the server redirects to 'http://***@127.0.0.1:$port/login', which is not followed (302)" \
     'and where it leads is still told'
 end_peer
 for mode in amqp-login amqp-vhost amqp-error; do

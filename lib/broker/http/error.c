@@ -27,17 +27,15 @@ static enum lq_status fail_in_own_words(const struct lq_management *management,
                                         const char *what)
 {
     return lq_management_fail(management, status, "%s%s", what,
-                              management->error[0]
-                                  ? management->error
-                                  : management->curl.easy_strerror(code));
+                              management->error[0] ? management->error
+                                                   : curl_easy_strerror(code));
 }
 
 static enum lq_status not_connected(const struct lq_management *management)
 {
     long reason = 0;
 
-    if (management->curl.easy_getinfo(management->easy, CURLINFO_OS_ERRNO,
-                                      &reason) ||
+    if (curl_easy_getinfo(management->easy, CURLINFO_OS_ERRNO, &reason) ||
         reason == 0) {
         return lq_management_fail(management, LQ_LOST, "cannot connect");
     }
@@ -50,8 +48,7 @@ static double time_of(const struct lq_management *management, CURLINFO point)
 {
     double seconds = 0;
 
-    return management->curl.easy_getinfo(management->easy, point, &seconds) ==
-                   CURLE_OK
+    return curl_easy_getinfo(management->easy, point, &seconds) == CURLE_OK
                ? seconds
                : 0;
 }
@@ -90,9 +87,8 @@ static enum lq_status not_trusted(const struct lq_management *management,
     if (strstr(management->error, "subject name")) {
         text = lq_format(arena, "the peer's certificate is not for '%s'",
                          peer->host);
-    } else if (management->curl.easy_getinfo(management->easy,
-                                             CURLINFO_SSL_VERIFYRESULT,
-                                             &reason) == CURLE_OK &&
+    } else if (curl_easy_getinfo(management->easy, CURLINFO_SSL_VERIFYRESULT,
+                                 &reason) == CURLE_OK &&
                reason != 0) {
         text = lq_tls_untrusted((int)reason, peer, arena);
     } else {
@@ -108,8 +104,8 @@ static enum lq_status broken_off(const struct lq_management *management,
 {
     long status = 0;
 
-    if (management->curl.easy_getinfo(management->easy, CURLINFO_RESPONSE_CODE,
-                                      &status) == CURLE_OK &&
+    if (curl_easy_getinfo(management->easy, CURLINFO_RESPONSE_CODE, &status) ==
+            CURLE_OK &&
         status == 0) {
         return lq_management_fail(
             management, LQ_LOST, "the peer hung up without an answer%s",
@@ -172,7 +168,7 @@ static enum lq_status too_slow(const struct lq_management *management)
                                   "the answer is not complete after an hour");
     }
     return lq_management_fail(management, LQ_LOST,
-                              "no answer, or hardly any, within %g s; "
+                              "no data for %g s; "
                               "--answer-timeout waits longer",
                               management->peer.answer_timeout_millis / 1000.0);
 }
@@ -198,10 +194,33 @@ static enum lq_status given_up(const struct lq_management *management,
     return fail_in_own_words(management, LQ_LOST, code, "");
 }
 
+long lq_management_tunnel_refusal(const struct lq_management *management)
+{
+    long status = 0;
+
+    (void)curl_easy_getinfo(management->easy, CURLINFO_HTTP_CONNECTCODE,
+                            &status);
+    return status >= 300 ? status : 0;
+}
+
 enum lq_status lq_management_failed(struct lq_management *management,
                                     CURLcode code)
 {
+    const long refusal = lq_management_tunnel_refusal(management);
+
+    if (refusal) {
+        return lq_management_fail(
+            management,
+            refusal >= 500 || lq_http_is_transient(refusal) ? LQ_LOST
+                                                            : LQ_REFUSED,
+            "%s (%ld)",
+            refusal == 407 ? LQ_PROXY_LOGIN_TEXT : "the proxy opens no tunnel",
+            refusal);
+    }
     switch ((int)code) {
+    case CURLE_COULDNT_RESOLVE_PROXY:
+        return lq_management_fail(management, LQ_LOST,
+                                  "the proxy's host name cannot be resolved");
     case CURLE_OUT_OF_MEMORY:
         return LQ_NOMEM;
     case CURLE_COULDNT_RESOLVE_HOST:

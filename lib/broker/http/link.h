@@ -2,37 +2,40 @@
 #ifndef LQ_BROKER_HTTP_LINK_H
 #define LQ_BROKER_HTTP_LINK_H
 
-#include "broker/http/curl.h"
 #include "broker/http/management.h"
 
+#include <curl/curl.h>
 #include <stdint.h>
 
 #define LQ_BODY_MAX_BYTES ((size_t)256 * 1024 * 1024)
 #define LQ_WHOLE_MILLIS 3600000U /* in which an answer must be complete */
+#define LQ_PROXY_LOGIN_TEXT                                                    \
+    "the proxy needs a valid user and password in its URL"
 
 /* An open management API. */
 struct lq_management {
     struct lq_diags *diags;
     const struct lq_management_settings *settings;
     struct lq_connection peer; /* with every default filled in */
-    struct lq_curl curl;
-    bool started; /* curl.global_init() was called */
+    bool started;              /* curl_global_init() was called */
     CURL *easy;
     struct curl_slist *headers;     /* of a request without a body */
     struct curl_slist *put_headers; /* of one with a body */
     const char *name;  /* "management API URL (vhost 'V', user 'U')" */
     const char *base;  /* "http://HOST:PORT/PREFIX/api/", without user */
+    const char *proxy; /* "http://HOST:PORT", without user; "": none */
     uint64_t deadline; /* of the whole run: lq_now_millis() or LQ_NEVER */
     char error[CURL_ERROR_SIZE]; /* of the last request */
+    bool answered; /* a request has succeeded, so the API is at this URL */
     /* the current answer */
     const struct lilyq_sink *sink; /* for a document; NULL: the body has it */
     size_t got;                    /* bytes of the answer */
     char *body;
     size_t length;
     size_t capacity;
-    uint64_t asked;     /* when its request began: lq_now_millis() */
-    uint64_t measured;  /* when its speed was last measured */
-    curl_off_t counted; /* bytes of the body by then */
+    uint64_t asked;      /* when its request began: lq_now_millis() */
+    uint64_t progressed; /* when a byte of a body last came or went */
+    curl_off_t counted;  /* bytes of both bodies by then */
     bool too_slow;
     bool too_large;
     bool out_of_memory;
@@ -45,10 +48,29 @@ enum lq_status lq_management_set_up(struct lq_management *management) LQ_CHECK;
 /* setup.c: whether this type of a content, if it has one, is JSON. */
 bool lq_management_is_json(const char *type);
 
+/* retry.c: whether an HTTP status asks the client to try again later. */
+bool lq_http_is_transient(long status);
+
+/* The attempts at one request. */
+struct lq_http_retry {
+    uint64_t begun; /* lq_now_millis() */
+    unsigned count; /* of the pauses so far */
+};
+
+/*
+ * retry.c: pauses after a transient answer. False if there is no time left for
+ * another attempt, or if the run is stopped.
+ */
+bool lq_management_back_off(const struct lq_management *management,
+                            struct lq_http_retry *retry);
+
 /* error.c: reports "NAME: ..." and returns `status`. */
 enum lq_status lq_management_fail(const struct lq_management *management,
                                   enum lq_status status, const char *format,
                                   ...) __attribute__((format(printf, 3, 4)));
+
+/* error.c: the status with which the proxy refused CONNECT, or 0. */
+long lq_management_tunnel_refusal(const struct lq_management *management);
 
 /* error.c: reports why a request came to nothing. */
 enum lq_status lq_management_failed(struct lq_management *management,

@@ -22,8 +22,7 @@ static long time_left(const struct lq_management *management)
 
 static CURLcode ask(struct lq_management *management, const char *url)
 {
-    const struct lq_curl *const curl = &management->curl;
-    CURLcode code = curl->easy_setopt(management->easy, CURLOPT_URL, url);
+    CURLcode code = curl_easy_setopt(management->easy, CURLOPT_URL, url);
 
     if (management->diags->arena->failed) {
         return CURLE_OUT_OF_MEMORY; /* what is asked may lack a name */
@@ -32,20 +31,20 @@ static CURLcode ask(struct lq_management *management, const char *url)
     management->length = 0;
     management->error[0] = '\0';
     management->asked = lq_now_millis();
-    management->measured = management->asked;
+    management->progressed = management->asked;
     management->counted = 0;
     management->too_slow = false;
     management->too_large = false;
     management->out_of_memory = false;
     management->stopped = false;
     if (!code) {
-        code = curl->easy_setopt(management->easy, CURLOPT_TIMEOUT_MS,
-                                 time_left(management));
+        code = curl_easy_setopt(management->easy, CURLOPT_TIMEOUT_MS,
+                                time_left(management));
     }
     if (management->deadline != LQ_NEVER && !time_left(management)) {
         return CURLE_OPERATION_TIMEDOUT;
     }
-    return code ? code : curl->easy_perform(management->easy);
+    return code ? code : curl_easy_perform(management->easy);
 }
 
 static const char *keep(const struct lq_management *management,
@@ -57,15 +56,13 @@ static const char *keep(const struct lq_management *management,
 static enum lq_status describe(const struct lq_management *management,
                                struct lq_response *out)
 {
-    const struct lq_curl *const curl = &management->curl;
     char *type = NULL;
     char *location = NULL;
     long status = 0;
 
-    if (curl->easy_getinfo(management->easy, CURLINFO_RESPONSE_CODE, &status) ||
-        curl->easy_getinfo(management->easy, CURLINFO_CONTENT_TYPE, &type) ||
-        curl->easy_getinfo(management->easy, CURLINFO_REDIRECT_URL,
-                           &location)) {
+    if (curl_easy_getinfo(management->easy, CURLINFO_RESPONSE_CODE, &status) ||
+        curl_easy_getinfo(management->easy, CURLINFO_CONTENT_TYPE, &type) ||
+        curl_easy_getinfo(management->easy, CURLINFO_REDIRECT_URL, &location)) {
         return LQ_NOMEM;
     }
     out->status = (int)status;
@@ -91,6 +88,81 @@ enum lq_status lq_management_get(struct lq_management *management,
     return lq_management_pass(management, path, NULL, out);
 }
 
+/* An error of the API is short; anything longer is another server's page. */
+#define ERROR_MAX_BYTES 65536
+
+/* A string of the API's error document, printable; "" if there is none. */
+static const char *error_member(const struct lq_management *management,
+                                const struct lq_response *response,
+                                const char *key)
+{
+    struct lq_arena *const arena = management->diags->arena;
+    const struct lq_node *node = NULL;
+    struct lq_diags unheard;
+    enum lq_status status = LQ_INVALID;
+
+    lq_diags_init(&unheard, arena);
+    if (response->length <= ERROR_MAX_BYTES) {
+        status = lq_response_read(response, &unheard, &node);
+    }
+    lq_arena_note(arena, status);
+    node = status == LQ_OK ? lq_node_member(node, key) : NULL;
+    return node && node->kind == LQ_NODE_STRING
+               ? keep(management, lq_node_text(node))
+               : "";
+}
+
+/* Whether a 503 is the broker's verdict, which no proxy words like this. */
+static bool is_failed_health_check(const struct lq_management *management,
+                                   const struct lq_response *response)
+{
+    return response->status == 503 && strstr(response->url, "/api/health/") &&
+           lq_str_equal(error_member(management, response, "status"), "failed");
+}
+
+/* Sends a request until its answer is not transient. */
+static enum lq_status ask_until_answered(struct lq_management *management,
+                                         const char *url,
+                                         struct lq_response *out)
+{
+    struct lq_http_retry retry = {.begun = lq_now_millis()};
+    long status = 0;
+
+    do {
+        const CURLcode code = ask(management, url);
+
+        if (!code && describe(management, out) != LQ_OK) {
+            return LQ_NOMEM;
+        }
+        status = code ? lq_management_tunnel_refusal(management) : out->status;
+        if (!lq_http_is_transient(status) ||
+            (!code && is_failed_health_check(management, out))) {
+            management->answered |= status / 100 == 2;
+            return code ? lq_management_failed(management, code) : LQ_OK;
+        }
+    } while (lq_management_back_off(management, &retry));
+    return lq_management_fail(
+        management, LQ_LOST, "the API or a proxy %s (%ld), after %s",
+        status == 429 ? "limits the rate of requests" : "is unavailable",
+        status, lq_counted(management->diags->arena, retry.count, "attempt"));
+}
+
+/*
+ * Whether a name in the path is "." or "..". The broker's web server resolves
+ * these even when they are encoded, and would answer about something else.
+ */
+static bool has_dot_segment(const char *path)
+{
+    for (const char *at = strchr(path, '/'); at; at = strchr(at + 1, '/')) {
+        const size_t length = strcspn(at + 1, "/?");
+
+        if (length > 0 && strncmp(at + 1, "%2E%2E", length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum lq_status lq_management_pass(struct lq_management *management,
                                   const char *path,
                                   const struct lilyq_sink *sink,
@@ -98,51 +170,52 @@ enum lq_status lq_management_pass(struct lq_management *management,
 {
     const char *const url =
         lq_format(management->diags->arena, "%s%s", management->base, path);
-    CURLcode code = CURLE_OK;
 
     *out = (struct lq_response){.url = lq_management_url(management, path)};
     management->sink = sink;
-    code = ask(management, url);
-    return code ? lq_management_failed(management, code)
-                : describe(management, out);
+    if (has_dot_segment(path)) {
+        return lq_management_fail(
+            management, LQ_REFUSED,
+            "a virtual host or queue named '.' or '..' cannot be addressed in "
+            "a URL path, only over AMQP");
+    }
+    return ask_until_answered(management, url, out);
 }
 
 /* Gives the next request a method and a body. */
 static CURLcode begin(const struct lq_management *management,
                       const char *method, const char *body)
 {
-    const struct lq_curl *const curl = &management->curl;
     CURL *const easy = management->easy;
-    CURLcode code = curl->easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE,
-                                      (curl_off_t)strlen(body));
+    CURLcode code = curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE,
+                                     (curl_off_t)strlen(body));
 
     if (!code) {
-        code = curl->easy_setopt(easy, CURLOPT_POSTFIELDS, body);
+        code = curl_easy_setopt(easy, CURLOPT_POSTFIELDS, body);
     }
     if (!code) {
-        code = curl->easy_setopt(easy, CURLOPT_CUSTOMREQUEST, method);
+        code = curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, method);
     }
     return code ? code
-                : curl->easy_setopt(easy, CURLOPT_HTTPHEADER,
-                                    management->put_headers);
+                : curl_easy_setopt(easy, CURLOPT_HTTPHEADER,
+                                   management->put_headers);
 }
 
 /* Leaves the requests after that without them. */
 static CURLcode end(const struct lq_management *management)
 {
-    const struct lq_curl *const curl = &management->curl;
     CURL *const easy = management->easy;
-    CURLcode code = curl->easy_setopt(easy, CURLOPT_POSTFIELDS, (char *)NULL);
+    CURLcode code = curl_easy_setopt(easy, CURLOPT_POSTFIELDS, (char *)NULL);
 
     if (!code) {
-        code = curl->easy_setopt(easy, CURLOPT_HTTPGET, 1L);
+        code = curl_easy_setopt(easy, CURLOPT_HTTPGET, 1L);
     }
     if (!code) {
-        code = curl->easy_setopt(easy, CURLOPT_CUSTOMREQUEST, (char *)NULL);
+        code = curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, (char *)NULL);
     }
     return code ? code
-                : curl->easy_setopt(easy, CURLOPT_HTTPHEADER,
-                                    management->headers);
+                : curl_easy_setopt(easy, CURLOPT_HTTPHEADER,
+                                   management->headers);
 }
 
 /* Sends a request with a method and a body. */
@@ -192,6 +265,16 @@ static const char *url_host(const char *host, struct lq_arena *arena)
                 : lq_format(arena, "[%s]", host);
 }
 
+/* "http://HOST:PORT"; "" without a host. */
+static const char *origin_of(const struct lq_connection *peer,
+                             struct lq_arena *arena)
+{
+    return peer->host
+               ? lq_format(arena, "%s://%s:%u", peer->tls ? "https" : "http",
+                           url_host(peer->host, arena), peer->port)
+               : "";
+}
+
 /* Finds where requests go, and the name that begins messages. */
 static void name_peer(struct lq_management *management)
 {
@@ -199,14 +282,16 @@ static void name_peer(struct lq_management *management)
     struct lq_arena *const arena = management->diags->arena;
     const char *const prefix = management->settings->prefix;
     const char *const quote = peer->username ? "'" : "";
-    const char *const root = lq_format(
-        arena, "%s://%s:%u%s", peer->tls ? "https" : "http",
-        url_host(peer->host, arena), peer->port, prefix ? prefix : "");
+    const char *const root =
+        lq_format(arena, "%s%s", origin_of(peer, arena), prefix ? prefix : "");
 
     management->base = lq_format(arena, "%s/api/", root);
+    management->proxy = origin_of(&management->settings->proxy, arena);
     management->name = lq_format(
-        arena, "management API %s (vhost '%s', user %s%s%s)", root, peer->vhost,
-        quote, peer->username ? peer->username : "of the certificate", quote);
+        arena, "management API %s%s%s (vhost '%s', user %s%s%s)", root,
+        *management->proxy ? " through proxy " : "", management->proxy,
+        peer->vhost, quote,
+        peer->username ? peer->username : "of the certificate", quote);
 }
 
 /* Whether a host name may stand in a URL as it is. */
@@ -255,17 +340,18 @@ static enum lq_status check(const struct lq_management *management)
 
 static enum lq_status start(struct lq_management *management)
 {
+    const struct lq_connection *const proxy = &management->settings->proxy;
     const struct lq_login login = {management->peer.username,
                                    management->peer.password};
     enum lq_status status = LQ_OK;
 
     lq_diags_hide(management->diags, &login);
+    if (proxy->password) {
+        lq_diags_hide(management->diags,
+                      &(struct lq_login){proxy->username, proxy->password});
+    }
     name_peer(management);
     status = check(management);
-    if (status == LQ_OK) {
-        status =
-            lq_curl_load(LQ_CURL_LIBRARY, management->diags, &management->curl);
-    }
     return status == LQ_OK ? lq_management_set_up(management) : status;
 }
 
@@ -310,13 +396,13 @@ void lq_management_close(struct lq_management *management)
     free(management->body);
     management->body = NULL;
     if (management->easy) {
-        management->curl.easy_cleanup(management->easy);
+        curl_easy_cleanup(management->easy);
         management->easy = NULL;
     }
     if (management->started) {
-        management->curl.slist_free_all(management->headers);
-        management->curl.slist_free_all(management->put_headers);
-        management->curl.global_cleanup();
+        curl_slist_free_all(management->headers);
+        curl_slist_free_all(management->put_headers);
+        curl_global_cleanup();
         management->started = false;
     }
 }
@@ -332,49 +418,21 @@ enum lq_status lq_response_read(const struct lq_response *response,
     return lq_json_read(&source, &all, diags, out);
 }
 
-/* An error of the API is short; anything longer is another server's page. */
-#define REASON_MAX_BYTES 65536
-
-/* The "reason" that the API gives, printable, or NULL without one. */
-static enum lq_status find_reason(const struct lq_management *management,
-                                  const struct lq_response *response,
-                                  const char **out)
-{
-    struct lq_arena *const arena = management->diags->arena;
-    const struct lq_node *node = NULL;
-    struct lq_diags unheard;
-    enum lq_status status = LQ_INVALID;
-
-    *out = NULL;
-    lq_diags_init(&unheard, arena);
-    if (response->length <= REASON_MAX_BYTES) {
-        status = lq_response_read(response, &unheard, &node);
-    }
-    if (status != LQ_OK) {
-        return status == LQ_NOMEM ? LQ_NOMEM : LQ_OK;
-    }
-    node = lq_node_member(node, "reason");
-    if (!node || node->kind != LQ_NODE_STRING) {
-        return LQ_OK;
-    }
-    *out = lq_printable(arena, lq_node_text(node), strlen(lq_node_text(node)));
-    return LQ_OK;
-}
-
 static enum lq_status redirected(const struct lq_management *management,
                                  const struct lq_response *response)
 {
-    return lq_management_fail(management, LQ_REFUSED,
-                              "it redirects%s%s%s, which is not followed (%d)",
-                              response->location ? " to '" : "",
-                              response->location ? response->location : "",
-                              response->location ? "'" : "", response->status);
+    return lq_management_fail(
+        management, LQ_REFUSED,
+        "the server redirects%s%s%s, which is not followed (%d)",
+        response->location ? " to '" : "",
+        response->location ? response->location : "",
+        response->location ? "'" : "", response->status);
 }
 
 /* What a status means; the reason follows it. */
 static const char *status_words(int status, const char *reason)
 {
-    if (status == 400 && reason && strstr(reason, "vhost_not_found")) {
+    if (status == 400 && strstr(reason, "vhost_not_found")) {
         return "there is no such virtual host";
     }
     switch (status) {
@@ -382,11 +440,13 @@ static const char *status_words(int status, const char *reason)
     case 403:
         return "access is refused";
     case 404:
-        return reason ? "there is no such virtual host, or this user may not "
-                        "use it"
-                      : "there is no management API";
+        return *reason ? "there is no such virtual host, or this user may not "
+                         "use it"
+                       : "there is no management API";
+    case 407:
+        return LQ_PROXY_LOGIN_TEXT;
     default:
-        return status >= 500 ? "it failed" : "it refuses";
+        return status >= 500 ? "the request failed" : "the request is refused";
     }
 }
 
@@ -395,8 +455,23 @@ bool lq_management_denies(const struct lq_response *response)
     return response->status == 401 || response->status == 403;
 }
 
+/*
+ * Whether a 404 is about the API's own path. RabbitMQ words that like a missing
+ * virtual host, so this asks for something that every user may read.
+ */
+static bool is_wrong_prefix(struct lq_management *management)
+{
+    struct lq_response response = {.status = 0};
+
+    management->sink = NULL;
+    return !management->answered &&
+           !ask(management, lq_format(management->diags->arena, "%swhoami",
+                                      management->base)) &&
+           describe(management, &response) == LQ_OK && response.status == 404;
+}
+
 /* Reports that a request was not granted. */
-static enum lq_status refused(const struct lq_management *management,
+static enum lq_status refused(struct lq_management *management,
                               const struct lq_response *response)
 {
     const int status = response->status;
@@ -405,15 +480,19 @@ static enum lq_status refused(const struct lq_management *management,
     if (status >= 300 && status < 400) {
         return redirected(management, response);
     }
-    if (find_reason(management, response, &reason) != LQ_OK) {
-        return LQ_NOMEM;
+    reason = error_member(management, response, "reason");
+    if (status == 404 && is_wrong_prefix(management)) {
+        return lq_management_fail(
+            management, LQ_REFUSED,
+            "there is no management API at this path (404): the URL must end "
+            "in the broker's management.path_prefix, if it has one");
     }
     return lq_management_fail(management, status >= 500 ? LQ_LOST : LQ_REFUSED,
                               "%s%s%s (%d)", status_words(status, reason),
-                              reason ? ": " : "", reason ? reason : "", status);
+                              *reason ? ": " : "", reason, status);
 }
 
-enum lq_status lq_management_expect(const struct lq_management *management,
+enum lq_status lq_management_expect(struct lq_management *management,
                                     const struct lq_response *response)
 {
     if (response->status != 200) {
@@ -421,13 +500,14 @@ enum lq_status lq_management_expect(const struct lq_management *management,
     }
     return lq_management_is_json(response->type)
                ? LQ_OK
-               : lq_management_fail(management, LQ_REFUSED,
-                                    "it answers with %s, not JSON: this is no "
-                                    "management API",
-                                    response->type);
+               : lq_management_fail(
+                     management, LQ_REFUSED,
+                     "the server answers with %s, not JSON: this is no "
+                     "management API",
+                     response->type);
 }
 
-enum lq_status lq_management_accept(const struct lq_management *management,
+enum lq_status lq_management_accept(struct lq_management *management,
                                     const struct lq_response *response)
 {
     return response->status >= 200 && response->status < 300

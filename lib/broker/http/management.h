@@ -12,11 +12,12 @@
 /*
  * How to connect to a management API. The defaults of `peer` are those of AMQP
  * except the port: 80, or 443 with TLS, as for any URL. The virtual host serves
- * messages only. No proxy is used, whatever the environment says.
+ * messages only. The environment's proxy variables do not count.
  */
 struct lq_management_settings {
     struct lq_connection peer;
-    const char *prefix; /* of "/api", encoded as in a URL; NULL: "" */
+    const char *prefix;         /* of "/api", encoded as in a URL; NULL: "" */
+    struct lq_connection proxy; /* an HTTP proxy; no host: none */
     /* Asked about once a second; true ends a request. May be NULL. */
     bool (*stop)(void *data);
     void *data; /* for `stop` */
@@ -32,6 +33,10 @@ enum lq_status
 lq_management_url_parse(const char *text, struct lq_diags *diags,
                         struct lq_management_settings *out) LQ_CHECK;
 
+/* The same for a proxy, whose URL has no path. Sets all of `out`. */
+enum lq_status lq_proxy_url_parse(const char *text, struct lq_diags *diags,
+                                  struct lq_connection *out) LQ_CHECK;
+
 /* Fills in the default of everything that is not set. */
 void lq_management_settle(struct lq_management_settings *settings);
 
@@ -40,9 +45,8 @@ struct lq_management;
 /*
  * Gets ready, but does not connect yet; the timeout of the whole run starts
  * here. The settings must outlive it. LQ_OK, LQ_INVALID (settings), LQ_IO
- * (libcurl cannot be loaded) or LQ_NOMEM; the caller closes what it opened.
- * libcurl stays loaded; if it is older than 7.84, no other thread may use it
- * meanwhile.
+ * (libcurl lacks a feature) or LQ_NOMEM; the caller closes what it opened.
+ * If libcurl is older than 7.84, no other thread may use it meanwhile.
  */
 enum lq_status lq_management_open(const struct lq_management_settings *settings,
                                   struct lq_diags *diags,
@@ -72,6 +76,9 @@ struct lq_response {
  * Otherwise an error says why: LQ_LOST (not reached, timed out, broken off:
  * trying again may help), LQ_REFUSED (certificate, no HTTP, over 256 MiB,
  * stopped), LQ_INVALID (certificate files) or LQ_NOMEM.
+ *
+ * A 429, 502 or 503 is retried, and is LQ_LOST if it lasts. The only 503 that a
+ * caller sees is the broker's own answer to a health check that fails.
  */
 enum lq_status lq_management_get(struct lq_management *management,
                                  const char *path,
@@ -98,7 +105,7 @@ enum lq_status lq_management_put(struct lq_management *management,
                                  const char *path, const char *body,
                                  struct lq_response *out) LQ_CHECK;
 
-/* The same by POST. */
+/* The same by POST, for a request that is safe to repeat. */
 enum lq_status lq_management_post(struct lq_management *management,
                                   const char *path, const char *body,
                                   struct lq_response *out) LQ_CHECK;
@@ -113,16 +120,16 @@ enum lq_status lq_management_delete(struct lq_management *management,
  * otherwise as lq_management_expect().
  */
 enum lq_status
-lq_management_accept(const struct lq_management *management,
+lq_management_accept(struct lq_management *management,
                      const struct lq_response *response) LQ_CHECK;
 
 /*
  * LQ_OK for a response of status 200 with JSON in it; otherwise reports what is
  * wrong, in the API's own words if it has any: LQ_REFUSED, LQ_LOST for a server
- * that fails, or LQ_NOMEM.
+ * that fails, or LQ_NOMEM. To explain a 404 it may send a request of its own.
  */
 enum lq_status
-lq_management_expect(const struct lq_management *management,
+lq_management_expect(struct lq_management *management,
                      const struct lq_response *response) LQ_CHECK;
 
 /*

@@ -1,43 +1,6 @@
-#include "broker/http/curl.h"
 #include "broker/http/management.h"
 
 #include "../plan/fixture.h"
-
-static void loads_every_function(void **state)
-{
-    struct fixture *const fixture = *state;
-    struct lq_curl curl;
-
-    memset(&curl, 0, sizeof(curl));
-    assert_int_equal(lq_curl_load(LQ_CURL_LIBRARY, &fixture->diags, &curl),
-                     LQ_OK);
-    assert_non_null(curl.global_init);
-    assert_non_null(curl.slist_free_all);
-    assert_string_equal(curl.easy_strerror(CURLE_OK), "No error");
-}
-
-static void says_that_there_is_no_libcurl(void **state)
-{
-    struct fixture *const fixture = *state;
-    struct lq_curl curl;
-
-    assert_int_equal(lq_curl_load("libabsent.so.4", &fixture->diags, &curl),
-                     LQ_IO);
-    assert_one_reported(
-        fixture, "cannot load libcurl, which reads the management API (Debian "
-                 "has it in the package libcurl4): libabsent.so.4: cannot open "
-                 "shared object file: No such file or directory");
-}
-
-static void says_that_a_library_is_another_one(void **state)
-{
-    struct fixture *const fixture = *state;
-    struct lq_curl curl;
-
-    assert_int_equal(lq_curl_load("libm.so.6", &fixture->diags, &curl), LQ_IO);
-    assert_non_null(strstr(lq_diags_at(&fixture->diags, 0)->text,
-                           "undefined symbol: curl_global_init"));
-}
 
 /* Opens and closes again; what is said, or "" when it opens. */
 static const char *open_with(struct fixture *fixture,
@@ -146,9 +109,6 @@ static void tells_denials_from_other_answers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(loads_every_function),
-        TEST(says_that_there_is_no_libcurl),
-        TEST(says_that_a_library_is_another_one),
         TEST(opens_without_connecting),
         TEST(refuses_settings_that_cannot_work),
         TEST(survives_any_failed_allocation_while_opening),

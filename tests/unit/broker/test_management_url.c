@@ -36,7 +36,9 @@ static void reads_every_part(void **state)
         {"https://h/rabbit/", "h", 0, NULL, NULL, "/rabbit", true},
         {"https://h/a/b%2Fc/api//", "h", 0, NULL, NULL, "/a/b%2Fc", true},
         {"https://h/myapi", "h", 0, NULL, NULL, "/myapi", true},
-        {"http://", NULL, 0, NULL, NULL, "", false},
+        {"http://", "localhost", 0, NULL, NULL, "", false},
+        {"http://u:p@:15672", "localhost", 15672, "u", "p", "", false},
+        {"http://u:a;b:c,d@my_host:", "my_host", 0, "u", "a;b:c,d", "", false},
     };
     struct fixture *const fixture = *state;
 
