@@ -6,9 +6,15 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define PASSWORD_VARIABLE "LILYQ_PASSWORD"
 #define MANAGEMENT_VARIABLE "LILYQ_MANAGEMENT_URL"
+#define URL_VARIABLE "LILYQ_URL"
+
+/* Variables that applications read, and that may not be meant for lilyq. */
+static const char *const application_variables[] = {"RABBITMQ_URL", "AMQP_URL",
+                                                    NULL};
 
 /* A file to connect with. */
 #define FILE_OPTION(name_, help_)                                              \
@@ -51,9 +57,18 @@ const struct option_row option_management_url = {
     .metavar = "URL",
     .help =
         "check the broker through its management API, as http[s]://host:port"};
-static const struct option_row tls_ca_option =
-    FILE_OPTION("tls-ca-cert-file",
-                "PEM file of the authorities to trust instead of the system's");
+static const struct option_row proxy_option = {
+    .name = "proxy",
+    .kind = OPTION_TEXT,
+    .metavar = "URL",
+    .help = "HTTP proxy to the management API, as http[s]://host:port"};
+static const struct option_row tls_ca_option = {
+    .name = "tls-ca-cert-file",
+    .alias = "tls-ca-file",
+    .kind = OPTION_FILE,
+    .metavar = "FILE",
+    .help = "PEM file of the authorities to trust instead of the system's; "
+            "also --tls-ca-file"};
 static const struct option_row tls_cert_option = FILE_OPTION(
     "tls-cert-file", "PEM file of the certificate to present to the broker");
 static const struct option_row tls_key_option =
@@ -78,6 +93,7 @@ const struct option_row *const connection_options[] = {
     &username_option,
     &password_file_option,
     &option_management_url,
+    &proxy_option,
     &tls_ca_option,
     &tls_cert_option,
     &tls_key_option,
@@ -93,6 +109,7 @@ const struct option_row *const connection_only_options[] = {
     &url_option,
     &username_option,
     &password_file_option,
+    &proxy_option,
     &tls_ca_option,
     &tls_cert_option,
     &tls_key_option,
@@ -115,6 +132,9 @@ struct search {
     const char *source;            /* what to call that in messages */
     const char *management_source; /* the same of the management URL */
     const char *vhost_source;      /* [broker], if the vhost is from there */
+    const char *environment;       /* named by '--env' or LILYQ_ENV, or NULL */
+    struct lilyq_setting file_url; /* of that environment, or of [broker] */
+    struct lilyq_setting file_vhost;
     bool only_looks; /* the run needs no AMQP if there is a management API */
 };
 
@@ -161,50 +181,254 @@ static enum exit_code find_broker(const struct search *search, const char *key,
     return secret_resolve(search->invocation, &setting, out);
 }
 
-static enum exit_code find_url_text(struct search *search, const char **out)
+/* Finds what the files say about the broker, without following references. */
+static enum exit_code find_in_files(struct search *search)
 {
-    static const char *const variables[] = {"LILYQ_URL", "RABBITMQ_URL",
-                                            "AMQP_URL"};
-    enum exit_code code = EXIT_DONE;
+    struct invocation *const invocation = search->invocation;
+    const enum exit_code code =
+        input_setting(invocation, "url", &search->file_url);
 
-    *out = option_text(search->invocation, &url_option);
-    search->origin = FROM_OPTION;
-    search->source = "--url";
-    for (size_t i = 0; !*out && i < 3; ++i) {
-        *out = variable(variables[i]);
-        search->origin = FROM_ENVIRONMENT;
-        search->source = variables[i];
+    search->environment = option_text(invocation, &option_env);
+    if (!search->environment &&
+        option_applies(invocation->command, &option_env)) {
+        search->environment = variable("LILYQ_ENV");
     }
-    if (*out) {
-        return EXIT_DONE;
+    return code == EXIT_DONE
+               ? input_setting(invocation, "vhost", &search->file_vhost)
+               : code;
+}
+
+/* Where a named environment has its URL, or else its vhost; NULL: nowhere. */
+static const char *environment_place(const struct search *search)
+{
+    if (!search->environment) {
+        return NULL;
     }
-    search->origin = FROM_DEFAULT;
-    search->source = "the default URL";
-    code = find_broker(search, "url", out, &search->source);
-    if (*out) {
-        search->origin = FROM_FILE;
+    return search->file_url.place ? search->file_url.place
+                                  : search->file_vhost.place;
+}
+
+/* An application's URL, unless the named environment itself refers to it. */
+static const char *application_url(const struct search *search,
+                                   const char *name)
+{
+    const struct lilyq_setting *const url = &search->file_url;
+
+    return search->environment && url->kind == LILYQ_SETTING_VARIABLE &&
+                   lq_str_equal(url->text, name)
+               ? NULL
+               : variable(name);
+}
+
+/* The URL of '--url' or LILYQ_URL, which win over everything; or NULL. */
+static const char *find_own_url(struct search *search)
+{
+    const char *url = option_text(search->invocation, &url_option);
+
+    search->origin = url ? FROM_OPTION : FROM_ENVIRONMENT;
+    search->source = url ? "--url" : URL_VARIABLE;
+    if (!url) {
+        url = variable(URL_VARIABLE);
+    }
+    if (url && environment_place(search)) {
+        report_note(&search->invocation->reporter,
+                    "%s overrides environment '%s' (%s)", search->source,
+                    words_shown(search->invocation->arena, search->environment),
+                    environment_place(search));
+    }
+    return url;
+}
+
+/* The URL of the files; `*out` stays NULL for the default one. */
+static enum exit_code find_file_url(struct search *search, const char **out)
+{
+    const struct lilyq_setting *const url = &search->file_url;
+
+    search->origin = url->place ? FROM_FILE : FROM_DEFAULT;
+    search->source = url->place ? url->place : "the default URL";
+    return secret_resolve(search->invocation, url, out);
+}
+
+/*
+ * The URLs without their parameters, which do not change where they lead. A '?'
+ * before an '@' is in a password, and stays to be refused.
+ */
+static const char *without_parameters(struct lq_arena *arena, const char *urls)
+{
+    const char *kept = "";
+
+    for (const char *at = strchr(urls, '?'); at && at[strcspn(at, "@,")] != '@';
+         at = strchr(urls, '?')) {
+        kept = lq_format(arena, "%s%.*s", kept, (int)(at - urls), urls);
+        urls = at + strcspn(at, ",");
+    }
+    return lq_format(arena, "%s%s", kept, urls);
+}
+
+/* Finds the addresses and vhost of a URL (NULL: the default); shows nothing. */
+static enum lilyq_status locate(const struct search *search, const char *url,
+                                const char *source, struct lilyq_target *out)
+{
+    const struct invocation *const invocation = search->invocation;
+    struct lilyq_connection connection = {
+        .vhost = option_text(invocation, &option_vhost),
+        .username = "",
+        .password = ""};
+    const enum lilyq_status status =
+        lilyq_read_url(invocation->run,
+                       url ? without_parameters(invocation->arena, url) : NULL,
+                       source, &connection.read_url);
+
+    *out = (struct lilyq_target){.addresses = "", .vhost = "/"};
+    return status == LILYQ_OK ? lilyq_resolve(invocation->run, &connection, out)
+                              : status;
+}
+
+/* Takes the first "host:port" from a list; localhost has one spelling. */
+static const char *take_address(struct lq_arena *arena, const char **list)
+{
+    static const char loopback[] = "127.0.0.1:";
+    const size_t length = strcspn(*list, ",");
+    const char *const address = lq_strndup(arena, *list, length);
+
+    *list += length + strspn(*list + length, ", ");
+    return strncmp(address, loopback, strlen(loopback)) == 0
+               ? lq_format(arena, "localhost:%s", address + strlen(loopback))
+               : address;
+}
+
+/* Whether each address of `some` is among `all`. */
+static bool are_among(struct lq_arena *arena, const char *some, const char *all)
+{
+    bool found = true;
+
+    while (found && *some) {
+        const char *const address = take_address(arena, &some);
+
+        found = false;
+        for (const char *rest = all; !found && *rest;) {
+            found = strcasecmp(address, take_address(arena, &rest)) == 0;
+        }
+    }
+    return found;
+}
+
+/* Finds the addresses and vhost that the named environment has. */
+static enum exit_code locate_environment(const struct search *search,
+                                         struct lilyq_target *out)
+{
+    struct invocation *const invocation = search->invocation;
+    const char *url = NULL;
+    enum exit_code code = secret_resolve(invocation, &search->file_url, &url);
+
+    if (code == EXIT_DONE) {
+        code = input_conclude(invocation,
+                              locate(search, url, search->file_url.place, out));
+    }
+    if (code == EXIT_DONE && search->file_vhost.place &&
+        !option_text(invocation, &option_vhost)) {
+        code = secret_resolve(invocation, &search->file_vhost, &out->vhost);
     }
     return code;
 }
 
-static enum exit_code find_url(struct search *search)
+/* Refuses an application's variable that leads away from the environment. */
+static enum exit_code check_variable(const struct search *search,
+                                     const char *name)
 {
-    const char *url = NULL;
-    enum exit_code code = find_url_text(search, &url);
+    struct invocation *const invocation = search->invocation;
+    struct lq_arena *const arena = invocation->arena;
+    struct lilyq_target wanted;
+    struct lilyq_target given;
+    enum exit_code code = locate_environment(search, &wanted);
 
     if (code == EXIT_DONE) {
-        code = input_conclude(search->invocation,
-                              lilyq_read_url(search->invocation->run, url,
-                                             search->source,
-                                             &search->found->read_url));
+        code = input_conclude(invocation,
+                              locate(search, variable(name), name, &given));
     }
-    if (code == EXIT_DONE && search->origin == FROM_OPTION &&
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    if (!search->file_url.place) {
+        wanted.addresses = given.addresses;
+    }
+    if (lq_str_equal(given.vhost, wanted.vhost) &&
+        are_among(arena, given.addresses, wanted.addresses)) {
+        return arena->failed ? command_out_of_memory(invocation) : EXIT_DONE;
+    }
+    report_error(&invocation->reporter,
+                 "%s contradicts environment '%s'; nothing was done", name,
+                 words_shown(arena, search->environment));
+    report_error(&invocation->reporter, "%s: %s vhost '%s'", name,
+                 given.addresses, words_shown(arena, given.vhost));
+    report_error(&invocation->reporter, "%s: %s vhost '%s'",
+                 environment_place(search), wanted.addresses,
+                 words_shown(arena, wanted.vhost));
+    report_error(&invocation->reporter,
+                 "unset %s, or choose the broker with '--url' or " URL_VARIABLE,
+                 name);
+    return EXIT_INVALID;
+}
+
+static enum exit_code find_url_text(struct search *search, const char **out)
+{
+    enum exit_code code = EXIT_DONE;
+
+    *out = find_own_url(search);
+    if (*out) {
+        return EXIT_DONE;
+    }
+    for (const char *const *name = application_variables;
+         code == EXIT_DONE && *name; ++name) {
+        const char *const url = application_url(search, *name);
+
+        if (url && environment_place(search)) {
+            code = check_variable(search, *name);
+        }
+        if (url && !*out) {
+            *out = url;
+            search->source = *name;
+        }
+    }
+    return *out ? code : find_file_url(search, out);
+}
+
+/* Shows the library's new problems as notes, since the run continues. */
+static void note_problems(struct invocation *invocation)
+{
+    while (invocation->shown < lilyq_problem_count(invocation->run)) {
+        const struct lilyq_problem *const problem =
+            lilyq_problem_at(invocation->run, invocation->shown++);
+
+        report_note(&invocation->reporter, "%s%s%s",
+                    problem->file ? problem->file : "",
+                    problem->file ? ": " : "", problem->text);
+    }
+}
+
+static enum exit_code find_url(struct search *search)
+{
+    struct invocation *const invocation = search->invocation;
+    const char *url = NULL;
+    const enum exit_code code = find_url_text(search, &url);
+    enum lilyq_status status = LILYQ_OK;
+
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    status = lilyq_read_url(invocation->run, url, search->source,
+                            &search->found->read_url);
+    if (status != LILYQ_OK) {
+        return input_conclude(invocation, status);
+    }
+    note_problems(invocation);
+    if (search->origin == FROM_OPTION &&
         search->found->read_url->has_password) {
-        report_warning(&search->invocation->reporter,
+        report_warning(&invocation->reporter,
                        "other users of this machine can see the password in "
                        "'--url': use '--password-file' or " PASSWORD_VARIABLE);
     }
-    return code;
+    return EXIT_DONE;
 }
 
 static enum exit_code find_vhost(struct search *search)
@@ -262,13 +486,12 @@ static enum exit_code find_password(struct search *search)
                : code;
 }
 
-/* The variable, unless a URL from elsewhere names another broker. */
+/* The variable, unless '--url' names what may be another broker. */
 static const char *find_variable(const struct search *search)
 {
     const char *const value = variable(MANAGEMENT_VARIABLE);
 
-    if (value &&
-        (search->origin == FROM_OPTION || search->origin == FROM_FILE)) {
+    if (value && search->origin == FROM_OPTION) {
         report_note(&search->invocation->reporter,
                     MANAGEMENT_VARIABLE " does not apply to the URL of %s; "
                                         "'--management-url' does",
@@ -276,6 +499,21 @@ static const char *find_variable(const struct search *search)
         return NULL;
     }
     return value;
+}
+
+/* Says so if the variable replaces the management API of the files. */
+static enum exit_code note_overridden(const struct search *search)
+{
+    struct lilyq_setting setting;
+    const enum exit_code code =
+        input_setting(search->invocation, "management_url", &setting);
+
+    if (code == EXIT_DONE && setting.place &&
+        !lq_str_equal(setting.text, MANAGEMENT_VARIABLE)) {
+        report_note(&search->invocation->reporter,
+                    MANAGEMENT_VARIABLE " overrides %s", setting.place);
+    }
+    return code;
 }
 
 static enum exit_code find_management_text(struct search *search,
@@ -286,6 +524,9 @@ static enum exit_code find_management_text(struct search *search,
     if (!*out) {
         *out = find_variable(search);
         search->management_source = MANAGEMENT_VARIABLE;
+        if (*out && search->origin == FROM_FILE) {
+            return note_overridden(search);
+        }
     }
     return *out || !broker_counts(search)
                ? EXIT_DONE
@@ -326,6 +567,29 @@ static enum exit_code find_management(struct search *search)
     return EXIT_DONE;
 }
 
+static enum exit_code find_proxy(struct search *search)
+{
+    struct invocation *const invocation = search->invocation;
+    const struct lilyq_url **const api = &search->found->read_management_url;
+    const char *url = option_text(invocation, &proxy_option);
+    const char *source = "--proxy";
+    enum exit_code code = EXIT_DONE;
+
+    if (url && strchr(url, '@')) {
+        report_warning(&invocation->reporter,
+                       "other users of this machine can see the password in "
+                       "'--proxy': use [broker] 'proxy = ${env:NAME}'");
+    }
+    if (!url && *api && broker_counts(search)) {
+        code = find_broker(search, "proxy", &url, &source);
+    }
+    return code == EXIT_DONE && url
+               ? input_conclude(
+                     invocation,
+                     lilyq_read_proxy_url(invocation->run, url, source, api))
+               : code;
+}
+
 /* Names the keys of [broker] that a URL from elsewhere leaves without effect.
  */
 static enum exit_code note_unused(struct search *search)
@@ -340,10 +604,14 @@ static enum exit_code note_unused(struct search *search)
         {"username", &username_option, found->username != NULL},
         {"management_url", &option_management_url,
          found->read_management_url != NULL},
+        {"proxy", &proxy_option,
+         !found->read_management_url ||
+             option_text(search->invocation, &proxy_option)},
     };
     enum exit_code code = EXIT_DONE;
 
-    for (size_t i = 0; code == EXIT_DONE && !broker_counts(search) && i < 3;
+    for (size_t i = 0; code == EXIT_DONE && !broker_counts(search) &&
+                       i < sizeof(keys) / sizeof(*keys);
          ++i) {
         struct lilyq_setting setting;
 
@@ -516,8 +784,8 @@ static enum exit_code find(struct invocation *invocation, bool only_looks,
                            struct target *out)
 {
     static enum exit_code (*const steps[])(struct search *) = {
-        find_url,      find_vhost,  find_user, find_management,
-        find_password, note_unused, find_tls};
+        find_in_files, find_url,      find_vhost,  find_user, find_management,
+        find_proxy,    find_password, note_unused, find_tls};
     struct search search = {.invocation = invocation,
                             .found = &out->connection,
                             .only_looks = only_looks};
@@ -548,32 +816,119 @@ enum exit_code connection_find_view(struct invocation *invocation,
     return find(invocation, true, out);
 }
 
+static void note_vhost(const struct search *search, const char *vhost,
+                       const char *source)
+{
+    report_note(&search->invocation->reporter, "vhost '%s', from %s",
+                words_shown(search->invocation->arena, vhost), source);
+}
+
+static enum exit_code vhost_of_url(const struct search *search, const char *url,
+                                   const char **out)
+{
+    struct lilyq_target target;
+    const enum exit_code code = input_conclude(
+        search->invocation, locate(search, url, search->source, &target));
+
+    *out = target.vhost;
+    if (code == EXIT_DONE && search->origin != FROM_DEFAULT) {
+        note_vhost(search, *out, search->source);
+    }
+    return code;
+}
+
+/*
+ * The vhost of the first application's variable that has a valid URL, or NULL.
+ * Sets `*assumed` if it skips one that has not.
+ */
+static const char *vhost_of_application(const struct search *search,
+                                        bool *assumed)
+{
+    for (const char *const *name = application_variables; *name; ++name) {
+        const char *const url = application_url(search, *name);
+        struct lilyq_target target;
+
+        if (url && environment_place(search)) {
+            report_note(
+                &search->invocation->reporter,
+                "%s does not apply to environment '%s'", *name,
+                words_shown(search->invocation->arena, search->environment));
+        } else if (url && locate(search, url, *name, &target) == LILYQ_OK) {
+            note_vhost(search, target.vhost, *name);
+            return target.vhost;
+        } else if (url) {
+            note_problems(search->invocation);
+            *assumed = true;
+        }
+    }
+    return NULL;
+}
+
+/* Whether a setting has a value. Sets `*assumed` if its reference has none. */
+static bool is_available(const struct search *search,
+                         const struct lilyq_setting *setting, bool *assumed)
+{
+    if (!secret_is_missing(setting)) {
+        return setting->kind != LILYQ_SETTING_ABSENT;
+    }
+    report_note(&search->invocation->reporter, "%s: '%s' %s", setting->place,
+                words_shown(search->invocation->arena, setting->text),
+                setting->kind == LILYQ_SETTING_FILE
+                    ? "is empty or cannot be read"
+                    : "is not set");
+    *assumed = true;
+    return false;
+}
+
+static enum exit_code vhost_of_files(struct search *search, bool *assumed,
+                                     const char **out)
+{
+    const char *url = NULL;
+    enum exit_code code = EXIT_DONE;
+
+    if (is_available(search, &search->file_vhost, assumed)) {
+        code = secret_resolve(search->invocation, &search->file_vhost, out);
+        if (code == EXIT_DONE) {
+            note_vhost(search, *out, search->file_vhost.place);
+        }
+        return code;
+    }
+    search->origin = FROM_DEFAULT;
+    if (is_available(search, &search->file_url, assumed)) {
+        code = find_file_url(search, &url);
+    }
+    return code == EXIT_DONE ? vhost_of_url(search, url, out) : code;
+}
+
 enum exit_code connection_vhost(struct invocation *invocation,
                                 const struct option_row *option,
                                 const char **out)
 {
-    struct lilyq_connection found = {.url = NULL};
-    struct search search = {.invocation = invocation, .found = &found};
-    struct lilyq_target target = {.vhost = NULL};
+    struct search search = {.invocation = invocation};
+    const char *url = NULL;
+    bool assumed = false;
     enum exit_code code = EXIT_DONE;
 
     *out = option_text(invocation, option);
     if (*out) {
         return EXIT_DONE;
     }
-    code = find_url(&search);
-    if (code == EXIT_DONE) {
-        code = find_vhost(&search);
+    code = find_in_files(&search);
+    if (code != EXIT_DONE) {
+        return code;
     }
-    if (code == EXIT_DONE) {
-        code = resolve(&search, &target);
+    url = find_own_url(&search);
+    if (url) {
+        return vhost_of_url(&search, url, out);
     }
-    if (code == EXIT_DONE &&
-        (search.vhost_source || search.origin != FROM_DEFAULT)) {
-        report_note(&invocation->reporter, "vhost '%s', from %s",
-                    words_shown(invocation->arena, target.vhost),
-                    search.vhost_source ? search.vhost_source : search.source);
+    *out = vhost_of_application(&search, &assumed);
+    if (!*out) {
+        code = vhost_of_files(&search, &assumed, out);
     }
-    *out = target.vhost;
+    if (code == EXIT_DONE && assumed) {
+        report_warning(&invocation->reporter,
+                       "assuming vhost '%s'; '--%s' names another",
+                       words_shown(invocation->arena, *out), option->name);
+    }
     return code;
 }

@@ -282,13 +282,14 @@ static enum exit_code read_value(struct invocation *invocation,
 struct grammar {
     const struct option_row *rows[OPTION_MAX];
     size_t count;
-    char letters[2 * OPTION_MAX + 4]; /* "+:", letters, colons */
-    struct option longs[OPTION_MAX + 1];
+    char letters[2 * OPTION_MAX + 4];        /* "+:", letters, colons */
+    struct option longs[2 * OPTION_MAX + 1]; /* names, then aliases */
 };
 
 static void fill_grammar(struct grammar *grammar, const struct command *command)
 {
     char *letter = grammar->letters;
+    size_t aliases = 0;
 
     grammar->count = options_of(command, grammar->rows);
     if (!command || command->operands == OPERAND_VERB) {
@@ -303,6 +304,13 @@ static void fill_grammar(struct grammar *grammar, const struct command *command)
             .name = row->name,
             .has_arg = is_flag ? no_argument : required_argument,
             .val = LONG_BASE + (int)i};
+        if (row->alias) {
+            struct option *const alias =
+                &grammar->longs[grammar->count + aliases++];
+
+            *alias = grammar->longs[i];
+            alias->name = row->alias;
+        }
         if (row->letter) {
             *letter++ = row->letter;
             if (!is_flag) {

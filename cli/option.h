@@ -39,6 +39,7 @@ enum option_kind {
  */
 struct option_row {
     const char *name;           /* without the dashes */
+    const char *alias;          /* a second name, or NULL */
     const char *metavar;        /* NULL for a flag */
     const char *const *choices; /* OPTION_CHOICE(S): NULL-terminated */
     const char *preset;         /* shown as the default, or NULL */

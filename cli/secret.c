@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -130,6 +131,21 @@ enum exit_code secret_resolve(const struct invocation *invocation,
     }
     *out = setting->text;
     return EXIT_DONE;
+}
+
+bool secret_is_missing(const struct lilyq_setting *setting)
+{
+    struct stat file;
+
+    if (setting->kind == LILYQ_SETTING_VARIABLE) {
+        const char *const value = getenv(setting->text);
+
+        return !value || !*value;
+    }
+    return setting->kind == LILYQ_SETTING_FILE &&
+           (access(setting->text, R_OK) != 0 ||
+            stat(setting->text, &file) != 0 || S_ISDIR(file.st_mode) ||
+            (S_ISREG(file.st_mode) && file.st_size == 0));
 }
 
 /* Those that would leave a terminal without echo. */

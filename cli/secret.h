@@ -17,6 +17,10 @@ enum exit_code secret_resolve(const struct invocation *invocation,
                               const struct lilyq_setting *setting,
                               const char **out);
 
+/* Whether the variable or file that a setting refers to is unset or unusable.
+ */
+bool secret_is_missing(const struct lilyq_setting *setting);
+
 /*
  * Asks the person at the terminal, and does not show what is typed. NULL if
  * standard input or standard error is no terminal, or nothing is typed.
