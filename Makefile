@@ -57,7 +57,7 @@ say =
 endif
 
 .DELETE_ON_ERROR:
-.PHONY: all clean demo help
+.PHONY: all clean demo deps help
 
 PRODUCTS = $(addprefix $(BUILD)/,lilyq liblilyq.a $(LINK_NAME) lilyq.pc)
 
@@ -68,10 +68,14 @@ help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.* ## \(.*\)/  \1\t\2/p' Makefile .mk/*.mk | \
 		expand -t 18
 
-demo: ## install what the build needs, build, plan the sample
-	.mk/packages $(BUILD_PACKAGES)
-	$(MAKE) -j$(JOBS) all
-	.mk/demo $(BUILD)/lilyq
+deps: ## install the packages that the build needs
+	@.mk/packages $(BUILD_PACKAGES)
+
+demo: ## build, then plan, apply and diff on a throwaway RabbitMQ
+	@.mk/packages $(DEMO_PACKAGES)
+	@echo 'Building lilyq'
+	@$(MAKE) -s -j$(JOBS) all >/dev/null
+	@.mk/demo $(BUILD)/lilyq
 
 $(BUILD)/obj/%.o: %.c Makefile
 	@mkdir -p $(@D)

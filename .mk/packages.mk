@@ -3,6 +3,7 @@
 
 BUILD_PACKAGES := gcc libc6-dev make pkgconf libinih-dev librabbitmq-dev \
 	libjansson-dev libssl-dev libcurl4-openssl-dev libpcre2-dev
+DEMO_PACKAGES := $(BUILD_PACKAGES) rabbitmq-server curl openssl
 TEST_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev rabbitmq-server amqp-tools \
 	ca-certificates clang curl openssl graphviz jq libclang-rt-dev lld locales-all mandoc \
 	librsvg2-bin prometheus python3-jsonschema python3-pika shellcheck zsh fish

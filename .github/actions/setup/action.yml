@@ -8,6 +8,6 @@ runs:
       run: |
         cd "$GITHUB_ACTION_PATH/../../.."
         .mk/packages make
-        make demo
-        make install PREFIX="$RUNNER_TEMP/lilyq"
+        make deps
+        make -j"$(nproc)" install PREFIX="$RUNNER_TEMP/lilyq"
         echo "$RUNNER_TEMP/lilyq/bin" >>"$GITHUB_PATH"

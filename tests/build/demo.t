@@ -1,0 +1,21 @@
+#!/bin/bash
+#
+# The README's first command, without its installation and build.
+
+. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+. "$root/tests/broker/node.sh"
+
+node_installed || skip_all 'rabbitmq-server is not installed'
+
+mkdir scratch
+run env TMPDIR="$tmp/scratch" LILYQ_ENV=production \
+    sh -c '"$@" 2>&1' - "$root/.mk/demo" "$lilyq"
+exits 0 "the demo succeeds, whatever the user's settings are"
+like "$out" 'lilyq plan.*lilyq apply.*lilyq diff.*in sync.*lilyq diff.*drift: 2 missing' \
+    'it plans, applies, and compares before and after a change'
+ok 'in two screens' test "$(wc -l <"$out_file")" -le 48
+is "$(ls -A scratch)" '' 'it leaves no file'
+port=$(grep -m 1 -oE '127\.0\.0\.1:[0-9]+' "$out_file" | head -n 1)
+not_ok 'and no broker' node_listening "${port#*:}"
+
+done_testing
