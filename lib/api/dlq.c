@@ -89,24 +89,25 @@ static enum lq_status scan_all(const struct listing *listing, bool *declined)
 {
     struct lilyq *const run = listing->run;
     struct lq_look look = {
-        .desk = {.settings = listing->connection,
-                 .hooks = listing->hooks,
-                 .diags = &run->diags,
-                 .spend_delivery = listing->options->spend_delivery},
+        .session = {.settings = listing->connection,
+                    .hooks = listing->hooks,
+                    .diags = &run->diags,
+                    .spend_delivery = listing->options->spend_delivery},
         .limit = listing->options->scan,
     };
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < run->stocks.count && status == LQ_OK; ++i) {
         if (run->stocks.rows[i].ready.value > 0) {
-            status = look.desk.consumer ? LQ_OK : lq_desk_open(&look.desk);
+            status =
+                look.session.consumer ? LQ_OK : lq_session_open(&look.session);
             if (status == LQ_OK) {
                 status = scan(run, &look, &run->stocks.rows[i]);
             }
         }
     }
-    lq_desk_close(&look.desk);
-    *declined = look.desk.refused > 0;
+    lq_session_close(&look.session);
+    *declined = look.session.refused > 0;
     return status;
 }
 

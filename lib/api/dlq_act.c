@@ -13,11 +13,11 @@ static enum lq_status act(struct lilyq *run,
     enum lq_status status = LQ_OK;
 
     *job->report = (struct lilyq_dlq_report){.ending = LILYQ_DLQ_UNTOUCHED};
-    job->desk.settings = connection;
-    job->desk.diags = &run->diags;
-    job->desk.spend_delivery = job->options->spend_delivery;
-    if (!job->desk.hooks) {
-        job->desk.hooks = &no_hooks;
+    job->session.settings = connection;
+    job->session.diags = &run->diags;
+    job->session.spend_delivery = job->options->spend_delivery;
+    if (!job->session.hooks) {
+        job->session.hooks = &no_hooks;
     }
     if (!run->topology) {
         return lq_error(&run->diags, NULL, "there is no plan to work with");
@@ -40,7 +40,7 @@ enum lilyq_status lilyq_dlq_replay(struct lilyq *run,
     const size_t first = run->diags.items.count;
     struct lq_dlq_job job = {.verb = LQ_VERB_REPLAY,
                              .options = options,
-                             .desk = {.hooks = hooks},
+                             .session = {.hooks = hooks},
                              .report = out};
 
     return lq_session_end(run, first, act(run, connection, &job));
@@ -55,7 +55,7 @@ enum lilyq_status lilyq_dlq_discard(struct lilyq *run,
     const size_t first = run->diags.items.count;
     struct lq_dlq_job job = {.verb = LQ_VERB_DISCARD,
                              .options = options,
-                             .desk = {.hooks = hooks},
+                             .session = {.hooks = hooks},
                              .report = out};
 
     return lq_session_end(run, first, act(run, connection, &job));
@@ -89,7 +89,7 @@ enum lilyq_status lilyq_dlq_restore(struct lilyq *run,
     struct lilyq_dlq_options named = *options;
     struct lq_dlq_job job = {.verb = LQ_VERB_RESTORE,
                              .options = &named,
-                             .desk = {.hooks = hooks},
+                             .session = {.hooks = hooks},
                              .report = out};
     enum lq_status status =
         lq_source_open(&job.source, options->source, &run->diags);

@@ -18,8 +18,8 @@ static enum lq_status begin(struct lilyq *run,
     }
     look->limit = options->letters.limit;
     look->bodiless = options->without_bodies;
-    look->desk.spend_delivery = options->spend_delivery;
-    look->desk.diags = &run->diags;
+    look->session.spend_delivery = options->spend_delivery;
+    look->session.diags = &run->diags;
     return status;
 }
 
@@ -32,16 +32,16 @@ static void sum_up(struct lilyq *run, const struct lq_look *look,
                    struct lilyq_look *out)
 {
     *out = (struct lilyq_look){
-        .source = look->desk.address ? look->desk.address : "",
-        .vhost = shown(run, look->desk.carrying.vhost),
+        .source = look->session.address ? look->session.address : "",
+        .vhost = shown(run, look->session.connection.vhost),
         .dead_letter_queue = shown(run, look->logical->dead_letter_queue),
-        .ready = look->desk.letters.ready,
-        .looked = look->hold.looked,
+        .ready = look->queue.stats.ready,
+        .looked = look->browse.looked,
         .chosen = lq_look_count(look),
         .refused = look->refused,
         .undated = look->select.undated,
         .deleted = look->doomed,
-        .declined = look->desk.refused > 0,
+        .declined = look->session.refused > 0,
     };
 }
 
@@ -71,8 +71,8 @@ enum lilyq_status lilyq_dlq_look(struct lilyq *run,
         status = begin(run, options, run->look);
     }
     if (status == LQ_OK) {
-        run->look->desk.settings = connection;
-        run->look->desk.hooks = hooks ? hooks : &no_hooks;
+        run->look->session.settings = connection;
+        run->look->session.hooks = hooks ? hooks : &no_hooks;
         status = lq_look_run(run->look);
         sum_up(run, run->look, out);
     }

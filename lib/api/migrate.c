@@ -66,7 +66,7 @@ static enum lq_status derive(struct lq_steps_job *job)
 {
     struct lq_renewal *const renewal = job->data;
     struct lq_renew_case about = {.plan = job->run->topology,
-                                  .live = &job->desk.live};
+                                  .live = &job->session.live};
     enum lq_status found = choose(job, &about.chosen);
     enum lq_status asked = LQ_OK;
 
@@ -80,23 +80,23 @@ static enum lq_status derive(struct lq_steps_job *job)
     job->report->extras = count_extras(&renewal->extras);
     found = check(job, &about, renewal);
     if (renewal->replaced.count > 0 && found != LQ_NOMEM) {
-        asked = lq_renewal_ask(&job->desk, renewal);
+        asked = lq_renewal_ask(&job->session, renewal);
     }
     if (asked != LQ_OK) {
         return asked;
     }
-    return found == LQ_OK && job->desk.refused > 0 ? LQ_REFUSED : found;
+    return found == LQ_OK && job->session.refused > 0 ? LQ_REFUSED : found;
 }
 
 static enum lq_status lock(struct lq_steps_job *job)
 {
     const char *const actor = job->options->actor;
     const enum lq_status status =
-        job->options->no_lock
-            ? LQ_OK
-            : lq_renewal_lock(&job->desk, job->data, actor ? actor : "lilyq");
+        job->options->no_lock ? LQ_OK
+                              : lq_renewal_lock(&job->session, job->data,
+                                                actor ? actor : "lilyq");
 
-    return status == LQ_OK && job->desk.refused > 0 ? LQ_REFUSED : status;
+    return status == LQ_OK && job->session.refused > 0 ? LQ_REFUSED : status;
 }
 
 /*
@@ -110,7 +110,7 @@ static const struct lq_queue *last_declared(const struct lq_replaced *item)
 }
 
 /* Declares once more what a broker that was killed has forgotten. */
-static enum lq_status restore(struct lq_desk *desk,
+static enum lq_status restore(struct lq_session *session,
                               const struct lq_renewal *renewal)
 {
     struct lq_replaced *const *const items = renewal->replaced.items;
@@ -119,19 +119,19 @@ static enum lq_status restore(struct lq_desk *desk,
     bool renewed = false;
 
     for (size_t i = 0; i < renewal->replaced.count && status == LQ_OK; ++i) {
-        status = lq_leader_restore(desk, last_declared(items[i]), &renewed);
+        status = lq_leader_restore(session, last_declared(items[i]), &renewed);
     }
     for (size_t i = 0; i < renewal->unbound.count && status == LQ_OK; ++i) {
-        status = lq_leader_restore(desk, unbound[i], &renewed);
+        status = lq_leader_restore(session, unbound[i], &renewed);
     }
-    return status == LQ_OK && renewed ? lq_leader_settle(desk) : status;
+    return status == LQ_OK && renewed ? lq_leader_settle(session) : status;
 }
 
 static enum lq_status begin(struct lq_steps_job *job)
 {
     const enum lq_status status = lock(job);
 
-    return status == LQ_OK ? restore(&job->desk, job->data) : status;
+    return status == LQ_OK ? restore(&job->session, job->data) : status;
 }
 
 enum lilyq_status lilyq_migrate(struct lilyq *run,

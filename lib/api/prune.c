@@ -16,15 +16,15 @@ static enum lq_status count_messages(struct lq_steps_job *job,
         const struct lq_step *const step = lq_step_at(steps, i);
         struct lq_live_queue *const queue =
             step->kind == LQ_STEP_DELETE_QUEUE
-                ? lq_live_queue(&job->desk.live, step->name)
+                ? lq_live_queue(&job->session.live, step->name)
                 : NULL;
-        struct lq_tray tray;
+        struct lq_queue_stats stats;
 
         if (queue) {
-            status = lq_desk_ask(&job->desk, queue->name, &tray);
+            status = lq_queue_stats_read(&job->session, queue->name, &stats);
             queue->counted = status == LQ_OK;
-            queue->messages = tray.ready;
-            queue->consumers = tray.consumers;
+            queue->messages = stats.ready;
+            queue->consumers = stats.consumers;
         }
     }
     return status;
@@ -50,7 +50,7 @@ static enum lq_status plan(struct lq_steps_job *job,
 static enum lq_status derive(struct lq_steps_job *job)
 {
     struct lq_prune_case about = {.plan = job->run->topology,
-                                  .live = &job->desk.live,
+                                  .live = &job->session.live,
                                   .moves_letters = job->options->move_letters};
     enum lq_status status =
         job->options->against
@@ -79,11 +79,11 @@ static enum lq_status lock(struct lq_steps_job *job)
 
         if (step->kind == LQ_STEP_DELETE_QUEUE &&
             step->role == LQ_ROLE_DEAD_LETTER && !job->options->no_lock) {
-            status = lq_letters_lock(&job->desk, step->name,
+            status = lq_letters_lock(&job->session, step->name,
                                      actor ? actor : "lilyq");
         }
     }
-    return status == LQ_OK && job->desk.refused > 0 ? LQ_REFUSED : status;
+    return status == LQ_OK && job->session.refused > 0 ? LQ_REFUSED : status;
 }
 
 enum lilyq_status lilyq_prune(struct lilyq *run,

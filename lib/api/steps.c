@@ -10,7 +10,7 @@
 /* Connects, and learns what is live. */
 static enum lq_status open_desk(struct lq_steps_job *job)
 {
-    struct lq_desk *const desk = &job->desk;
+    struct lq_session *const session = &job->session;
     enum lq_status status = LQ_OK;
 
     if (!job->run->topology) {
@@ -23,16 +23,16 @@ static enum lq_status open_desk(struct lq_steps_job *job)
                         "the management API is needed to see what is live: "
                         "give its URL with '--management-url'");
     }
-    desk->settings = job->connection;
-    desk->hooks = job->hooks;
-    desk->diags = &job->run->diags;
-    desk->figures = true;
-    status = lq_desk_open(desk);
+    session->settings = job->connection;
+    session->hooks = job->hooks;
+    session->diags = &job->run->diags;
+    session->figures = true;
+    status = lq_session_open(session);
     if (status == LQ_OK) {
-        job->report->broker = desk->address;
+        job->report->broker = session->address;
         job->report->vhost =
-            lq_printable(&job->run->arena, desk->carrying.vhost,
-                         strlen(desk->carrying.vhost));
+            lq_printable(&job->run->arena, session->connection.vhost,
+                         strlen(session->connection.vhost));
     }
     return status;
 }
@@ -44,9 +44,9 @@ static void keep(struct lq_steps_job *job)
     job->report->least_millis = lq_steps_least_millis(&job->steps);
     job->run->steps =
         (struct lq_steps_document){.command = job->command,
-                                   .source = job->desk.live.source,
-                                   .vhost = job->desk.live.vhost,
-                                   .version = job->desk.live.version,
+                                   .source = job->session.live.source,
+                                   .vhost = job->session.live.vhost,
+                                   .version = job->session.live.version,
                                    .steps = job->steps};
 }
 
@@ -76,7 +76,7 @@ static enum lq_status compare(struct lq_steps_job *job)
 static enum lq_status walk(struct lq_steps_job *job)
 {
     struct lilyq_steps_report *const report = job->report;
-    struct lq_walk walk = {.desk = &job->desk,
+    struct lq_walk walk = {.session = &job->session,
                            .steps = &job->steps,
                            .wait_millis = job->options->wait_millis};
     const enum lq_status status = lq_walk(&walk);
@@ -109,7 +109,7 @@ static enum lq_status take(struct lq_steps_job *job)
     if (status == LQ_OK && job->begin) {
         status = job->begin(job);
     }
-    if (status == LQ_REFUSED && !lq_desk_is_stopped(&job->desk)) {
+    if (status == LQ_REFUSED && !lq_session_is_cancelled(&job->session)) {
         job->report->ending = LILYQ_STEPS_REFUSED;
     }
     return status == LQ_OK ? walk(job) : status;
@@ -130,7 +130,7 @@ enum lq_status lq_steps_job_run(struct lq_steps_job *job)
     if (status == LQ_OK) {
         status = take(job);
     }
-    lq_desk_close(&job->desk);
+    lq_session_close(&job->session);
     job->report->millis = lq_now_millis() - began;
     job->run->steps.report = *job->report;
     return status;

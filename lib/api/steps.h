@@ -3,8 +3,8 @@
 #define LQ_API_STEPS_H
 
 #include "api/session.h"
-#include "dlq/desk.h"
 #include "migrate/step.h"
+#include "transfer/depth.h"
 
 struct lq_steps_job {
     /* the caller sets these; the rest is zeroed at first */
@@ -15,14 +15,14 @@ struct lq_steps_job {
     const struct lilyq_hooks *hooks;           /* the same */
     struct lilyq_steps_report *report;
     /*
-     * Derives `steps` from what the desk sees. LQ_OK; LQ_REFUSED, with errors,
-     * when something is in their way; LQ_INVALID; LQ_LOST; LQ_NOMEM.
+     * Derives `steps` from what the session sees. LQ_OK; LQ_REFUSED, with
+     * errors, when something is in their way; LQ_INVALID; LQ_LOST; LQ_NOMEM.
      */
     enum lq_status (*derive)(struct lq_steps_job *job);
     /* Called before the first step: the same. May be NULL. */
     enum lq_status (*begin)(struct lq_steps_job *job);
     void *data; /* of the caller, for both */
-    struct lq_desk desk;
+    struct lq_session session;
     struct lq_steps steps;
 };
 

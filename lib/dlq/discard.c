@@ -5,7 +5,7 @@ static enum lq_status prove(struct lq_discard *discard)
 {
     struct lq_answer answer;
     const enum lq_status status =
-        lq_consumer_sync(discard->tasks->hold->desk->consumer, &answer);
+        lq_consumer_sync(discard->tasks->browse->session->consumer, &answer);
 
     return status == LQ_OK && answer.kind != LQ_DONE ? LQ_REFUSED : status;
 }
@@ -64,12 +64,13 @@ static enum lilyq_dlq_stop stop_of(enum lq_status status)
 
 enum lq_status lq_discard_run(struct lq_discard *discard)
 {
-    const struct lilyq_hooks *const hooks = discard->tasks->hold->desk->hooks;
+    const struct lilyq_hooks *const hooks =
+        discard->tasks->browse->session->hooks;
     const size_t count = discard->tasks->count;
     enum lq_status status = LQ_OK;
 
     while (status == LQ_OK && discard->done < count) {
-        if (lq_desk_is_stopped(discard->tasks->hold->desk)) {
+        if (lq_session_is_cancelled(discard->tasks->browse->session)) {
             discard->stop = LILYQ_DLQ_STOPPED;
             break;
         }

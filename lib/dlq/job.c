@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "dlq/discard.h"
 #include "dlq/preflight.h"
+#include "dlq/queue.h"
 #include "dlq/replay.h"
 #include "letter/digest.h"
 
@@ -18,7 +19,7 @@
 
 static const char *shown(const struct lq_dlq_job *job, const char *name)
 {
-    return lq_printable(job->desk.diags->arena, name, strlen(name));
+    return lq_printable(job->session.diags->arena, name, strlen(name));
 }
 
 static size_t window_of(const struct lq_dlq_job *job)
@@ -70,8 +71,8 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     job->worn += letter.replays >= (int64_t)max_replays_of(job);
     job->named += lq_replay_names(&job->how, &letter);
     job->bytes += message->body.length;
-    *out = limit > 0 && job->hold.chosen.count + 1 >= limit ? LQ_CHOICE_ENOUGH
-                                                            : LQ_CHOICE_TAKE;
+    *out = limit > 0 && job->browse.chosen.count + 1 >= limit ? LQ_CHOICE_ENOUGH
+                                                              : LQ_CHOICE_TAKE;
     return lq_arena_status(&job->scratch, LQ_OK);
 }
 
@@ -99,7 +100,7 @@ static enum lq_status choose_again(void *data, const struct lq_message *message,
         stays = !is_fit(job, &letter) && job->options->skip_refused;
         job->bytes += stays ? 0 : message->body.length;
     }
-    slot = stays ? NULL : lq_array_push(&job->noted, job->desk.diags->arena);
+    slot = stays ? NULL : lq_array_push(&job->noted, job->session.diags->arena);
     if (slot) {
         *slot = noted;
         *out = LQ_CHOICE_TAKE;
@@ -122,7 +123,7 @@ static enum lq_status want_again(void *data, const char *digest, bool *out)
     if (!*out) {
         return LQ_OK;
     }
-    slot = lq_array_push(&job->noted, job->desk.diags->arena);
+    slot = lq_array_push(&job->noted, job->session.diags->arena);
     if (!slot) {
         return LQ_NOMEM;
     }
@@ -135,7 +136,7 @@ static enum lq_status read_choice(struct lq_dlq_job *job)
 {
     static const struct lilyq_letters all;
     const struct lilyq_dlq_options *const options = job->options;
-    struct lq_diags *const diags = job->desk.diags;
+    struct lq_diags *const diags = job->session.diags;
     enum lq_status status = LQ_OK;
 
     if (!options->resume) {
@@ -154,7 +155,7 @@ static enum lq_status read_choice(struct lq_dlq_job *job)
 /* Reads the headers that mend each letter. */
 static enum lq_status read_mends(struct lq_dlq_job *job)
 {
-    struct lq_diags *const diags = job->desk.diags;
+    struct lq_diags *const diags = job->session.diags;
     const char *rest = job->options->set_headers;
     struct lq_array mends;
     enum lq_status status = LQ_OK;
@@ -174,9 +175,21 @@ static enum lq_status read_mends(struct lq_dlq_job *job)
     return status;
 }
 
+/* Counts again: the last holder of the lock may have requeued messages. */
+static enum lq_status lock(struct lq_dlq_job *job)
+{
+    const char *const actor = job->options->actor;
+    const enum lq_status status = lq_session_lock(
+        &job->session, job->queue.name, actor ? actor : "lilyq");
+
+    return status == LQ_OK ? lq_queue_stats_read(&job->session, job->queue.name,
+                                                 &job->queue.stats)
+                           : status;
+}
+
 static enum lq_status look(struct lq_dlq_job *job)
 {
-    struct lq_desk *const desk = &job->desk;
+    struct lq_session *const session = &job->session;
     const struct lilyq_dlq_options *const options = job->options;
     enum lq_status status = read_choice(job);
 
@@ -184,37 +197,39 @@ static enum lq_status look(struct lq_dlq_job *job)
         status = read_mends(job);
     }
     if (status == LQ_OK) {
-        status = lq_desk_open(desk);
+        status = lq_session_open(session);
     }
     if (status == LQ_OK) {
-        status = lq_desk_turn(desk, job->logical);
+        status = lq_dlq_open(session, job->logical, &job->queue);
     }
     if (status == LQ_OK && !options->no_lock) {
-        status = lq_desk_lock(desk, options->actor ? options->actor : "lilyq");
+        status = lock(job);
     }
     if (status == LQ_OK && options->resume) {
-        status = lq_resume_await(&job->resume, desk);
+        status = lq_resume_await(&job->resume, session, &job->queue);
     }
     if (status != LQ_OK) {
         return status;
     }
-    job->report->broker = desk->address;
-    job->report->vhost = shown(job, desk->carrying.vhost);
-    job->report->waiting = desk->letters.ready;
-    job->how.user = desk->carrying.username;
+    job->report->broker = session->address;
+    job->report->vhost = shown(job, session->connection.vhost);
+    job->report->waiting = job->queue.stats.ready;
+    job->how.user = session->connection.username;
     if (job->verb == LQ_VERB_RESTORE) {
-        job->hold.desk = desk;
-        job->hold.until = LQ_NEVER; /* nothing is held */
-        return lq_source_take(&job->source, &job->hold,
+        job->browse.session = session;
+        job->browse.queue = &job->queue;
+        job->browse.until = LQ_NEVER; /* nothing is held */
+        return lq_source_take(&job->source, &job->browse,
                               options->resume ? want_again : NULL, job);
     }
-    job->hold = (struct lq_hold){
-        .desk = desk,
+    job->browse = (struct lq_browse){
+        .session = session,
+        .queue = &job->queue,
         .choose = options->resume ? choose_again : choose,
         .data = job,
         .first = options->letters ? options->letters->limit : 0,
     };
-    return lq_hold_collect(&job->hold);
+    return lq_browse_collect(&job->browse);
 }
 
 static struct lq_pace pace_of(const struct lq_dlq_job *job)
@@ -228,22 +243,22 @@ static struct lq_pace pace_of(const struct lq_dlq_job *job)
         .canary_millis = job->report->retry_millis,
         .max_bounces = options->max_bounces > 0 ? options->max_bounces : 1,
         .wait_for_room = options->wait_for_room,
-        .until = job->hold.until,
+        .until = job->browse.until,
     };
 }
 
 static enum lq_status check_count(struct lq_dlq_job *job)
 {
     const size_t *const expected = job->options->expected;
-    const size_t count = job->hold.chosen.count;
+    const size_t count = job->browse.chosen.count;
 
     return !expected || *expected == count
                ? LQ_OK
-               : lq_desk_refuse(
-                     &job->desk,
+               : lq_session_refuse(
+                     &job->session,
                      "found %s instead of %zu: see what changed, "
                      "then use '--expect %zu'",
-                     lq_counted(job->desk.diags->arena, count, "letter"),
+                     lq_counted(job->session.diags->arena, count, "letter"),
                      *expected, count);
 }
 
@@ -253,7 +268,9 @@ static enum lq_status check(struct lq_dlq_job *job)
     const struct lilyq_dlq_options *const options = job->options;
     const struct lq_pace pace = pace_of(job);
     const struct lq_replay_load load = {
-        .letters = job->hold.chosen.count,
+        .entry = job->logical->entry,
+        .queue = &job->queue,
+        .letters = job->browse.chosen.count,
         .bytes = job->bytes,
         .refused = options->skip_refused ? 0 : job->refused,
         .reason = job->reason,
@@ -264,15 +281,15 @@ static enum lq_status check(struct lq_dlq_job *job)
         .allow_no_consumer = options->allow_no_consumer,
         .wait_for_room = options->wait_for_room,
         .paced = options->per_second > 0 || options->unpaced,
-        .millis = lq_pace_millis(&pace, job->hold.chosen.count),
+        .millis = lq_pace_millis(&pace, job->browse.chosen.count),
     };
     enum lq_status status = check_count(job);
 
     if (job->verb == LQ_VERB_REPLAY && load.letters > 0 &&
         (status == LQ_OK || status == LQ_REFUSED)) {
-        status = lq_replay_preflight(&job->desk, &load);
+        status = lq_replay_preflight(&job->session, &load);
     }
-    return status == LQ_OK && job->desk.refused > 0 ? LQ_REFUSED : status;
+    return status == LQ_OK && job->session.refused > 0 ? LQ_REFUSED : status;
 }
 
 /* Keeps the letters while somebody makes up their mind. */
@@ -281,17 +298,18 @@ static enum lq_status wait(struct lq_dlq_job *job)
     const struct timespec pause = {.tv_nsec = ASK_MILLIS * 1000000L};
 
     (void)nanosleep(&pause, NULL);
-    return lq_desk_is_stopped(&job->desk) ? LQ_REFUSED
-                                          : lq_hold_tend(&job->hold);
+    return lq_session_is_cancelled(&job->session)
+               ? LQ_REFUSED
+               : lq_browse_keepalive(&job->browse);
 }
 
 static enum lq_status ask(struct lq_dlq_job *job)
 {
-    const struct lilyq_hooks *const hooks = job->desk.hooks;
+    const struct lilyq_hooks *const hooks = job->session.hooks;
     const struct lq_pace pace = pace_of(job);
     const struct lilyq_intent intent = {
         .letters = job->report->chosen,
-        .others = job->hold.looked - job->report->chosen,
+        .others = job->browse.looked - job->report->chosen,
         .refused = job->report->refused,
         .from = job->report->from,
         .to = job->report->to,
@@ -342,20 +360,21 @@ static enum lq_status add_letters(struct lq_dlq_job *job)
 static enum lq_status record(struct lq_dlq_job *job)
 {
     /* those of a resumed run keep their numbers */
-    enum lq_status status = lq_tasks_list(
-        &job->tasks, &job->hold, job->options->resume ? job->noted.items : NULL,
-        job->desk.diags->arena);
+    enum lq_status status =
+        lq_tasks_list(&job->tasks, &job->browse,
+                      job->options->resume ? job->noted.items : NULL,
+                      job->session.diags->arena);
 
-    job->run.broker = job->desk.address;
-    job->run.vhost = job->desk.carrying.vhost;
-    job->run.broker_user = job->desk.carrying.username;
+    job->run.broker = job->session.address;
+    job->run.vhost = job->session.connection.vhost;
+    job->run.broker_user = job->session.connection.username;
     job->files.whole = job->verb == LQ_VERB_DISCARD;
     if (status == LQ_OK) {
         status = job->options->resume
                      ? lq_ledger_resume(&job->resume.past, &job->files,
-                                        job->desk.diags, &job->tasks.ledger)
-                     : lq_ledger_open(&job->run, &job->files, job->desk.diags,
-                                      &job->tasks.ledger);
+                                        job->session.diags, &job->tasks.ledger)
+                     : lq_ledger_open(&job->run, &job->files,
+                                      job->session.diags, &job->tasks.ledger);
     }
     if (status == LQ_OK) {
         job->report->journal = shown(job, job->files.journal);
@@ -380,7 +399,7 @@ static enum lq_status finish_moved(struct lq_dlq_job *job)
     tasks->count = 0;
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         if (lq_resume_is_moved(&job->resume, tasks->items[i].noted)) {
-            status = lq_hold_ack(&job->hold, tasks->items[i].held, 1);
+            status = lq_browse_ack(&job->browse, tasks->items[i].held, 1);
             ++job->report->done;
         } else {
             tasks->items[tasks->count++] = tasks->items[i];
@@ -389,15 +408,15 @@ static enum lq_status finish_moved(struct lq_dlq_job *job)
     return status;
 }
 
-static void take_counts(struct lq_dlq_job *job, const struct lq_move *move)
+static void take_counts(struct lq_dlq_job *job, const struct lq_mover *move)
 {
     struct lilyq_dlq_report *const report = job->report;
 
     report->stop = move->stop;
-    report->words = move->words;
-    report->done += move->counts.released;
+    report->words = move->reason;
+    report->done += move->counts.acked;
     report->doubtful = move->counts.doubtful;
-    report->doubled = move->counts.confirmed - move->counts.released;
+    report->doubled = move->counts.confirmed - move->counts.acked;
     report->bounces = move->counts.bounces;
 }
 
@@ -405,7 +424,7 @@ static enum lq_status replay(struct lq_dlq_job *job)
 {
     const struct lilyq_dlq_options *const options = job->options;
     struct lq_replay replay = {
-        .desk = &job->desk,
+        .session = &job->session,
         .tasks = &job->tasks,
         .how = &job->how,
         .restores = job->verb == LQ_VERB_RESTORE ? job->logical : NULL,
@@ -414,9 +433,6 @@ static enum lq_status replay(struct lq_dlq_job *job)
     const bool finishes = options->resume && job->verb == LQ_VERB_REPLAY;
     enum lq_status status = finishes ? finish_moved(job) : LQ_OK;
 
-    if (status == LQ_OK) {
-        status = lq_desk_publish(&job->desk);
-    }
     if (status == LQ_OK) {
         status = lq_replay_run(&replay);
         take_counts(job, &replay.move);
@@ -442,7 +458,8 @@ static enum lq_status discard(struct lq_dlq_job *job)
 static enum lq_status prove(struct lq_dlq_job *job)
 {
     struct lq_answer answer;
-    const enum lq_status status = lq_consumer_sync(job->desk.consumer, &answer);
+    const enum lq_status status =
+        lq_consumer_sync(job->session.consumer, &answer);
 
     if (status == LQ_OK && answer.kind == LQ_DONE) {
         return LQ_OK;
@@ -477,7 +494,7 @@ static enum lq_status decide(struct lq_dlq_job *job)
     struct lilyq_dlq_report *const report = job->report;
     enum lq_status status = LQ_OK;
 
-    report->chosen = job->hold.chosen.count;
+    report->chosen = job->browse.chosen.count;
     report->refused = job->options->skip_refused ? job->refused : 0;
     status = check(job);
     if (status != LQ_OK) {
@@ -502,7 +519,7 @@ static enum lq_status decide(struct lq_dlq_job *job)
 /* Where the record goes. */
 static void name_files(struct lq_dlq_job *job)
 {
-    struct lq_arena *const arena = job->desk.diags->arena;
+    struct lq_arena *const arena = job->session.diags->arena;
     const struct lilyq_dlq_options *const options = job->options;
     const char *const journal =
         options->resume ? options->resume
@@ -545,7 +562,7 @@ static void begin(struct lq_dlq_job *job)
     (void)lq_alloc(&job->scratch, 1);
     lq_array_init(&job->noted, sizeof(size_t));
     job->began = lq_now_millis();
-    job->run = lq_run_new(job->verb, job->logical, job->desk.diags->arena);
+    job->run = lq_run_new(job->verb, job->logical, job->session.diags->arena);
     job->how = (struct lq_replay_how){
         .exchange = job->logical->entry->exchange_name,
         .routing_key = job->logical->entry->routing_key,
@@ -561,10 +578,10 @@ static enum lq_status end(struct lq_dlq_job *job)
 {
     const enum lq_status closed = lq_ledger_close(job->tasks.ledger);
     const enum lq_status released =
-        job->hold.desk ? lq_hold_release(&job->hold) : LQ_OK;
+        job->browse.session ? lq_browse_requeue(&job->browse) : LQ_OK;
 
-    lq_hold_close(&job->hold);
-    lq_desk_close(&job->desk);
+    lq_browse_close(&job->browse);
+    lq_session_close(&job->session);
     lq_arena_free(&job->scratch);
     job->report->millis = lq_now_millis() - job->began;
     return closed == LQ_OK ? released : closed;
@@ -580,7 +597,8 @@ enum lq_status lq_dlq_job_run(struct lq_dlq_job *job)
     if (status == LQ_OK) {
         status = decide(job);
     }
-    if (job->desk.refused > 0 && job->report->ending == LILYQ_DLQ_UNTOUCHED) {
+    if (job->session.refused > 0 &&
+        job->report->ending == LILYQ_DLQ_UNTOUCHED) {
         job->report->ending = LILYQ_DLQ_REFUSED;
     }
     ended = end(job);

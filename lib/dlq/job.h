@@ -2,7 +2,6 @@
 #ifndef LQ_DLQ_JOB_H
 #define LQ_DLQ_JOB_H
 
-#include "dlq/desk.h"
 #include "dlq/resume.h"
 #include "dlq/run.h"
 #include "dlq/source.h"
@@ -10,6 +9,7 @@
 #include "letter/replay.h"
 #include "letter/select.h"
 #include "lilyq.h"
+#include "transfer/depth.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -19,13 +19,14 @@ struct lq_dlq_job {
     enum lq_verb verb; /* the caller sets the first five */
     const struct lq_logical *logical;
     const struct lilyq_dlq_options *options;
-    struct lq_desk desk; /* with what lq_desk_open() needs */
+    struct lq_session session; /* with what lq_session_open() needs */
     struct lilyq_dlq_report *report;
     struct lq_select select;
-    struct lq_source source; /* of a restore; the caller opens it */
-    struct lq_resume resume; /* of a resumed run */
-    struct lq_array noted;   /* size_t: its letters that are still there */
-    struct lq_hold hold;
+    struct lq_source source;    /* of a restore; the caller opens it */
+    struct lq_resume resume;    /* of a resumed run */
+    struct lq_array noted;      /* size_t: its letters that are still there */
+    struct lq_queue_info queue; /* the dead-letter queue */
+    struct lq_browse browse;
     struct lq_replay_how how;
     struct lq_run run;
     struct lq_ledger_files files;

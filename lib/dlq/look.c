@@ -1,5 +1,6 @@
 #include "dlq/look.h"
 
+#include "dlq/queue.h"
 #include "letter/replay.h"
 
 #define DELIVERY_COUNT "x-delivery-count"
@@ -15,11 +16,11 @@ static bool is_doomed(const struct lq_look *look,
     struct lq_field field;
     int64_t count = 0;
 
-    return look->desk.price.kind == LQ_PRICE_SPENT &&
-           look->desk.about.limit_known && headers.length > 0 &&
+    return look->queue.cost.kind == LQ_COST_SPENT &&
+           look->queue.rules.limit_known && headers.length > 0 &&
            lq_fields_find(headers, DELIVERY_COUNT, &field) &&
            lq_field_integer(&field, &count) &&
-           count >= look->desk.about.delivery_limit;
+           count >= look->queue.rules.delivery_limit;
 }
 
 static enum lq_admission judge(struct lq_look *look,
@@ -30,7 +31,7 @@ static enum lq_admission judge(struct lq_look *look,
         .exchange = entry->exchange_name,
         .routing_key = entry->routing_key,
         .run_id = ANY_ID,
-        .user = look->desk.carrying.username,
+        .user = look->session.connection.username,
     };
 
     return lq_replay_judge(&how, message, entry->max_message_size_bytes,
@@ -49,7 +50,7 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     if (!lq_select_takes(&look->select, &letter, &look->scratch)) {
         return lq_arena_status(&look->scratch, LQ_OK);
     }
-    verdict = lq_array_push(&look->verdicts, look->desk.diags->arena);
+    verdict = lq_array_push(&look->verdicts, look->session.diags->arena);
     if (!verdict) {
         return LQ_NOMEM;
     }
@@ -61,20 +62,20 @@ static enum lq_status choose(void *data, const struct lq_message *message,
 }
 
 /* Whoever wants to change something meanwhile is told of the lock. */
-static enum lq_status lock(struct lq_desk *desk)
+static enum lq_status lock(struct lq_session *session, const char *queue)
 {
-    const struct lilyq_hooks *const hooks = desk->hooks;
+    const struct lilyq_hooks *const hooks = session->hooks;
     bool busy = false;
     const enum lq_status status =
-        lq_desk_lock_if_free(desk, "somebody who looks", &busy);
+        lq_session_try_lock(session, queue, "somebody who looks", &busy);
 
     if (busy && hooks->notice) {
         hooks->notice(
             hooks->data,
-            lq_format(desk->diags->arena,
+            lq_format(session->diags->arena,
                       "somebody else is working on queue '%s': the letters "
                       "that they hold are not shown",
-                      desk->logical->dead_letter_queue));
+                      queue));
     }
     return status;
 }
@@ -82,15 +83,15 @@ static enum lq_status lock(struct lq_desk *desk)
 /* Chooses letters, and puts all of them back. */
 static enum lq_status look_into(struct lq_look *look)
 {
-    const enum lq_status collected = lq_hold_collect(&look->hold);
-    const enum lq_status released = lq_hold_release(&look->hold);
+    const enum lq_status collected = lq_browse_collect(&look->browse);
+    const enum lq_status released = lq_browse_requeue(&look->browse);
 
     return collected == LQ_OK ? released : collected;
 }
 
 enum lq_status lq_look_at(struct lq_look *look)
 {
-    struct lq_desk *const desk = &look->desk;
+    struct lq_session *const session = &look->session;
     enum lq_status status = LQ_OK;
 
     lq_arena_init(&look->scratch);
@@ -99,14 +100,15 @@ enum lq_status lq_look_at(struct lq_look *look)
     lq_array_init(&look->verdicts, sizeof(enum lq_admission));
     look->refused = 0;
     look->doomed = 0;
-    look->hold = (struct lq_hold){.desk = desk,
-                                  .choose = choose,
-                                  .data = look,
-                                  .bodiless = look->bodiless,
-                                  .first = look->limit};
-    status = lq_desk_turn(desk, look->logical);
+    look->browse = (struct lq_browse){.session = session,
+                                      .queue = &look->queue,
+                                      .choose = choose,
+                                      .data = look,
+                                      .bodiless = look->bodiless,
+                                      .first = look->limit};
+    status = lq_dlq_open(session, look->logical, &look->queue);
     if (status == LQ_OK) {
-        status = lock(desk);
+        status = lock(session, look->queue.name);
     }
     if (status == LQ_OK) {
         status = look_into(look);
@@ -117,25 +119,26 @@ enum lq_status lq_look_at(struct lq_look *look)
 
 enum lq_status lq_look_run(struct lq_look *look)
 {
-    enum lq_status status = lq_desk_open(&look->desk);
+    enum lq_status status = lq_session_open(&look->session);
 
     if (status == LQ_OK) {
         status = lq_look_at(look);
     }
-    lq_desk_close(&look->desk);
+    lq_session_close(&look->session);
     return status;
 }
 
 void lq_look_close(struct lq_look *look)
 {
-    lq_hold_close(&look->hold);
+    lq_browse_close(&look->browse);
 }
 
 enum lq_status lq_look_read(struct lq_look *look, size_t index,
                             struct lq_letter *out)
 {
     struct lq_message message;
-    const enum lq_status status = lq_hold_read(&look->hold, index, &message);
+    const enum lq_status status =
+        lq_browse_read(&look->browse, index, &message);
 
     if (status == LQ_OK) {
         lq_letter_read(&message, look->logical->entry->name, out);

@@ -2,21 +2,22 @@
 #ifndef LQ_DLQ_LOOK_H
 #define LQ_DLQ_LOOK_H
 
-#include "dlq/hold.h"
 #include "letter/admission.h"
 #include "letter/letter.h"
 #include "letter/select.h"
+#include "transfer/browse.h"
 
 struct lq_look {
-    /* the caller sets these, and of the desk what it says; the rest is zeroed
-       at first */
-    struct lq_desk desk;
+    /* the caller sets these, and of the session what it says; the rest is
+       zeroed at first */
+    struct lq_session session;
     const struct lq_logical *logical;
     struct lq_select select;
     bool bodiless; /* keep no bodies, but their lengths */
     size_t limit;  /* letters to choose at most; 0: all that are meant */
     /* set by each look */
-    struct lq_hold hold;
+    struct lq_queue_info queue;
+    struct lq_browse browse;
     struct lq_arena scratch;
     struct lq_array verdicts; /* enum lq_admission of each chosen letter */
     size_t refused;           /* chosen ones that would be refused again */
@@ -26,15 +27,15 @@ struct lq_look {
 
 /*
  * Connects, chooses letters from the first one on, puts all of them back and
- * hangs up; what was chosen can still be read. The status of lq_desk_open(),
- * lq_desk_turn() or lq_hold_collect(). The caller ends with lq_look_close() in
+ * hangs up; what was chosen can still be read. The status of lq_session_open(),
+ * lq_dlq_open() or lq_browse_collect(). The caller ends with lq_look_close() in
  * any case.
  */
 enum lq_status lq_look_run(struct lq_look *look) LQ_CHECK;
 
 /*
- * The same at a desk that is open, and stays so. It has the lock of the queue
- * then, if nobody else has.
+ * The same at a session that is open, and stays so. It has the lock of the
+ * queue then, if nobody else has.
  */
 enum lq_status lq_look_at(struct lq_look *look) LQ_CHECK;
 
@@ -43,7 +44,7 @@ void lq_look_close(struct lq_look *look);
 
 static inline size_t lq_look_count(const struct lq_look *look)
 {
-    return look->hold.chosen.count;
+    return look->browse.chosen.count;
 }
 
 /*

@@ -1,24 +1,25 @@
 #include "dlq/preflight.h"
 
 #include "base/text.h"
-#include "dlq/hold.h"
+#include "transfer/browse.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #define UNPACED_MOST 100 /* letters that need no rate */
 
-static const char *shown(const struct lq_desk *desk, const char *name)
+static const char *shown(const struct lq_session *session, const char *name)
 {
-    return lq_printable(desk->diags->arena, name, strlen(name));
+    return lq_printable(session->diags->arena, name, strlen(name));
 }
 
-static const char *counted(const struct lq_desk *desk, uint64_t letters)
+static const char *counted(const struct lq_session *session, uint64_t letters)
 {
-    return lq_counted(desk->diags->arena, letters, "letter");
+    return lq_counted(session->diags->arena, letters, "letter");
 }
 
-/* Refusals are counted by the desk; only a lack of memory ends the search. */
+/* Refusals are counted by the session; only a lack of memory ends the search.
+ */
 static enum lq_status goes_on(enum lq_status refused)
 {
     return refused == LQ_REFUSED ? LQ_OK : refused;
@@ -76,18 +77,19 @@ static bool is_main(const struct lq_entry *entry,
 }
 
 /* Checks where letters go that are published to the main exchange. */
-static enum lq_status check_bindings(struct lq_desk *desk,
+static enum lq_status check_bindings(struct lq_session *session,
                                      const struct lq_replay_load *load)
 {
-    const struct lq_entry *const entry = desk->logical->entry;
+    const struct lq_entry *const entry = load->entry;
     const struct lq_live_exchange *const exchange =
-        lq_live_exchange(&desk->live, entry->exchange_name);
+        lq_live_exchange(&session->live, entry->exchange_name);
     enum lq_status status = LQ_OK;
     bool bound = false;
 
-    for (size_t i = 0; i < desk->live.bindings.count && status == LQ_OK; ++i) {
+    for (size_t i = 0; i < session->live.bindings.count && status == LQ_OK;
+         ++i) {
         const struct lq_live_binding *const binding =
-            lq_live_binding_at(&desk->live, i);
+            lq_live_binding_at(&session->live, i);
 
         if (!lq_str_equal(binding->source, entry->exchange_name) ||
             !routes(exchange, binding, entry->routing_key)) {
@@ -96,36 +98,37 @@ static enum lq_status check_bindings(struct lq_desk *desk,
         if (is_main(entry, binding)) {
             bound = true;
         } else if (!load->allow_fan_out) {
-            status = goes_on(lq_desk_refuse(
-                desk,
+            status = goes_on(lq_session_refuse(
+                session,
                 "%s '%s' would get the letters as well: it is bound to "
                 "exchange '%s' with the key '%s'; '--allow-fan-out' permits "
                 "that",
                 binding->to_exchange ? "exchange" : "queue",
-                shown(desk, binding->destination),
-                shown(desk, entry->exchange_name),
-                shown(desk, binding->routing_key)));
+                shown(session, binding->destination),
+                shown(session, entry->exchange_name),
+                shown(session, binding->routing_key)));
         }
     }
     return bound || status != LQ_OK
                ? status
-               : goes_on(lq_desk_refuse(
-                     desk,
+               : goes_on(lq_session_refuse(
+                     session,
                      "queue '%s' would get no letters: it is not bound to "
                      "exchange '%s' with the key '%s'; run 'lilyq apply'",
-                     shown(desk, entry->name),
-                     shown(desk, entry->exchange_name),
-                     shown(desk, entry->routing_key)));
+                     shown(session, entry->name),
+                     shown(session, entry->exchange_name),
+                     shown(session, entry->routing_key)));
 }
 
-static enum lq_status check_routes(struct lq_desk *desk,
+static enum lq_status check_routes(struct lq_session *session,
                                    const struct lq_replay_load *load)
 {
-    if (desk->surveyed && lq_live_has(&desk->live, LQ_LIVE_HAS_BINDINGS)) {
-        return check_bindings(desk, load);
+    if (session->surveyed &&
+        lq_live_has(&session->live, LQ_LIVE_HAS_BINDINGS)) {
+        return check_bindings(session, load);
     }
     if (!load->allow_fan_out) {
-        lq_warning(desk->diags, NULL,
+        lq_warning(session->diags, NULL,
                    "AMQP does not show bindings, so other queues may get the "
                    "letters as well; to check that, use '--management-url'");
     }
@@ -141,30 +144,30 @@ static const char *reason_of(enum lq_admission admission)
     return colon ? colon + 2 : words;
 }
 
-static enum lq_status check_letters(struct lq_desk *desk,
+static enum lq_status check_letters(struct lq_session *session,
                                     const struct lq_replay_load *load)
 {
     enum lq_status status = LQ_OK;
 
     if (load->refused > 0) {
-        status = goes_on(lq_desk_refuse(
-            desk,
+        status = goes_on(lq_session_refuse(
+            session,
             "%zu of %s would be refused again, the first because %s; "
             "'--skip-refused' leaves them where they are",
-            load->refused, counted(desk, load->letters),
+            load->refused, counted(session, load->letters),
             reason_of(load->reason)));
     }
     if (load->worn > 0 && status == LQ_OK) {
-        status = goes_on(lq_desk_refuse(
-            desk,
+        status = goes_on(lq_session_refuse(
+            session,
             "%zu of %s failed again after %s or more, so something else is "
             "wrong; '--max-replays' sets the limit",
-            load->worn, counted(desk, load->letters),
-            lq_counted(desk->diags->arena, load->max_replays, "replay")));
+            load->worn, counted(session, load->letters),
+            lq_counted(session->diags->arena, load->max_replays, "replay")));
     }
     if (load->named > 1 && status == LQ_OK) {
-        status = goes_on(lq_desk_refuse(
-            desk,
+        status = goes_on(lq_session_refuse(
+            session,
             "%zu of %zu letters would get the same x-lily-event-id, and a "
             "consumer that knows its events takes only one of them; '--limit "
             "1' replays one at a time",
@@ -175,103 +178,104 @@ static enum lq_status check_letters(struct lq_desk *desk,
 
 /* Letters that still fit in the main queue, by its bounds in the plan. */
 static uint64_t room_of(const struct lq_entry *entry,
-                        const struct lq_tray *main)
+                        const struct lq_queue_stats *main)
 {
     const uint64_t most = entry->main_max_messages;
 
     return most > main->ready ? most - main->ready : 0;
 }
 
-static enum lq_status check_room(struct lq_desk *desk,
+static enum lq_status check_room(struct lq_session *session,
                                  const struct lq_replay_load *load,
-                                 const struct lq_tray *main)
+                                 const struct lq_queue_stats *main)
 {
-    const struct lq_entry *const entry = desk->logical->entry;
+    const struct lq_entry *const entry = load->entry;
     const uint64_t room = room_of(entry, main);
 
     if (load->wait_for_room || entry->main_max_messages == 0) {
         return LQ_OK;
     }
     if (load->letters > room) {
-        return goes_on(lq_desk_refuse(
-            desk,
+        return goes_on(lq_session_refuse(
+            session,
             "queue '%s' has room for %s, not for %zu; '--wait-for-room' waits "
             "while it is full, '--limit' replays fewer",
-            shown(desk, entry->name), counted(desk, room), load->letters));
+            shown(session, entry->name), counted(session, room),
+            load->letters));
     }
     return entry->main_max_bytes == 0 || load->bytes <= entry->main_max_bytes
                ? LQ_OK
-               : goes_on(lq_desk_refuse(
-                     desk,
+               : goes_on(lq_session_refuse(
+                     session,
                      "queue '%s' has room for %" PRIu64
                      " bytes, not for the %" PRIu64
                      " of these letters; '--wait-for-room' waits while it is "
                      "full, '--limit' replays fewer",
-                     shown(desk, entry->name), entry->main_max_bytes,
+                     shown(session, entry->name), entry->main_max_bytes,
                      load->bytes));
 }
 
-static enum lq_status check_main(struct lq_desk *desk,
+static enum lq_status check_main(struct lq_session *session,
                                  const struct lq_replay_load *load)
 {
-    const char *const name = desk->logical->entry->name;
-    struct lq_tray main;
-    enum lq_status status = lq_desk_ask(desk, name, &main);
+    const char *const name = load->entry->name;
+    struct lq_queue_stats main;
+    enum lq_status status = lq_queue_stats_read(session, name, &main);
 
     if (status != LQ_OK) {
         return goes_on(status);
     }
-    if (!main.there) {
-        return goes_on(lq_desk_refuse(
-            desk, "the broker has no queue '%s': run 'lilyq apply'",
-            shown(desk, name)));
+    if (!main.exists) {
+        return goes_on(lq_session_refuse(
+            session, "the broker has no queue '%s': run 'lilyq apply'",
+            shown(session, name)));
     }
     if (main.consumers == 0 && !load->allow_no_consumer) {
-        status = goes_on(lq_desk_refuse(
-            desk,
+        status = goes_on(lq_session_refuse(
+            session,
             "queue '%s' has no consumer, so the letters would only wait there; "
             "'--allow-no-consumer' permits that",
-            shown(desk, name)));
+            shown(session, name)));
     }
-    return status == LQ_OK ? check_room(desk, load, &main) : status;
+    return status == LQ_OK ? check_room(session, load, &main) : status;
 }
 
-static enum lq_status check_pace(struct lq_desk *desk,
+static enum lq_status check_pace(struct lq_session *session,
                                  const struct lq_replay_load *load)
 {
     enum lq_status status = LQ_OK;
 
     if (load->letters > UNPACED_MOST && !load->paced) {
-        status = goes_on(lq_desk_refuse(
-            desk,
+        status = goes_on(lq_session_refuse(
+            session,
             "%s at once may overload the consumers: set a pace, such as "
             "'--rate 50/s', or use '--rate max'",
-            counted(desk, load->letters)));
+            counted(session, load->letters)));
     }
-    return load->millis <= LQ_HOLD_MILLIS || status != LQ_OK
+    return load->millis <= lq_queue_hold_millis(load->queue) || status != LQ_OK
                ? status
-               : goes_on(lq_desk_refuse(
-                     desk,
+               : goes_on(lq_session_refuse(
+                     session,
                      "%s would take %" PRIu64
                      " minutes at that pace, but may take only 25, as brokers "
                      "take letters back after 30: use a higher '--rate', no "
                      "'--canary', or '--limit' to replay fewer",
-                     counted(desk, load->letters), load->millis / 60000));
+                     counted(session, load->letters), load->millis / 60000));
 }
 
-enum lq_status lq_replay_preflight(struct lq_desk *desk,
+enum lq_status lq_replay_preflight(struct lq_session *session,
                                    const struct lq_replay_load *load)
 {
-    enum lq_status status = check_main(desk, load);
+    enum lq_status status = check_main(session, load);
 
     if (status == LQ_OK) {
-        status = check_routes(desk, load);
+        status = check_routes(session, load);
     }
     if (status == LQ_OK) {
-        status = check_letters(desk, load);
+        status = check_letters(session, load);
     }
     if (status == LQ_OK) {
-        status = check_pace(desk, load);
+        status = check_pace(session, load);
     }
-    return status == LQ_OK && desk->refused > 0 ? LQ_REFUSED : status;
+    return status == LQ_OK && session->refused > 0 ? LQ_REFUSED : status;
 }

@@ -2,8 +2,8 @@
 #ifndef LQ_DLQ_PREFLIGHT_H
 #define LQ_DLQ_PREFLIGHT_H
 
-#include "dlq/desk.h"
 #include "letter/admission.h"
+#include "transfer/queue.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -11,6 +11,8 @@
 
 /* What is to be replayed, and which risks are accepted. */
 struct lq_replay_load {
+    const struct lq_entry *entry;
+    const struct lq_queue_info *queue; /* the dead-letter queue */
     size_t letters;
     uint64_t bytes;           /* of their bodies */
     size_t refused;           /* letters that a consumer would refuse again */
@@ -26,11 +28,11 @@ struct lq_replay_load {
 };
 
 /*
- * Finds every reason not to replay: each is an error in the desk's diags. A
+ * Finds every reason not to replay: each is an error in the session's diags. A
  * management API shows all; AMQP shows no bindings, which a warning says.
- * LQ_OK; LQ_REFUSED, with the desk's `refused` above 0; LQ_LOST; LQ_NOMEM.
+ * LQ_OK; LQ_REFUSED, with the session's `refused` above 0; LQ_LOST; LQ_NOMEM.
  */
-enum lq_status lq_replay_preflight(struct lq_desk *desk,
+enum lq_status lq_replay_preflight(struct lq_session *session,
                                    const struct lq_replay_load *load) LQ_CHECK;
 
 #endif

@@ -64,28 +64,20 @@ static enum lq_status make(void *data, size_t letter, struct lq_arena *scratch,
                : LQ_NOMEM;
 }
 
-static enum lq_status send(void *data, const struct lq_message *messages,
-                           size_t count, size_t *taken)
-{
-    const struct lq_replay *const replay = data;
-
-    return lq_publisher_send(replay->desk->publisher, messages, count, taken);
-}
-
-static enum lq_status hear(void *data, uint64_t until,
-                           struct lq_publisher_event *out)
-{
-    const struct lq_replay *const replay = data;
-
-    return lq_publisher_next(replay->desk->publisher, until, out);
-}
-
-static enum lq_status note(void *data, enum lq_fate fate, size_t first,
+static enum lq_status note(void *data, enum lq_outcome outcome, size_t first,
                            size_t count)
 {
+    static const enum lq_fate fates[] = {
+        [LQ_OUTCOME_PENDING] = LQ_FATE_INTENDED,
+        [LQ_OUTCOME_CONFIRMED] = LQ_FATE_CONFIRMED,
+        [LQ_OUTCOME_RETURNED] = LQ_FATE_RETURNED,
+        [LQ_OUTCOME_NACKED] = LQ_FATE_NACKED,
+        [LQ_OUTCOME_DOUBTFUL] = LQ_FATE_DOUBTFUL,
+        [LQ_OUTCOME_UNPUBLISHED] = LQ_FATE_LEFT,
+    };
     const struct lq_replay *const replay = data;
 
-    return lq_task_note(replay->tasks, fate, first, count);
+    return lq_task_note(replay->tasks, fates[outcome], first, count);
 }
 
 static enum lq_status sync(void *data)
@@ -107,7 +99,7 @@ static enum lq_status watch(void *data, size_t *bounces)
 {
     const struct lq_replay *const replay = data;
     struct lq_delivery delivery;
-    enum lq_status status = lq_hold_tend(replay->tasks->hold);
+    enum lq_status status = lq_browse_keepalive(replay->tasks->browse);
 
     if (status != LQ_OK || !replay->watcher) {
         return status;
@@ -120,27 +112,27 @@ static enum lq_status watch(void *data, size_t *bounces)
         }
     } while (status == LQ_OK && delivery.kind == LQ_DELIVERY);
     return status == LQ_OK && delivery.kind != LQ_NO_DELIVERY
-               ? lq_hold_end(replay->tasks->hold, &delivery)
+               ? lq_browse_revoked(replay->tasks->browse, &delivery)
                : status;
 }
 
 /* Has what arrives from now on delivered to a link of its own. */
 static enum lq_status begin_watch(struct lq_replay *replay)
 {
-    struct lq_desk *const desk = replay->desk;
+    struct lq_session *const session = replay->session;
     struct lq_answer answer = {.kind = LQ_UNSENT};
-    enum lq_status status =
-        lq_consumer_open(&desk->carrying, desk->diags, &replay->watcher);
+    enum lq_status status = lq_consumer_open(&session->connection,
+                                             session->diags, &replay->watcher);
 
     if (status == LQ_OK) {
-        status =
-            lq_consumer_start(replay->watcher, desk->logical->dead_letter_queue,
-                              LQ_PREFETCH_MAX, &answer);
+        status = lq_consumer_start(replay->watcher,
+                                   replay->tasks->browse->queue->name,
+                                   LQ_PREFETCH_MAX, &answer);
     }
     return status == LQ_OK && answer.kind != LQ_DONE
-               ? lq_desk_refuse(desk, "cannot watch queue '%s': %s",
-                                desk->logical->dead_letter_queue,
-                                answer.shown ? answer.shown : "")
+               ? lq_session_refuse(session, "cannot watch queue '%s': %s",
+                                   replay->tasks->browse->queue->name,
+                                   answer.shown ? answer.shown : "")
                : status;
 }
 
@@ -151,7 +143,7 @@ static enum lq_status end_watch(struct lq_replay *replay)
     struct lq_answer answer;
     enum lq_status status = LQ_OK;
 
-    if (!replay->desk->price.by_closing) {
+    if (!replay->tasks->browse->queue->cost.by_closing) {
         status = lq_consumer_stop(replay->watcher, &surplus, &answer);
         if (status == LQ_OK && answer.kind == LQ_DONE) {
             status = lq_consumer_put_back(replay->watcher, 0, true);
@@ -177,20 +169,26 @@ static bool takes_time(const struct lq_replay *replay)
 
 enum lq_status lq_replay_run(struct lq_replay *replay)
 {
-    static const struct lq_move_hands replays = {make, send,        hear, note,
-                                                 sync, acknowledge, watch};
-    static const struct lq_move_hands restores = {make, send, hear, note,
-                                                  sync, NULL, NULL};
+    static const struct lq_mover_callbacks replays = {make, note, sync,
+                                                      acknowledge, watch};
+    static const struct lq_mover_callbacks restores = {make, note, sync, NULL,
+                                                       watch};
     enum lq_status status = takes_time(replay) ? begin_watch(replay) : LQ_OK;
 
     replay->move.pace.flight = FLIGHT;
-    replay->move.hands = replay->restores ? &restores : &replays;
+    replay->move.callbacks = replay->restores ? &restores : &replays;
     replay->move.data = replay;
-    replay->move.hooks = replay->desk->hooks;
-    replay->move.arena = replay->desk->diags->arena;
+    replay->move.hooks = replay->session->hooks;
+    replay->move.arena = replay->session->diags->arena;
     replay->move.count = replay->tasks->count;
     if (status == LQ_OK) {
-        status = lq_move_run(&replay->move);
+        status =
+            lq_publisher_open(&replay->session->connection,
+                              replay->session->diags, &replay->move.publisher);
     }
+    if (status == LQ_OK) {
+        status = lq_mover_run(&replay->move);
+    }
+    lq_publisher_close(replay->move.publisher);
     return replay->watcher ? lq_worse(status, end_watch(replay)) : status;
 }

@@ -5,22 +5,22 @@
 #ifndef LQ_DLQ_REPLAY_H
 #define LQ_DLQ_REPLAY_H
 
-#include "dlq/move.h"
 #include "dlq/task.h"
 #include "letter/replay.h"
+#include "transfer/mover.h"
 
 struct lq_replay {
-    struct lq_desk *desk; /* with a publisher */
+    struct lq_session *session;
     const struct lq_tasks *tasks;
     const struct lq_replay_how *how;
     const struct lq_logical *restores; /* instead, letters that are in a file go
                                           back to its dead-letter queue as they
                                           were; or NULL */
-    struct lq_move move; /* the caller sets its pace; the rest is the result */
+    struct lq_mover move; /* the caller sets its pace; the rest is the result */
     struct lq_consumer *watcher; /* sees what comes back; zeroed at first */
 };
 
-/* Gives back the letters of the tasks. As lq_move_run(). */
+/* Gives back the letters of the tasks. As lq_mover_run(). */
 enum lq_status lq_replay_run(struct lq_replay *replay) LQ_CHECK;
 
 #endif

@@ -145,28 +145,30 @@ static size_t count_left(const struct lq_resume *resume, bool discards)
 }
 
 /* Waits until the queue has as many letters, but no longer than so long. */
-static enum lq_status await(struct lq_desk *desk, size_t count, uint64_t millis)
+static enum lq_status await(struct lq_session *session,
+                            struct lq_queue_info *queue, size_t count,
+                            uint64_t millis)
 {
     const uint64_t until = lq_now_millis() + millis;
     struct lq_delivery delivery;
     enum lq_status status = LQ_OK;
 
-    while (status == LQ_OK && desk->letters.ready < count &&
-           lq_now_millis() < until && !lq_desk_is_stopped(desk)) {
-        status = lq_consumer_next(desk->consumer, lq_now_millis() + ASK_MILLIS,
-                                  &delivery);
+    while (status == LQ_OK && queue->stats.ready < count &&
+           lq_now_millis() < until && !lq_session_is_cancelled(session)) {
+        status = lq_consumer_next(session->consumer,
+                                  lq_now_millis() + ASK_MILLIS, &delivery);
         if (status == LQ_OK) {
-            status = lq_desk_ask(desk, desk->logical->dead_letter_queue,
-                                 &desk->letters);
+            status = lq_queue_stats_read(session, queue->name, &queue->stats);
         }
     }
     return status;
 }
 
 /* How long letters may take to be in their queue again. */
-static uint64_t patience(const struct lq_desk *desk, size_t left, bool discards)
+static uint64_t patience(const struct lq_queue_info *queue, size_t left,
+                         bool discards)
 {
-    if (desk->about.type == LQ_QUORUM && (left > 0 || !discards)) {
+    if (queue->rules.type == LQ_QUORUM && (left > 0 || !discards)) {
         return RECOVERY_MILLIS;
     }
     return left > 0 ? RETURN_MILLIS : GLANCE_MILLIS;
@@ -174,44 +176,47 @@ static uint64_t patience(const struct lq_desk *desk, size_t left, bool discards)
 
 /* Elsewhere, letters that look the same may never have been moved. */
 static enum lq_status check_vhost(const struct lq_resume *resume,
-                                  struct lq_desk *desk)
+                                  struct lq_session *session)
 {
     const char *const vhost = resume->past.run.vhost;
 
-    return lq_str_equal(vhost, desk->carrying.vhost)
+    return lq_str_equal(vhost, session->connection.vhost)
                ? LQ_OK
-               : lq_desk_refuse(desk,
-                                "the journal is of a run on vhost '%s', not on "
-                                "'%s'",
-                                vhost, desk->carrying.vhost);
+               : lq_session_refuse(
+                     session,
+                     "the journal is of a run on vhost '%s', not on "
+                     "'%s'",
+                     vhost, session->connection.vhost);
 }
 
 static enum lq_status await_letters(const struct lq_resume *resume,
-                                    struct lq_desk *desk)
+                                    struct lq_session *session,
+                                    struct lq_queue_info *queue)
 {
     const bool discards = lq_str_equal(resume->past.run.verb, "discard");
     const size_t left = count_left(resume, discards);
     /* even a letter that was moved, or was to be deleted, may still be there */
-    const enum lq_status status =
-        await(desk, left > 0 ? left : 1, patience(desk, left, discards));
+    const enum lq_status status = await(session, queue, left > 0 ? left : 1,
+                                        patience(queue, left, discards));
 
-    return status == LQ_OK && left > 0 && desk->letters.ready == 0
-               ? lq_desk_refuse(
-                     desk,
+    return status == LQ_OK && left > 0 && queue->stats.ready == 0
+               ? lq_session_refuse(
+                     session,
                      "queue '%s' shows none of the %s that the journal left "
                      "there: try again once the queue has recovered, unless "
                      "somebody else has taken them",
-                     desk->logical->dead_letter_queue,
-                     lq_counted(desk->diags->arena, left, "letter"))
+                     queue->name,
+                     lq_counted(session->diags->arena, left, "letter"))
                : status;
 }
 
 enum lq_status lq_resume_await(const struct lq_resume *resume,
-                               struct lq_desk *desk)
+                               struct lq_session *session,
+                               struct lq_queue_info *queue)
 {
-    const enum lq_status status = check_vhost(resume, desk);
+    const enum lq_status status = check_vhost(resume, session);
 
     return status == LQ_OK && !lq_str_equal(resume->past.run.verb, "restore")
-               ? await_letters(resume, desk)
+               ? await_letters(resume, session, queue)
                : status;
 }

@@ -3,9 +3,9 @@
 #define LQ_DLQ_RESUME_H
 
 #include "base/map.h"
-#include "dlq/desk.h"
 #include "dlq/journal.h"
 #include "dlq/ledger.h"
+#include "transfer/queue.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -42,15 +42,17 @@ enum lq_status lq_resume_audit(const struct lq_resume *resume,
                                struct lq_ledger *ledger) LQ_CHECK;
 
 /*
- * Checks that the desk is in the virtual host of the earlier run. Then waits
+ * Checks that the session is in the virtual host of the earlier run. Then waits
  * until its queue has the letters that this run left there, if it took any: a
  * broker puts back what a process held a moment after that has died, and a
  * quorum queue looks empty until it has recovered from the death of its broker,
  * for which it gets 15 s. LQ_OK; LQ_REFUSED, with an error, when it is another
- * virtual host or the queue still looks empty; otherwise as lq_desk_ask().
+ * virtual host or the queue still looks empty; otherwise as
+ * lq_queue_stats_read().
  */
 enum lq_status lq_resume_await(const struct lq_resume *resume,
-                               struct lq_desk *desk) LQ_CHECK;
+                               struct lq_session *session,
+                               struct lq_queue_info *queue) LQ_CHECK;
 
 /* Whether that letter is known to be where it was to go. */
 static inline bool lq_resume_is_moved(const struct lq_resume *resume,

@@ -74,11 +74,11 @@ enum lq_status lq_scan_run(struct lq_look *look, struct lq_scan *out)
     enum lq_status status = lq_look_at(look);
 
     if (status == LQ_OK) {
-        status = lq_desk_unlock(&look->desk);
+        status = lq_session_unlock(&look->session);
     }
     *out = (struct lq_scan){.source = LQ_AGE_UNKNOWN};
     lq_array_init(&out->reasons, sizeof(struct lq_reason *));
-    lq_map_init(&known, look->desk.diags->arena);
+    lq_map_init(&known, look->session.diags->arena);
     for (size_t i = 0; i < lq_look_count(look) && status == LQ_OK; ++i) {
         struct lq_letter letter;
 

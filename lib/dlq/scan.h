@@ -19,7 +19,7 @@ struct lq_scan {
 };
 
 /*
- * Looks at the letters that `look` asks for, at its open desk, and forgets
+ * Looks at the letters that `look` asks for, at its open session, and forgets
  * them. The status of lq_look_at(), LQ_IO or LQ_NOMEM.
  */
 enum lq_status lq_scan_run(struct lq_look *look, struct lq_scan *out) LQ_CHECK;

@@ -10,7 +10,7 @@
 /* A file of letters that is being read. */
 struct source_reading {
     const struct lq_source *source;
-    struct lq_hold *hold;
+    struct lq_browse *browse;
     enum lq_status (*wants)(void *data, const char *digest, bool *out);
     void *data;
     struct lq_log_lines lines;
@@ -93,7 +93,7 @@ static bool is_gone(const struct lq_source *source, size_t letter)
 static enum lq_status keep(struct source_reading *reading,
                            const struct lq_letter_line *line)
 {
-    struct lq_hold *const hold = reading->hold;
+    struct lq_browse *const browse = reading->browse;
     struct lq_held *held = NULL;
     bool wanted = is_gone(reading->source, reading->letters++);
     enum lq_status status = LQ_OK;
@@ -104,8 +104,8 @@ static enum lq_status keep(struct source_reading *reading,
     if (status != LQ_OK || !wanted) {
         return status;
     }
-    held = lq_array_push(&hold->chosen, hold->desk->diags->arena);
-    return held ? lq_spill_add(&hold->spill, &line->message, &held->at)
+    held = lq_array_push(&browse->chosen, browse->session->diags->arena);
+    return held ? lq_spill_add(&browse->spill, &line->message, &held->at)
                 : LQ_NOMEM;
 }
 
@@ -122,7 +122,7 @@ static bool is_stray(const struct source_reading *reading,
 /* Reads a line; what is wrong with it goes where all errors go. */
 static enum lq_status take_line(struct source_reading *reading)
 {
-    struct lq_diags *const diags = reading->hold->desk->diags;
+    struct lq_diags *const diags = reading->browse->session->diags;
     const struct lq_place place = {.file = reading->lines.shown,
                                    .line = (unsigned)reading->lines.number};
     const struct lq_bytes text = {(const uint8_t *)reading->lines.text,
@@ -150,14 +150,14 @@ static enum lq_status take_line(struct source_reading *reading)
 /* Letters may go to another virtual host, but nobody should do that unawares.
  */
 static void check_vhost(const struct lq_source *source,
-                        const struct lq_desk *desk)
+                        const struct lq_session *session)
 {
-    struct lq_arena *const arena = desk->diags->arena;
+    struct lq_arena *const arena = session->diags->arena;
     const char *const from = source->is_journal ? source->past.run.vhost : NULL;
-    const char *const to = desk->carrying.vhost;
+    const char *const to = session->connection.vhost;
 
     if (from && !lq_str_equal(from, to)) {
-        lq_warning(desk->diags, NULL,
+        lq_warning(session->diags, NULL,
                    "'%s' has letters of vhost '%s', which go to vhost '%s'",
                    lq_printable(arena, source->path, strlen(source->path)),
                    lq_printable(arena, from, strlen(from)),
@@ -166,20 +166,21 @@ static void check_vhost(const struct lq_source *source,
 }
 
 enum lq_status lq_source_take(
-    const struct lq_source *source, struct lq_hold *hold,
+    const struct lq_source *source, struct lq_browse *browse,
     enum lq_status (*wants)(void *data, const char *digest, bool *out),
     void *data)
 {
     struct source_reading reading = {
-        .source = source, .hold = hold, .wants = wants, .data = data};
+        .source = source, .browse = browse, .wants = wants, .data = data};
     enum lq_status status = LQ_OK;
     bool more = true;
 
-    check_vhost(source, hold->desk);
-    lq_array_init(&hold->chosen, sizeof(struct lq_held));
-    hold->spill.diags = hold->desk->diags;
+    check_vhost(source, browse->session);
+    lq_array_init(&browse->chosen, sizeof(struct lq_held));
+    browse->spill.diags = browse->session->diags;
     lq_arena_init(&reading.scratch);
-    status = lq_log_lines_open(&reading.lines, source->path, hold->desk->diags);
+    status =
+        lq_log_lines_open(&reading.lines, source->path, browse->session->diags);
     while (status == LQ_OK && more) {
         status = lq_log_lines_next(&reading.lines, &more);
         /* a run may have died within the last line */

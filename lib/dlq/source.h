@@ -2,8 +2,8 @@
 #ifndef LQ_DLQ_SOURCE_H
 #define LQ_DLQ_SOURCE_H
 
-#include "dlq/hold.h"
 #include "dlq/journal.h"
+#include "transfer/browse.h"
 
 #include <stdbool.h>
 
@@ -28,7 +28,7 @@ enum lq_status lq_source_open(struct lq_source *source, const char *path,
  * or LQ_NOMEM.
  */
 enum lq_status lq_source_take(
-    const struct lq_source *source, struct lq_hold *hold,
+    const struct lq_source *source, struct lq_browse *browse,
     enum lq_status (*wants)(void *data, const char *digest, bool *out),
     void *data) LQ_CHECK;
 

@@ -1,10 +1,10 @@
 #include "dlq/task.h"
 
-enum lq_status lq_tasks_list(struct lq_tasks *tasks, struct lq_hold *hold,
+enum lq_status lq_tasks_list(struct lq_tasks *tasks, struct lq_browse *browse,
                              const size_t *noted, struct lq_arena *arena)
 {
-    tasks->hold = hold;
-    tasks->count = hold->chosen.count;
+    tasks->browse = browse;
+    tasks->count = browse->chosen.count;
     tasks->items = lq_alloc_array(arena, tasks->count, sizeof(*tasks->items));
     for (size_t i = 0; tasks->items && i < tasks->count; ++i) {
         tasks->items[i] = (struct lq_task){i, noted ? noted[i] : i};
@@ -15,7 +15,7 @@ enum lq_status lq_tasks_list(struct lq_tasks *tasks, struct lq_hold *hold,
 enum lq_status lq_task_read(const struct lq_tasks *tasks, size_t index,
                             struct lq_message *out)
 {
-    return lq_hold_read(tasks->hold, tasks->items[index].held, out);
+    return lq_browse_read(tasks->browse, tasks->items[index].held, out);
 }
 
 enum lq_status lq_task_ack(const struct lq_tasks *tasks, size_t first,
@@ -31,7 +31,7 @@ enum lq_status lq_task_ack(const struct lq_tasks *tasks, size_t first,
         while (next < end && items[next].held == items[next - 1].held + 1) {
             ++next;
         }
-        status = lq_hold_ack(tasks->hold, items[at].held, next - at);
+        status = lq_browse_ack(tasks->browse, items[at].held, next - at);
         at = next;
     }
     return status;

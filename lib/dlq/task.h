@@ -2,8 +2,8 @@
 #ifndef LQ_DLQ_TASK_H
 #define LQ_DLQ_TASK_H
 
-#include "dlq/hold.h"
 #include "dlq/ledger.h"
+#include "transfer/browse.h"
 
 /* The index of a letter in hand, and its number in the journal; both from 0. */
 struct lq_task {
@@ -12,7 +12,7 @@ struct lq_task {
 };
 
 struct lq_tasks {
-    struct lq_hold *hold;
+    struct lq_browse *browse;
     struct lq_ledger *ledger;
     struct lq_task *items;
     size_t count;
@@ -22,11 +22,12 @@ struct lq_tasks {
  * Lists all letters in hand. `noted` has their numbers in the journal; NULL:
  * the same as in hand. LQ_OK or LQ_NOMEM.
  */
-enum lq_status lq_tasks_list(struct lq_tasks *tasks, struct lq_hold *hold,
+enum lq_status lq_tasks_list(struct lq_tasks *tasks, struct lq_browse *browse,
                              const size_t *noted,
                              struct lq_arena *arena) LQ_CHECK;
 
-/* As lq_hold_read(), lq_hold_ack() and lq_ledger_note() for these letters. */
+/* As lq_browse_read(), lq_browse_ack() and lq_ledger_note() for these letters.
+ */
 enum lq_status lq_task_read(const struct lq_tasks *tasks, size_t index,
                             struct lq_message *out) LQ_CHECK;
 enum lq_status lq_task_ack(const struct lq_tasks *tasks, size_t first,

@@ -1,7 +1,7 @@
 #ifndef LQ_MIGRATE_DEMAND_H
 #define LQ_MIGRATE_DEMAND_H
 
-#include "dlq/desk.h"
+#include "transfer/depth.h"
 
 /* Requests that change the broker, and must all be granted. */
 struct lq_demand {
@@ -13,11 +13,11 @@ struct lq_demand {
 };
 
 /*
- * Makes them through the desk's connection. LQ_OK; LQ_REFUSED, with an error,
- * when the broker denies one or an alarm blocks it, or when the hooks say stop:
- * none is then sent any more; LQ_LOST; LQ_NOMEM.
+ * Makes them through the session's connection. LQ_OK; LQ_REFUSED, with an
+ * error, when the broker denies one or an alarm blocks it, or when the hooks
+ * say stop: none is then sent any more; LQ_LOST; LQ_NOMEM.
  */
-enum lq_status lq_demand(struct lq_desk *desk,
+enum lq_status lq_demand(struct lq_session *session,
                          const struct lq_demand *demand) LQ_CHECK;
 
 #endif

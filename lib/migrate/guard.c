@@ -8,7 +8,7 @@ static enum lq_status survey(const struct lq_guard *guard,
                              struct lq_diags *diags, struct lq_live *out)
 {
     static const struct lq_live_wants wants;
-    struct lq_diags *const heard = guard->desk->diags;
+    struct lq_diags *const heard = guard->session->diags;
     const enum lq_status status =
         lq_live_ask(guard->settings, &wants, diags, out);
 
@@ -38,8 +38,8 @@ static enum lq_status check_queues(const struct lq_guard *guard,
 
         if (step->kind == LQ_STEP_UNBIND && is_in(guard, step->name) &&
             lq_live_is_bound(live, step->binding) != LQ_LIVE_NO) {
-            return lq_desk_refuse(
-                guard->desk,
+            return lq_session_refuse(
+                guard->session,
                 "queue '%s' is bound to exchange '%s' again: somebody still "
                 "uses it, such as a consumer with the former configuration",
                 step->name, step->binding->source);
@@ -79,7 +79,7 @@ new_binding_of(const struct lq_guard *guard, const struct lq_live *live,
         if ((lq_str_equal(binding->source, exchange) ||
              (binding->to_exchange &&
               lq_str_equal(binding->destination, exchange))) &&
-            !is_known(&guard->desk->live, binding)) {
+            !is_known(&guard->session->live, binding)) {
             return binding;
         }
     }
@@ -97,8 +97,8 @@ static enum lq_status check_exchanges(const struct lq_guard *guard,
                 : NULL;
 
         if (binding) {
-            return lq_desk_refuse(
-                guard->desk,
+            return lq_session_refuse(
+                guard->session,
                 "somebody has begun to use exchange '%s': it leads to '%s' "
                 "with key '%s'",
                 binding->source, binding->destination, binding->routing_key);
@@ -116,7 +116,7 @@ enum lq_status lq_guard_check(const struct lq_guard *guard)
 
     lq_arena_init(&scratch);
     lq_diags_init(&diags, &scratch);
-    diags.logins = guard->desk->diags->logins;
+    diags.logins = guard->session->diags->logins;
     status = survey(guard, &diags, &live);
     if (status == LQ_OK) {
         status = check_queues(guard, &live);

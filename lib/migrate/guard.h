@@ -2,11 +2,11 @@
 #ifndef LQ_MIGRATE_GUARD_H
 #define LQ_MIGRATE_GUARD_H
 
-#include "dlq/desk.h"
 #include "migrate/step.h"
+#include "transfer/depth.h"
 
 struct lq_guard {
-    struct lq_desk *desk; /* `live` is what the steps were derived from */
+    struct lq_session *session; /* `live` is what the steps were derived from */
     const struct lq_management_settings *settings;
     const struct lq_steps *steps;
     size_t first; /* the steps that are about to be taken */

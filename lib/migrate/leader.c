@@ -13,11 +13,11 @@
 #define PAUSE_MILLIS 500
 
 /* Only a leader lets somebody consume its queue. */
-static enum lq_status find_leader(const struct lq_desk *desk, const char *queue,
-                                  bool *found)
+static enum lq_status find_leader(const struct lq_session *session,
+                                  const char *queue, bool *found)
 {
-    struct lq_connection link = desk->carrying;
-    struct lq_vigil vigil = {desk, LQ_OK};
+    struct lq_connection link = session->connection;
+    struct lq_keepalive keepalive = {session, LQ_OK};
     struct lq_consumer *consumer = NULL;
     struct lq_surplus surplus;
     struct lq_answer answer;
@@ -28,8 +28,8 @@ static enum lq_status find_leader(const struct lq_desk *desk, const char *queue,
     lq_arena_init(&scratch);
     lq_diags_init(&unheard, &scratch);
     link.answer_timeout_millis = ANSWER_MILLIS;
-    link.stop = lq_desk_keep;
-    link.stop_data = &vigil;
+    link.stop = lq_keepalive_tick;
+    link.stop_data = &keepalive;
     status = lq_consumer_open(&link, &unheard, &consumer);
     if (status == LQ_OK) {
         status = lq_consumer_start(consumer, queue, 1, &answer);
@@ -42,63 +42,63 @@ static enum lq_status find_leader(const struct lq_desk *desk, const char *queue,
         lq_consumer_close(consumer);
     }
     lq_arena_free(&scratch);
-    if (vigil.status != LQ_OK) {
-        return vigil.status;
+    if (keepalive.status != LQ_OK) {
+        return keepalive.status;
     }
-    return lq_desk_is_stopped(desk) ? LQ_REFUSED : status;
+    return lq_session_is_cancelled(session) ? LQ_REFUSED : status;
 }
 
-static void tell_waiting(const struct lq_desk *desk, const char *queue)
+static void tell_waiting(const struct lq_session *session, const char *queue)
 {
-    const struct lilyq_hooks *const hooks = desk->hooks;
+    const struct lilyq_hooks *const hooks = session->hooks;
 
     if (hooks->notice) {
         hooks->notice(hooks->data,
-                      lq_format(desk->diags->arena,
+                      lq_format(session->diags->arena,
                                 "queue '%s' has no leader; waiting up to %u s "
                                 "for one",
                                 queue, PATIENCE_MILLIS / 1000));
     }
 }
 
-static enum lq_status await_leader(const struct lq_desk *desk,
+static enum lq_status await_leader(const struct lq_session *session,
                                    const char *queue, bool *found)
 {
     const uint64_t until = lq_now_millis() + PATIENCE_MILLIS;
-    enum lq_status status = find_leader(desk, queue, found);
+    enum lq_status status = find_leader(session, queue, found);
 
     if (status == LQ_OK && !*found) {
-        tell_waiting(desk, queue);
+        tell_waiting(session, queue);
     }
     while (status == LQ_OK && !*found && lq_now_millis() < until) {
-        status = lq_desk_rest(desk, PAUSE_MILLIS);
+        status = lq_session_sleep(session, PAUSE_MILLIS);
         if (status == LQ_OK) {
-            status = find_leader(desk, queue, found);
+            status = find_leader(session, queue, found);
         }
     }
     return status;
 }
 
-static enum lq_status refuse(struct lq_desk *desk, const char *queue)
+static enum lq_status refuse(struct lq_session *session, const char *queue)
 {
-    return lq_desk_refuse(
-        desk,
+    return lq_session_refuse(
+        session,
         "queue '%s' has no leader, so nobody knows what it holds: start all "
         "nodes that it is on ('rabbitmq-queues quorum_status' shows them)",
         queue);
 }
 
-enum lq_status lq_leader_settle(const struct lq_desk *desk)
+enum lq_status lq_leader_settle(const struct lq_session *session)
 {
-    return lq_desk_rest(desk, SETTLE_MILLIS);
+    return lq_session_sleep(session, SETTLE_MILLIS);
 }
 
-enum lq_status lq_leader_check(struct lq_desk *desk, const char *queue)
+enum lq_status lq_leader_check(struct lq_session *session, const char *queue)
 {
     bool found = false;
-    const enum lq_status status = find_leader(desk, queue, &found);
+    const enum lq_status status = find_leader(session, queue, &found);
 
-    return status == LQ_OK && !found ? refuse(desk, queue) : status;
+    return status == LQ_OK && !found ? refuse(session, queue) : status;
 }
 
 /* Whether all members of a queue are up, from what the API says about it. */
@@ -118,36 +118,37 @@ static bool is_whole(const struct lq_response *response, struct lq_diags *diags)
            lq_node_count(members) == lq_node_count(online);
 }
 
-static enum lq_status ask_members(const struct lq_desk *desk, const char *queue,
-                                  bool *whole)
+static enum lq_status ask_members(const struct lq_session *session,
+                                  const char *queue, bool *whole)
 {
-    struct lq_arena *const arena = desk->diags->arena;
+    struct lq_arena *const arena = session->diags->arena;
     struct lq_management_settings settings;
     struct lq_management *management = NULL;
     struct lq_response response;
-    enum lq_status status = lq_resolve_management(desk->settings, &desk->route,
-                                                  desk->diags, &settings);
+    enum lq_status status = lq_resolve_management(
+        session->settings, &session->route, session->diags, &settings);
 
     if (status == LQ_OK) {
-        status = lq_management_open(&settings, desk->diags, &management);
+        status = lq_management_open(&settings, session->diags, &management);
     }
     if (status == LQ_OK) {
         status = lq_management_get(
             management,
             lq_format(arena, "queues/%s/%s?columns=members,online",
-                      lq_url_encode(arena, desk->live.vhost),
+                      lq_url_encode(arena, session->live.vhost),
                       lq_url_encode(arena, queue)),
             &response);
     }
-    *whole = status == LQ_OK && is_whole(&response, desk->diags);
+    *whole = status == LQ_OK && is_whole(&response, session->diags);
     lq_management_close(management);
     return status;
 }
 
 /* Whether messages can have reached a queue. */
-static bool is_led_to(const struct lq_desk *desk, const char *queue)
+static bool is_led_to(const struct lq_session *session, const char *queue)
 {
-    const struct lq_live_binding *at = lq_live_bindings_to(&desk->live, queue);
+    const struct lq_live_binding *at =
+        lq_live_bindings_to(&session->live, queue);
 
     while (at && *at->source == '\0') {
         at = at->next;
@@ -155,44 +156,45 @@ static bool is_led_to(const struct lq_desk *desk, const char *queue)
     return at != NULL;
 }
 
-static enum lq_status declare_again(struct lq_desk *desk,
+static enum lq_status declare_again(struct lq_session *session,
                                     const struct lq_queue *queue)
 {
     const struct lq_request requests[] = {{LQ_DELETE_QUEUE, {.queue = queue}},
                                           {LQ_DECLARE_QUEUE, {.queue = queue}}};
 
-    return lq_demand(desk, &(struct lq_demand){.requests = requests,
-                                               .count = 2,
-                                               .in_order = true,
-                                               .at_rest = true});
+    return lq_demand(session, &(struct lq_demand){.requests = requests,
+                                                  .count = 2,
+                                                  .in_order = true,
+                                                  .at_rest = true});
 }
 
-enum lq_status lq_leader_restore(struct lq_desk *desk,
+enum lq_status lq_leader_restore(struct lq_session *session,
                                  const struct lq_queue *queue, bool *renewed)
 {
     const struct lq_live_queue *const live =
-        lq_live_queue(&desk->live, queue->name);
-    struct lq_tray tray = {.ready = 0};
+        lq_live_queue(&session->live, queue->name);
+    struct lq_queue_stats stats = {.ready = 0};
     bool found = false;
     bool whole = false;
     enum lq_status status = LQ_OK;
 
     if (!live || !live->type || !lq_str_equal(live->type, "quorum") ||
-        is_led_to(desk, queue->name)) {
+        is_led_to(session, queue->name)) {
         return LQ_OK;
     }
-    status = lq_desk_ask(desk, queue->name, &tray);
-    if (status == LQ_OK && tray.ready == 0) {
+    status = lq_queue_stats_read(session, queue->name, &stats);
+    if (status == LQ_OK && stats.ready == 0) {
         /* after the first one, the others have had their time, too */
-        status = *renewed ? find_leader(desk, queue->name, &found)
-                          : await_leader(desk, queue->name, &found);
+        status = *renewed ? find_leader(session, queue->name, &found)
+                          : await_leader(session, queue->name, &found);
     }
-    if (status != LQ_OK || found || tray.ready > 0) {
+    if (status != LQ_OK || found || stats.ready > 0) {
         return status;
     }
-    status = ask_members(desk, queue->name, &whole);
+    status = ask_members(session, queue->name, &whole);
     if (status == LQ_OK) {
-        status = whole ? declare_again(desk, queue) : refuse(desk, queue->name);
+        status = whole ? declare_again(session, queue)
+                       : refuse(session, queue->name);
         *renewed |= whole;
     }
     return status;

@@ -5,22 +5,22 @@
 #ifndef LQ_MIGRATE_LEADER_H
 #define LQ_MIGRATE_LEADER_H
 
-#include "dlq/desk.h"
+#include "transfer/depth.h"
 
 /*
  * Waits until the broker has noted down the quorum queues that it has just
  * declared. If it is killed within a second, it forgets where it kept what they
  * hold, and up to RabbitMQ 4.0 they never get a leader again. The status of
- * lq_desk_rest().
+ * lq_session_sleep().
  */
-enum lq_status lq_leader_settle(const struct lq_desk *desk) LQ_CHECK;
+enum lq_status lq_leader_settle(const struct lq_session *session) LQ_CHECK;
 
 /*
  * Makes sure that a quorum queue has a leader, which tells what it holds.
  * LQ_OK; LQ_REFUSED, with an error if it has none, or without one when the
  * hooks say stop; LQ_LOST; LQ_NOMEM.
  */
-enum lq_status lq_leader_check(struct lq_desk *desk,
+enum lq_status lq_leader_check(struct lq_session *session,
                                const char *queue) LQ_CHECK;
 
 /*
@@ -28,7 +28,7 @@ enum lq_status lq_leader_check(struct lq_desk *desk,
  * led to it. The same; `*renewed` tells whether it did: lq_leader_settle() is
  * then left to do.
  */
-enum lq_status lq_leader_restore(struct lq_desk *desk,
+enum lq_status lq_leader_restore(struct lq_session *session,
                                  const struct lq_queue *queue,
                                  bool *renewed) LQ_CHECK;
 

@@ -16,20 +16,21 @@
     "?disable_stats=true&enable_queue_totals=true"                             \
     "&columns=name,type,messages"
 
-enum lq_status lq_gauge_open(struct lq_gauge *gauge, struct lq_desk *desk)
+enum lq_status lq_gauge_open(struct lq_gauge *gauge, struct lq_session *session)
 {
     enum lq_status status = LQ_OK;
 
-    *gauge = (struct lq_gauge){.desk = desk};
-    lq_map_init(&gauge->levels, desk->diags->arena);
+    *gauge = (struct lq_gauge){.session = session};
+    lq_map_init(&gauge->levels, session->diags->arena);
     lq_array_init(&gauge->read, sizeof(struct lq_queue_level *));
-    status = lq_resolve_management(desk->settings, &desk->route, desk->diags,
-                                   &gauge->settings);
-    gauge->settings.stop = desk->hooks->stop;
-    gauge->settings.data = desk->hooks->data;
-    return status == LQ_OK ? lq_management_open(&gauge->settings, desk->diags,
-                                                &gauge->management)
-                           : status;
+    status = lq_resolve_management(session->settings, &session->route,
+                                   session->diags, &gauge->settings);
+    gauge->settings.stop = session->hooks->stop;
+    gauge->settings.data = session->hooks->data;
+    return status == LQ_OK
+               ? lq_management_open(&gauge->settings, session->diags,
+                                    &gauge->management)
+               : status;
 }
 
 void lq_gauge_close(struct lq_gauge *gauge)
@@ -41,7 +42,7 @@ void lq_gauge_close(struct lq_gauge *gauge)
 const struct lq_queue_level *lq_gauge_add(struct lq_gauge *gauge,
                                           const char *queue)
 {
-    struct lq_arena *const arena = gauge->desk->diags->arena;
+    struct lq_arena *const arena = gauge->session->diags->arena;
     struct lq_queue_level *level = lq_map_get(&gauge->levels, queue);
     struct lq_queue_level **place = NULL;
 
@@ -117,7 +118,7 @@ static enum lq_status read_list(const struct lq_gauge *gauge, const char *path,
 
 static enum lq_status read_totals(const struct lq_gauge *gauge)
 {
-    struct lq_diags *const diags = gauge->desk->diags;
+    struct lq_diags *const diags = gauge->session->diags;
     const char *const vhost = gauge->settings.peer.vhost;
     struct lq_arena scratch;
     struct lq_diags own;
@@ -141,22 +142,23 @@ static enum lq_status read_totals(const struct lq_gauge *gauge)
 }
 
 /* Takes what AMQP says, which is of this moment, but only of what is ready. */
-static void take_tray(struct lq_queue_level *level, const struct lq_tray *tray)
+static void take_tray(struct lq_queue_level *level,
+                      const struct lq_queue_stats *stats)
 {
     const uint64_t now = lq_now_millis();
     const uint64_t enough = level->classic ? CLASSIC_MILLIS : QUORUM_MILLIS;
 
-    level->there = tray->there;
-    level->consumers = tray->consumers;
-    if (tray->ready > level->messages) {
-        level->messages = tray->ready;
+    level->there = stats->exists;
+    level->consumers = stats->consumers;
+    if (stats->ready > level->messages) {
+        level->messages = stats->ready;
     }
-    if (!tray->there) {
+    if (!stats->exists) {
         level->messages = 0;
         level->empty = true;
         return;
     }
-    if (tray->ready > 0) {
+    if (stats->ready > 0) {
         level->empty_since = LQ_NEVER;
     } else if (level->empty_since == LQ_NEVER) {
         level->empty_since = now;
@@ -169,14 +171,14 @@ enum lq_status lq_gauge_read(struct lq_gauge *gauge)
 {
     struct lq_queue_level *const *const levels = gauge->read.items;
     enum lq_status status =
-        lq_arena_status(gauge->desk->diags->arena, read_totals(gauge));
+        lq_arena_status(gauge->session->diags->arena, read_totals(gauge));
 
     for (size_t i = 0; i < gauge->read.count && status == LQ_OK; ++i) {
-        struct lq_tray tray;
+        struct lq_queue_stats stats;
 
-        status = lq_desk_ask(gauge->desk, levels[i]->name, &tray);
+        status = lq_queue_stats_read(gauge->session, levels[i]->name, &stats);
         if (status == LQ_OK) {
-            take_tray(levels[i], &tray);
+            take_tray(levels[i], &stats);
         }
     }
     gauge->read.count = 0;

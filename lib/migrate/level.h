@@ -2,7 +2,7 @@
 #ifndef LQ_MIGRATE_LEVEL_H
 #define LQ_MIGRATE_LEVEL_H
 
-#include "dlq/desk.h"
+#include "transfer/depth.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -24,17 +24,17 @@ struct lq_queue_level {
 
 /* Reads levels, again and again. */
 struct lq_gauge {
-    struct lq_desk *desk;
+    struct lq_session *session;
     struct lq_management_settings settings;
     struct lq_management *management;
     struct lq_map levels; /* struct lq_queue_level by name */
     struct lq_array read; /* pointers to those that the next reading is about */
 };
 
-/* Gets ready; the desk's connection has a management API. As
+/* Gets ready; the session's connection has a management API. As
  * lq_management_open(). */
 enum lq_status lq_gauge_open(struct lq_gauge *gauge,
-                             struct lq_desk *desk) LQ_CHECK;
+                             struct lq_session *session) LQ_CHECK;
 
 void lq_gauge_close(struct lq_gauge *gauge);
 

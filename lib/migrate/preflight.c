@@ -30,47 +30,49 @@ struct inquiry {
     struct lq_binding way; /* to the queue */
 };
 
-static const char *shown(const struct lq_desk *desk, const char *name)
+static const char *shown(const struct lq_session *session, const char *name)
 {
-    return lq_printable(desk->diags->arena, name, strlen(name));
+    return lq_printable(session->diags->arena, name, strlen(name));
 }
 
 /*
  * Consumers that have just stopped, or were killed, are counted for a moment
  * longer: until `deadline` they are counted again.
  */
-static enum lq_status check_consumers(struct lq_desk *desk, const char *queue,
-                                      uint64_t deadline,
+static enum lq_status check_consumers(struct lq_session *session,
+                                      const char *queue, uint64_t deadline,
                                       const struct lq_answer *answer)
 {
-    struct lq_tray tray = {.consumers = answer->consumers};
+    struct lq_queue_stats stats = {.consumers = answer->consumers};
     struct lq_delivery delivery;
     enum lq_status status = LQ_OK;
 
-    while (status == LQ_OK && tray.consumers > 0 &&
-           lq_now_millis() < deadline && !lq_desk_is_stopped(desk)) {
-        status = lq_consumer_next(desk->consumer,
+    while (status == LQ_OK && stats.consumers > 0 &&
+           lq_now_millis() < deadline && !lq_session_is_cancelled(session)) {
+        status = lq_consumer_next(session->consumer,
                                   lq_now_millis() + COUNT_MILLIS, &delivery);
         if (status == LQ_OK) {
-            status = lq_desk_ask(desk, queue, &tray);
+            status = lq_queue_stats_read(session, queue, &stats);
         }
     }
-    if (status == LQ_OK && tray.consumers > 0) {
-        (void)lq_desk_refuse(
-            desk, "queue '%s' has %s: stop them until everything is done",
-            shown(desk, queue),
-            lq_counted(desk->diags->arena, tray.consumers, "consumer"));
+    if (status == LQ_OK && stats.consumers > 0) {
+        (void)lq_session_refuse(
+            session, "queue '%s' has %s: stop them until everything is done",
+            shown(session, queue),
+            lq_counted(session->diags->arena, stats.consumers, "consumer"));
     }
     return status;
 }
 
 /* That it differs is known; what matters is who may change it. */
-static void check_right(struct lq_desk *desk, const struct lq_request *request,
+static void check_right(struct lq_session *session,
+                        const struct lq_request *request,
                         const struct lq_answer *answer)
 {
     if (answer->kind == LQ_DENIED && answer->code == FORBIDDEN) {
-        (void)lq_desk_refuse(
-            desk, "%s", lq_reason_text(request, answer, desk->diags->arena));
+        (void)lq_session_refuse(
+            session, "%s",
+            lq_reason_text(request, answer, session->diags->arena));
     }
 }
 
@@ -95,7 +97,7 @@ static void prepare(const struct lq_replaced *item, enum lq_holder holder,
     }
 }
 
-static enum lq_status conclude(struct lq_desk *desk,
+static enum lq_status conclude(struct lq_session *session,
                                const struct inquiry *inquiry, uint64_t deadline)
 {
     enum lq_status status = LQ_OK;
@@ -104,16 +106,16 @@ static enum lq_status conclude(struct lq_desk *desk,
         const struct lq_request *const request = &inquiry->requests[i];
 
         if (request->kind == LQ_CHECK_QUEUE) {
-            status = check_consumers(desk, request->of.queue->name, deadline,
+            status = check_consumers(session, request->of.queue->name, deadline,
                                      &inquiry->answers[i]);
         } else {
-            check_right(desk, request, &inquiry->answers[i]);
+            check_right(session, request, &inquiry->answers[i]);
         }
     }
     return status;
 }
 
-static enum lq_status ask_all(struct lq_desk *desk,
+static enum lq_status ask_all(struct lq_session *session,
                               const struct lq_renewal *renewal)
 {
     /* stands for the exchanges by which messages move */
@@ -121,10 +123,11 @@ static enum lq_status ask_all(struct lq_desk *desk,
     struct lq_replaced *const *const items = renewal->replaced.items;
     const size_t queues = renewal->replaced.count * LQ_HOLDER_COUNT;
     const size_t count = queues + 1;
-    struct lq_stages stages = {
-        .broker = desk->control, .diags = desk->diags, .hooks = *desk->hooks};
+    struct lq_stages stages = {.broker = session->control,
+                               .diags = session->diags,
+                               .hooks = *session->hooks};
     struct inquiry *const inquiries =
-        lq_alloc_array(desk->diags->arena, count, sizeof(*inquiries));
+        lq_alloc_array(session->diags->arena, count, sizeof(*inquiries));
     enum lq_status status = LQ_NOMEM;
     uint64_t deadline = 0;
 
@@ -151,71 +154,72 @@ static enum lq_status ask_all(struct lq_desk *desk,
     }
     deadline = lq_now_millis() + LEAVING_MILLIS;
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
-        status = conclude(desk, &inquiries[i], deadline);
+        status = conclude(session, &inquiries[i], deadline);
     }
     return status;
 }
 
 /* An alarm shows only once something is published, so the API is asked. */
-static enum lq_status check_alarms(struct lq_desk *desk)
+static enum lq_status check_alarms(struct lq_session *session)
 {
     struct lq_management_settings settings;
     struct lq_management *management = NULL;
     struct lq_response response = {.status = 0};
-    enum lq_status status = lq_resolve_management(desk->settings, &desk->route,
-                                                  desk->diags, &settings);
+    enum lq_status status = lq_resolve_management(
+        session->settings, &session->route, session->diags, &settings);
 
-    settings.stop = desk->hooks->stop;
-    settings.data = desk->hooks->data;
+    settings.stop = session->hooks->stop;
+    settings.data = session->hooks->data;
     if (status == LQ_OK) {
-        status = lq_management_open(&settings, desk->diags, &management);
+        status = lq_management_open(&settings, session->diags, &management);
     }
     if (status == LQ_OK) {
         status =
             lq_management_get(management, "health/checks/alarms", &response);
     }
     if (status == LQ_OK && response.status == ALARMED) {
-        (void)lq_desk_refuse(desk, "the broker takes no messages while an "
-                                   "alarm is on, such as for memory or disk "
-                                   "space: 'rabbitmq-diagnostics alarms' says "
-                                   "which");
+        (void)lq_session_refuse(session,
+                                "the broker takes no messages while an "
+                                "alarm is on, such as for memory or disk "
+                                "space: 'rabbitmq-diagnostics alarms' says "
+                                "which");
     }
     lq_management_close(management);
     return status;
 }
 
-enum lq_status lq_renewal_ask(struct lq_desk *desk,
+enum lq_status lq_renewal_ask(struct lq_session *session,
                               const struct lq_renewal *renewal)
 {
-    const enum lq_status status = check_alarms(desk);
+    const enum lq_status status = check_alarms(session);
 
-    return status == LQ_OK ? ask_all(desk, renewal) : status;
+    return status == LQ_OK ? ask_all(session, renewal) : status;
 }
 
-enum lq_status lq_letters_lock(struct lq_desk *desk, const char *queue,
+enum lq_status lq_letters_lock(struct lq_session *session, const char *queue,
                                const char *holder)
 {
     const char *const name =
-        lq_name_join(desk->diags->arena, LQ_LOCK_PREFIX, queue);
+        lq_name_join(session->diags->arena, LQ_LOCK_PREFIX, queue);
     struct lq_answer answer;
     const enum lq_status status =
-        lq_consumer_lock(desk->consumer, name, holder, &answer);
+        lq_consumer_lock(session->consumer, name, holder, &answer);
 
     if (status != LQ_OK || answer.kind == LQ_DONE) {
         return status;
     }
-    (void)lq_desk_refuse(
-        desk,
+    (void)lq_session_refuse(
+        session,
         answer.code == LOCKED
             ? "somebody else is working on queue '%s': they hold the lock '%s' "
               "until they disconnect"
             : "cannot work on queue '%s' alone: the broker refuses the lock "
               "'%s'",
-        shown(desk, queue), shown(desk, name));
+        shown(session, queue), shown(session, name));
     return LQ_OK;
 }
 
-enum lq_status lq_renewal_lock(struct lq_desk *desk,
+enum lq_status lq_renewal_lock(struct lq_session *session,
                                const struct lq_renewal *renewal,
                                const char *holder)
 {
@@ -223,14 +227,14 @@ enum lq_status lq_renewal_lock(struct lq_desk *desk,
     enum lq_status status = LQ_OK;
     struct lq_map locked;
 
-    lq_map_init(&locked, desk->diags->arena);
+    lq_map_init(&locked, session->diags->arena);
     for (size_t i = 0; i < renewal->replaced.count && status == LQ_OK; ++i) {
         const char *const queue =
             items[i]->planned[LQ_ITSELF]->logical->dead_letter_queue;
 
         if (!lq_map_get(&locked, queue)) {
             (void)lq_map_keep(&locked, queue, items[i]);
-            status = lq_letters_lock(desk, queue, holder);
+            status = lq_letters_lock(session, queue, holder);
         }
     }
     return status;

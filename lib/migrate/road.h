@@ -8,10 +8,10 @@
 
 #include "base/bytes.h"
 #include "base/map.h"
-#include "dlq/desk.h"
+#include "transfer/depth.h"
 
 struct lq_road {
-    struct lq_desk *desk;
+    struct lq_session *session;
     struct lq_exchange exchange;
     const char *queue;
     struct lq_map keys; /* by which it is bound */
@@ -21,7 +21,7 @@ struct lq_road {
  * Declares the exchange. The next three return LQ_OK; LQ_REFUSED, with an
  * error, when the broker denies it; LQ_LOST; LQ_NOMEM.
  */
-enum lq_status lq_road_open(struct lq_road *road, struct lq_desk *desk,
+enum lq_status lq_road_open(struct lq_road *road, struct lq_session *session,
                             const char *queue) LQ_CHECK;
 
 /* Binds the queue by a routing key, unless it is. */
@@ -32,6 +32,6 @@ enum lq_status lq_road_take(struct lq_road *road,
 enum lq_status lq_road_close(struct lq_road *road) LQ_CHECK;
 
 /* Takes away the exchanges that killed runs left. The same statuses. */
-enum lq_status lq_road_sweep(struct lq_desk *desk) LQ_CHECK;
+enum lq_status lq_road_sweep(struct lq_session *session) LQ_CHECK;
 
 #endif

@@ -21,7 +21,7 @@ struct item {
 
 struct transfer_work {
     struct lq_transfer *transfer;
-    struct lq_desk *desk;
+    struct lq_session *session;
     struct lq_road road;
     struct lq_publisher *publisher;
     struct lq_arena scratch; /* of one message */
@@ -89,7 +89,7 @@ static struct lq_message pack(struct transfer_work *work,
                               const struct lq_message *delivered)
 {
     struct lq_message message = *delivered;
-    const char *const user = work->desk->carrying.username;
+    const char *const user = work->session->connection.username;
     struct lq_properties properties;
 
     message.exchange = lq_bytes_of(work->road.exchange.name);
@@ -138,7 +138,7 @@ static void settle(struct transfer_work *work)
     }
     if (tag > 0) {
         const enum lq_status status =
-            lq_consumer_ack(work->desk->consumer, tag, true);
+            lq_consumer_ack(work->session->consumer, tag, true);
 
         if (status != LQ_OK) {
             fail(work, status);
@@ -177,24 +177,24 @@ static void take_event(struct transfer_work *work,
         break;
     case LQ_NACKED:
         conclude(work, event, false);
-        fail(work, lq_desk_refuse(work->desk, "queue '%s' is full", to));
+        fail(work, lq_session_refuse(work->session, "queue '%s' is full", to));
         break;
     case LQ_RETURNED:
     case LQ_DOUBTFUL:
         conclude(work, event, false);
-        fail(work,
-             lq_desk_refuse(work->desk, "messages do not reach queue '%s': %s",
-                            to, words(event)));
+        fail(work, lq_session_refuse(work->session,
+                                     "messages do not reach queue '%s': %s", to,
+                                     words(event)));
         break;
     case LQ_BLOCKED:
-        fail(work, lq_desk_refuse(work->desk,
-                                  "the broker is blocked by an alarm (%s)",
-                                  words(event)));
+        fail(work, lq_session_refuse(work->session,
+                                     "the broker is blocked by an alarm (%s)",
+                                     words(event)));
         break;
     case LQ_PUBLISHER_CLOSED:
-        fail(work,
-             lq_desk_refuse(work->desk, "cannot publish to queue '%s': %s", to,
-                            words(event)));
+        fail(work, lq_session_refuse(work->session,
+                                     "cannot publish to queue '%s': %s", to,
+                                     words(event)));
         break;
     }
 }
@@ -235,10 +235,11 @@ static void publish(struct transfer_work *work,
             listen(work, lq_now_millis() + SLICE_MILLIS);
         }
         if (taken == 0 && lq_now_millis() > until) {
-            fail(work, lq_desk_refuse(work->desk,
-                                      "the broker takes no messages for queue "
-                                      "'%s'",
-                                      work->transfer->to));
+            fail(work,
+                 lq_session_refuse(work->session,
+                                   "the broker takes no messages for queue "
+                                   "'%s'",
+                                   work->transfer->to));
         }
     }
     if (taken > 0) {
@@ -274,27 +275,28 @@ static void take(struct transfer_work *work, const struct lq_delivery *delivery)
 static void ask(struct transfer_work *work)
 {
     const char *const from = work->transfer->from;
-    struct lq_tray tray = {.there = false};
-    const enum lq_status status = lq_desk_ask(work->desk, from, &tray);
+    struct lq_queue_stats stats = {.exists = false};
+    const enum lq_status status =
+        lq_queue_stats_read(work->session, from, &stats);
     const uint64_t now = lq_now_millis();
 
     work->asked = now;
     if (status != LQ_OK) {
         fail(work, status);
-    } else if (tray.consumers > 1) {
-        fail(work, lq_desk_refuse(work->desk,
-                                  "somebody else has begun to consume queue "
-                                  "'%s'",
-                                  from));
+    } else if (stats.consumers > 1) {
+        fail(work, lq_session_refuse(work->session,
+                                     "somebody else has begun to consume queue "
+                                     "'%s'",
+                                     from));
     } else if (now - work->heard < SILENCE_MILLIS) {
         return;
-    } else if (tray.ready == 0) {
+    } else if (stats.ready == 0) {
         work->over = true;
     } else if (now - work->heard > PATIENCE_MILLIS) {
-        fail(work, lq_desk_refuse(work->desk,
-                                  "queue '%s' has messages that the broker "
-                                  "does not deliver",
-                                  from));
+        fail(work, lq_session_refuse(work->session,
+                                     "queue '%s' has messages that the broker "
+                                     "does not deliver",
+                                     from));
     }
 }
 
@@ -304,16 +306,16 @@ static void ask(struct transfer_work *work)
  */
 static void catch_up(struct transfer_work *work)
 {
-    struct lq_tray tray = {.there = false};
+    struct lq_queue_stats stats = {.exists = false};
     const enum lq_status status =
-        lq_desk_ask(work->desk, work->transfer->from, &tray);
+        lq_queue_stats_read(work->session, work->transfer->from, &stats);
 
     if (status != LQ_OK) {
         fail(work, status);
     }
-    work->over = tray.ready == 0 || tray.ready >= work->wave;
-    work->wave = tray.ready;
-    work->aim += tray.ready;
+    work->over = stats.ready == 0 || stats.ready >= work->wave;
+    work->wave = stats.ready;
+    work->aim += stats.ready;
 }
 
 static void check(struct transfer_work *work)
@@ -323,7 +325,7 @@ static void check(struct transfer_work *work)
     const bool idle =
         work->first == work->next && now - work->heard >= SILENCE_MILLIS;
 
-    if (lq_desk_is_stopped(work->desk)) {
+    if (lq_session_is_cancelled(work->session)) {
         fail(work, LQ_REFUSED);
     } else if (transfer->is_fed &&
                transfer->moved + transfer->dropped >= work->aim) {
@@ -343,7 +345,7 @@ static void step(struct transfer_work *work)
     enum lq_status status = LQ_OK;
 
     if (!full) {
-        status = lq_consumer_next(work->desk->consumer,
+        status = lq_consumer_next(work->session->consumer,
                                   owed ? now : now + SILENCE_MILLIS, &delivery);
     }
     if (status != LQ_OK) {
@@ -351,10 +353,10 @@ static void step(struct transfer_work *work)
     } else if (delivery.kind == LQ_DELIVERY) {
         take(work, &delivery);
     } else if (delivery.kind != LQ_NO_DELIVERY) {
-        fail(work, lq_desk_refuse(work->desk,
-                                  "the broker no longer delivers from queue "
-                                  "'%s'",
-                                  work->transfer->from));
+        fail(work, lq_session_refuse(work->session,
+                                     "the broker no longer delivers from queue "
+                                     "'%s'",
+                                     work->transfer->from));
     } else if (owed) {
         listen(work, now + SLICE_MILLIS);
     }
@@ -387,7 +389,7 @@ static void finish(struct transfer_work *work)
  */
 static void let_go(struct transfer_work *work)
 {
-    struct lq_consumer *const consumer = work->desk->consumer;
+    struct lq_consumer *const consumer = work->session->consumer;
     struct lq_surplus surplus = {.count = 0};
     struct lq_answer answer;
     enum lq_status status = lq_consumer_stop(consumer, &surplus, &answer);
@@ -410,7 +412,7 @@ static void let_go(struct transfer_work *work)
 static bool has_single_consumer(const struct transfer_work *work)
 {
     const struct lq_live_queue *const queue =
-        lq_live_queue(&work->desk->live, work->transfer->from);
+        lq_live_queue(&work->session->live, work->transfer->from);
     const struct lq_live_argument *const single =
         queue ? lq_live_argument(&queue->arguments, "x-single-active-consumer")
               : NULL;
@@ -421,7 +423,7 @@ static bool has_single_consumer(const struct transfer_work *work)
 static enum lq_status consume(struct transfer_work *work)
 {
     const char *const from = work->transfer->from;
-    struct lq_consumer *const consumer = work->desk->consumer;
+    struct lq_consumer *const consumer = work->session->consumer;
     struct lq_answer answer;
     const enum lq_status status =
         has_single_consumer(work)
@@ -430,8 +432,9 @@ static enum lq_status consume(struct transfer_work *work)
                                       &answer);
 
     return status == LQ_OK && answer.kind != LQ_DONE
-               ? lq_desk_refuse(work->desk, "cannot take over queue '%s': %s",
-                                from, answer.shown ? answer.shown : "")
+               ? lq_session_refuse(work->session,
+                                   "cannot take over queue '%s': %s", from,
+                                   answer.shown ? answer.shown : "")
                : status;
 }
 
@@ -469,24 +472,25 @@ static void move_all(struct transfer_work *work)
 static enum lq_status look(struct transfer_work *work, bool *empty)
 {
     const char *const from = work->transfer->from;
-    struct lq_tray tray = {.there = false};
-    const enum lq_status status = lq_desk_ask(work->desk, from, &tray);
+    struct lq_queue_stats stats = {.exists = false};
+    const enum lq_status status =
+        lq_queue_stats_read(work->session, from, &stats);
 
-    work->wave = tray.ready;
-    work->aim = tray.ready;
-    *empty = !tray.there;
-    return status == LQ_OK && tray.consumers > 0
-               ? lq_desk_refuse(work->desk,
-                                "queue '%s' has a consumer: stop it first",
-                                from)
+    work->wave = stats.ready;
+    work->aim = stats.ready;
+    *empty = !stats.exists;
+    return status == LQ_OK && stats.consumers > 0
+               ? lq_session_refuse(work->session,
+                                   "queue '%s' has a consumer: stop it first",
+                                   from)
                : status;
 }
 
 enum lq_status lq_transfer_run(struct lq_transfer *transfer)
 {
-    struct lq_desk *const desk = transfer->desk;
+    struct lq_session *const session = transfer->session;
     struct transfer_work *const work =
-        lq_alloc(desk->diags->arena, sizeof(*work));
+        lq_alloc(session->diags->arena, sizeof(*work));
     enum lq_status closed = LQ_OK;
     bool empty = false;
 
@@ -494,16 +498,16 @@ enum lq_status lq_transfer_run(struct lq_transfer *transfer)
         return LQ_NOMEM;
     }
     work->transfer = transfer;
-    work->desk = desk;
+    work->session = session;
     lq_arena_init(&work->scratch);
     work->failure = look(work, &empty);
     if (work->failure != LQ_OK || empty) {
         return work->failure;
     }
-    work->failure = lq_road_open(&work->road, desk, transfer->to);
+    work->failure = lq_road_open(&work->road, session, transfer->to);
     if (work->failure == LQ_OK) {
-        work->failure =
-            lq_publisher_open(&desk->carrying, desk->diags, &work->publisher);
+        work->failure = lq_publisher_open(&session->connection, session->diags,
+                                          &work->publisher);
     }
     if (work->failure == LQ_OK) {
         move_all(work);

@@ -2,8 +2,8 @@
 #ifndef LQ_MIGRATE_TRANSFER_H
 #define LQ_MIGRATE_TRANSFER_H
 
-#include "dlq/desk.h"
 #include "migrate/seen.h"
+#include "transfer/depth.h"
 
 /* The most messages that are in both queues when a move is killed. */
 #define LQ_TRANSFER_WINDOW 256
@@ -16,7 +16,7 @@
  */
 struct lq_transfer {
     /* the caller sets these; the rest is zeroed at first */
-    struct lq_desk *desk;
+    struct lq_session *session;
     const char *from;
     const char *to;
     enum lq_role role;    /* of both */

@@ -34,7 +34,7 @@ static const struct lq_step *step_at(const struct stage *stage, size_t index)
 
 static void tell(const struct lq_walk *walk, const char *text)
 {
-    const struct lilyq_hooks *const hooks = walk->desk->hooks;
+    const struct lilyq_hooks *const hooks = walk->session->hooks;
 
     if (hooks->notice) {
         hooks->notice(hooks->data, text);
@@ -43,7 +43,7 @@ static void tell(const struct lq_walk *walk, const char *text)
 
 static void report(const struct lq_walk *walk)
 {
-    const struct lilyq_hooks *const hooks = walk->desk->hooks;
+    const struct lilyq_hooks *const hooks = walk->session->hooks;
 
     if (hooks->progress) {
         hooks->progress(hooks->data, walk->done, walk->steps->items.count);
@@ -82,7 +82,7 @@ static struct lq_request request_of(const struct lq_step *step,
 /* Makes the request of each step; deletions one after the other. */
 static enum lq_status request_all(const struct stage *stage)
 {
-    struct lq_arena *const arena = stage->walk->desk->diags->arena;
+    struct lq_arena *const arena = stage->walk->session->diags->arena;
     const size_t count = stage->end - stage->first;
     struct lq_request *const requests =
         lq_alloc_array(arena, count, sizeof(*requests));
@@ -100,7 +100,7 @@ static enum lq_status request_all(const struct stage *stage)
                                  &exchanges[i], &queues[i]);
     }
     return lq_demand(
-        stage->walk->desk,
+        stage->walk->session,
         &(struct lq_demand){.requests = requests,
                             .count = count,
                             .in_order = kind == LQ_STEP_DELETE_QUEUE ||
@@ -138,7 +138,7 @@ static enum lq_status remember(struct lq_walk *walk, const char *source)
         return LQ_OK;
     }
     walk->source = source;
-    return lq_seen_begin(&walk->seen, walk->desk->diags->arena);
+    return lq_seen_begin(&walk->seen, walk->session->diags->arena);
 }
 
 /*
@@ -162,11 +162,11 @@ static void count(struct lq_walk *walk, const struct lq_step *step,
 static enum lq_status bind(const struct stage *stage)
 {
     struct lq_walk *const walk = stage->walk;
-    struct lq_tray tray = {.ready = 0};
-    const enum lq_status status =
-        lq_desk_ask(walk->desk, step_at(stage, stage->end - 1)->name, &tray);
+    struct lq_queue_stats stats = {.ready = 0};
+    const enum lq_status status = lq_queue_stats_read(
+        walk->session, step_at(stage, stage->end - 1)->name, &stats);
 
-    walk->held = tray.ready;
+    walk->held = stats.ready;
     return status == LQ_OK ? request_all(stage) : status;
 }
 
@@ -187,17 +187,19 @@ static const struct lq_step *heir_of(const struct stage *stage)
 }
 
 static enum lq_status ask_heir(const struct lq_walk *walk,
-                               const struct lq_step *heir, struct lq_tray *out)
+                               const struct lq_step *heir,
+                               struct lq_queue_stats *out)
 {
     const struct lq_logical *const logical = heir->logical;
     struct lq_delivery delivery;
     enum lq_status status = LQ_OK;
 
     if (logical && logical->entry->queue_type == LQ_QUORUM) {
-        status = lq_consumer_next(walk->desk->consumer,
+        status = lq_consumer_next(walk->session->consumer,
                                   lq_now_millis() + COMMIT_MILLIS, &delivery);
     }
-    return status == LQ_OK ? lq_desk_ask(walk->desk, heir->name, out) : status;
+    return status == LQ_OK ? lq_queue_stats_read(walk->session, heir->name, out)
+                           : status;
 }
 
 /* What a queue got since it was bound has reached the other one, too. */
@@ -206,16 +208,16 @@ static enum lq_status unbind(const struct stage *stage)
     struct lq_walk *const walk = stage->walk;
     const bool retries = step_at(stage, stage->first)->role == LQ_ROLE_RETRY;
     const struct lq_step *const heir = heir_of(stage);
-    struct lq_tray tray = {.ready = 0};
+    struct lq_queue_stats stats = {.ready = 0};
     enum lq_status status = request_all(stage);
 
     if (status == LQ_OK && heir) {
-        status = ask_heir(walk, heir, &tray);
+        status = ask_heir(walk, heir, &stats);
     }
     if (!heir && !retries) {
         walk->both = UINT64_MAX; /* an earlier run bound the other one */
-    } else if (tray.ready > walk->held && walk->both != UINT64_MAX) {
-        *(retries ? &walk->doubled : &walk->both) += tray.ready - walk->held;
+    } else if (stats.ready > walk->held && walk->both != UINT64_MAX) {
+        *(retries ? &walk->doubled : &walk->both) += stats.ready - walk->held;
     }
     return status;
 }
@@ -224,7 +226,7 @@ static enum lq_status move(struct lq_walk *walk, size_t index)
 {
     const struct lq_step *const step = lq_step_at(walk->steps, index);
     struct lq_transfer transfer = {
-        .desk = walk->desk,
+        .session = walk->session,
         .from = step->name,
         .to = step->to,
         .role = step->role,
@@ -296,7 +298,7 @@ static enum lq_status check_bindings(const struct stage *stage)
 {
     const struct lq_walk *const walk = stage->walk;
 
-    return lq_guard_check(&(struct lq_guard){.desk = walk->desk,
+    return lq_guard_check(&(struct lq_guard){.session = walk->session,
                                              .settings = &walk->gauge.settings,
                                              .steps = walk->steps,
                                              .first = stage->first,
@@ -307,13 +309,14 @@ static enum lq_status give_up(const struct lq_walk *walk,
                               const struct lq_queue_level *busy)
 {
     if (busy->consumers > 0) {
-        return lq_desk_refuse(
-            walk->desk, "queue '%s' has a consumer: stop it first", busy->name);
+        return lq_session_refuse(walk->session,
+                                 "queue '%s' has a consumer: stop it first",
+                                 busy->name);
     }
-    return lq_desk_refuse(
-        walk->desk, "queue '%s' does not get empty: it still has %s",
+    return lq_session_refuse(
+        walk->session, "queue '%s' does not get empty: it still has %s",
         busy->name,
-        lq_counted(walk->desk->diags->arena, busy->messages, "message"));
+        lq_counted(walk->session->diags->arena, busy->messages, "message"));
 }
 
 /* Waits until all queues are empty, and nobody has come back to them. */
@@ -332,7 +335,7 @@ static enum lq_status wait_for_queues(const struct stage *stage, uint64_t until)
             next_look = lq_now_millis() + SURVEY_MILLIS;
         }
         if (status == LQ_OK) {
-            status = lq_desk_rest(stage->walk->desk, READ_MILLIS);
+            status = lq_session_sleep(stage->walk->session, READ_MILLIS);
         }
         if (status == LQ_OK) {
             status = read_levels(stage, &busy);
@@ -344,7 +347,7 @@ static enum lq_status wait_for_queues(const struct stage *stage, uint64_t until)
 static enum lq_status drain(const struct stage *stage)
 {
     const struct lq_walk *const walk = stage->walk;
-    struct lq_arena *const arena = walk->desk->diags->arena;
+    struct lq_arena *const arena = walk->session->diags->arena;
     uint64_t longest = 0;
     uint64_t messages = 0;
 
@@ -377,7 +380,7 @@ static enum lq_status check_leaders(const struct stage *stage)
         const struct lq_step *const step = step_at(stage, i);
 
         if (step->kind == LQ_STEP_DELETE_QUEUE && step->type == LQ_QUORUM) {
-            status = lq_leader_check(stage->walk->desk, step->name);
+            status = lq_leader_check(stage->walk->session, step->name);
         }
     }
     return status;
@@ -413,7 +416,7 @@ static enum lq_status declare(const struct stage *stage)
     for (size_t i = stage->first; i < stage->end; ++i) {
         quorum |= step_at(stage, i)->logical->entry->queue_type == LQ_QUORUM;
     }
-    return status == LQ_OK && quorum ? lq_leader_settle(stage->walk->desk)
+    return status == LQ_OK && quorum ? lq_leader_settle(stage->walk->session)
                                      : status;
 }
 
@@ -460,10 +463,10 @@ static struct stage next_stage(struct lq_walk *walk)
 
 enum lq_status lq_walk(struct lq_walk *walk)
 {
-    enum lq_status status = lq_gauge_open(&walk->gauge, walk->desk);
+    enum lq_status status = lq_gauge_open(&walk->gauge, walk->session);
 
     if (status == LQ_OK) {
-        status = lq_road_sweep(walk->desk);
+        status = lq_road_sweep(walk->session);
     }
     while (status == LQ_OK && walk->done < walk->steps->items.count) {
         const struct stage stage = next_stage(walk);

@@ -2,14 +2,14 @@
 #ifndef LQ_MIGRATE_WALK_H
 #define LQ_MIGRATE_WALK_H
 
-#include "dlq/desk.h"
 #include "migrate/level.h"
 #include "migrate/seen.h"
 #include "migrate/step.h"
+#include "transfer/depth.h"
 
 struct lq_walk {
     /* the caller sets these; the rest is zeroed at first */
-    struct lq_desk *desk; /* open, and it has surveyed */
+    struct lq_session *session; /* open, and it has surveyed */
     const struct lq_steps *steps;
     uint64_t wait_millis; /* how long buckets may take to drain; 0: their delay
                              and five minutes more */

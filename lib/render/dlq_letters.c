@@ -266,11 +266,11 @@ static void begin_document(struct lq_json *json,
     lq_json_begin(json, sink);
     lq_json_text(json, "format", "lilyq-dlq-show");
     lq_json_count(json, "format_version", 1);
-    lq_json_text(json, "source", look->desk.address);
-    lq_json_text(json, "vhost", look->desk.carrying.vhost);
+    lq_json_text(json, "source", look->session.address);
+    lq_json_text(json, "vhost", look->session.connection.vhost);
     lq_json_text(json, "queue", look->logical->entry->name);
     lq_json_text(json, "dead_letter_queue", look->logical->dead_letter_queue);
-    lq_json_count(json, "ready", look->desk.letters.ready);
+    lq_json_count(json, "ready", look->queue.stats.ready);
     lq_json_lines_begin(json, "letters");
 }
 
@@ -341,7 +341,7 @@ enum lq_status lq_letters_lines_render(const struct lq_letters *letters,
                                        struct lq_export *known, size_t *skipped,
                                        const struct lilyq_sink *sink)
 {
-    struct lq_arena *const arena = letters->look->desk.diags->arena;
+    struct lq_arena *const arena = letters->look->session.diags->arena;
     const struct lq_arena_mark mark = lq_arena_mark(arena);
     struct letter_lines lines = {.arena = arena,
                                  .queue = letters->look->logical->entry->name,

@@ -6,9 +6,10 @@
  * Takes up to MOST numbered messages (0: all) out of QUEUE, which is a quorum
  * queue with -q, says so, and waits for a line on stdin; then acknowledges
  * COUNT of them from FIRST on, and puts the rest back. -m is a management API,
- * -s accepts the price of looking. The exit status is the enum lq_status.
+ * -s accepts the cost of looking. The exit status is the enum lq_status.
  */
-#include "dlq/hold.h"
+#include "dlq/queue.h"
+#include "transfer/browse.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -31,28 +32,28 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     return LQ_OK;
 }
 
-static void tell_price(const struct lq_price *price)
+static void tell_price(const struct lq_requeue_cost *cost)
 {
-    static const char *const words[] = {[LQ_PRICE_FREE] = "free",
-                                        [LQ_PRICE_COUNTED] = "counted",
-                                        [LQ_PRICE_SPENT] = "spent"};
+    static const char *const words[] = {[LQ_COST_FREE] = "free",
+                                        [LQ_COST_COUNTED] = "counted",
+                                        [LQ_COST_SPENT] = "spent"};
 
-    printf("%s%s\n", words[price->kind], price->by_closing ? ", closes" : "");
+    printf("%s%s\n", words[cost->kind], cost->by_closing ? ", closes" : "");
 }
 
 /* Reads all of them again: their bodies begin with their numbers. */
-static enum lq_status tell_order(struct lq_hold *hold)
+static enum lq_status tell_order(struct lq_browse *browse)
 {
     enum lq_status status = LQ_OK;
     size_t ascending = 0;
     size_t first = 0;
     size_t before = 0;
 
-    for (size_t i = 0; i < hold->chosen.count && status == LQ_OK; ++i) {
+    for (size_t i = 0; i < browse->chosen.count && status == LQ_OK; ++i) {
         char text[24] = {0};
         struct lq_message message = {.body = {0}};
 
-        status = lq_hold_read(hold, i, &message);
+        status = lq_browse_read(browse, i, &message);
         if (status == LQ_OK) {
             memcpy(text, message.body.at,
                    message.body.length < 20 ? message.body.length : 20);
@@ -62,58 +63,63 @@ static enum lq_status tell_order(struct lq_hold *hold)
         }
     }
     printf("held %zu, %zu of them chosen, %zu in order from %zu\n",
-           hold->looked, hold->chosen.count, ascending, first);
+           browse->looked, browse->chosen.count, ascending, first);
     (void)fflush(stdout);
     return status;
 }
 
 /* How many letters the next one to look finds. */
-static enum lq_status tell_ready(struct lq_desk *desk)
+static enum lq_status tell_ready(const struct lq_browse *browse)
 {
-    struct lq_tray tray;
+    struct lq_queue_stats stats;
     const enum lq_status status =
-        lq_desk_ask(desk, desk->logical->dead_letter_queue, &tray);
+        lq_queue_stats_read(browse->session, browse->queue->name, &stats);
 
-    printf("%" PRIu64 " are ready\n", tray.ready);
+    printf("%" PRIu64 " are ready\n", stats.ready);
     return status;
 }
 
-static enum lq_status work(struct lq_hold *hold, char **arguments, int count)
+static enum lq_status work(struct lq_browse *browse, char **arguments,
+                           int count)
 {
-    enum lq_status status = lq_hold_collect(hold);
+    enum lq_status status = lq_browse_collect(browse);
 
     if (status == LQ_OK) {
-        status = tell_order(hold);
+        status = tell_order(browse);
         (void)getchar();
     }
     for (int i = 0; i + 1 < count && status == LQ_OK; i += 2) {
-        status =
-            lq_hold_ack(hold, number(arguments[i]), number(arguments[i + 1]));
+        status = lq_browse_ack(browse, number(arguments[i]),
+                               number(arguments[i + 1]));
     }
-    status = lq_worse(status, lq_hold_release(hold));
-    return status == LQ_OK ? tell_ready(hold->desk) : status;
+    status = lq_worse(status, lq_browse_requeue(browse));
+    return status == LQ_OK ? tell_ready(browse) : status;
 }
 
-static enum lq_status run(struct lq_desk *desk, enum lq_queue_type type,
+static enum lq_status run(struct lq_session *session, enum lq_queue_type type,
                           char **arguments, int count)
 {
     const struct lq_entry entry = {.queue_type = type};
     const struct lq_logical logical = {.entry = &entry,
                                        .dead_letter_queue = arguments[0]};
+    struct lq_queue_info queue;
     size_t most = number(arguments[1]);
-    struct lq_hold hold = {
-        .desk = desk, .choose = choose, .data = &most, .first = most};
-    enum lq_status status = lq_desk_open(desk);
+    struct lq_browse browse = {.session = session,
+                               .queue = &queue,
+                               .choose = choose,
+                               .data = &most,
+                               .first = most};
+    enum lq_status status = lq_session_open(session);
 
     if (status == LQ_OK) {
-        status = lq_desk_turn(desk, &logical);
-        tell_price(&desk->price);
+        status = lq_dlq_open(session, &logical, &queue);
+        tell_price(&queue.cost);
     }
     if (status == LQ_OK) {
-        status = work(&hold, arguments + 2, count - 2);
+        status = work(&browse, arguments + 2, count - 2);
     }
-    lq_hold_close(&hold);
-    lq_desk_close(desk);
+    lq_browse_close(&browse);
+    lq_session_close(session);
     return status;
 }
 
@@ -124,7 +130,7 @@ int main(int argc, char **argv)
     enum lq_queue_type type = LQ_CLASSIC;
     struct lq_arena arena;
     struct lq_diags diags;
-    struct lq_desk desk = {
+    struct lq_session session = {
         .settings = &connection, .hooks = &hooks, .diags = &diags};
     enum lq_status status = LQ_INVALID;
     int option = 0;
@@ -133,13 +139,13 @@ int main(int argc, char **argv)
     lq_diags_init(&diags, &arena);
     while ((option = getopt(argc, argv, "qsm:")) != -1) {
         type = option == 'q' ? LQ_QUORUM : type;
-        desk.spend_delivery |= option == 's';
+        session.spend_delivery |= option == 's';
         connection.management_url =
             option == 'm' ? optarg : connection.management_url;
     }
     if (argc - optind >= 3) {
         connection.url = argv[optind];
-        status = run(&desk, type, argv + optind + 1, argc - optind - 1);
+        status = run(&session, type, argv + optind + 1, argc - optind - 1);
     }
     for (size_t i = 0; i < diags.items.count; ++i) {
         fprintf(stderr, "%s\n", lq_diags_at(&diags, i)->text);

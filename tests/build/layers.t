@@ -13,16 +13,17 @@ rooms=(
     'live: broker model json base'
     'policy: live broker model json base'
     'letter: plan model json base'
-    'dlq: letter compare policy live broker model json base'
+    'transfer: letter compare policy live broker model json base'
+    'dlq: transfer letter compare policy live broker model json base'
     'compare: policy live broker model json base'
     'import: compare policy live broker plan config model json base'
     'apply: compare policy live broker model json base'
-    'migrate: apply dlq letter compare policy live broker model json base'
-    'rehearse: apply letter compare policy live broker plan model json base'
+    'migrate: apply transfer letter compare policy live broker model json base'
+    'rehearse: apply transfer letter compare policy live broker plan model json base'
     'lint: compare policy live broker model json base'
     'explain: plan model json base'
-    'render: rehearse migrate dlq letter apply lint explain compare policy live broker plan model json base'
-    'api: import render rehearse migrate dlq letter apply lint explain compare policy live broker plan config model json base'
+    'render: rehearse migrate dlq transfer letter apply lint explain compare policy live broker plan model json base'
+    'api: import render rehearse migrate dlq transfer letter apply lint explain compare policy live broker plan config model json base'
 )
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"

@@ -67,12 +67,12 @@ static bool read_step(char *text, struct lq_steps *steps,
     return binding && step;
 }
 
-static enum lq_status take(struct lq_desk *desk, const struct lq_steps *steps,
-                           uint64_t wait_millis)
+static enum lq_status take(struct lq_session *session,
+                           const struct lq_steps *steps, uint64_t wait_millis)
 {
     struct lq_walk walk = {
-        .desk = desk, .steps = steps, .wait_millis = wait_millis};
-    enum lq_status status = lq_desk_open(desk);
+        .session = session, .steps = steps, .wait_millis = wait_millis};
+    enum lq_status status = lq_session_open(session);
 
     if (status == LQ_OK) {
         status = lq_walk(&walk);
@@ -81,7 +81,7 @@ static enum lq_status take(struct lq_desk *desk, const struct lq_steps *steps,
            ", abandoned %" PRIu64 "\n",
            walk.done, steps->items.count, walk.moved, walk.doubled,
            walk.abandoned);
-    lq_desk_close(desk);
+    lq_session_close(session);
     return status;
 }
 
@@ -98,7 +98,7 @@ int main(int argc, char **argv)
     struct lq_steps steps;
     struct lq_arena arena;
     struct lq_diags diags;
-    struct lq_desk desk = {
+    struct lq_session session = {
         .settings = &connection, .hooks = &hooks, .diags = &diags};
     enum lq_status status = LQ_INVALID;
     uint64_t wait_millis = 0;
@@ -119,7 +119,7 @@ int main(int argc, char **argv)
     }
     if (optind < argc) {
         connection.url = argv[optind];
-        status = take(&desk, &steps, wait_millis);
+        status = take(&session, &steps, wait_millis);
     }
     for (size_t i = 0; i < diags.items.count; ++i) {
         fprintf(stderr, "%s\n", lq_diags_at(&diags, i)->text);

@@ -278,6 +278,13 @@ static enum lq_status keep_alive(struct lq_carrier *carrier)
                                                  : lose(carrier, LQ_NOMEM);
 }
 
+void lq_carrier_heartbeat(struct lq_carrier *carrier)
+{
+    if (carrier->link->open && keep_alive(carrier) == LQ_OK) {
+        lq_carrier_flush(carrier);
+    }
+}
+
 /* Whether there is still time, now that nothing is left to be read. */
 static enum lq_status check_time(struct lq_carrier *carrier)
 {
@@ -396,7 +403,9 @@ static enum lq_status check_patience(struct lq_carrier *carrier,
     if (*stopped == LQ_NEVER && is_stopped(carrier)) {
         *stopped = now;
     }
-    if (now - asked >= link->connection.answer_timeout_millis) {
+    /* on a slow link, the answer may be queued behind deliveries */
+    if (now - (link->content_at > asked ? link->content_at : asked) >=
+        link->connection.answer_timeout_millis) {
         return lose(carrier, lq_amqp_unanswered(link, question->about));
     }
     if (*stopped != LQ_NEVER && now - *stopped >= STOP_TIMEOUT_MILLIS) {
@@ -444,7 +453,9 @@ static enum lq_status ask(struct lq_carrier *carrier,
     uint64_t stopped = LQ_NEVER;
     struct lq_carried in;
     enum lq_status status =
-        lq_carrier_put(carrier, question->id, question->method);
+        question->method
+            ? lq_carrier_put(carrier, question->id, question->method)
+            : LQ_OK;
 
     while (status == LQ_OK && answer->kind == LQ_UNKNOWN) {
         status = advance(carrier, lq_now_millis() + SLICE_MILLIS, false, &in);

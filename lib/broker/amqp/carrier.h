@@ -134,13 +134,16 @@ void lq_carrier_flush(struct lq_carrier *carrier);
 enum lq_status lq_carrier_next(struct lq_carrier *carrier, uint64_t until,
                                struct lq_carried *out) LQ_CHECK;
 
+/* Sends a heartbeat if one is due, without reading. */
+void lq_carrier_heartbeat(struct lq_carrier *carrier);
+
 /* Opens the channel, for the first time or again. */
 enum lq_status lq_carrier_open_channel(struct lq_carrier *carrier) LQ_CHECK;
 
 /* A method that the broker answers. */
 struct lq_question {
     amqp_method_number_t id;
-    void *method;
+    void *method;               /* NULL: it has been sent already */
     amqp_method_number_t reply; /* the method that grants it */
     const char *about;          /* " about queue 'x'", or "" */
 };

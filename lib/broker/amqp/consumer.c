@@ -14,6 +14,7 @@ struct lq_consumer {
     uint8_t raw_tag[NAME_MAX_BYTES];
     size_t raw_tag_length; /* 0: not started */
     unsigned starts;
+    bool cancelling; /* basic.cancel is sent, and not answered */
 };
 
 enum lq_status lq_consumer_open(const struct lq_connection *connection,
@@ -158,6 +159,7 @@ static enum lq_status note_tag(struct lq_consumer *consumer, amqp_bytes_t tag)
     memcpy(consumer->raw_tag, tag.bytes, tag.len);
     consumer->raw_tag_length = tag.len;
     consumer->tag = shown;
+    consumer->carrier.link->content_at = consumer->carrier.link->heard;
     return LQ_OK;
 }
 
@@ -188,6 +190,7 @@ static void forget(struct lq_consumer *consumer)
 {
     consumer->tag = "";
     consumer->raw_tag_length = 0;
+    consumer->cancelling = false;
     consumer->carrier.cancelled = false;
     consumer->carrier.surplus = 0;
 }
@@ -260,6 +263,11 @@ static enum lq_status take(struct lq_consumer *consumer,
         tell_closed(consumer, out);
         return LQ_OK;
     case LQ_CARRIED_METHOD:
+        if (in->method.id == AMQP_BASIC_CANCEL_OK_METHOD &&
+            consumer->cancelling) {
+            forget(consumer);
+            return LQ_OK;
+        }
         return in->method.id == AMQP_BASIC_CANCEL_METHOD
                    ? LQ_OK
                    : lq_carrier_confused(&consumer->carrier);
@@ -290,6 +298,9 @@ enum lq_status lq_consumer_next(struct lq_consumer *consumer, uint64_t until,
         if (status == LQ_OK) {
             status = take(consumer, &in, out);
         }
+        if (in.kind == LQ_CARRIED_METHOD) {
+            until = 0; /* the consumer has ended */
+        }
     } while (status == LQ_OK && out->kind == LQ_NO_DELIVERY &&
              in.kind != LQ_CARRIED_NOTHING);
     if (status == LQ_OK && out->kind == LQ_NO_DELIVERY &&
@@ -301,11 +312,21 @@ enum lq_status lq_consumer_next(struct lq_consumer *consumer, uint64_t until,
 
 uint64_t lq_consumer_heard(const struct lq_consumer *consumer)
 {
-    return consumer->carrier.link->heard;
+    return consumer->carrier.link->content_at;
 }
 
-/* Whether there is a consumer to stop. */
-static bool is_consuming(const struct lq_consumer *consumer)
+void lq_consumer_heartbeat(struct lq_consumer *consumer)
+{
+    lq_carrier_heartbeat(&consumer->carrier);
+}
+
+bool lq_consumer_fits(const struct lq_consumer *consumer,
+                      const struct lq_message *message)
+{
+    return lq_publish_fits(message, consumer->carrier.link->frame_max);
+}
+
+bool lq_consumer_is_active(const struct lq_consumer *consumer)
 {
     return consumer->raw_tag_length > 0 && consumer->carrier.channel_open &&
            !consumer->carrier.cancelled;
@@ -324,11 +345,12 @@ enum lq_status lq_consumer_stop(struct lq_consumer *consumer,
     *answer = (struct lq_answer){.kind = LQ_DONE};
     if (!carrier->channel_open) {
         *answer = carrier->closed;
-    } else if (status == LQ_OK && is_consuming(consumer)) {
+    } else if (status == LQ_OK && lq_consumer_is_active(consumer)) {
         status = ask(consumer, consumer->queue,
-                     (struct lq_question){.id = AMQP_BASIC_CANCEL_METHOD,
-                                          .method = &method,
-                                          .reply = AMQP_BASIC_CANCEL_OK_METHOD},
+                     (struct lq_question){
+                         .id = AMQP_BASIC_CANCEL_METHOD,
+                         .method = consumer->cancelling ? NULL : &method,
+                         .reply = AMQP_BASIC_CANCEL_OK_METHOD},
                      answer);
     }
     *surplus = (struct lq_surplus){
@@ -355,6 +377,19 @@ static enum lq_status tell(struct lq_consumer *consumer,
     status = lq_carrier_put(carrier, id, method);
     lq_carrier_flush(carrier);
     return status;
+}
+
+enum lq_status lq_consumer_cancel(struct lq_consumer *consumer)
+{
+    amqp_basic_cancel_t method = {
+        .consumer_tag = {.len = consumer->raw_tag_length,
+                         .bytes = consumer->raw_tag}};
+
+    if (consumer->cancelling || !lq_consumer_is_active(consumer)) {
+        return LQ_OK;
+    }
+    consumer->cancelling = true;
+    return tell(consumer, AMQP_BASIC_CANCEL_METHOD, &method);
 }
 
 enum lq_status lq_consumer_ack(struct lq_consumer *consumer, uint64_t tag,

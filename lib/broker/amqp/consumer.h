@@ -130,7 +130,21 @@ struct lq_delivery {
 enum lq_status lq_consumer_next(struct lq_consumer *consumer, uint64_t until,
                                 struct lq_delivery *out) LQ_CHECK;
 
-/* When bytes last came in, perhaps of a message that is not whole yet. */
+/* Sends a heartbeat if one is due, without taking a delivery. */
+void lq_consumer_heartbeat(struct lq_consumer *consumer);
+
+/* Whether this broker's frame_max lets the message be published. */
+bool lq_consumer_fits(const struct lq_consumer *consumer,
+                      const struct lq_message *message);
+
+/*
+ * Cancels the consumer without waiting. lq_consumer_next() still returns the
+ * deliveries under way, until the consumer is no longer active.
+ */
+enum lq_status lq_consumer_cancel(struct lq_consumer *consumer) LQ_CHECK;
+bool lq_consumer_is_active(const struct lq_consumer *consumer);
+
+/* When a part of a message last came in, or else when consuming started. */
 uint64_t lq_consumer_heard(const struct lq_consumer *consumer);
 
 /* Messages that came in while a call waited for an answer. They are not handed

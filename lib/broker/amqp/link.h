@@ -66,6 +66,7 @@ struct lq_link {
     size_t input_start;
     size_t input_end;
     uint64_t heard;      /* when bytes last came in: lq_now_millis() */
+    uint64_t content_at; /* the same for a part of a message */
     size_t frame_max;    /* of an incoming frame */
     amqp_pool_t pool;    /* of the last incoming method */
     const char *product; /* what the broker calls itself, printable */

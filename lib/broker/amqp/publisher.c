@@ -1,13 +1,16 @@
 #include "broker/amqp/publisher.h"
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "broker/amqp/carrier.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 
 #define OUTPUT_MOST ((size_t)4 * 1024 * 1024) /* bytes still to be written */
 #define SLOTS_LEAST 256                       /* a power of two */
+#define HEARTBEAT_BYTES 128                   /* at most, with TLS */
 
 enum fate { IN_FLIGHT, CONFIRMED, NACKED, REPORTED };
 
@@ -31,6 +34,8 @@ struct lq_publisher {
     const struct lq_answer *reason; /* of the last return */
     bool blocked;                   /* as last reported */
     const char *alarm;              /* the reason of the last one */
+    uint64_t active_at;
+    size_t unsent; /* bytes, when that was last updated */
 };
 
 static enum lq_status select_confirms(struct lq_publisher *publisher)
@@ -64,6 +69,7 @@ enum lq_status lq_publisher_open(const struct lq_connection *connection,
     if (publisher) {
         publisher->oldest = 1;
         publisher->next = 1;
+        publisher->active_at = lq_now_millis();
         status = lq_carrier_open(&publisher->carrier, connection, diags);
     }
     if (status == LQ_OK) {
@@ -104,6 +110,40 @@ static struct slot *slot(const struct lq_publisher *publisher, uint64_t number)
 size_t lq_publisher_in_flight(const struct lq_publisher *publisher)
 {
     return publisher->in_flight;
+}
+
+uint64_t lq_publisher_active_at(const struct lq_publisher *publisher)
+{
+    const uint64_t returned = publisher->carrier.link->content_at;
+
+    return returned > publisher->active_at ? returned : publisher->active_at;
+}
+
+/* The socket's buffer counts too: it may hold minutes of a slow link. */
+static void note_progress(struct lq_publisher *publisher)
+{
+    const struct lq_carrier *const carrier = &publisher->carrier;
+    size_t unsent = carrier->output.end - carrier->output.start;
+    int queued = 0;
+
+#ifdef TIOCOUTQ
+    (void)ioctl(amqp_get_sockfd(carrier->link->state), TIOCOUTQ, &queued);
+#endif
+    unsent += (size_t)queued;
+    if (unsent + HEARTBEAT_BYTES < publisher->unsent) {
+        publisher->active_at = lq_now_millis();
+    }
+    publisher->unsent = unsent;
+}
+
+uint64_t lq_size_limit_in(const char *reply)
+{
+    static const char before[] = "max size ";
+    const char *const at = reply && strstr(reply, "- message size ")
+                               ? strstr(reply, before)
+                               : NULL;
+
+    return at ? strtoull(at + strlen(before), NULL, 10) : UINT64_MAX;
 }
 
 /* Makes room for one more slot. */
@@ -190,6 +230,9 @@ enum lq_status lq_publisher_send(struct lq_publisher *publisher,
     while (status == LQ_OK && *taken < count && has_room(publisher)) {
         status = take_message(publisher, &messages[*taken]);
         *taken += status == LQ_OK;
+    }
+    if (*taken > 0) {
+        publisher->active_at = lq_now_millis();
     }
     lq_carrier_flush(carrier);
     return status;
@@ -303,6 +346,7 @@ static enum lq_status take_settlement(struct lq_publisher *publisher,
         (settlement.tag == 0 && !settlement.multiple)) {
         return lq_carrier_confused(&publisher->carrier);
     }
+    publisher->active_at = publisher->carrier.link->heard;
     last = settlement.tag > 0 ? settlement.tag : publisher->next - 1;
     first = settlement.multiple ? publisher->oldest : last;
     for (uint64_t n = first; n <= last; ++n) {
@@ -445,5 +489,8 @@ enum lq_status lq_publisher_next(struct lq_publisher *publisher, uint64_t until,
             status = take(publisher, &in);
         }
     } while (status == LQ_OK && in.kind != LQ_CARRIED_NOTHING);
+    if (status == LQ_OK && publisher->in_flight > 0) {
+        note_progress(publisher);
+    }
     return status;
 }

@@ -47,6 +47,15 @@ enum lq_status lq_publisher_send(struct lq_publisher *publisher,
 /* How many messages were taken and have no outcome yet. */
 size_t lq_publisher_in_flight(const struct lq_publisher *publisher);
 
+/* When a part of a message was last sent, or an outcome received. */
+uint64_t lq_publisher_active_at(const struct lq_publisher *publisher);
+
+/*
+ * The max_message_size in the reply text that closed a channel. UINT64_MAX for
+ * any other text, and for NULL.
+ */
+uint64_t lq_size_limit_in(const char *reply);
+
 enum lq_publisher_event_kind {
     LQ_NO_EVENT, /* none by that moment, or a stop ended the wait */
     /* The outcome of messages `first` to `last`; each has one outcome. */

@@ -1,3 +1,10 @@
+/*
+ * The bounded frame reader. rabbitmq-c encodes and decodes methods, but its own
+ * reader is not used. That one queues every unexpected frame without limit,
+ * recurses as deep as a table nests, and checks its timeout only while nothing
+ * arrives. It also fails on a content header above frame_max, which real
+ * brokers send, and a failed read counts towards a message's delivery limit.
+ */
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/amqp/link.h"
@@ -7,11 +14,12 @@
 #include <limits.h>
 #include <poll.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
 #define POOL_PAGE 4096             /* bytes */
-#define CARRIER_ROOM (1024 * 1024) /* bytes of input; must hold a frame */
+#define CARRIER_ROOM (1024 * 1024) /* bytes of input at first */
 #define FILLS_MOST 16              /* before others have their turn */
 
 enum lq_status lq_amqp_fail(struct lq_link *link, enum lq_status status,
@@ -114,21 +122,14 @@ enum lq_status lq_amqp_closed(struct lq_link *link,
         (unsigned)close->reply_code, hint(link, close->reply_code, text));
 }
 
-/*
- * rabbitmq-c sends, and decodes methods, but never sees a peer's bytes before
- * they are checked here. Left to itself it keeps every frame that it did not
- * expect, recurses as deep as the bytes nest, and reads the clock only when
- * nothing comes in: a peer that never stops talking would fill the memory.
- */
-
 bool lq_amqp_reader_init(struct lq_link *link)
 {
     link->frame_max = LQ_AMQP_FRAME_MAX;
     link->input_start = 0;
     link->input_end = 0;
-    if (!link->input) { /* NULL unless the connection is reopened */
+    if (!link->input) {
         link->input_room = link->carries ? CARRIER_ROOM : LQ_AMQP_FRAME_MAX;
-        link->input = lq_alloc(link->diags->arena, link->input_room);
+        link->input = malloc(link->input_room);
     }
     init_amqp_pool(&link->pool, POOL_PAGE);
     return link->input != NULL;
@@ -137,6 +138,8 @@ bool lq_amqp_reader_init(struct lq_link *link)
 void lq_amqp_reader_free(struct lq_link *link)
 {
     empty_amqp_pool(&link->pool);
+    free(link->input);
+    link->input = NULL;
 }
 
 struct lq_bytes lq_amqp_input(const struct lq_link *link)
@@ -172,6 +175,18 @@ static int read_some(struct lq_link *link, uint8_t *at, size_t room,
                                                    : AMQP_STATUS_SOCKET_ERROR;
 }
 
+/* Doubles the input, which a large content header has filled. */
+static bool grow_input(struct lq_link *link)
+{
+    uint8_t *const larger = realloc(link->input, 2 * link->input_room);
+
+    if (larger) {
+        link->input = larger;
+        link->input_room *= 2;
+    }
+    return larger != NULL;
+}
+
 /* Reads more into the input, which holds less than a frame. */
 static int fill(struct lq_link *link, short *events)
 {
@@ -179,7 +194,11 @@ static int fill(struct lq_link *link, short *events)
     size_t count = 0;
     int result = AMQP_STATUS_OK;
 
-    memmove(link->input, rest.at, rest.length);
+    if (link->input_start > 0) {
+        memmove(link->input, rest.at, rest.length);
+    } else if (rest.length == link->input_room && !grow_input(link)) {
+        return AMQP_STATUS_NO_MEMORY;
+    }
     link->input_start = 0;
     link->input_end = rest.length;
     result = read_some(link, link->input + rest.length,
@@ -187,6 +206,10 @@ static int fill(struct lq_link *link, short *events)
     link->input_end += count;
     if (count > 0) {
         link->heard = lq_now_millis();
+        if (link->input[0] == LQ_FRAME_HEADER ||
+            link->input[0] == LQ_FRAME_BODY) {
+            link->content_at = link->heard;
+        }
     }
     return result;
 }
@@ -375,6 +398,7 @@ static int next_method(struct lq_link *link, struct lq_incoming *out)
                 return decode(link, out);
             }
             if (out->frame.type != LQ_FRAME_HEARTBEAT) {
+                link->content_at = link->heard;
                 out->method.id = 0;
                 return AMQP_STATUS_OK;
             }

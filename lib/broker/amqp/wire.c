@@ -59,6 +59,9 @@ static enum lq_cut cut(struct lq_bytes bytes, size_t limit, bool any,
     }
     payload.at = bytes.at + HEADER;
     payload.length = read_number(bytes.at + 3, 4);
+    if (bytes.at[0] == LQ_FRAME_HEADER) {
+        limit = LQ_BODY_MAX;
+    }
     if (limit < OVERHEAD || payload.length > limit - OVERHEAD) {
         return LQ_CUT_BAD;
     }

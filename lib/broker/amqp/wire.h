@@ -45,7 +45,11 @@ enum lq_cut {
 enum lq_cut lq_frame_cut(struct lq_bytes bytes, size_t limit,
                          struct lq_frame *out, size_t *size);
 
-/* The same where messages come in: their frames are good, too. */
+/*
+ * The same where messages come in: their frames are good, too. A content header
+ * may be as long as LQ_BODY_MAX: it cannot be split, so brokers exceed
+ * frame_max once they have added x-death, or for a message of another protocol.
+ */
 enum lq_cut lq_frame_cut_any(struct lq_bytes bytes, size_t limit,
                              struct lq_frame *out, size_t *size);
 

@@ -1,4 +1,4 @@
-#include "dlq/spill.h"
+#include "transfer/spill.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "dlq/meter.h"
+#include "transfer/meter.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

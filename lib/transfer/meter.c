@@ -1,4 +1,4 @@
-#include "dlq/meter.h"
+#include "transfer/meter.h"
 
 static bool has_canary(const struct lq_pace *pace, size_t letters)
 {

@@ -1,4 +1,4 @@
-#include "dlq/move.h"
+#include "transfer/mover.h"
 
 #include "base/clock.h"
 
@@ -18,10 +18,10 @@ enum trouble { NONE, NO_ROOM, NO_ROUTE, CLOSE, ALARM };
 
 /* A broker, and a disk, that a move works with. */
 struct world {
-    bool waiting[LETTERS];       /* in the dead-letter queue */
-    unsigned arrived[LETTERS];   /* how often it is in the main queue */
-    enum lq_fate said[LETTERS];  /* in the journal, perhaps not on the disk */
-    enum lq_fate known[LETTERS]; /* on the disk */
+    bool waiting[LETTERS];         /* in the dead-letter queue */
+    unsigned arrived[LETTERS];     /* how often it is in the main queue */
+    enum lq_outcome said[LETTERS]; /* in the journal, perhaps not on the disk */
+    enum lq_outcome known[LETTERS]; /* on the disk */
     enum trouble troubles[LETTERS];
     size_t flight[LETTERS * 4]; /* letters as they were published */
     size_t sent;
@@ -33,7 +33,7 @@ struct world {
     uint32_t luck;
     bool stopped;
     bool closed;
-    unsigned blocked; /* calls of hear() until an alarm is over */
+    unsigned blocked; /* events until an alarm is over */
     unsigned notices;
 };
 
@@ -69,10 +69,24 @@ static enum lq_status make(void *data, size_t letter, struct lq_arena *scratch,
     return LQ_OK;
 }
 
-static enum lq_status send(void *data, const struct lq_message *messages,
-                           size_t count, size_t *taken)
+/* These four replace publisher.c, so that the process can die at any call. */
+uint64_t lq_publisher_active_at(const struct lq_publisher *publisher)
 {
-    (void)data;
+    (void)publisher;
+    return 0;
+}
+
+uint64_t lq_size_limit_in(const char *reply)
+{
+    (void)reply;
+    return UINT64_MAX;
+}
+
+enum lq_status lq_publisher_send(struct lq_publisher *publisher,
+                                 const struct lq_message *messages,
+                                 size_t count, size_t *taken)
+{
+    (void)publisher;
     *taken = 0;
     if (is_dead()) {
         return LQ_LOST;
@@ -83,7 +97,7 @@ static enum lq_status send(void *data, const struct lq_message *messages,
 
         memcpy(&letter, messages[i].body.at, sizeof(letter));
         /* the disk knew of it before the broker did */
-        assert_int_equal(world.known[letter], LQ_FATE_INTENDED);
+        assert_int_equal(world.known[letter], LQ_OUTCOME_PENDING);
         world.flight[world.sent++] = letter;
         if (world.troubles[letter] == NONE || world.troubles[letter] == ALARM) {
             ++world.arrived[letter];
@@ -113,10 +127,10 @@ static enum lq_publisher_event_kind outcome_of(size_t letter)
     return trouble == NO_ROUTE ? LQ_RETURNED : LQ_CONFIRMED;
 }
 
-static enum lq_status hear(void *data, uint64_t until,
-                           struct lq_publisher_event *out)
+enum lq_status lq_publisher_next(struct lq_publisher *publisher, uint64_t until,
+                                 struct lq_publisher_event *out)
 {
-    (void)data;
+    (void)publisher;
     (void)until;
     *out = (struct lq_publisher_event){.kind = LQ_NO_EVENT, .shown = "why"};
     if (is_dead()) {
@@ -144,12 +158,12 @@ static enum lq_status hear(void *data, uint64_t until,
     return LQ_OK;
 }
 
-static enum lq_status note(void *data, enum lq_fate fate, size_t first,
+static enum lq_status note(void *data, enum lq_outcome outcome, size_t first,
                            size_t count)
 {
     (void)data;
     for (size_t i = first; i < first + count; ++i) {
-        world.said[i] = fate;
+        world.said[i] = outcome;
     }
     return LQ_OK;
 }
@@ -168,7 +182,7 @@ static enum lq_status sync(void *data)
     }
     memcpy(world.known, world.said, sizeof(world.known));
     for (size_t i = 0; i < LETTERS; ++i) {
-        open += world.known[i] == LQ_FATE_INTENDED;
+        open += world.known[i] == LQ_OUTCOME_PENDING;
     }
     world.most_open = open > world.most_open ? open : world.most_open;
     return LQ_OK;
@@ -181,7 +195,7 @@ static enum lq_status release(void *data, size_t first, size_t count)
         return LQ_LOST;
     }
     for (size_t i = first; i < first + count; ++i) {
-        assert_int_equal(world.known[i], LQ_FATE_CONFIRMED);
+        assert_int_equal(world.known[i], LQ_OUTCOME_CONFIRMED);
         assert_true(world.waiting[i]);
         world.waiting[i] = false;
     }
@@ -206,8 +220,8 @@ static bool is_stopped(void *data)
     return world.stopped;
 }
 
-static const struct lq_move_hands hands = {make, send,    hear, note,
-                                           sync, release, watch};
+static const struct lq_mover_callbacks callbacks = {make, note, sync, release,
+                                                    watch};
 static void take_notice(void *data, const char *text)
 {
     (void)data;
@@ -218,13 +232,13 @@ static void take_notice(void *data, const char *text)
 static const struct lilyq_hooks hooks = {.stop = is_stopped,
                                          .notice = take_notice};
 
-static struct lq_move begin(uint32_t luck)
+static struct lq_mover begin(uint32_t luck)
 {
     world = (struct world){
         .last_words = SIZE_MAX, .full_disk = SIZE_MAX, .luck = luck};
     memset(world.waiting, true, sizeof(world.waiting));
-    return (struct lq_move){
-        .hands = &hands,
+    return (struct lq_mover){
+        .callbacks = &callbacks,
         .hooks = &hooks,
         .arena = &arena,
         .count = LETTERS,
@@ -241,9 +255,9 @@ static size_t doubts(void)
     for (size_t i = 0; i < LETTERS; ++i) {
         assert_true(world.waiting[i] || world.arrived[i] == 1);
         if (world.waiting[i] && world.arrived[i] > 0 &&
-            world.known[i] != LQ_FATE_CONFIRMED) {
-            assert_true(world.known[i] == LQ_FATE_INTENDED ||
-                        world.known[i] == LQ_FATE_DOUBTFUL);
+            world.known[i] != LQ_OUTCOME_CONFIRMED) {
+            assert_true(world.known[i] == LQ_OUTCOME_PENDING ||
+                        world.known[i] == LQ_OUTCOME_DOUBTFUL);
             ++count;
         }
     }
@@ -252,15 +266,15 @@ static size_t doubts(void)
 
 static void all_letters_arrive_once(void **state)
 {
-    struct lq_move move;
+    struct lq_mover move;
 
     (void)state;
     for (uint32_t luck = 0; luck < 200; ++luck) {
         move = begin(luck);
-        assert_int_equal(lq_move_run(&move), LQ_OK);
+        assert_int_equal(lq_mover_run(&move), LQ_OK);
         assert_int_equal(move.stop, LILYQ_DLQ_NO_STOP);
         assert_int_equal(move.counts.confirmed, LETTERS);
-        assert_int_equal(move.counts.released, LETTERS);
+        assert_int_equal(move.counts.acked, LETTERS);
         for (size_t i = 0; i < LETTERS; ++i) {
             assert_int_equal(world.arrived[i], 1);
             assert_false(world.waiting[i]);
@@ -272,7 +286,7 @@ static void all_letters_arrive_once(void **state)
 static void
 a_death_loses_nothing_and_doubles_no_more_than_a_window(void **state)
 {
-    struct lq_move move;
+    struct lq_mover move;
     size_t most = 0;
 
     (void)state;
@@ -281,8 +295,8 @@ a_death_loses_nothing_and_doubles_no_more_than_a_window(void **state)
 
         move = begin(luck);
         world.last_words = 1 + luck % 150;
-        assert_true(lq_move_run(&move) == LQ_LOST ||
-                    move.counts.released == LETTERS);
+        assert_true(lq_mover_run(&move) == LQ_LOST ||
+                    move.counts.acked == LETTERS);
         doubled = doubts();
         assert_true(doubled <= WINDOW);
         most = doubled > most ? doubled : most;
@@ -292,13 +306,13 @@ a_death_loses_nothing_and_doubles_no_more_than_a_window(void **state)
 
 static void a_full_disk_stops_it_before_it_acts(void **state)
 {
-    struct lq_move move;
+    struct lq_mover move;
 
     (void)state;
     for (uint32_t luck = 0; luck < 200; ++luck) {
         move = begin(luck);
         world.full_disk = luck % 10;
-        assert_int_equal(lq_move_run(&move), LQ_IO);
+        assert_int_equal(lq_mover_run(&move), LQ_IO);
         assert_int_equal(move.stop, LILYQ_DLQ_RECORD);
         assert_true(doubts() <= WINDOW);
         if (luck % 10 == 0) {
@@ -309,81 +323,81 @@ static void a_full_disk_stops_it_before_it_acts(void **state)
 
 static void what_the_queue_has_no_room_for_stays(void **state)
 {
-    struct lq_move move = begin(1);
+    struct lq_mover move = begin(1);
 
     (void)state;
     world.troubles[20] = NO_ROOM;
-    assert_int_equal(lq_move_run(&move), LQ_REFUSED);
+    assert_int_equal(lq_mover_run(&move), LQ_REFUSED);
     assert_int_equal(move.stop, LILYQ_DLQ_FULL);
     assert_int_equal(move.counts.nacked, 1);
-    assert_int_equal(world.known[20], LQ_FATE_NACKED);
+    assert_int_equal(world.known[20], LQ_OUTCOME_NACKED);
     assert_true(world.waiting[20]);
     assert_int_equal(doubts(), 0);
-    assert_int_equal(move.counts.confirmed, move.counts.released);
+    assert_int_equal(move.counts.confirmed, move.counts.acked);
     assert_true(move.counts.published < 20 + 1 + WINDOW);
 }
 
 static void waits_for_room_if_told_to(void **state)
 {
-    struct lq_move move = begin(2);
+    struct lq_mover move = begin(2);
 
     (void)state;
     world.troubles[3] = NO_ROOM;
     world.troubles[4] = NO_ROOM;
     move.pace.wait_for_room = true;
-    assert_int_equal(lq_move_run(&move), LQ_OK);
+    assert_int_equal(lq_mover_run(&move), LQ_OK);
     assert_int_equal(move.counts.nacked, 0);
-    assert_int_equal(move.counts.released, LETTERS);
+    assert_int_equal(move.counts.acked, LETTERS);
     assert_int_equal(world.arrived[3], 1);
 }
 
 static void what_comes_back_stays_and_ends_it(void **state)
 {
-    struct lq_move move = begin(3);
+    struct lq_mover move = begin(3);
 
     (void)state;
     world.troubles[0] = NO_ROUTE;
-    assert_int_equal(lq_move_run(&move), LQ_REFUSED);
+    assert_int_equal(lq_mover_run(&move), LQ_REFUSED);
     assert_int_equal(move.stop, LILYQ_DLQ_UNROUTED);
-    assert_string_equal(move.words, "why");
+    assert_string_equal(move.reason, "why");
     assert_true(world.waiting[0]);
-    assert_int_equal(world.known[0], LQ_FATE_RETURNED);
+    assert_int_equal(world.known[0], LQ_OUTCOME_RETURNED);
     assert_true(move.counts.published <= WINDOW);
 }
 
 static void a_closed_channel_leaves_doubts_that_have_names(void **state)
 {
-    struct lq_move move = begin(4);
+    struct lq_mover move = begin(4);
 
     (void)state;
     world.troubles[30] = CLOSE;
-    assert_int_equal(lq_move_run(&move), LQ_REFUSED);
+    assert_int_equal(lq_mover_run(&move), LQ_REFUSED);
     assert_int_equal(move.stop, LILYQ_DLQ_CLOSED);
-    assert_int_equal(world.known[30], LQ_FATE_DOUBTFUL);
+    assert_int_equal(world.known[30], LQ_OUTCOME_DOUBTFUL);
     assert_true(move.counts.doubtful > 0 && move.counts.doubtful <= WINDOW);
     assert_int_equal(move.counts.confirmed, 30);
-    assert_int_equal(move.counts.released, 30);
+    assert_int_equal(move.counts.acked, 30);
 }
 
 static void an_alarm_makes_it_wait(void **state)
 {
-    struct lq_move move = begin(11);
+    struct lq_mover move = begin(11);
 
     (void)state;
     world.troubles[20] = ALARM;
-    assert_int_equal(lq_move_run(&move), LQ_OK);
-    assert_int_equal(move.counts.released, LETTERS);
+    assert_int_equal(lq_mover_run(&move), LQ_OK);
+    assert_int_equal(move.counts.acked, LETTERS);
     assert_int_equal(world.notices, 2); /* at its beginning and its end */
 }
 
 static void letters_that_come_back_stop_it(void **state)
 {
-    struct lq_move move = begin(5);
+    struct lq_mover move = begin(5);
 
     (void)state;
     world.bounce_at = 10;
     move.pace.max_bounces = 1;
-    assert_int_equal(lq_move_run(&move), LQ_REFUSED);
+    assert_int_equal(lq_mover_run(&move), LQ_REFUSED);
     assert_int_equal(move.stop, LILYQ_DLQ_BOUNCED);
     assert_true(move.counts.published <= 10 + 2 * WINDOW);
     assert_int_equal(doubts(), 0);
@@ -391,61 +405,61 @@ static void letters_that_come_back_stop_it(void **state)
 
 static void some_may_come_back(void **state)
 {
-    struct lq_move move = begin(12);
+    struct lq_mover move = begin(12);
 
     (void)state;
     world.bounce_at = 51;
     move.pace.max_bounces = 30;
-    assert_int_equal(lq_move_run(&move), LQ_OK);
+    assert_int_equal(lq_mover_run(&move), LQ_OK);
     assert_int_equal(move.counts.bounces, 10);
     assert_in_range(world.notices, 1, 4); /* at 1, 2, 4 and 8 */
 }
 
 static void a_canary_goes_first(void **state)
 {
-    struct lq_move move = begin(6);
+    struct lq_mover move = begin(6);
 
     (void)state;
     world.bounce_at = 5;
     move.pace.max_bounces = 1;
     move.pace.canary = 5;
     move.pace.canary_millis = 60000;
-    assert_int_equal(lq_move_run(&move), LQ_REFUSED);
+    assert_int_equal(lq_mover_run(&move), LQ_REFUSED);
     assert_int_equal(move.stop, LILYQ_DLQ_BOUNCED);
     assert_int_equal(move.counts.published, 5);
 
     move = begin(7);
     move.pace.canary = 5;
     move.pace.canary_millis = 2;
-    assert_int_equal(lq_move_run(&move), LQ_OK);
-    assert_int_equal(move.counts.released, LETTERS);
+    assert_int_equal(lq_mover_run(&move), LQ_OK);
+    assert_int_equal(move.counts.acked, LETTERS);
 }
 
 static void keeps_to_the_rate(void **state)
 {
-    struct lq_move move = begin(8);
+    struct lq_mover move = begin(8);
     const uint64_t began = lq_now_millis();
 
     (void)state;
     move.count = 30;
     move.pace.per_second = 200;
-    assert_int_equal(lq_move_run(&move), LQ_OK);
+    assert_int_equal(lq_mover_run(&move), LQ_OK);
     assert_true(lq_now_millis() - began >= 140);
 }
 
 static void a_stop_ends_it_with_nothing_in_doubt(void **state)
 {
-    struct lq_move move = begin(9);
+    struct lq_mover move = begin(9);
 
     (void)state;
     world.stopped = true;
-    assert_int_equal(lq_move_run(&move), LQ_REFUSED);
+    assert_int_equal(lq_mover_run(&move), LQ_REFUSED);
     assert_int_equal(move.stop, LILYQ_DLQ_STOPPED);
     assert_int_equal(move.counts.published, 0);
 
     move = begin(10);
     move.pace.until = 0;
-    assert_int_equal(lq_move_run(&move), LQ_REFUSED);
+    assert_int_equal(lq_mover_run(&move), LQ_REFUSED);
     assert_int_equal(move.stop, LILYQ_DLQ_LATE);
 }
 

@@ -1,6 +1,6 @@
 /* Messages put aside: a few in memory, more in a file that nobody else sees. */
-#ifndef LQ_DLQ_SPILL_H
-#define LQ_DLQ_SPILL_H
+#ifndef LQ_TRANSFER_SPILL_H
+#define LQ_TRANSFER_SPILL_H
 
 #include "base/diag.h"
 #include "model/message.h"

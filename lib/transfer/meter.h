@@ -1,6 +1,6 @@
 /* The pace of letters, and a meter that keeps to it. */
-#ifndef LQ_DLQ_METER_H
-#define LQ_DLQ_METER_H
+#ifndef LQ_TRANSFER_METER_H
+#define LQ_TRANSFER_METER_H
 
 #include <stdbool.h>
 #include <stddef.h>

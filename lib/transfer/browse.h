@@ -2,17 +2,11 @@
  * Letters in hand: delivered, and not settled yet. They are held at the broker,
  * where nobody else gets them, until they are acknowledged or put back.
  */
-#ifndef LQ_DLQ_HOLD_H
-#define LQ_DLQ_HOLD_H
+#ifndef LQ_TRANSFER_BROWSE_H
+#define LQ_TRANSFER_BROWSE_H
 
-#include "dlq/desk.h"
-#include "dlq/spill.h"
-
-/*
- * How long letters may be held. Brokers take them back after 30 minutes, unless
- * they are set otherwise.
- */
-#define LQ_HOLD_MILLIS (UINT64_C(25) * 60 * 1000)
+#include "transfer/queue.h"
+#include "transfer/spill.h"
 
 /* What to do with a letter that was delivered. */
 enum lq_choice {
@@ -28,9 +22,10 @@ struct lq_held {
     size_t body;  /* its bytes, for a hold without bodies */
 };
 
-struct lq_hold {
+struct lq_browse {
     /* the caller sets these; the rest is zeroed at first */
-    struct lq_desk *desk;
+    struct lq_session *session;
+    const struct lq_queue_info *queue;
     /* Chooses. LQ_OK or LQ_NOMEM. */
     enum lq_status (*choose)(void *data, const struct lq_message *message,
                              enum lq_choice *out);
@@ -38,7 +33,7 @@ struct lq_hold {
     bool bodiless; /* keep no bodies, but their lengths */
     size_t first; /* letters to ask for at first, if that may be enough; 0: many
                      are needed */
-    /* set by lq_hold_collect() */
+    /* set by lq_browse_collect() */
     struct lq_spill spill;
     struct lq_array chosen; /* struct lq_held, in the order of the queue */
     size_t looked;          /* letters that were delivered */
@@ -51,50 +46,50 @@ struct lq_hold {
 };
 
 /*
- * Takes letters that were in the queue when the desk turned to it, in their
+ * Takes letters that were in the queue when the session turned to it, in their
  * order, until enough are chosen, and holds them all; later ones stay where
  * they are. LQ_OK; LQ_REFUSED when the hooks say stop, or when the broker ends
  * it, which an error reports; LQ_LOST; LQ_IO (no room to keep them); LQ_NOMEM.
- * In any case, the caller ends with lq_hold_release() and lq_hold_close().
+ * In any case, the caller ends with lq_browse_requeue() and lq_browse_close().
  */
-enum lq_status lq_hold_collect(struct lq_hold *hold) LQ_CHECK;
+enum lq_status lq_browse_collect(struct lq_browse *browse) LQ_CHECK;
 
 /*
  * Keeps the connection alive: to be called every other second while letters are
  * held. LQ_OK; LQ_REFUSED, with an error, when the broker has taken them back;
  * LQ_LOST; LQ_NOMEM.
  */
-enum lq_status lq_hold_tend(struct lq_hold *hold) LQ_CHECK;
+enum lq_status lq_browse_keepalive(struct lq_browse *browse) LQ_CHECK;
 
 /*
  * Reports that the broker has taken back what was held, for what it told a
  * consumer of the queue: LQ_REFUSED.
  */
-enum lq_status lq_hold_end(const struct lq_hold *hold,
-                           const struct lq_delivery *delivery);
+enum lq_status lq_browse_revoked(const struct lq_browse *browse,
+                                 const struct lq_delivery *delivery);
 
 /*
  * Acknowledges `count` chosen letters from `first` on: they are gone. LQ_OK,
  * LQ_LOST, LQ_REFUSED (the channel is closed, and they are back) or LQ_NOMEM.
  */
-enum lq_status lq_hold_ack(struct lq_hold *hold, size_t first,
-                           size_t count) LQ_CHECK;
+enum lq_status lq_browse_ack(struct lq_browse *browse, size_t first,
+                             size_t count) LQ_CHECK;
 
 /*
  * Puts everything that is not acknowledged back to where it was, and waits
  * until the broker has it. What was chosen can still be read. LQ_OK, LQ_LOST
  * (it goes back all the same) or LQ_NOMEM.
  */
-enum lq_status lq_hold_release(struct lq_hold *hold) LQ_CHECK;
+enum lq_status lq_browse_requeue(struct lq_browse *browse) LQ_CHECK;
 
 /* Forgets what was chosen. */
-void lq_hold_close(struct lq_hold *hold);
+void lq_browse_close(struct lq_browse *browse);
 
 /*
  * Reads a chosen letter, from 0; `out` is valid until the next call. A body
  * that was not kept has a length and no bytes. LQ_OK, LQ_IO or LQ_NOMEM.
  */
-enum lq_status lq_hold_read(struct lq_hold *hold, size_t index,
-                            struct lq_message *out) LQ_CHECK;
+enum lq_status lq_browse_read(struct lq_browse *browse, size_t index,
+                              struct lq_message *out) LQ_CHECK;
 
 #endif

@@ -1,0 +1,100 @@
+#include "transfer/delete.h"
+
+#include "compare/answer.h"
+
+/* Updates all depths, with one wait for those that are not decided yet. */
+static enum lq_status refresh(struct lq_session *session,
+                              const struct lq_deletion *deletions, size_t count)
+{
+    struct lq_depth *const depths =
+        lq_alloc_array(session->diags->arena, count, sizeof(*depths));
+    enum lq_status status = LQ_OK;
+
+    if (!depths) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < count; ++i) {
+        depths[i] = *deletions[i].depth;
+    }
+    status = lq_depth_wait(session, depths, count, LQ_DEPTH_DECIDED,
+                           LQ_DEPTH_TIMEOUT_MILLIS);
+    for (size_t i = 0; i < count; ++i) {
+        *deletions[i].depth = depths[i];
+    }
+    return status;
+}
+
+static enum lq_status send_request(struct lq_session *session,
+                                   struct lq_request request)
+{
+    struct lq_answer answer = {.kind = LQ_UNSENT};
+    enum lq_status status = LQ_OK;
+
+    lq_stages_add(&session->stages, request, &answer);
+    status = lq_stages_run(&session->stages, true);
+    if (answer.kind != LQ_DENIED) {
+        return status;
+    }
+    (void)lq_session_refuse(
+        session, "%s",
+        lq_reason_text(&request, &answer, session->diags->arena));
+    return status == LQ_OK ? LQ_REFUSED : status;
+}
+
+static enum lq_status delete_if_empty(struct lq_session *session,
+                                      struct lq_depth *depth)
+{
+    const struct lq_queue queue = {.name = depth->queue};
+    struct lq_queue_stats stats;
+    const enum lq_status status =
+        lq_queue_stats_read(session, depth->queue, &stats);
+
+    if (status != LQ_OK || !stats.exists) {
+        return status;
+    }
+    lq_depth_update(depth, &depth->totals, &stats, depth->read_at);
+    if (depth->consumers > 0) {
+        return lq_session_refuse(
+            session, "queue '%s' was not deleted: it has a consumer",
+            depth->queue);
+    }
+    if (!depth->empty) {
+        return lq_session_refuse(
+            session, "queue '%s' was not deleted: it holds %s", depth->queue,
+            lq_depth_text(depth, session->diags->arena));
+    }
+    return send_request(session, (struct lq_request){depth->classic
+                                                         ? LQ_DELETE_IDLE_QUEUE
+                                                         : LQ_DELETE_QUEUE,
+                                                     {.queue = &queue}});
+}
+
+enum lq_status lq_delete_queues(struct lq_session *session,
+                                struct lq_deletion *deletions, size_t count)
+{
+    enum lq_status status = refresh(session, deletions, count);
+    bool kept = false;
+
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        struct lq_deletion *const deletion = &deletions[i];
+
+        if (lq_session_is_cancelled(session)) {
+            return LQ_REFUSED;
+        }
+        status = delete_if_empty(session, deletion->depth);
+        deletion->deleted = status == LQ_OK;
+        if (deletion->deleted) {
+            *deletion->depth = lq_depth_of(deletion->depth->queue);
+        }
+        if (status == LQ_REFUSED) {
+            kept = true;
+            status = LQ_OK;
+        } else if (status == LQ_OK && deletion->replacement) {
+            status = send_request(
+                session, (struct lq_request){LQ_DECLARE_QUEUE,
+                                             {.queue = deletion->replacement}});
+            deletion->replaced = status == LQ_OK;
+        }
+    }
+    return status == LQ_OK && kept ? LQ_REFUSED : status;
+}

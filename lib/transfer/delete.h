@@ -1,0 +1,30 @@
+/* The only way to delete a queue that may hold users' messages. */
+#ifndef LQ_TRANSFER_DELETE_H
+#define LQ_TRANSFER_DELETE_H
+
+#include "transfer/depth.h"
+
+/* A queue to delete, and what follows it. */
+struct lq_deletion {
+    struct lq_depth *depth; /* starts anew once the queue is deleted */
+    /* Declared right after the deletion, to keep the gap short; or NULL. */
+    const struct lq_queue *replacement;
+    bool deleted;  /* result; also true for a queue that was missing */
+    bool replaced; /* result */
+};
+
+/*
+ * Deletes each queue that is proven empty and has no consumer. Reads the depths
+ * again, waiting once for all whose proof is incomplete, and checks each queue
+ * over AMQP just before deleting it. A queue that stays gets an error, and the
+ * others are still deleted; after a denied replacement no more are. LQ_OK if
+ * all are deleted and replaced.
+ *
+ * Only a classic queue can be deleted conditionally: a message published to a
+ * quorum queue by name during the last round trip is lost.
+ */
+enum lq_status lq_delete_queues(struct lq_session *session,
+                                struct lq_deletion *deletions,
+                                size_t count) LQ_CHECK;
+
+#endif

@@ -1,0 +1,361 @@
+#include "transfer/depth.h"
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "broker/url.h"
+#include "json/take.h"
+
+#include <inttypes.h>
+
+#define NOT_FOUND 404
+#define QUORUM_LAG_MILLIS 6000 /* its tick, and a margin */
+/* For messages that were routed just before, and for a new leader's totals. */
+#define SETTLE_MILLIS 1000
+#define POLL_MILLIS 200
+
+#define TOTALS_QUERY                                                           \
+    "?disable_stats=true&enable_queue_totals=true&columns=name,type,state,"    \
+    "messages,messages_ready,messages_unacknowledged"
+
+static uint64_t greater(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static uint64_t excess(uint64_t a, uint64_t b)
+{
+    return a > b ? a - b : 0;
+}
+
+static enum lq_status stats_of(struct lq_session *session, const char *queue,
+                               const struct lq_answer *answer,
+                               struct lq_queue_stats *out)
+{
+    const char *const reason = answer->shown ? answer->shown : answer->text;
+    /* a queue whose node is down is a 404 too, with another text */
+    const bool missing = answer->code == NOT_FOUND && answer->text &&
+                         strstr(answer->text, "- no queue ");
+
+    *out = (struct lq_queue_stats){.exists = answer->kind == LQ_DONE,
+                                   .ready = answer->messages,
+                                   .consumers = answer->consumers};
+    return out->exists || missing
+               ? LQ_OK
+               : lq_session_refuse(session,
+                                   "the broker does not show queue '%s': %s",
+                                   queue, reason ? reason : "");
+}
+
+enum lq_status lq_queue_stats_read(struct lq_session *session,
+                                   const char *queue,
+                                   struct lq_queue_stats *out)
+{
+    const struct lq_queue named = {.name = queue};
+    struct lq_answer answer = {.kind = LQ_UNSENT};
+    enum lq_status status = LQ_OK;
+
+    *out = (struct lq_queue_stats){.exists = false};
+    lq_stages_add(&session->stages,
+                  (struct lq_request){LQ_CHECK_QUEUE, {.queue = &named}},
+                  &answer);
+    status = lq_stages_run(&session->stages, false);
+    return status == LQ_OK ? stats_of(session, queue, &answer, out) : status;
+}
+
+static struct lq_count count_in(const struct lq_node *queue, const char *key)
+{
+    const struct lq_node *const node = lq_node_member(queue, key);
+    int64_t value = 0;
+
+    return node && lq_node_integer(node, &value) && value >= 0
+               ? (struct lq_count){true, (uint64_t)value}
+               : (struct lq_count){.known = false};
+}
+
+static const char *text_in(const struct lq_node *queue, const char *key)
+{
+    const struct lq_node *const node = lq_node_member(queue, key);
+
+    return node && node->kind == LQ_NODE_STRING ? lq_node_text(node) : "";
+}
+
+/* A queue that is not available reports zeros, or its last counts. */
+static struct lq_queue_totals totals_in(const struct lq_node *queue)
+{
+    const char *const state = text_in(queue, "state");
+    struct lq_queue_totals totals = {
+        .listed = true,
+        .classic = lq_str_equal(text_in(queue, "type"), "classic")};
+
+    if (!*state || lq_str_equal(state, "running") ||
+        lq_str_equal(state, "idle") || lq_str_equal(state, "flow")) {
+        totals.messages = count_in(queue, "messages");
+        totals.ready = count_in(queue, "messages_ready");
+        totals.unacked = count_in(queue, "messages_unacknowledged");
+    }
+    return totals;
+}
+
+enum lq_status lq_totals_read(struct lq_management *management,
+                              const char *vhost, struct lq_diags *diags,
+                              struct lq_map *out)
+{
+    struct lq_arena *const arena = diags->arena;
+    const struct lq_node *list = NULL;
+    struct lq_response response;
+    enum lq_status status = lq_management_get(
+        management,
+        lq_format(arena, "queues/%s" TOTALS_QUERY, lq_url_encode(arena, vhost)),
+        &response);
+
+    lq_map_init(out, arena);
+    if (status == LQ_OK) {
+        status = lq_management_expect(management, &response);
+    }
+    if (status == LQ_OK) {
+        status = lq_response_read(&response, diags, &list);
+    }
+    if (status == LQ_OK && list->kind != LQ_NODE_LIST) {
+        status =
+            lq_error(diags, NULL, "%s: not a list of queues", response.url);
+    }
+    if (status != LQ_OK) {
+        return status == LQ_INVALID ? LQ_REFUSED : status;
+    }
+    for (const struct lq_node *queue = lq_node_first(list); queue;
+         queue = lq_node_next(queue)) {
+        struct lq_queue_totals *const totals = lq_alloc(arena, sizeof(*totals));
+
+        if (totals) {
+            *totals = totals_in(queue);
+            (void)lq_map_keep(out, text_in(queue, "name"), totals);
+        }
+    }
+    return lq_arena_status(arena, LQ_OK);
+}
+
+struct lq_queue_totals lq_totals_of(const struct lq_map *totals,
+                                    const char *queue)
+{
+    const struct lq_queue_totals *const found = lq_map_get(totals, queue);
+
+    return found ? *found : (struct lq_queue_totals){.listed = false};
+}
+
+struct lq_depth lq_depth_of(const char *queue)
+{
+    const uint64_t now = lq_now_millis();
+
+    return (struct lq_depth){.queue = queue, .since = now, .active_at = now};
+}
+
+/* The earliest time at which the broker can have taken these totals. */
+static uint64_t sample_time(const struct lq_depth *depth,
+                            const struct lq_queue_totals *totals, uint64_t now)
+{
+    const struct lq_count *const before = &depth->totals.messages;
+    const bool changed = before->known && totals->messages.known &&
+                         before->value != totals->messages.value;
+
+    return totals->classic
+               ? now
+               : greater(excess(now, QUORUM_LAG_MILLIS),
+                         changed ? depth->read_at : depth->sampled_at);
+}
+
+void lq_depth_update(struct lq_depth *depth,
+                     const struct lq_queue_totals *totals,
+                     const struct lq_queue_stats *stats, uint64_t now)
+{
+    const bool known = totals->messages.known;
+    const uint64_t visible = totals->ready.value + totals->unacked.value;
+
+    if (!stats->exists) {
+        *depth = (struct lq_depth){.queue = depth->queue,
+                                   .unacked.known = true,
+                                   .held.known = true,
+                                   .total.known = true,
+                                   .fresh = true,
+                                   .empty = true,
+                                   .since = now,
+                                   .active_at = now,
+                                   .read_at = now};
+        return;
+    }
+    depth->sampled_at = sample_time(depth, totals, now);
+    depth->totals = *totals;
+    depth->read_at = now;
+    depth->exists = true;
+    depth->classic = totals->classic;
+    depth->ready = stats->ready;
+    depth->consumers = stats->consumers;
+    depth->unacked = totals->unacked;
+    depth->held = (struct lq_count){known && totals->unacked.known,
+                                    excess(totals->messages.value, visible)};
+    depth->total = (struct lq_count){
+        known, greater(greater(totals->messages.value, visible), stats->ready)};
+    if (stats->ready > 0 || !known) {
+        depth->active_at = now;
+    }
+    if (depth->total.value > 0) {
+        depth->occupied_at = now;
+    }
+    depth->fresh = known && depth->sampled_at >= depth->since;
+    depth->empty = depth->sampled_at >= depth->active_at + SETTLE_MILLIS &&
+                   now >= depth->occupied_at + SETTLE_MILLIS;
+}
+
+/* Reads into the arena of `totals`: a wait makes thousands of readings. */
+static enum lq_status read_totals(struct lq_session *session,
+                                  struct lq_map *totals)
+{
+    struct lq_diags own;
+    enum lq_status status = lq_session_open_management(session);
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    lq_diags_init(&own, totals->arena);
+    own.logins = session->diags->logins;
+    lq_management_tell(session->management, &own);
+    status = lq_totals_read(session->management, session->connection.vhost,
+                            &own, totals);
+    lq_management_tell(session->management, session->diags);
+    for (size_t i = 0; i < own.items.count; ++i) {
+        (void)lq_error(session->diags, NULL, "%s", lq_diags_at(&own, i)->text);
+    }
+    return status;
+}
+
+static bool send_heartbeat(void *data, size_t answered)
+{
+    (void)answered;
+    lq_consumer_heartbeat(data);
+    return false;
+}
+
+/* Declares all queues passively, in one batch. */
+static enum lq_status declare_all(struct lq_session *session,
+                                  const struct lq_depth *depths, size_t count,
+                                  struct lq_arena *scratch,
+                                  struct lq_answer **out)
+{
+    struct lq_queue *const queues =
+        lq_alloc_array(scratch, count, sizeof(*queues));
+    struct lq_request *const requests =
+        lq_alloc_array(scratch, count, sizeof(*requests));
+    const struct lq_batch batch = {
+        .requests = requests,
+        .count = count,
+        .answers = lq_alloc_array(scratch, count, sizeof(struct lq_answer)),
+        .tick = send_heartbeat,
+        .data = session->consumer};
+
+    if (!queues || !requests || !batch.answers ||
+        session->diags->arena->failed) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < count; ++i) {
+        queues[i].name = depths[i].queue;
+        requests[i] =
+            (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queues[i]}};
+    }
+    *out = batch.answers;
+    return session->control->run(session->control, &batch);
+}
+
+enum lq_status lq_depth_read(struct lq_session *session,
+                             struct lq_depth *depths, size_t count)
+{
+    const uint64_t began = lq_now_millis();
+    struct lq_answer *answers = NULL;
+    struct lq_arena scratch;
+    struct lq_map all;
+    enum lq_status status = LQ_OK;
+
+    if (count == 0) {
+        return LQ_OK;
+    }
+    lq_arena_init(&scratch);
+    lq_map_init(&all, &scratch);
+    if (lq_has_management(session->settings)) {
+        status = read_totals(session, &all);
+    }
+    if (status == LQ_OK) {
+        status = declare_all(session, depths, count, &scratch, &answers);
+    }
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        const struct lq_queue_totals totals =
+            lq_totals_of(&all, depths[i].queue);
+        struct lq_queue_stats stats;
+
+        status = stats_of(session, depths[i].queue, &answers[i], &stats);
+        if (status == LQ_OK) {
+            lq_depth_update(&depths[i], &totals, &stats, began);
+        }
+        if (stats.ready > 0) {
+            depths[i].active_at = lq_now_millis(); /* the API may be slow */
+        }
+    }
+    lq_arena_free(&scratch);
+    return status;
+}
+
+static bool meets(const struct lq_depth *depth, enum lq_depth_goal goal,
+                  uint64_t began)
+{
+    const bool occupied = depth->ready > 0 || (depth->total.value > 0 &&
+                                               depth->sampled_at >= began);
+
+    return depth->empty || (goal == LQ_DEPTH_FRESH && depth->fresh) ||
+           (goal == LQ_DEPTH_DECIDED && occupied);
+}
+
+enum lq_status lq_depth_wait(struct lq_session *session,
+                             struct lq_depth *depths, size_t count,
+                             enum lq_depth_goal goal, uint64_t timeout_millis)
+{
+    const uint64_t began = lq_now_millis();
+    uint64_t progress_at = began;
+    uint64_t lowest = UINT64_MAX;
+    enum lq_status status = lq_depth_read(session, depths, count);
+
+    while (status == LQ_OK && lq_has_management(session->settings)) {
+        uint64_t sum = 0;
+        size_t met = 0;
+
+        for (size_t i = 0; i < count; ++i) {
+            sum += depths[i].total.value;
+            met += meets(&depths[i], goal, began);
+        }
+        if (sum < lowest) {
+            lowest = sum;
+            progress_at = lq_now_millis();
+        }
+        if (met == count || lq_now_millis() - progress_at >= timeout_millis) {
+            break;
+        }
+        status = lq_session_sleep(session, POLL_MILLIS);
+        if (status == LQ_OK) {
+            status = lq_depth_read(session, depths, count);
+        }
+    }
+    return status;
+}
+
+const char *lq_depth_text(const struct lq_depth *depth, struct lq_arena *arena)
+{
+    const char *const total = lq_counted(arena, depth->total.value, "message");
+
+    if (depth->total.value == 0 && !depth->empty) {
+        return "an unknown number of messages";
+    }
+    if (!depth->total.known) {
+        return lq_format(arena, "at least %s", total);
+    }
+    return depth->unacked.value + depth->held.value == 0
+               ? total
+               : lq_format(arena,
+                           "%s (%" PRIu64 " unacknowledged, %" PRIu64 " held)",
+                           total, depth->unacked.value, depth->held.value);
+}

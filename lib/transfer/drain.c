@@ -1,0 +1,454 @@
+#include "transfer/drain.h"
+
+#include "base/clock.h"
+#include "transfer/depth.h"
+#include "transfer/mover.h"
+
+#include <poll.h>
+
+#define SLICE_MILLIS 5     /* a wait for confirms while deliveries may arrive */
+#define IDLE_MILLIS 50     /* a wait for deliveries */
+#define CHECK_MILLIS 500   /* between two passive declares of the source */
+#define SETTLE_MILLIS 5000 /* for the source to apply the last settlements */
+#define FETCH_BYTES ((size_t)8 << 20) /* exceeded by one message at most */
+
+/* A delivery that the mover has been given. */
+struct drain_slot {
+    struct lq_message message; /* valid until it is published */
+    uint64_t tag;              /* 0: acknowledged */
+};
+
+/* One subscription to the source. */
+struct drain_round {
+    struct lq_drain *drain;
+    struct lq_session *session;
+    struct lq_mover mover;
+    struct lq_arena scratch;                  /* of the messages */
+    struct drain_slot slots[LQ_DRAIN_WINDOW]; /* ring, by the mover's index */
+    size_t unacked;      /* index of the first unacknowledged message */
+    uint64_t received;   /* deliveries */
+    uint64_t dropped;    /* of those */
+    uint64_t backlog;    /* ready messages at the last count */
+    uint64_t goal;       /* `received` at which to count again */
+    uint64_t checked_at; /* time of the last count */
+    uint64_t busy_at;    /* when the mover last had work */
+    enum lq_status failure;
+};
+
+static struct drain_slot *slot_at(struct drain_round *round, size_t index)
+{
+    return &round->slots[index % LQ_DRAIN_WINDOW];
+}
+
+static enum lq_status prepare(void *data, size_t index,
+                              struct lq_arena *scratch, struct lq_message *out)
+{
+    (void)scratch;
+    *out = slot_at(data, index)->message;
+    return LQ_OK;
+}
+
+/* Sends one basic.ack for the range, unless an earlier message is open. */
+static enum lq_status ack(void *data, size_t first, size_t count)
+{
+    struct drain_round *const round = data;
+    const bool multiple = first == round->unacked;
+    const size_t end = first + count;
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = first; i < end && status == LQ_OK; ++i) {
+        if (!multiple || i + 1 == end) {
+            status = lq_consumer_ack(round->session->consumer,
+                                     slot_at(round, i)->tag, multiple);
+        }
+        slot_at(round, i)->tag = 0;
+    }
+    while (round->unacked < round->mover.count &&
+           slot_at(round, round->unacked)->tag == 0) {
+        ++round->unacked;
+    }
+    return status;
+}
+
+static void copy(struct lq_bytes *bytes, struct lq_arena *arena)
+{
+    if (bytes->length > 0) {
+        bytes->at = (const uint8_t *)lq_copy(arena, (const char *)bytes->at,
+                                             bytes->length);
+    }
+}
+
+static enum lq_status accept_delivery(struct drain_round *round,
+                                      const struct lq_delivery *delivery)
+{
+    const struct lq_drain *const drain = round->drain;
+    struct lq_arena *const scratch = &round->scratch;
+    struct lq_message message = delivery->message;
+    bool drop = false;
+    enum lq_status status = LQ_OK;
+
+    ++round->received;
+    copy(&message.exchange, scratch);
+    copy(&message.routing_key, scratch);
+    copy(&message.properties, scratch);
+    copy(&message.body, scratch);
+    if (!scratch->failed) {
+        status = drain->prepare(drain->data, &message, scratch, &drop);
+    }
+    if (status != LQ_OK || scratch->failed) {
+        return lq_arena_status(scratch, status);
+    }
+    if (drop) {
+        ++round->dropped;
+        return lq_consumer_ack(round->session->consumer, delivery->tag, false);
+    }
+    *slot_at(round, round->mover.count++) =
+        (struct drain_slot){message, delivery->tag};
+    return LQ_OK;
+}
+
+static bool has_free_slot(const struct drain_round *round)
+{
+    return round->mover.count - round->unacked < round->mover.pace.window;
+}
+
+/* Takes the deliveries that have arrived, once the last ones are published. */
+static enum lq_status fetch(struct drain_round *round)
+{
+    struct lq_consumer *const consumer = round->session->consumer;
+    const struct lq_mover *const mover = &round->mover;
+    const uint64_t end = round->received + (mover->pace.window + 1) / 2;
+    uint64_t until =
+        lq_mover_is_idle(mover) ? lq_now_millis() + IDLE_MILLIS : 0;
+    struct lq_delivery delivery;
+    enum lq_status status = LQ_OK;
+    size_t bytes = 0;
+
+    if (mover->counts.published < mover->count) {
+        return LQ_OK;
+    }
+    lq_arena_free(&round->scratch);
+    while (status == LQ_OK && has_free_slot(round) && round->received < end &&
+           bytes < FETCH_BYTES) {
+        status = lq_consumer_next(consumer, until, &delivery);
+        if (status != LQ_OK || delivery.kind == LQ_NO_DELIVERY) {
+            break;
+        }
+        if (delivery.kind != LQ_DELIVERY) {
+            return lq_session_refuse(
+                round->session,
+                "the broker no longer delivers from queue '%s': %s",
+                round->drain->from,
+                delivery.shown ? delivery.shown : "it cancelled the consumer");
+        }
+        status = accept_delivery(round, &delivery);
+        bytes += delivery.message.body.length;
+        until = 0;
+    }
+    return status;
+}
+
+/* How long the source has sent nothing although the window was open. */
+static uint64_t source_silence(const struct drain_round *round)
+{
+    const uint64_t heard = lq_consumer_heard(round->session->consumer);
+
+    return lq_now_millis() - (heard > round->busy_at ? heard : round->busy_at);
+}
+
+/* Counts the source, and cancels the consumer once nothing more is wanted. */
+static enum lq_status check_source(struct drain_round *round)
+{
+    struct lq_session *const session = round->session;
+    struct lq_drain *const drain = round->drain;
+    const uint64_t silence = source_silence(round);
+    struct lq_queue_stats stats;
+    enum lq_status status = lq_queue_stats_read(session, drain->from, &stats);
+    bool done = stats.ready == 0 && silence >= CHECK_MILLIS;
+
+    round->checked_at = lq_now_millis();
+    if (status == LQ_OK && drain->tick) {
+        status = drain->tick(drain->data);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (stats.consumers > 1) {
+        drain->end = LQ_DRAIN_IN_USE;
+        return lq_session_refuse(
+            session, "somebody else has begun to consume queue '%s'",
+            drain->from);
+    }
+    if (round->received >= round->goal) {
+        done = stats.ready == 0 ||
+               (drain->is_fed && stats.ready >= round->backlog);
+        round->backlog = stats.ready;
+        round->goal = done ? UINT64_MAX : round->received + stats.ready;
+    }
+    return done ? lq_consumer_cancel(session->consumer) : LQ_OK;
+}
+
+static enum lq_status check_progress(struct drain_round *round)
+{
+    struct lq_session *const session = round->session;
+    const struct lq_mover *const mover = &round->mover;
+    const uint64_t timeout = session->connection.answer_timeout_millis;
+    const uint64_t now = lq_now_millis();
+
+    if (mover->alarm) {
+        round->drain->end = LQ_DRAIN_BLOCKED;
+        return lq_session_refuse(
+            session, "the broker is blocked by an alarm (%s)", mover->alarm);
+    }
+    if (!lq_mover_is_idle(mover)) {
+        round->busy_at = now;
+    }
+    if (lq_publisher_in_flight(mover->publisher) > 0 &&
+        now - lq_publisher_active_at(mover->publisher) > timeout) {
+        return lq_session_refuse(
+            session, "the broker confirms no messages for queue '%s'",
+            round->drain->to);
+    }
+    if (source_silence(round) > timeout) {
+        return lq_session_refuse(
+            session, "queue '%s' has messages that the broker does not deliver",
+            round->drain->from);
+    }
+    return round->received >= round->goal ||
+                   now - round->checked_at >= CHECK_MILLIS
+               ? check_source(round)
+               : LQ_OK;
+}
+
+/* After a failure of the source, the confirms in flight are still collected. */
+static void feed(struct drain_round *round)
+{
+    round->failure = check_progress(round);
+    if (round->failure == LQ_OK) {
+        round->failure = fetch(round);
+    }
+    if (round->failure != LQ_OK) {
+        lq_mover_stop(&round->mover, LILYQ_DLQ_STOPPED, NULL);
+    }
+}
+
+static enum lq_status move(struct drain_round *round)
+{
+    struct lq_consumer *const consumer = round->session->consumer;
+    struct lq_mover *const mover = &round->mover;
+    enum lq_status status = lq_mover_start(mover);
+
+    while (status == LQ_OK &&
+           (!lq_mover_is_idle(mover) || (mover->stop == LILYQ_DLQ_NO_STOP &&
+                                         lq_consumer_is_active(consumer)))) {
+        const uint64_t received = round->received;
+
+        if (mover->stop == LILYQ_DLQ_NO_STOP) {
+            feed(round);
+        }
+        lq_consumer_heartbeat(consumer);
+        status = lq_mover_step(mover, round->received > received ||
+                                              lq_mover_is_idle(mover)
+                                          ? 0
+                                          : lq_now_millis() + SLICE_MILLIS);
+    }
+    return lq_mover_finish(mover, status);
+}
+
+/* Reports why the mover stopped. */
+static void explain(const struct drain_round *round)
+{
+    struct lq_drain *const drain = round->drain;
+    const enum lilyq_dlq_stop stop = round->mover.stop;
+    const char *const reason =
+        round->mover.reason ? round->mover.reason : "a channel was closed";
+
+    if (stop == LILYQ_DLQ_STOPPED) {
+        drain->end = LQ_DRAIN_CANCELLED;
+    } else if (stop == LILYQ_DLQ_FULL) {
+        drain->end = LQ_DRAIN_FULL;
+        if (!drain->may_fill) {
+            (void)lq_session_refuse(drain->session, "queue '%s' is full",
+                                    drain->to);
+        }
+    } else if (stop == LILYQ_DLQ_UNROUTED) {
+        drain->end = LQ_DRAIN_UNROUTABLE;
+        (void)lq_session_refuse(drain->session,
+                                "messages do not reach queue '%s': %s",
+                                drain->to, reason);
+    } else if (stop == LILYQ_DLQ_UNFIT) {
+        drain->end = LQ_DRAIN_TOO_LARGE; /* the publisher has said why */
+    } else if (stop == LILYQ_DLQ_CLOSED) {
+        drain->end = lq_size_limit_in(reason) == UINT64_MAX
+                         ? LQ_DRAIN_FAILED
+                         : LQ_DRAIN_TOO_LARGE;
+        (void)lq_session_refuse(drain->session,
+                                "cannot publish to queue '%s': %s", drain->to,
+                                reason);
+    }
+}
+
+/*
+ * A quorum queue counts a cancelled consumer until its last message is settled.
+ * Closing the channel before that could discard acknowledgements.
+ */
+static enum lq_status await_settlement(struct lq_consumer *consumer,
+                                       uint64_t millis)
+{
+    const uint64_t until = lq_now_millis() + millis;
+    struct lq_answer answer;
+    enum lq_status status = lq_consumer_sync(consumer, &answer);
+
+    while (status == LQ_OK && answer.consumers > 0 && lq_now_millis() < until) {
+        (void)poll(NULL, 0, SLICE_MILLIS);
+        status = lq_consumer_put_back(consumer, 0, true);
+        if (status == LQ_OK) {
+            status = lq_consumer_sync(consumer, &answer);
+        }
+    }
+    return status;
+}
+
+/*
+ * Requeues what was not moved and closes the channel, since the next queue of
+ * this name may be of another type. `*left`: there was something to requeue.
+ */
+static enum lq_status unsubscribe(struct drain_round *round, bool *left)
+{
+    struct lq_consumer *const consumer = round->session->consumer;
+    const uint64_t settled = round->mover.counts.acked + round->dropped;
+    struct lq_surplus surplus = {.count = 0};
+    struct lq_answer answer;
+    enum lq_status status = lq_consumer_stop(consumer, &surplus, &answer);
+    /* before 4.3, only a closed channel keeps the order of a quorum queue */
+    bool by_closing = false;
+
+    *left = round->received > settled || surplus.count > 0;
+    by_closing = *left && !lq_version_is_from(round->session->version, 4, 3);
+    if (status == LQ_OK && *left && !by_closing) {
+        status = lq_consumer_put_back(consumer, 0, true);
+    }
+    if (status == LQ_OK) {
+        status = await_settlement(consumer, by_closing || round->drain->end ==
+                                                              LQ_DRAIN_IN_USE
+                                                ? 0
+                                                : SETTLE_MILLIS);
+    }
+    if (status == LQ_OK) {
+        /* deliveries of a quorum queue can follow basic.cancel-ok */
+        status = lq_consumer_stop(consumer, &surplus, &answer);
+        *left |= surplus.count > 0;
+    }
+    if (status == LQ_OK) {
+        status = lq_consumer_let_go(consumer, &answer);
+    }
+    return status == LQ_REFUSED ? LQ_OK : status; /* it was closed already */
+}
+
+/* A queue with a single active consumer refuses an exclusive one. */
+static enum lq_status subscribe(const struct drain_round *round)
+{
+    struct lq_session *const session = round->session;
+    const char *const from = round->drain->from;
+    const unsigned prefetch = (unsigned)round->mover.pace.window;
+    const struct lq_live_queue *const queue =
+        session->surveyed ? lq_live_queue(&session->live, from) : NULL;
+    const struct lq_live_argument *const single =
+        queue ? lq_live_argument(&queue->arguments, "x-single-active-consumer")
+              : NULL;
+    struct lq_answer answer;
+    const enum lq_status status =
+        single && single->number
+            ? lq_consumer_start(session->consumer, from, prefetch, &answer)
+            : lq_consumer_start_alone(session->consumer, from, prefetch,
+                                      &answer);
+
+    return status == LQ_OK && answer.kind != LQ_DONE
+               ? lq_session_refuse(session, "cannot take over queue '%s': %s",
+                                   from, answer.shown ? answer.shown : "")
+               : status;
+}
+
+static enum lq_status consume(struct drain_round *round, bool *left)
+{
+    const struct lq_mover_counts *const counts = &round->mover.counts;
+    struct lq_drain *const drain = round->drain;
+    enum lq_status status = subscribe(round);
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    round->busy_at = lq_now_millis();
+    round->checked_at = round->busy_at;
+    status = move(round);
+    if (round->failure == LQ_OK) {
+        explain(round);
+    } else if (status == LQ_REFUSED) {
+        status = round->failure;
+    }
+    drain->moved += counts->confirmed;
+    drain->dropped += round->dropped;
+    drain->doubtful += counts->doubtful + counts->confirmed - counts->acked;
+    drain->reordered |= counts->acked > round->unacked;
+    return lq_worse(status, unsubscribe(round, left));
+}
+
+static enum lq_status run_round(struct lq_drain *drain, uint64_t ready,
+                                bool *left)
+{
+    static const struct lq_mover_callbacks callbacks = {.prepare = prepare,
+                                                        .ack = ack};
+    struct lq_session *const session = drain->session;
+    const struct lilyq_hooks hooks = {.stop = session->hooks->stop,
+                                      .data = session->hooks->data};
+    const size_t window = drain->window ? drain->window : LQ_DRAIN_WINDOW;
+    struct drain_round round = {
+        .drain = drain,
+        .session = session,
+        .mover = {.callbacks = &callbacks,
+                  .data = &round,
+                  .hooks = &hooks,
+                  .arena = session->diags->arena,
+                  .pace = {.window = window,
+                           .flight = window,
+                           .until = LQ_NEVER}},
+        .backlog = ready,
+        .goal = ready,
+    };
+    enum lq_status status = lq_publisher_open(
+        &session->connection, session->diags, &round.mover.publisher);
+
+    lq_arena_init(&round.scratch);
+    if (status == LQ_OK) {
+        status = consume(&round, left);
+    }
+    lq_publisher_close(round.mover.publisher);
+    lq_arena_free(&round.scratch);
+    return status;
+}
+
+enum lq_status lq_drain_run(struct lq_drain *drain)
+{
+    struct lq_queue_stats stats;
+    enum lq_status status =
+        lq_queue_stats_read(drain->session, drain->from, &stats);
+    bool left = false;
+
+    drain->end = LQ_DRAIN_FAILED;
+    if (status == LQ_OK && stats.consumers > 0) {
+        drain->end = LQ_DRAIN_IN_USE;
+        return lq_session_refuse(drain->session,
+                                 "queue '%s' has a consumer: stop it first",
+                                 drain->from);
+    }
+    if (status == LQ_OK && stats.ready > 0) {
+        status = run_round(drain, stats.ready, &left);
+    }
+    while (status == LQ_OK && left && !drain->is_fed) {
+        status = run_round(drain, 1, &left);
+    }
+    if (status == LQ_OK) {
+        drain->end = LQ_DRAIN_DONE;
+    }
+    return status;
+}

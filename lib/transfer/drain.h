@@ -1,0 +1,56 @@
+/* Feeds the mover from a queue, in order and in bounded memory. */
+#ifndef LQ_TRANSFER_DRAIN_H
+#define LQ_TRANSFER_DRAIN_H
+
+#include "transfer/session.h"
+
+/* The most messages that are in both queues if the process is killed. */
+#define LQ_DRAIN_WINDOW 256
+
+/* Why a drain ended. */
+enum lq_drain_end {
+    LQ_DRAIN_DONE,
+    LQ_DRAIN_FULL,       /* the target nacked a message */
+    LQ_DRAIN_UNROUTABLE, /* a message was returned */
+    LQ_DRAIN_TOO_LARGE,  /* headers over frame_max, or max_message_size */
+    LQ_DRAIN_BLOCKED,    /* by a resource alarm */
+    LQ_DRAIN_IN_USE,     /* the source has another consumer */
+    LQ_DRAIN_CANCELLED,  /* by the `stop` hook */
+    LQ_DRAIN_FAILED      /* anything else */
+};
+
+struct lq_drain {
+    /* Set by the caller, who zeroes the rest. */
+    struct lq_session *session;
+    const char *from;
+    const char *to; /* for error messages; `prepare` does the routing */
+    /*
+     * Turns a delivery into the message to publish: see lq_republish(). What it
+     * allocates in `scratch` lives long enough. With `*drop`, the delivery is
+     * acknowledged and not published. It may use the session's `control`, but
+     * not its consumer. Any status but LQ_OK ends the drain.
+     */
+    enum lq_status (*prepare)(void *data, struct lq_message *message,
+                              struct lq_arena *scratch, bool *drop);
+    /* Called twice a second, under the same rules. May be NULL. */
+    enum lq_status (*tick)(void *data);
+    void *data;
+    bool may_fill; /* LQ_DRAIN_FULL is LQ_REFUSED without an error */
+    bool is_fed;   /* messages keep arriving: end once the backlog stops
+                      shrinking */
+    size_t window; /* 1 to LQ_DRAIN_WINDOW; 0: the latter */
+    /* Results, valid whatever the status. */
+    enum lq_drain_end end;
+    uint64_t moved;    /* confirmed by the target */
+    uint64_t dropped;  /* by `prepare` */
+    uint64_t doubtful; /* perhaps in both queues */
+    bool reordered;    /* a message overtook one that stayed in the source */
+};
+
+/*
+ * Moves messages until none is ready; a missing queue has none. It has no fixed
+ * wait, and a failure adds one error. What was not moved is requeued.
+ */
+enum lq_status lq_drain_run(struct lq_drain *drain) LQ_CHECK;
+
+#endif

@@ -1,0 +1,182 @@
+#include "transfer/inspect.h"
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "letter/properties.h"
+#include "letter/table.h"
+#include "transfer/browse.h"
+#include "transfer/republish.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define SLICE_MILLIS 200
+#define SMALL_BYTES 4096 /* assumed within max_message_size */
+/* No client can declare a queue of this name. */
+#define NO_QUEUE "amq.lilyq-size-probe"
+
+/* A body of binary data without annotations leaves no such sign. */
+static bool is_amqp10(const struct lq_message *message)
+{
+    struct lq_properties properties;
+    struct lq_field field;
+
+    return lq_properties_read(message->properties, &properties) &&
+           (lq_bytes_equal(lq_property_text(&properties, LQ_TYPE),
+                           lq_bytes_of("amqp-1.0")) ||
+            lq_fields_find(properties.parts[LQ_HEADERS], "x-opt-jms-msg-type",
+                           &field));
+}
+
+void lq_inspect_message(const struct lq_session *session,
+                        const struct lq_message *message,
+                        struct lq_inspection *inspection)
+{
+    ++inspection->messages;
+    inspection->body_bytes += message->body.length;
+    inspection->property_bytes += message->properties.length;
+    if (message->body.length > inspection->largest_body) {
+        inspection->largest_body = message->body.length;
+    }
+    inspection->oversized += !lq_consumer_fits(session->consumer, message);
+    inspection->amqp10 += is_amqp10(message);
+}
+
+struct queue_inspection {
+    const struct lq_session *session;
+    struct lq_inspection *out;
+};
+
+static enum lq_status inspect_delivery(void *data,
+                                       const struct lq_message *message,
+                                       enum lq_choice *out)
+{
+    const struct queue_inspection *const inspection = data;
+    const struct lq_republish how = {
+        .user = inspection->session->connection.username};
+    struct lq_message moved = *message;
+    struct lq_arena scratch;
+
+    lq_arena_init(&scratch);
+    /* it may fit without the delivery counts */
+    if (!lq_consumer_fits(inspection->session->consumer, message)) {
+        (void)lq_republish(&how, &moved, &scratch);
+    }
+    lq_inspect_message(inspection->session, &moved, inspection->out);
+    lq_arena_free(&scratch);
+    *out = LQ_CHOICE_PASS;
+    return lq_arena_status(&scratch, LQ_OK);
+}
+
+enum lq_status lq_inspect_queue(struct lq_session *session, const char *queue,
+                                struct lq_inspection *out)
+{
+    struct queue_inspection inspection = {session, out};
+    struct lq_queue_info info;
+    struct lq_browse browse = {.session = session,
+                               .queue = &info,
+                               .choose = inspect_delivery,
+                               .data = &inspection};
+    struct lq_answer answer;
+    enum lq_status status =
+        lq_queue_info_read(session, queue, LQ_QUORUM, &info);
+
+    *out = (struct lq_inspection){.skipped = false};
+    if (status != LQ_OK || info.stats.ready == 0) {
+        return status;
+    }
+    if (info.cost.kind == LQ_COST_SPENT || info.stats.consumers > 0) {
+        out->skipped = true;
+        return LQ_OK;
+    }
+    status = lq_browse_collect(&browse);
+    status = lq_worse(status, lq_browse_requeue(&browse));
+    lq_browse_close(&browse);
+    /* the next queue of this name may be of another type */
+    return status == LQ_OK ? lq_consumer_let_go(session->consumer, &answer)
+                           : status;
+}
+
+static enum lq_status await_event(struct lq_session *session,
+                                  struct lq_publisher *publisher,
+                                  struct lq_publisher_event *out)
+{
+    enum lq_status status = LQ_OK;
+
+    while (status == LQ_OK && out->kind == LQ_NO_EVENT) {
+        if (lq_session_is_cancelled(session)) {
+            return LQ_REFUSED;
+        }
+        if (lq_now_millis() - lq_publisher_active_at(publisher) >
+            session->connection.answer_timeout_millis) {
+            return lq_session_refuse(session, "the broker confirms no message");
+        }
+        lq_consumer_heartbeat(session->consumer);
+        status =
+            lq_publisher_next(publisher, lq_now_millis() + SLICE_MILLIS, out);
+    }
+    return status;
+}
+
+/* The broker checks the size before the permission, so any user can ask. */
+enum lq_status lq_probe_message_size(struct lq_session *session, uint64_t size,
+                                     uint64_t *limit)
+{
+    uint8_t *const body = calloc((size_t)size + 1, 1);
+    const struct lq_message probe = {.routing_key = lq_bytes_of(NO_QUEUE),
+                                     .body = {body, (size_t)size}};
+    struct lq_publisher_event event = {.kind = LQ_NO_EVENT};
+    struct lq_publisher *publisher = NULL;
+    size_t taken = 0;
+    enum lq_status status = body ? lq_publisher_open(&session->connection,
+                                                     session->diags, &publisher)
+                                 : LQ_NOMEM;
+
+    if (status == LQ_OK) {
+        status = lq_publisher_send(publisher, &probe, 1, &taken);
+    }
+    free(body);
+    if (status == LQ_OK) {
+        status = await_event(session, publisher, &event);
+    }
+    lq_publisher_close(publisher);
+    *limit = lq_size_limit_in(event.text);
+    return status;
+}
+
+enum lq_status lq_inspection_check(struct lq_session *session,
+                                   const char *source,
+                                   const struct lq_inspection *inspection)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    uint64_t limit = UINT64_MAX;
+    enum lq_status status =
+        inspection->largest_body > SMALL_BYTES
+            ? lq_probe_message_size(session, inspection->largest_body, &limit)
+            : LQ_OK;
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (limit != UINT64_MAX) {
+        status = lq_session_refuse(
+            session,
+            "'%s' has a message of %" PRIu64 " bytes that cannot be published "
+            "again: raise the broker's max_message_size, now %" PRIu64,
+            source, inspection->largest_body, limit);
+    }
+    if (inspection->oversized > 0) {
+        status = lq_session_refuse(
+            session,
+            "'%s' has %s with headers too large to be published again: raise "
+            "the broker's frame_max",
+            source, lq_counted(arena, inspection->oversized, "message"));
+    }
+    if (inspection->amqp10 > 0) {
+        lq_warning(session->diags, NULL,
+                   "'%s' has %s published over AMQP 1.0: " LQ_AMQP10_LOSS,
+                   lq_printable(arena, source, strlen(source)),
+                   lq_counted(arena, inspection->amqp10, "message"));
+    }
+    return status;
+}

@@ -1,0 +1,47 @@
+/* Finds out before a move whether messages can be published again, whole. */
+#ifndef LQ_TRANSFER_INSPECT_H
+#define LQ_TRANSFER_INSPECT_H
+
+#include "transfer/session.h"
+
+/* What a copy made over AMQP 0-9-1 lacks; to follow a colon. */
+#define LQ_AMQP10_LOSS                                                         \
+    "a copy lacks the fields that AMQP 0-9-1 cannot carry, such as subject "   \
+    "and group-sequence"
+
+/* A summary of messages. Zeroed at first. */
+struct lq_inspection {
+    bool skipped; /* not read: it has consumers, or LQ_COST_SPENT */
+    uint64_t messages;
+    uint64_t body_bytes;
+    uint64_t property_bytes;
+    uint64_t largest_body;
+    uint64_t oversized; /* messages whose headers exceed frame_max */
+    uint64_t amqp10;    /* messages with signs of an AMQP 1.0 publisher */
+};
+
+/* Adds a message as it would be published. */
+void lq_inspect_message(const struct lq_session *session,
+                        const struct lq_message *message,
+                        struct lq_inspection *inspection);
+
+/* Reads and requeues the ready messages of a queue. A missing one has none. */
+enum lq_status lq_inspect_queue(struct lq_session *session, const char *queue,
+                                struct lq_inspection *out) LQ_CHECK;
+
+/*
+ * Asks whether the broker accepts a body of `size` bytes, by publishing one
+ * that reaches no queue. `*limit` is max_message_size if not, else UINT64_MAX.
+ */
+enum lq_status lq_probe_message_size(struct lq_session *session, uint64_t size,
+                                     uint64_t *limit) LQ_CHECK;
+
+/*
+ * Refuses if the broker would not accept one of the messages from `source`, a
+ * queue or file. Warns of AMQP 1.0 fields that a move drops.
+ */
+enum lq_status
+lq_inspection_check(struct lq_session *session, const char *source,
+                    const struct lq_inspection *inspection) LQ_CHECK;
+
+#endif

@@ -1,0 +1,204 @@
+#include "transfer/queue.h"
+
+#include "base/text.h"
+#include "compare/answer.h"
+#include "policy/in_force.h"
+#include "policy/pcre.h"
+
+#include <stdlib.h>
+
+#define TYPE_ARGUMENT "x-queue-type"
+#define ARGUMENTS_MOST 16 /* of a queue whose type is probed */
+#define DEFAULT_CONSUMER_TIMEOUT_MILLIS (UINT64_C(30) * 60 * 1000)
+
+/* The value in force of an argument "x-KEY" and the policy key "KEY". */
+static int64_t effective_number(const struct lq_in_force *in_force,
+                                const struct lq_live_queue *queue,
+                                const char *name, int64_t otherwise)
+{
+    const struct lq_live_argument *const given =
+        lq_live_argument(&queue->arguments, name);
+    const struct lq_argument argument = {.key = name,
+                                         .type = LQ_INT64,
+                                         .number =
+                                             given ? given->number : otherwise};
+    const struct lq_effective effective =
+        lq_effective(in_force, LQ_TARGET_QUORUM, name + strlen("x-"),
+                     given ? &argument : NULL);
+
+    return effective.value ? effective.value->number : argument.number;
+}
+
+static void apply_policies(const struct lq_live *live,
+                           const struct lq_in_force *in_force,
+                           const struct lq_live_queue *queue,
+                           struct lq_queue_info *out)
+{
+    struct lq_requeue_rules *const rules = &out->rules;
+    const int64_t timeout =
+        effective_number(in_force, queue, "x-consumer-timeout", 0);
+
+    if (timeout > 0 && lq_version_is_from(rules->broker, 3, 12)) {
+        out->consumer_timeout_millis = (uint64_t)timeout;
+    }
+    rules->delivery_limit = effective_number(
+        in_force, queue, "x-delivery-limit", rules->delivery_limit);
+    rules->limit_known =
+        rules->broker.known && queue->arguments.known &&
+        lq_live_has(live, LQ_LIVE_HAS_POLICIES) &&
+        lq_live_has(live, LQ_LIVE_HAS_OPERATOR_POLICIES) &&
+        !in_force->policy.doubtful && !in_force->operator_policy.doubtful &&
+        !in_force->policy.rival && !in_force->operator_policy.rival;
+}
+
+static enum lq_status read_policies(const struct lq_session *session,
+                                    const struct lq_live_queue *queue,
+                                    struct lq_queue_info *out)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_in_force in_force;
+    struct lq_policies policies;
+    struct lq_matcher matcher;
+    struct lq_pcre *pcre = NULL;
+    enum lq_status status = lq_pcre_open(arena, &pcre);
+
+    if (status == LQ_OK) {
+        matcher = lq_pcre_matcher(pcre);
+        status = lq_policies_init(&policies, &session->live, &matcher, arena);
+    }
+    if (status == LQ_OK) {
+        status = lq_policies_find(&policies, lq_target_of(out->rules.type),
+                                  queue->name, &in_force);
+    }
+    if (status == LQ_OK) {
+        apply_policies(&session->live, &in_force, queue, out);
+    }
+    lq_pcre_close(pcre);
+    return status;
+}
+
+/* The argument as the queue has it. */
+static struct lq_argument adopt(const struct lq_difference *difference)
+{
+    const char *const value = difference->there.value;
+    const char *const type = difference->there.type;
+    const bool is_text = !type || lq_str_equal(type, "longstr");
+    const bool is_bool = type && lq_str_equal(type, "bool");
+
+    return (struct lq_argument){
+        .key = difference->field,
+        .type = is_text   ? LQ_LONGSTR
+                : is_bool ? LQ_BOOL
+                          : LQ_INT64,
+        .text = value,
+        .number = is_bool ? lq_str_equal(value, "true")
+                          : (int64_t)strtoll(value, NULL, 10),
+    };
+}
+
+/* Has the queue compared with a declaration that cannot create anything. */
+static enum lq_status compare(struct lq_session *session,
+                              const struct lq_queue *queue,
+                              struct lq_difference *out)
+{
+    struct lq_answer answer = {.kind = LQ_UNSENT};
+    enum lq_status status = LQ_OK;
+
+    *out = (struct lq_difference){.field = NULL};
+    lq_stages_add(&session->stages,
+                  (struct lq_request){LQ_COMPARE_QUEUE, {.queue = queue}},
+                  &answer);
+    status = lq_stages_run(&session->stages, false);
+    if (status == LQ_OK && answer.text) {
+        status = lq_difference_parse(answer.text, queue->name,
+                                     session->diags->arena, out);
+    }
+    return status == LQ_INVALID ? LQ_OK : status;
+}
+
+/*
+ * Asks for the type of a queue without the management API. A
+ * broker names one difference at a time, so the declaration takes over each
+ * until it is the type's turn. `*type` stays for a user who may not declare.
+ */
+static enum lq_status find_type(struct lq_session *session, const char *name,
+                                const char **type)
+{
+    struct lq_argument arguments[ARGUMENTS_MOST] = {
+        {.key = TYPE_ARGUMENT, .type = LQ_LONGSTR, .text = *type}};
+    struct lq_queue queue = {.name = name,
+                             .durable = true,
+                             .arguments = arguments,
+                             .argument_count = 1};
+    struct lq_difference difference;
+    enum lq_status status = compare(session, &queue, &difference);
+
+    while (status == LQ_OK && difference.field && difference.there.value &&
+           !lq_str_equal(difference.field, TYPE_ARGUMENT) &&
+           queue.argument_count < ARGUMENTS_MOST) {
+        arguments[queue.argument_count++] = adopt(&difference);
+        status = compare(session, &queue, &difference);
+    }
+    if (status == LQ_OK && difference.field && difference.there.value &&
+        lq_str_equal(difference.field, TYPE_ARGUMENT)) {
+        *type = difference.there.value;
+    }
+    return status;
+}
+
+enum lq_status lq_queue_info_read(struct lq_session *session, const char *name,
+                                  enum lq_queue_type assumed,
+                                  struct lq_queue_info *out)
+{
+    const struct lq_live_queue *const queue =
+        session->surveyed ? lq_live_queue(&session->live, name) : NULL;
+    const char *type = assumed == LQ_CLASSIC ? "classic" : "quorum";
+    enum lq_status status = LQ_OK;
+
+    *out = (struct lq_queue_info){
+        .name = name,
+        .rules = {.broker = session->version,
+                  .delivery_limit = lq_version_is_from(session->version, 4, 0)
+                                        ? LQ_DEFAULT_DELIVERY_LIMIT
+                                        : -1},
+        .consumer_timeout_millis = DEFAULT_CONSUMER_TIMEOUT_MILLIS};
+    status = lq_queue_stats_read(session, name, &out->stats);
+    if (status != LQ_OK || !out->stats.exists) {
+        return status;
+    }
+    if (queue && queue->type) {
+        type = queue->type;
+    } else {
+        status = find_type(session, name, &type);
+    }
+    if (status == LQ_OK && lq_str_equal(type, "stream")) {
+        return lq_session_refuse(
+            session,
+            "'%s' is a stream: only classic and quorum queues are supported",
+            name);
+    }
+    out->rules.type = lq_str_equal(type, "classic") ? LQ_CLASSIC : LQ_QUORUM;
+    if (status == LQ_OK && queue) {
+        status = read_policies(session, queue, out);
+    }
+    out->cost = lq_requeue_cost_of(&out->rules);
+    return status;
+}
+
+enum lq_status lq_queue_check_cost(struct lq_session *session,
+                                   const struct lq_queue_info *queue)
+{
+    return queue->cost.kind != LQ_COST_SPENT || session->spend_delivery
+               ? LQ_OK
+               : lq_session_refuse(session,
+                                   "reading queue '%s' has a cost: %s; "
+                                   "'--spend-delivery' accepts it",
+                                   queue->name,
+                                   lq_requeue_cost_text(&queue->rules,
+                                                        session->diags->arena));
+}
+
+uint64_t lq_queue_hold_millis(const struct lq_queue_info *queue)
+{
+    return queue->consumer_timeout_millis / 6 * 5;
+}

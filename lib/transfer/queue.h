@@ -1,0 +1,31 @@
+/* The settings of a queue that matter to whoever consumes from it. */
+#ifndef LQ_TRANSFER_QUEUE_H
+#define LQ_TRANSFER_QUEUE_H
+
+#include "transfer/cost.h"
+#include "transfer/depth.h"
+
+struct lq_queue_info {
+    const char *name;
+    struct lq_queue_stats stats; /* if it does not exist, the rest is unset */
+    struct lq_requeue_rules rules;
+    struct lq_requeue_cost cost;
+    uint64_t consumer_timeout_millis; /* the broker's default if not known */
+};
+
+/*
+ * Learns about a queue from the session's survey, or else over AMQP. `assumed`
+ * is its type for a user who cannot find out. Refuses a stream.
+ */
+enum lq_status lq_queue_info_read(struct lq_session *session, const char *name,
+                                  enum lq_queue_type assumed,
+                                  struct lq_queue_info *out) LQ_CHECK;
+
+/* Refuses LQ_COST_SPENT unless the session accepts it. */
+enum lq_status lq_queue_check_cost(struct lq_session *session,
+                                   const struct lq_queue_info *queue) LQ_CHECK;
+
+/* How long messages may stay unacknowledged: short of the consumer timeout. */
+uint64_t lq_queue_hold_millis(const struct lq_queue_info *queue);
+
+#endif

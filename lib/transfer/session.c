@@ -1,0 +1,251 @@
+#include "transfer/session.h"
+
+#include "base/clock.h"
+#include "base/sha256.h"
+#include "base/text.h"
+#include "live/source.h"
+#include "model/names.h"
+
+#include <poll.h>
+#include <stdarg.h>
+#include <string.h>
+
+#define RESOURCE_LOCKED 405
+#define HEARTBEAT_SECONDS 10
+#define LOCK_MILLIS 1000 /* for the broker to free a killed process's lock */
+#define LOCK_PAUSE_MILLIS 100
+
+bool lq_session_is_cancelled(const struct lq_session *session)
+{
+    return session->hooks->stop && session->hooks->stop(session->hooks->data);
+}
+
+enum lq_status lq_session_sleep(const struct lq_session *session,
+                                uint64_t millis)
+{
+    const uint64_t until = lq_now_millis() + millis;
+    struct lq_delivery delivery;
+    enum lq_status status = LQ_OK;
+
+    while (status == LQ_OK && lq_now_millis() < until) {
+        if (lq_session_is_cancelled(session)) {
+            return LQ_REFUSED;
+        }
+        status = lq_consumer_next(session->consumer, until, &delivery);
+    }
+    return status;
+}
+
+bool lq_keepalive_tick(void *data)
+{
+    struct lq_keepalive *const keepalive = data;
+    struct lq_delivery delivery;
+
+    if (keepalive->status == LQ_OK) {
+        keepalive->status =
+            lq_consumer_next(keepalive->session->consumer, 0, &delivery);
+    }
+    return keepalive->status != LQ_OK ||
+           lq_session_is_cancelled(keepalive->session);
+}
+
+enum lq_status lq_session_refuse(struct lq_session *session, const char *format,
+                                 ...)
+{
+    const char *text = NULL;
+    va_list args;
+
+    va_start(args, format);
+    text = lq_vformat(session->diags->arena, format, args);
+    va_end(args);
+    /* names of live queues may have any characters */
+    (void)lq_error(session->diags, NULL, "%s",
+                   lq_printable(session->diags->arena, text, strlen(text)));
+    ++session->refused;
+    return LQ_REFUSED;
+}
+
+/* The broker closes a connection that stays silent while another waits. */
+static bool send_heartbeat(void *data)
+{
+    const struct lq_session *const session = data;
+
+    if (session->consumer) {
+        lq_consumer_heartbeat(session->consumer);
+    }
+    return false;
+}
+
+static bool should_stop(void *data)
+{
+    return send_heartbeat(data) || lq_session_is_cancelled(data);
+}
+
+static enum lq_status survey(struct lq_session *session)
+{
+    const struct lq_live_wants wants = {.policies = true,
+                                        .figures = session->figures};
+    struct lq_management_settings management;
+    const struct lq_live_source source = {&session->route, &management, &wants,
+                                          session->hooks};
+    enum lq_status status = LQ_OK;
+
+    if (!lq_has_management(session->settings)) {
+        return LQ_OK;
+    }
+    status = lq_resolve_management(session->settings, &session->route,
+                                   session->diags, &management);
+    if (status == LQ_OK) {
+        status = lq_live_persist(&source, session->diags, &session->live);
+    }
+    session->surveyed = status == LQ_OK;
+    return status;
+}
+
+static enum lq_status connect(struct lq_session *session)
+{
+    const struct lq_connection *used = NULL;
+    enum lq_status status =
+        lq_route_open(&session->route, session->hooks, session->diags, &used,
+                      &session->control);
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    session->address = lq_connection_address(session->diags->arena, used);
+    session->connection = *used;
+    session->connection.deadline = lq_route_deadline(&session->route);
+    session->connection.heartbeat_seconds = HEARTBEAT_SECONDS;
+    session->connection.stop = session->hooks->stop;
+    session->connection.stop_data = session->hooks->data;
+    session->stages =
+        (struct lq_stages){.broker = session->control,
+                           .diags = session->diags,
+                           .hooks = {.stop = send_heartbeat, .data = session}};
+    status = lq_stages_reserve(&session->stages, 1);
+    return status == LQ_OK
+               ? lq_consumer_open(&session->connection, session->diags,
+                                  &session->consumer)
+               : status;
+}
+
+enum lq_status lq_session_open(struct lq_session *session)
+{
+    enum lq_status status =
+        lq_resolve(session->settings, session->diags, &session->route);
+
+    if (status == LQ_OK) {
+        status = survey(session);
+    }
+    if (status == LQ_OK) {
+        status = connect(session);
+    }
+    if (status == LQ_OK) {
+        (void)lq_version_read(lq_consumer_version(session->consumer),
+                              &session->version);
+    }
+    return status;
+}
+
+void lq_session_close(struct lq_session *session)
+{
+    lq_management_close(session->management);
+    lq_consumer_close(session->consumer);
+    lq_amqp_close(session->control);
+    session->management = NULL;
+    session->lock = NULL;
+    session->consumer = NULL;
+    session->control = NULL;
+}
+
+enum lq_status lq_session_open_management(struct lq_session *session)
+{
+    struct lq_management_settings *const settings =
+        &session->management_settings;
+    enum lq_status status = LQ_OK;
+
+    if (session->management) {
+        return LQ_OK;
+    }
+    status = lq_resolve_management(session->settings, &session->route,
+                                   session->diags, settings);
+    settings->stop = should_stop;
+    settings->data = session;
+    return status == LQ_OK ? lq_management_open(settings, session->diags,
+                                                &session->management)
+                           : status;
+}
+
+static const char *lock_name(const struct lq_session *session,
+                             const char *queue)
+{
+    const struct lq_bytes name = lq_bytes_of(queue);
+    char digest[LQ_SHA256_TEXT];
+    const bool fits = strlen(LQ_LOCK_PREFIX) + name.length <= UINT8_MAX;
+
+    if (!fits) {
+        lq_sha256(&name, 1, digest);
+    }
+    return lq_name_join(session->diags->arena, LQ_LOCK_PREFIX,
+                        fits ? queue : digest);
+}
+
+static enum lq_status take_lock(struct lq_session *session, const char *name,
+                                const char *holder, struct lq_answer *answer)
+{
+    const enum lq_status status =
+        lq_consumer_lock(session->consumer, name, holder, answer);
+
+    if (status == LQ_OK && answer->kind == LQ_DONE) {
+        session->lock = name;
+    }
+    return status;
+}
+
+enum lq_status lq_session_lock(struct lq_session *session, const char *queue,
+                               const char *holder)
+{
+    const char *const name = lock_name(session, queue);
+    const uint64_t until = lq_now_millis() + LOCK_MILLIS;
+    struct lq_answer answer;
+    enum lq_status status = take_lock(session, name, holder, &answer);
+
+    while (status == LQ_OK && answer.code == RESOURCE_LOCKED &&
+           lq_now_millis() < until && !lq_session_is_cancelled(session)) {
+        (void)poll(NULL, 0, LOCK_PAUSE_MILLIS);
+        status = take_lock(session, name, holder, &answer);
+    }
+    if (status != LQ_OK || answer.kind == LQ_DONE) {
+        return status;
+    }
+    return answer.code == RESOURCE_LOCKED
+               ? lq_session_refuse(
+                     session,
+                     "somebody else is working on queue '%s': they hold the "
+                     "lock '%s' until they disconnect",
+                     queue, name)
+               : lq_session_refuse(session, "cannot take the lock '%s': %s",
+                                   name, answer.shown ? answer.shown : "");
+}
+
+enum lq_status lq_session_try_lock(struct lq_session *session,
+                                   const char *queue, const char *holder,
+                                   bool *busy)
+{
+    struct lq_answer answer;
+    const enum lq_status status =
+        take_lock(session, lock_name(session, queue), holder, &answer);
+
+    *busy = status == LQ_OK && answer.code == RESOURCE_LOCKED;
+    return status;
+}
+
+enum lq_status lq_session_unlock(struct lq_session *session)
+{
+    const char *const name = session->lock;
+    struct lq_answer answer;
+
+    session->lock = NULL;
+    /* denied: the broker has freed it already */
+    return name ? lq_consumer_unlock(session->consumer, name, &answer) : LQ_OK;
+}

@@ -1,0 +1,90 @@
+/* The connections and the lock of a run that reads or moves messages. */
+#ifndef LQ_TRANSFER_SESSION_H
+#define LQ_TRANSFER_SESSION_H
+
+#include "base/version.h"
+#include "broker/amqp/consumer.h"
+#include "broker/amqp/publisher.h"
+#include "broker/route.h"
+#include "live/live.h"
+
+/*
+ * Unless they say otherwise, the functions of this folder return LQ_OK;
+ * LQ_REFUSED with an error, or without one when the run is cancelled; LQ_LOST;
+ * or LQ_NOMEM.
+ */
+struct lq_session {
+    /* Set by the caller, who zeroes the rest. */
+    const struct lilyq_connection *settings;
+    const struct lilyq_hooks *hooks;
+    struct lq_diags *diags;
+    bool spend_delivery; /* a read may count towards a delivery limit */
+    bool figures;        /* `live` gets message and consumer counts */
+    /* Set by lq_session_open(). */
+    struct lq_route route;
+    struct lq_connection connection; /* to open consumers and publishers */
+    const char *address;             /* "host:5672", printable */
+    bool surveyed;                   /* `live` shows the virtual host */
+    struct lq_live live;
+    struct lq_broker *control; /* for declarations */
+    struct lq_stages stages;   /* on `control`, with room for one request */
+    struct lq_consumer *consumer;
+    struct lq_version version;
+    /* Set on demand. */
+    struct lq_management_settings management_settings;
+    struct lq_management *management;
+    const char *lock; /* the lock queue declared last, or NULL */
+    size_t refused;   /* errors added by lq_session_refuse() */
+};
+
+/*
+ * Connects, and reads the virtual host from the management API if there is one.
+ * The caller closes the session whatever the result.
+ */
+enum lq_status lq_session_open(struct lq_session *session) LQ_CHECK;
+
+/* Disconnects: unacknowledged messages are requeued and the lock is freed. */
+void lq_session_close(struct lq_session *session);
+
+/* Opens `management` unless it is open. The settings must name an API. */
+enum lq_status lq_session_open_management(struct lq_session *session) LQ_CHECK;
+
+/*
+ * Locks a queue against other runs; `holder` tells them who has the lock.
+ * Refused if another run keeps it for more than a second.
+ */
+enum lq_status lq_session_lock(struct lq_session *session, const char *queue,
+                               const char *holder) LQ_CHECK;
+
+/* Takes the lock if possible; `*busy` tells whether another run has it. */
+enum lq_status lq_session_try_lock(struct lq_session *session,
+                                   const char *queue, const char *holder,
+                                   bool *busy) LQ_CHECK;
+
+/* Frees the lock taken last, if any. Others last until the session ends. */
+enum lq_status lq_session_unlock(struct lq_session *session) LQ_CHECK;
+
+/* Adds an error, made printable, and counts it. Returns LQ_REFUSED. */
+enum lq_status lq_session_refuse(struct lq_session *session, const char *format,
+                                 ...) __attribute__((format(printf, 2, 3)));
+
+/* Whether the `stop` hook asks to end the run. */
+bool lq_session_is_cancelled(const struct lq_session *session);
+
+/* Sleeps, sending heartbeats. The consumer must not be consuming. */
+enum lq_status lq_session_sleep(const struct lq_session *session,
+                                uint64_t millis) LQ_CHECK;
+
+/* Sends the idle consumer's heartbeats while another connection waits. */
+struct lq_keepalive {
+    const struct lq_session *session;
+    enum lq_status status; /* LQ_OK until the consumer's connection fails */
+};
+
+/*
+ * A `stop` callback whose data is a struct lq_keepalive. True once the run is
+ * cancelled or the connection has failed.
+ */
+bool lq_keepalive_tick(void *data);
+
+#endif
