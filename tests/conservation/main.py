@@ -54,7 +54,8 @@ def judge(scenario):
         return Verdict(scenario, "not judged", [("harness", traceback.format_exc())], results[-3:])
     sent = collections.Counter(message.group for message in site.ledger.confirmed())
     found = collections.Counter(delivery.queue for delivery in trial.census.deliveries)
-    return Verdict(scenario, trial.outcome, problems, [
+    in_service = all(check != "service" for check, _ in problems)
+    return Verdict(scenario, trial.outcome if in_service else "out of service", problems, [
         *results[-3:], f"confirmed: {counts(sent)}", f"found: {counts(found)}",
         f"fault met: {trial.fault or 'none'}; took {time.monotonic() - start:.0f} s"])
 

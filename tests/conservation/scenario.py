@@ -1,7 +1,7 @@
 """Draws a scenario from a seed: a state, a change of plan, a command and maybe a fault."""
 
 import random
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, fields, replace
 
 import plans
 from commands import COMMANDS
@@ -73,7 +73,7 @@ class Scenario:
         has_ttl = self.expiry == "queue"
         return plans.Entry(
             queue_type=self.queue_type, retries=self.retries,
-            backoff_ms=4000 if self.retries_pending else 500, ttl_ms=4000 if has_ttl else 0,
+            backoff_ms=4000 if self.retries_pending else 500, ttl_ms=3000 if has_ttl else 0,
             dlq_bound=plans.AMPLE if has_ttl else plans.BOUND)
 
     @property
@@ -96,6 +96,21 @@ class Scenario:
 def draw(seed):
     """Return the scenario of a seed."""
     dice = Dice(seed)
+    scenario = _draw_dimensions(dice)
+    return _hold_dead_letters(scenario, dice) if dice.chance("incident", 0.25) else scenario
+
+
+def _hold_dead_letters(scenario, dice):
+    """Make the broker hold messages for a full queue, which is rare in independent draws."""
+    scenario = replace(scenario, queue_type="quorum", policies=True, expiry="")
+    if scenario.change in plans.REPLACING and dice.chance("remedy", 0.6):
+        scenario = replace(scenario, change="raise-bounds")
+    if scenario.retries and dice.chance("held in bucket", 0.7):
+        return replace(scenario, main="full", bucket="some")
+    return replace(scenario, dlq="full")
+
+
+def _draw_dimensions(dice):
     name = dice.weighted("command", {name: row.weight for name, row in COMMANDS.items()})
     command = COMMANDS[name]
     retries = dice.choice("retries", (1, 2) if command.changes is plans.ADDITIVE else (0, 1))
@@ -103,7 +118,7 @@ def draw(seed):
     fault = dice.choice("fault", FAULTS) if dice.chance("faulty", 0.3) else ""
     publishers = [kind for kind in PUBLISHERS if retries or kind != "retry"]
     return Scenario(
-        seed=seed,
+        seed=dice.seed,
         command=name,
         change=dice.choice("change", command.changes),
         variant=dice.choice("variant", command.variants),

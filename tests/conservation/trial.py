@@ -8,7 +8,7 @@ import control
 import faults
 from census import Census
 from commands import COMMANDS
-from program import DONE, REFUSED
+from program import DONE, PARTLY, REFUSED
 from publishers import Publisher
 from state import STATISTICS_LAG
 
@@ -42,7 +42,8 @@ class Trial:
         if self.result.status == REFUSED:
             return "refused"
         # Only a migration has something to undo.
-        return "rolled back" if self.scenario.command == "migrate" else "stopped"
+        undone = self.scenario.command == "migrate" and self.result.status == PARTLY
+        return "rolled back" if undone else "stopped"
 
     def play(self):
         site = self.site
