@@ -1,5 +1,6 @@
 #include "input.h"
 
+#include "base/encoding.h"
 #include "base/file.h"
 #include "base/map.h"
 #include "base/text.h"
@@ -49,13 +50,17 @@ static bool is_stdin(const char *file)
     return lq_str_equal(file, "-");
 }
 
-static char *grow(struct lq_arena *arena, const char *text, size_t *capacity)
+static char *grow(struct lq_arena *arena, char *text, size_t *capacity)
 {
-    char *const larger = lq_alloc_array(arena, *capacity, 2);
+    const size_t size = *capacity < LQ_FILE_MAX_BYTES / 2
+                            ? *capacity * 2
+                            : LQ_FILE_MAX_BYTES + 1;
+    char *const larger = lq_alloc(arena, size);
 
     if (larger) {
         memcpy(larger, text, *capacity);
-        *capacity *= 2;
+        lq_arena_drop(arena, text, *capacity);
+        *capacity = size;
     }
     return larger;
 }
@@ -174,6 +179,7 @@ enum exit_code input_file(const struct invocation *invocation,
         return EXIT_INVALID;
     }
     if (out->text) {
+        out->text = lq_decode_text(invocation->arena, out->text, &out->length);
         return EXIT_DONE;
     }
     if (errno == ENOMEM) {
@@ -412,6 +418,22 @@ bool input_load_default(struct invocation *invocation)
                                               LILYQ_INPUT_AUTO) != LILYQ_NOMEM;
 }
 
+/* Warns about suspect names where a command declares or compares them. */
+static enum exit_code check_names(struct invocation *invocation)
+{
+    const struct command *const command = invocation->command;
+
+    if (command != &cmd_plan && command != &cmd_apply && command != &cmd_diff &&
+        command != &cmd_migrate) {
+        return EXIT_DONE;
+    }
+    if (lilyq_check_names(invocation->run) != LILYQ_OK) {
+        return command_out_of_memory(invocation);
+    }
+    input_show_problems(invocation);
+    return EXIT_DONE;
+}
+
 enum exit_code input_plan(struct invocation *invocation)
 {
     struct loading loading;
@@ -447,6 +469,7 @@ enum exit_code input_plan(struct invocation *invocation)
     }
     if (code == EXIT_DONE) {
         report_plan(invocation);
+        code = check_names(invocation);
     }
     return code;
 }

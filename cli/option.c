@@ -168,8 +168,8 @@ static bool read_number(const struct invocation *invocation,
                                                       : MAX_NUMBER;
     uint64_t number = 0;
 
-    if (lq_parse_u64(value, &number) != LQ_NUMBER_OK || number < row->least ||
-        number > most) {
+    if (!(timed ? lq_parse_seconds : lq_parse_count)(value, &number) ||
+        number < row->least || number > most) {
         report_error(&invocation->reporter,
                      "'--%s' must be a whole number %sfrom %u to %u, not '%s'",
                      row->name, timed ? "of seconds " : "", row->least, most,

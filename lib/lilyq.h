@@ -125,8 +125,9 @@ LILYQ_API enum lilyq_status lilyq_get_info_text(const struct lilyq *run,
                                                 const char **out);
 
 /*
- * Adds a file. LILYQ_INVALID if its content is wrong, or if lilyq_plan() was
- * called already; LILYQ_IO if it cannot be read.
+ * Adds a file, or the entry files of a directory. LILYQ_INVALID if its content
+ * is wrong, or if lilyq_plan() was called already; LILYQ_IO if it cannot be
+ * read.
  */
 LILYQ_API enum lilyq_status lilyq_load_file(struct lilyq *run, const char *path,
                                             enum lilyq_input input);
@@ -178,6 +179,13 @@ LILYQ_API size_t lilyq_error_count(const struct lilyq *run);
  */
 LILYQ_API enum lilyq_status lilyq_choose(struct lilyq *run,
                                          const char *const *queues);
+
+/*
+ * Adds a warning for each name of the chosen entries that has quotes, a
+ * comment, a wildcard or an invisible character, unless a comment ignores
+ * LQ044 there. LILYQ_OK, LILYQ_INVALID (there is no plan) or LILYQ_NOMEM.
+ */
+LILYQ_API enum lilyq_status lilyq_check_names(struct lilyq *run);
 
 /* The size of a plan. */
 struct lilyq_planned {

@@ -1,7 +1,9 @@
 #include "api/session.h"
 
+#include "base/encoding.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "config/directory.h"
 #include "plan/plan.h"
 #include "render/saved.h"
 #include "json/read.h"
@@ -78,7 +80,9 @@ static enum lq_status plan_entries(const struct lq_document *document,
 
     lq_diags_init(&own, diags->arena);
     lq_config_init(&config);
-    status = lq_load_text(&config, document, &own);
+    status = document->text
+                 ? lq_load_text(&config, document, &own)
+                 : lq_load_file(&config, document->name, document->input, &own);
     if (status != LQ_NOMEM) {
         status =
             lq_worse(status, lq_plan_build(config.entries.items,
@@ -123,7 +127,12 @@ enum lq_status lq_session_earlier(const struct lilyq_earlier *earlier,
     enum lq_status status = LQ_OK;
 
     *out = NULL;
-    if (!document.text) {
+    if (document.text) {
+        document.text =
+            lq_decode_text(diags->arena, document.text, &document.length);
+    } else if (lq_is_directory(document.name)) {
+        return plan_entries(&document, diags, out);
+    } else {
         status = lq_read_file(earlier->name, LQ_FILE_MAX_BYTES, diags, &text);
         document.text = text.bytes;
         document.length = text.length;

@@ -1,5 +1,7 @@
-/* Public functions about the loaded documents that need no plan. */
+/* Public functions about the loaded documents. */
 #include "api/session.h"
+
+#include "lint/literal.h"
 
 static const char *queue_name_at(const struct lq_config *config, size_t index)
 {
@@ -34,4 +36,27 @@ const char *lilyq_name_at(const struct lilyq *run, enum lilyq_name_kind kind,
         return environment_name_at(&run->config, index);
     }
     return NULL;
+}
+
+static enum lq_status check_names(struct lilyq *run)
+{
+    const struct lq_array *const remarks = &run->config.remarks;
+    struct lq_ignores *ignores = NULL;
+
+    if (!run->chosen) {
+        return lq_error(&run->diags, NULL, "there is no plan to check");
+    }
+    ignores = lq_ignores_read(remarks->items, remarks->count, &run->arena);
+    if (!ignores) {
+        return LQ_NOMEM;
+    }
+    lq_warn_literals(run->chosen, &run->config.broker, ignores, &run->diags);
+    return LQ_OK;
+}
+
+enum lilyq_status lilyq_check_names(struct lilyq *run)
+{
+    const size_t first = run->diags.items.count;
+
+    return lq_session_end(run, first, check_names(run));
 }

@@ -54,10 +54,7 @@ static enum lq_status render(struct lilyq *run, enum lilyq_format format,
 {
     switch (format) {
     case LILYQ_FORMAT_JSON:
-        return lq_plan_json_render(
-            run->chosen,
-            run->chosen == run->topology ? &run->diags : &run->chosen_warnings,
-            sink);
+        return lq_plan_json_render(run->chosen, &run->chosen_warnings, sink);
     case LILYQ_FORMAT_TREE:
         return lq_tree_render(run->chosen, sink);
     case LILYQ_FORMAT_DEFINITIONS:

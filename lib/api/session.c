@@ -251,6 +251,7 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
     run->topology = status == LQ_OK ? topology : NULL;
     run->ranked = run->topology;
     run->chosen = run->topology;
+    run->chosen_warnings = run->diags;
     run->outcome = status;
     return (enum lilyq_status)status;
 }

@@ -42,7 +42,7 @@ struct lilyq {
                                            unless lilyq_choose() was called */
     const bool *marks; /* for each entry of `topology` whether it is chosen;
                           NULL: all are */
-    struct lq_diags chosen_warnings; /* of what is chosen, if not all is */
+    struct lq_diags chosen_warnings; /* from planning what is chosen */
     struct lq_apply_report report;
     struct lq_diff_document drift;
     bool compared; /* there is a drift to render */

@@ -60,6 +60,14 @@ void lq_buffer_add(struct lq_buffer *buffer, const char *text)
     lq_buffer_add_bytes(buffer, text, strlen(text));
 }
 
+int lq_buffer_write(void *data, const char *bytes, size_t length)
+{
+    struct lq_buffer *const buffer = data;
+
+    lq_buffer_add_bytes(buffer, bytes, length);
+    return buffer->failed ? -1 : 0;
+}
+
 const char *lq_buffer_text(const struct lq_buffer *buffer)
 {
     return buffer->bytes && !buffer->failed ? buffer->bytes : "";

@@ -27,6 +27,9 @@ void lq_buffer_add_bytes(struct lq_buffer *buffer, const char *bytes,
 
 void lq_buffer_add(struct lq_buffer *buffer, const char *text);
 
+/* The `write` of a struct lilyq_sink whose data is a buffer. */
+int lq_buffer_write(void *data, const char *bytes, size_t length);
+
 /*
  * What was added, NUL-terminated; "" when memory ran out, which the arena
  * remembers. Valid until more is added.

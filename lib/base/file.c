@@ -1,6 +1,7 @@
 #include "base/file.h"
 
 #include "base/buffer.h"
+#include "base/encoding.h"
 #include "base/text.h"
 
 #include <errno.h>
@@ -11,19 +12,12 @@
 
 #define PIECE_BYTES ((size_t)64 * 1024)
 
-static int append(void *data, const char *bytes, size_t length)
-{
-    struct lq_buffer *const buffer = data;
-
-    lq_buffer_add_bytes(buffer, bytes, length);
-    return buffer->failed;
-}
-
 /* LQ_OK at the end, LQ_IO with errno, LQ_INVALID (too large), or LQ_NOMEM. */
 static enum lq_status pass_on(int file, size_t limit,
                               const struct lilyq_sink *sink)
 {
     char piece[PIECE_BYTES];
+    struct lq_decoder decoder = {.sink = sink};
     struct stat info;
     size_t length = 0;
     ssize_t count = 1;
@@ -43,11 +37,11 @@ static enum lq_status pass_on(int file, size_t limit,
         if (length > limit) {
             return LQ_INVALID;
         }
-        if (count > 0 && sink->write(sink->data, piece, (size_t)count)) {
+        if (count > 0 && !lq_decoder_write(&decoder, piece, (size_t)count)) {
             return LQ_NOMEM;
         }
     }
-    return LQ_OK;
+    return lq_decoder_finish(&decoder) ? LQ_OK : LQ_NOMEM;
 }
 
 static enum lq_status open_and_pass(const char *path, size_t limit,
@@ -109,7 +103,7 @@ enum lq_status lq_read_file(const char *path, size_t limit,
                             struct lq_diags *diags, struct lq_file_text *out)
 {
     struct lq_buffer text = {.arena = diags->arena, .unmarked = true};
-    const struct lilyq_sink sink = {append, &text};
+    const struct lilyq_sink sink = {lq_buffer_write, &text};
     const enum lq_status status = lq_pass_file(path, limit, diags, &sink);
 
     *out = (struct lq_file_text){lq_buffer_text(&text), text.length};

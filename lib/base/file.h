@@ -16,9 +16,9 @@ struct lq_file_text {
 };
 
 /*
- * Reads a whole file of at most `limit` bytes into the arena of `diags`. LQ_OK;
- * LQ_IO, or LQ_INVALID for a larger file, with the reason in `diags`; or
- * LQ_NOMEM.
+ * Reads a whole text file of at most `limit` bytes into the arena of `diags`,
+ * decoded as base/encoding.h says. LQ_OK; LQ_IO, or LQ_INVALID for a larger
+ * file, with the reason in `diags`; or LQ_NOMEM.
  */
 enum lq_status lq_read_file(const char *path, size_t limit,
                             struct lq_diags *diags,

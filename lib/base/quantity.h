@@ -10,8 +10,15 @@
 
 /*
  * Each reads a whole text, whatever the locale, and returns whether it is
- * valid.
+ * valid. Underscores may separate digits, and blanks a number from its unit.
+ * A unit may have any letter case, and one of time may be written out.
  */
+
+/* A whole number without a unit, such as 100_000. */
+bool lq_parse_count(const char *text, uint64_t *count);
+
+/* Whole seconds, with or without a unit: 30, 0s, 2m or 5000ms. */
+bool lq_parse_seconds(const char *text, uint64_t *seconds);
 
 /* A number over s, m, h or d, such as 50/s or 0.5/m; not 0. */
 bool lq_parse_rate(const char *text, double *per_second);
@@ -21,7 +28,7 @@ bool lq_parse_span(const char *text, uint64_t most_millis, uint64_t *millis);
 
 /*
  * Digits, and KiB, MiB, GiB or TiB, each 1024 times the one before, such as
- * 256MiB; K, k, M, G and T are short for them. Not 0, nor more than 2^63-1
+ * 256MiB; K or Ki and so on are short for them. Not 0, nor more than 2^63-1
  * bytes.
  */
 bool lq_parse_bytes(const char *text, uint64_t *bytes);

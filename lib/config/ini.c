@@ -1,8 +1,10 @@
 #include "config/load.h"
 
+#include "base/ascii.h"
 #include "base/map.h"
 #include "base/text.h"
 #include "config/ini_lines.h"
+#include "config/spelling.h"
 #include "config/value.h"
 
 #include <ini.h>
@@ -19,14 +21,7 @@ enum section {
     QUEUE
 };
 
-/*
- * One INI file while it is read: headers and keys in, entries out.
- *
- * inih finds the key in a line, and where its value begins. It does nothing
- * else, since it cuts section names at 49 bytes and lines at 199, does not
- * notice a section that is empty or repeated, and has options that differ from
- * one machine to the next.
- */
+/* One INI file while it is read: headers and keys in, entries out. */
 struct document {
     struct lq_config *config;
     struct lq_diags *diags;
@@ -48,6 +43,7 @@ struct document {
     struct lq_keys retention_keys;
     struct lq_map ignored; /* transactional_inbox keys of the section */
     size_t open_remarks;   /* those from here on wait for their line */
+    bool stopped;          /* a limit was passed: the rest is not read */
 };
 
 /* The entry whose fields the section's keys set, or NULL. */
@@ -91,6 +87,10 @@ static void report(struct document *document, const char *format, ...)
     const char *text = NULL;
     va_list args;
 
+    if (document->diags->error_count >= LQ_ERRORS_MAX) {
+        lq_diags_count(document->diags, 1);
+        return;
+    }
     va_start(args, format);
     text = lq_vformat(document->diags->arena, format, args);
     va_end(args);
@@ -113,6 +113,11 @@ static void begin_broker(struct document *document,
 
     document->section = BROKER;
     document->broker = settings;
+    if (document->config->environment_count > LQ_ENVIRONMENTS_MAX) {
+        report(document, "environments must be at most %zu in all",
+               LQ_ENVIRONMENTS_MAX);
+        document->stopped = true;
+    }
     if (!settings->place.file) {
         settings->place.file = document->file;
         settings->place.line = document->line.number;
@@ -152,12 +157,29 @@ static unsigned *line_slot(struct document *document, const struct lq_key *key)
                : &current_entry(document)->lines[key->field];
 }
 
+/* Keeps a "# lilyq:ignore" that follows a number or a fixed word. */
+static void take_value_remark(struct document *document, const char *comment)
+{
+    const unsigned number = document->line.number;
+    const struct lq_remark remark = {
+        .place = {.file = document->file, .line = number}, .line = number};
+    const struct lq_line line = {.text = comment, .length = strlen(comment)};
+    struct lq_slice text;
+
+    if (lq_line_remark(&line, &text)) {
+        lq_config_add_remark(document->config, &remark, &text,
+                             document->diags->arena);
+        document->open_remarks = document->config->remarks.count;
+    }
+}
+
 static void set(struct document *document, const struct lq_key *key,
                 const char *text)
 {
     struct lq_arena *const arena = document->diags->arena;
     const struct lq_value value = {LQ_VALUE_PLAIN, text, strlen(text)};
     unsigned *const line = line_slot(document, key);
+    const char *const comment = lq_spelling_comment(key, text);
 
     if (*line) {
         report(document, "'%s' is already set at line %u", key->name, *line);
@@ -168,6 +190,8 @@ static void set(struct document *document, const struct lq_key *key,
             ? !lq_value_store(key, &value, arena, document->broker)
             : !lq_fill_set(current_entry(document), key, &value, arena)) {
         report(document, "%s", lq_value_fault(key, &value, arena));
+    } else if (comment) {
+        take_value_remark(document, comment);
     }
 }
 
@@ -180,6 +204,7 @@ static void begin_queue(struct document *document, const struct lq_slice *name)
     document->section = SKIPPED;
     if (entries->count == LQ_ENTRIES_MAX) {
         report(document, "queues must be at most %zu in all", LQ_ENTRIES_MAX);
+        document->stopped = true;
         return;
     }
     entry = lq_array_push(entries, arena);
@@ -265,7 +290,7 @@ static bool is_inbox(const char *name)
 {
     const size_t length = sizeof(inbox) - 1;
 
-    return strncmp(name, inbox, length) == 0 && name[length] == '.' &&
+    return lq_ascii_is_word(name, length, inbox) && name[length] == '.' &&
            name[length + 1];
 }
 
@@ -292,10 +317,11 @@ static void ignore(struct document *document, const char *name)
 static const struct lq_key *find_key(const struct document *document,
                                      const char *name)
 {
+    char buffer[LQ_SPELLING_SIZE];
     const struct lq_key *const key =
         lq_keys_get(document->section == BROKER ? &document->broker_keys
                                                 : &document->queue_keys,
-                    name);
+                    lq_spelling_key(name, buffer));
 
     /* a queue's name stands in the header */
     return key == lq_key_of(LQ_NAME) ? NULL : key;
@@ -340,8 +366,10 @@ static const char *why_misplaced(const struct document *document,
 
 static void report_unknown(struct document *document, const char *name)
 {
-    const char *const why = why_misplaced(document, name);
-    const struct lq_key *const key = why ? NULL : find_meant(document, name);
+    char buffer[LQ_SPELLING_SIZE];
+    const char *const lower = lq_spelling_key(name, buffer);
+    const char *const why = why_misplaced(document, lower);
+    const struct lq_key *const key = why ? NULL : find_meant(document, lower);
     const char *meant = key ? key->name : NULL;
 
     if (why) {
@@ -380,6 +408,8 @@ static void take_key(struct document *document, const char *name,
         ignore(document, name);
     } else if ((key = find_key(document, name))) {
         set(document, key, value);
+    } else if (document->diags->error_count >= LQ_SUGGESTIONS_MAX) {
+        lq_diags_count(document->diags, 1);
     } else {
         report_unknown(document, name);
     }
@@ -425,26 +455,6 @@ static bool is_defaults(const struct lq_line *line)
     return header.kind == LQ_HEADER_DEFAULTS;
 }
 
-/* Keeps a remark, with every blank in it as a space. */
-static void add_remark(struct document *document, const struct lq_slice *text)
-{
-    struct lq_arena *const arena = document->diags->arena;
-    struct lq_remark *const remark =
-        lq_array_push(&document->config->remarks, arena);
-    char *const copy = lq_copy(arena, text->text, text->length);
-
-    for (size_t i = 0; copy && i < text->length; ++i) {
-        if (lq_is_blank(copy[i])) {
-            copy[i] = ' ';
-        }
-    }
-    if (remark && copy) {
-        remark->place.file = document->file;
-        remark->place.line = document->line.number;
-        remark->text = lq_printable(arena, copy, text->length);
-    }
-}
-
 /*
  * Keeps a comment that begins with "lilyq:ignore", and ties those above, and
  * the line's own, to the line that they are about.
@@ -459,7 +469,11 @@ static void take_remark(struct document *document)
         return;
     }
     if (lq_line_remark(line, &text)) {
-        add_remark(document, &text);
+        const struct lq_remark remark = {
+            .place = {.file = document->file, .line = line->number}};
+
+        lq_config_add_remark(document->config, &remark, &text,
+                             document->diags->arena);
     }
     if (lq_line_is_comment(line)) {
         return;
@@ -537,13 +551,17 @@ static void take_pair(struct document *document)
     }
 }
 
-/* A problem that is not kept costs no memory, unless the line began an entry.
- */
+static size_t count_sections(const struct lq_config *config)
+{
+    return config->entries.count + config->environment_count;
+}
+
+/* A problem that is not kept costs no memory, unless it adds a section. */
 static void take_line(struct document *document)
 {
     struct lq_diags *const diags = document->diags;
     const struct lq_line *const line = &document->line;
-    const size_t entries = document->config->entries.count;
+    const size_t sections = count_sections(document->config);
     const struct lq_trial trial = lq_trial_begin(diags);
 
     if (line->fault != LQ_LINE_OK) {
@@ -553,8 +571,16 @@ static void take_line(struct document *document)
     } else if (line->length > 0 && !lq_line_is_comment(line)) {
         take_pair(document);
     }
-    if (document->config->entries.count == entries) {
+    if (count_sections(document->config) == sections) {
         lq_trial_end(&trial, diags);
+    }
+    if (diags->error_count >= LQ_PROBLEMS_MAX) {
+        const struct lq_place place = {.file = document->file,
+                                       .line = line->number};
+
+        lq_warning(diags, &place, "stopped reading after %zu problems",
+                   LQ_PROBLEMS_MAX);
+        document->stopped = true;
     }
 }
 
@@ -587,9 +613,14 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
     lq_keys_init(&document.queue_keys, LQ_SECTION_QUEUE, "", arena);
     lq_keys_init(&document.retention_keys, LQ_SECTION_QUEUE, "retention.",
                  arena);
-    while (!arena->failed && lq_lines_next(&document.lines, &document.line)) {
+    while (!arena->failed && !document.stopped &&
+           lq_lines_next(&document.lines, &document.line)) {
         take_remark(&document);
         take_line(&document);
+    }
+    if (document.stopped) {
+        /* what the entries lack may be in the part that was not read */
+        config->entries.count = document.first_entry;
     }
     complete(&document);
 }

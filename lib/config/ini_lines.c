@@ -1,5 +1,13 @@
+/*
+ * Splits an INI text into lines, section headers and comments; inih then splits
+ * each key from its value. This reader stays because inih, as distributions
+ * build it, cannot do the rest: it cuts section names at 49 bytes (a queue name
+ * has up to 200) and lines at 199, reports no empty or repeated section, and
+ * drops the comments in which lilyq:ignore stands.
+ */
 #include "config/ini_lines.h"
 
+#include "base/ascii.h"
 #include "base/text.h"
 
 #include <string.h>
@@ -138,8 +146,7 @@ static size_t find_end(const struct lq_line *line)
 
 static bool is_title(const struct lq_slice *title, const char *text)
 {
-    return title->length == strlen(text) &&
-           memcmp(title->text, text, title->length) == 0;
+    return lq_ascii_is_word(title->text, title->length, text);
 }
 
 /* Whether the title begins so; the rest of it is then the name. */
@@ -148,7 +155,7 @@ static bool take_name(struct lq_header *header, const char *prefix)
     const size_t skip = strlen(prefix);
     const struct lq_slice title = header->title;
 
-    if (title.length < skip || memcmp(title.text, prefix, skip) != 0) {
+    if (title.length < skip || !lq_ascii_is_word(title.text, skip, prefix)) {
         return false;
     }
     header->name = (struct lq_slice){title.text + skip, title.length - skip};
@@ -200,14 +207,6 @@ static bool separates(char c)
     return lq_is_blank(c) || strchr(":.=/\"'", c) != NULL;
 }
 
-static char lower(char c)
-{
-    if (c >= 'A' && c <= 'Z') {
-        return (char)(c - 'A' + 'a');
-    }
-    return c;
-}
-
 static struct lq_slice strip(struct lq_slice slice)
 {
     while (slice.length > 0 && separates(slice.text[0])) {
@@ -231,7 +230,7 @@ static const char *take_word(struct lq_slice *slice, struct lq_arena *arena)
     }
     word = lq_copy(arena, slice->text, length);
     for (size_t i = 0; word && i < length; ++i) {
-        word[i] = lower(word[i]);
+        word[i] = lq_ascii_lower(word[i]);
     }
     slice->text += length;
     slice->length -= length;

@@ -1,7 +1,10 @@
 #include "config/load.h"
 
+#include "base/ascii.h"
+#include "base/encoding.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "config/directory.h"
 #include "config/ini_lines.h"
 
 #include <string.h>
@@ -49,17 +52,34 @@ struct lq_broker_settings *lq_config_broker(struct lq_config *config,
         last->next = lq_alloc(arena, sizeof(*last->next));
         if (last->next) {
             last->next->environment = text;
+            ++config->environment_count;
         }
     }
     return text && last->next ? last->next : &config->broker;
 }
 
+void lq_config_add_remark(struct lq_config *config,
+                          const struct lq_remark *remark,
+                          const struct lq_slice *text, struct lq_arena *arena)
+{
+    char *const copy = lq_copy(arena, text->text, text->length);
+    struct lq_remark *const added =
+        copy ? lq_array_push(&config->remarks, arena) : NULL;
+
+    if (!added) {
+        return;
+    }
+    for (size_t i = 0; i < text->length; ++i) {
+        if (lq_is_blank(copy[i])) {
+            copy[i] = ' ';
+        }
+    }
+    *added = *remark;
+    added->text = lq_printable(arena, copy, text->length);
+}
+
 static bool is_json(const struct lq_document *document)
 {
-    static const char suffix[] = ".json";
-    const size_t length = strlen(document->name);
-    const size_t tail = sizeof(suffix) - 1;
-
     switch (document->input) {
     case LILYQ_INPUT_INI:
         return false;
@@ -68,8 +88,7 @@ static bool is_json(const struct lq_document *document)
     case LILYQ_INPUT_AUTO:
         break;
     }
-    return length >= tail &&
-           strcmp(document->name + length - tail, suffix) == 0;
+    return lq_ascii_has_suffix(document->name, ".json");
 }
 
 bool lq_looks_like_json(const char *text, size_t length)
@@ -166,9 +185,14 @@ enum lq_status lq_load_text(struct lq_config *config,
     const char *const file =
         lq_printable(diags->arena, document->name, strlen(document->name));
     const size_t errors = diags->error_count;
+    struct lq_document decoded = *document;
 
+    if (decoded.length <= LQ_ENTRIES_MAX_BYTES) {
+        decoded.text =
+            lq_decode_text(diags->arena, decoded.text, &decoded.length);
+    }
     lq_diags_add_file(diags, file);
-    load(config, file, document, diags);
+    load(config, file, &decoded, diags);
     for (struct lq_broker_settings *broker = &config->broker; broker;
          broker = broker->next) {
         if (broker->place.file == file) {
@@ -178,8 +202,8 @@ enum lq_status lq_load_text(struct lq_config *config,
     return lq_diags_status(diags, errors);
 }
 
-enum lq_status lq_load_file(struct lq_config *config, const char *path,
-                            enum lilyq_input input, struct lq_diags *diags)
+static enum lq_status load_file(struct lq_config *config, const char *path,
+                                enum lilyq_input input, struct lq_diags *diags)
 {
     struct lq_document document = {.name = path, .input = input};
     struct lq_file_text text;
@@ -189,4 +213,22 @@ enum lq_status lq_load_file(struct lq_config *config, const char *path,
     document.text = text.bytes;
     document.length = text.length;
     return status == LQ_OK ? lq_load_text(config, &document, diags) : status;
+}
+
+enum lq_status lq_load_file(struct lq_config *config, const char *path,
+                            enum lilyq_input input, struct lq_diags *diags)
+{
+    struct lq_array files;
+    enum lq_status status = LQ_OK;
+
+    if (!lq_is_directory(path)) {
+        return load_file(config, path, input, diags);
+    }
+    status = lq_list_entry_files(path, diags, &files);
+    for (size_t i = 0; i < files.count && status != LQ_NOMEM; ++i) {
+        const char *const *const paths = files.items;
+
+        status = lq_worse(status, load_file(config, paths[i], input, diags));
+    }
+    return status;
 }

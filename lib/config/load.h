@@ -15,11 +15,19 @@ struct lq_config {
     struct lq_array entries;          /* struct lq_entry, in input order */
     struct lq_array remarks;          /* struct lq_remark, likewise */
     struct lq_broker_settings broker; /* [broker], then the environments */
+    size_t environment_count;
 };
 
 /* More is refused: of one document, and of entries of a run. */
 #define LQ_ENTRIES_MAX_BYTES ((size_t)64 * 1024 * 1024)
 #define LQ_ENTRIES_MAX ((size_t)65536)
+#define LQ_ENVIRONMENTS_MAX ((size_t)1024)
+
+/* After so many errors, unknown keys are only counted: suggesting is slow. */
+#define LQ_SUGGESTIONS_MAX ((size_t)1000)
+
+/* After so many errors, the rest of an INI file is not read. */
+#define LQ_PROBLEMS_MAX ((size_t)1000000)
 
 void lq_config_init(struct lq_config *config);
 
@@ -38,6 +46,11 @@ struct lq_broker_settings *lq_environment_find(struct lq_config *config,
 struct lq_broker_settings *lq_config_broker(struct lq_config *config,
                                             const struct lq_slice *name,
                                             struct lq_arena *arena);
+
+/* Adds a copy of the remark that has `text`, with every blank as a space. */
+void lq_config_add_remark(struct lq_config *config,
+                          const struct lq_remark *remark,
+                          const struct lq_slice *text, struct lq_arena *arena);
 
 /* A document in memory. */
 struct lq_document {
@@ -64,7 +77,10 @@ enum lq_status lq_load_text(struct lq_config *config,
                             const struct lq_document *document,
                             struct lq_diags *diags) LQ_CHECK;
 
-/* The same for a file; LQ_IO with the reason when it cannot be read. */
+/*
+ * The same for a file, or for the entry files of a directory; LQ_IO with the
+ * reason when one cannot be read.
+ */
 enum lq_status lq_load_file(struct lq_config *config, const char *path,
                             enum lilyq_input input,
                             struct lq_diags *diags) LQ_CHECK;

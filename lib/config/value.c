@@ -1,6 +1,9 @@
 #include "config/value.h"
 
+#include "base/ascii.h"
+#include "base/quantity.h"
 #include "base/text.h"
+#include "config/spelling.h"
 #include "model/entry.h"
 #include "model/names.h"
 
@@ -80,7 +83,7 @@ static void put(const struct lq_key *key, void *object, const void *data,
 static bool read_integer(const struct lq_key *key, const struct lq_value *value,
                          uint64_t *out)
 {
-    return lq_parse_u64(value->text, out) == LQ_NUMBER_OK ||
+    return lq_parse_count(value->text, out) ||
            (value->kind == LQ_VALUE_PLAIN &&
             lq_unit_read(key->unit, value->text, out));
 }
@@ -186,18 +189,36 @@ static bool store_text(const struct lq_key *key, const struct lq_value *value,
     return true;
 }
 
+/* Documents with types have one spelling for each value. */
+static struct lq_value canonical(const struct lq_key *key,
+                                 const struct lq_value *value,
+                                 char buffer[LQ_SPELLING_SIZE])
+{
+    const char *const text =
+        value->kind == LQ_VALUE_PLAIN
+            ? lq_spelling_canonical(key, value->text, buffer)
+            : value->text;
+
+    return text == value->text
+               ? *value
+               : (struct lq_value){LQ_VALUE_PLAIN, text, strlen(text)};
+}
+
 bool lq_value_store(const struct lq_key *key, const struct lq_value *value,
                     struct lq_arena *arena, void *object)
 {
+    char buffer[LQ_SPELLING_SIZE];
+    const struct lq_value plain = canonical(key, value, buffer);
+
     switch (key->type) {
     case LQ_KEY_INTEGER:
-        return store_integer(key, value, object);
+        return store_integer(key, &plain, object);
     case LQ_KEY_RATIO:
-        return store_ratio(key, value, object);
+        return store_ratio(key, &plain, object);
     case LQ_KEY_BOOL:
-        return store_bool(key, value, object);
+        return store_bool(key, &plain, object);
     case LQ_KEY_CHOICE:
-        return store_choice(key, value, object);
+        return store_choice(key, &plain, object);
     case LQ_KEY_IDENTITY:
     case LQ_KEY_TEXT:
         break;
@@ -301,11 +322,33 @@ static const char *meant(const struct lq_key *key, const struct lq_value *value)
     return lq_suggest(value->text, words, count);
 }
 
+/* Why a number could mean two things, given what follows its first digits. */
+static const char *ambiguity(const struct lq_key *key, const char *rest)
+{
+    const char *const unit = rest + strspn(rest, " ");
+
+    if (strchr(",. '", *rest) && strspn(rest + 1, "0123456789") == 3) {
+        return strchr(",.", *rest)
+                   ? "; ',' and '.' may mark thousands or a fraction: group "
+                     "digits with '_', as in 100_000"
+                   : "; group digits with '_', as in 100_000";
+    }
+    if (key->unit == LQ_UNIT_BYTES && strlen(unit) == 2 &&
+        strchr("kmgt", lq_ascii_lower(*unit)) &&
+        lq_ascii_lower(unit[1]) == 'b') {
+        return "; KB, MB, GB and TB may be powers of 1000 or of 1024: write "
+               "KiB, MiB, GiB or TiB, or the number of bytes";
+    }
+    return key->unit == LQ_UNIT_MILLIS && lq_str_equal(unit, "M")
+               ? "; 'M' may mean minutes or months: write 'm' or 'd'"
+               : NULL;
+}
+
 /* What to know of an integer that seems to have a unit, or "". */
 static const char *unit_hint(const struct lq_key *key, const char *text,
                              struct lq_arena *arena)
 {
-    const size_t digits = strspn(text, "0123456789");
+    const size_t digits = strspn(text, "0123456789_");
     uint64_t number = 0;
 
     if (digits == 0 || !text[digits]) {
@@ -313,6 +356,9 @@ static const char *unit_hint(const struct lq_key *key, const char *text,
     }
     if (lq_unit_read(key->unit, text, &number)) {
         return lq_format(arena, ", which is %" PRIu64, number);
+    }
+    if (ambiguity(key, text + digits)) {
+        return ambiguity(key, text + digits);
     }
     switch (key->unit) {
     case LQ_UNIT_MILLIS:
@@ -336,8 +382,8 @@ static const char *hint(const struct lq_key *key, const struct lq_value *value,
 {
     const char *const word = meant(key, value);
 
-    if (value->kind == LQ_VALUE_PLAIN && strchr(value->text, '#')) {
-        return "; '#' starts no comment after a value, ' ;' does";
+    if (key->type == LQ_KEY_RATIO && strchr(value->text, '%')) {
+        return "; write 25% as 0.25";
     }
     if (value->kind == LQ_VALUE_PLAIN &&
         (value->text[0] == '"' || value->text[0] == '\'')) {
@@ -360,7 +406,9 @@ static const char *simple_fault(const struct lq_key *key,
     const char *const wanted = accepted(key, arena);
     const char *const what =
         lq_value_found(value, key->type != LQ_KEY_CHOICE, arena);
-    const char *const advice = hint(key, value, arena);
+    char buffer[LQ_SPELLING_SIZE];
+    const struct lq_value plain = canonical(key, value, buffer);
+    const char *const advice = hint(key, &plain, arena);
 
     return lq_format(arena, "'%s' must be %s, not %s%s", key->name, wanted,
                      what, advice);

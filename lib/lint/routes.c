@@ -1,4 +1,5 @@
 #include "base/map.h"
+#include "lint/literal.h"
 #include "lint/run.h"
 #include "model/names.h"
 
@@ -362,57 +363,9 @@ static void check_length(struct lq_lint_run *run,
                   "'%s' has %zu of %d bytes", name, length, MOST_BYTES);
 }
 
-static bool is_quoted(const char *text)
-{
-    const size_t length = strlen(text);
-
-    return length > 1 && (text[0] == '"' || text[0] == '\'') &&
-           text[length - 1] == text[0];
-}
-
-/* What to say of a part that has a meaning in other languages, or NULL. */
-static const char *find_notation(const char *text)
-{
-    if (is_quoted(text)) {
-        return ", quotes included";
-    }
-    if (strstr(text, " #")) {
-        return ": '#' starts no comment after a value";
-    }
-    return strstr(text, "${") ? ": '${...}' is not replaced" : NULL;
-}
-
-static void check_notation(struct lq_lint_run *run,
-                           const struct lq_logical *logical)
-{
-    const struct lq_entry *const entry = logical->entry;
-    const struct {
-        enum lq_entry_field field;
-        const char *text;
-    } texts[] = {
-        {LQ_NAME, entry->name},
-        {LQ_EXCHANGE_NAME, entry->exchange_name},
-        {LQ_ROUTING_KEY, entry->routing_key},
-        {LQ_DEAD_LETTER_EXCHANGE, entry->dead_letter_exchange},
-        {LQ_DEAD_LETTER_ROUTING_KEY, entry->dead_letter_routing_key},
-    };
-
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); ++i) {
-        const char *const notation =
-            texts[i].text ? find_notation(texts[i].text) : NULL;
-
-        if (notation) {
-            lq_lint_found(run, LQ_LINT_NAME_AS_WRITTEN,
-                          (struct lq_lint_spot){logical, texts[i].field},
-                          "'%s' is '%s'%s", lq_field_name(texts[i].field),
-                          texts[i].text, notation);
-        }
-    }
-}
-
 void lq_lint_names(struct lq_lint_run *run, const struct lq_logical *logical)
 {
-    check_notation(run, logical);
+    lq_lint_literals(run, logical);
     if (lq_owner(logical) == LQ_FRAMEWORK_MANAGED) {
         check_reserved(run, logical);
     }

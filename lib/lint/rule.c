@@ -274,8 +274,8 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         "use RabbitMQ 4.0 or later"),
     [LQ_LINT_NAME_AS_WRITTEN] =
         ROW("LQ044", "name-as-written", ERROR, ALWAYS,
-            "quotes around a name or key, a '#' after a space and '${...}' "
-            "have no meaning in an entry: the broker gets them as they are",
+            "quotes, comments, wildcards, invisible characters and '${...}' "
+            "are part of a name or key: the broker gets them as they are",
             "leave the quotes out, begin a comment with ' ;', and write names "
             "in full"),
 };

@@ -47,7 +47,7 @@ lilyq: 1 problem, nothing done" 'and is named'
 mkdir directory.ini
 run "$lilyq" plan directory.ini
 exits 1 'a directory is a failure'
-is "${err%%$'\n'*}" "lilyq: cannot read 'directory.ini': Is a directory" \
+is "${err%%$'\n'*}" "lilyq: cannot read 'directory.ini': the directory has no .ini, .json or .toml file" \
     'and is reported'
 printf '%s\n' "$entry" >unreadable.ini
 chmod 000 unreadable.ini
@@ -74,7 +74,7 @@ run "$lilyq" plan $'red\e[31m.ini'
 like "$err" '^red\\x1b\[31m\.ini:1: ' 'also before a line number'
 run "$lilyq" plan -o tree missing.ini directory.ini
 is "$err" "lilyq: cannot read 'missing.ini': No such file or directory
-lilyq: cannot read 'directory.ini': Is a directory
+lilyq: cannot read 'directory.ini': the directory has no .ini, .json or .toml file
 lilyq: 2 problems, nothing done" 'every unreadable file is reported'
 printf 'a = b\n' >bad.ini
 run "$lilyq" plan missing.ini bad.ini
@@ -144,22 +144,22 @@ says 'missing keys' '[queue:a]\n' \
 
 # Values.
 says 'values of every type' "$entry
-durable = yes
+durable = maybe
 queue_type = quorm
 retry_attempts = soon
-retry_jitter_ratio = 0,2
+retry_jitter_ratio = 0,7
 max_priority = 0
-message_ttl_ms = 60000 # a minute
+message_ttl_ms = # a minute
 exclusive = true
 retry_backoff_millis = -5
 concurrency =
 " \
-    "x.ini:10: [queue:a] 'durable' must be true or false, not 'yes'" \
+    "x.ini:10: [queue:a] 'durable' must be true or false, not 'maybe'" \
     "x.ini:11: [queue:a] 'queue_type' must be 'classic' or 'quorum', not 'quorm'; did you mean 'quorum'?" \
     "x.ini:12: [queue:a] 'retry_attempts' must be an integer from 0 to 100, not 'soon'" \
-    "x.ini:13: [queue:a] 'retry_jitter_ratio' must be a number from 0.0 to 0.5, not '0,2'" \
+    "x.ini:13: [queue:a] 'retry_jitter_ratio' must be a number from 0.0 to 0.5, not '0,7'" \
     "x.ini:14: [queue:a] 'max_priority' must be an integer from 1 to 16, not '0'" \
-    "x.ini:15: [queue:a] 'message_ttl_ms' must be an integer from 1 to 4294967295, not '60000 # a minute'; '#' starts no comment after a value, ' ;' does" \
+    "x.ini:15: [queue:a] 'message_ttl_ms' must be an integer from 1 to 4294967295, not '# a minute'" \
     "x.ini:16: [queue:a] 'exclusive' must be false, not 'true': an exclusive queue cannot outlive the connection declaring it" \
     "x.ini:17: [queue:a] 'retry_backoff_millis' must be an integer from 100 to 300000, not '-5'" \
     "x.ini:18: [queue:a] 'concurrency' must be an integer from 1 to 1024, not empty"

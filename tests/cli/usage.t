@@ -211,7 +211,7 @@ for value in 0 -1 none 65536; do
         "'--dlq-delivery-limit' must be a whole number from 1 to 65535, not '$value'" \
         policies --dlq-delivery-limit "$value"
 done
-for value in 7 d 0d 50d 8w 1.5h -1d '7 d' 7D 7dd 99999999999999999999d; do
+for value in 7 d 0d 50d 8w 1.5h -1d '7 y' 7M 7dd 99999999999999999999d; do
     usage "a retention is no '$value'" \
         "'--dlq-retention' must be a whole number of ms, s, m, h, d or w, such as 90s, 15m or 2h, up to 49d, not '$value'" \
         policies --dlq-retention "$value"
@@ -259,7 +259,7 @@ usage 'init takes no operand' \
 usage 'keys takes no operand' \
     "'keys' takes no argument 'x', see 'lilyq keys --help'" keys x
 
-for value in soon '' -1 1.5 1s ' 1' 0x10 86401 99999999999999999999; do
+for value in soon '' -1 1.5 1500ms 25h ' 1' 0x10 86401 99999999999999999999; do
     usage "a time is no '$value'" \
         "'--timeout' must be a whole number of seconds from 0 to 86400, not '$value'" \
         apply --timeout "$value"

@@ -51,8 +51,8 @@ static void knows_the_brokers_of_environments(void **state)
 static void knows_no_others(void **state)
 {
     static const char *const texts[] = {
-        "[]",      "[Broker]",  "[brokers]",  "[ broker]", "[broker ]",
-        "[queue]", "[Queue:a]", "[queues:a]", "[queue a]", "[orders]",
+        "[]",      "[Brokr]",  "[brokers]",  "[ broker]", "[broker ]",
+        "[queue]", "[Queu:a]", "[queues:a]", "[queue a]", "[orders]",
     };
 
     (void)state;

@@ -62,8 +62,8 @@ static void refuses_what_comes_twice(void **state)
          "f.ini:4: [defaults] 'durable' is already set at line 2\n"},
         {QUEUE("q") RETENTION "routing_key = l\n",
          "f.ini:10: [queue:q] 'routing_key' is already set at line 3\n"},
-        {QUEUE("q") RETENTION "durable = yes\ndurable = true\n",
-         "f.ini:10: [queue:q] 'durable' must be true or false, not 'yes'\n"
+        {QUEUE("q") RETENTION "durable = maybe\ndurable = true\n",
+         "f.ini:10: [queue:q] 'durable' must be true or false, not 'maybe'\n"
          "f.ini:11: [queue:q] 'durable' is already set at line 10\n"},
         {"[defaults]\ntransactional_inbox.a = 1\ntransactional_inbox.a = 2\n"
          "[queue:q]\ntransactional_inbox.a = 3\nexchange_name = x\n"
@@ -198,10 +198,10 @@ static void refuses_unknown_sections(void **state)
 static void takes_a_misspelt_defaults_section_for_what_it_is(void **state)
 {
     static const struct refusal rows[] = {
-        {"[default]\n" RETENTION "durable = yes\n" QUEUE("q"),
+        {"[default]\n" RETENTION "durable = maybe\n" QUEUE("q"),
          "f.ini:1: unknown section 'default'; did you mean 'defaults'?\n"
-         "f.ini:8: [defaults] 'durable' must be true or false, not 'yes'\n"},
-        {"[defaults]\n" RETENTION "[default]\ndurable = yes\n" QUEUE("q"),
+         "f.ini:8: [defaults] 'durable' must be true or false, not 'maybe'\n"},
+        {"[defaults]\n" RETENTION "[default]\ndurable = maybe\n" QUEUE("q"),
          "f.ini:8: unknown section 'default'; did you mean 'defaults'?\n"},
     };
 
@@ -211,10 +211,10 @@ static void takes_a_misspelt_defaults_section_for_what_it_is(void **state)
 static void refuses_broken_headers_and_reads_on(void **state)
 {
     static const struct refusal rows[] = {
-        {"[queue:q] junk\nexchange_name = x\ndurable = yes\nrouting_key = "
+        {"[queue:q] junk\nexchange_name = x\ndurable = maybe\nrouting_key = "
          "k\n" RETENTION,
          "f.ini:1: section header must end in ']' or a comment, not 'junk'\n"
-         "f.ini:3: [queue:q] 'durable' must be true or false, not 'yes'\n"},
+         "f.ini:3: [queue:q] 'durable' must be true or false, not 'maybe'\n"},
         {"[queue:q\nexchange_name = x\nrouting_key = k\n" RETENTION,
          "f.ini:1: section header '[queue:q' must end in ']'\n"},
         {"[broker ; x\nurl = a\n",

@@ -62,8 +62,8 @@ static void tells_json_from_ini_by_the_name(void **state)
         const char *name;
         const char *text;
     } rows[] = {
-        {"a.json", json},  {".json", json}, {"a.ini", ini},  {"<stdin>", ini},
-        {"a.json.x", ini}, {"json", ini},   {"a.JSON", ini}, {"", ini},
+        {"a.json", json},  {".json", json}, {"a.ini", ini},   {"<stdin>", ini},
+        {"a.json.x", ini}, {"json", ini},   {"a.JSON", json}, {"", ini},
     };
     struct fixture *const fixture = *state;
 
@@ -179,13 +179,13 @@ static void says_why_a_file_cannot_be_read(void **state)
     struct fixture *const fixture = *state;
 
     assert_int_equal(load_path(fixture, "/nonexistent/a\x01.ini"), LQ_IO);
-    assert_int_equal(load_path(fixture, "/"), LQ_IO);
+    assert_int_equal(load_path(fixture, "/dev"), LQ_IO);
     assert_int_equal(load_path(fixture, "/proc/self/mem"), LQ_IO);
     assert_int_equal(load_path(fixture, "/dev/zero"), LQ_INVALID);
     assert_string_equal(
         problems(fixture),
         "cannot read '/nonexistent/a\\x01.ini': No such file or directory\n"
-        "cannot read '/': Is a directory\n"
+        "cannot read '/dev': the directory has no .ini, .json or .toml file\n"
         "cannot read '/proc/self/mem': Input/output error\n"
         "'/dev/zero' must be at most 64 MiB\n");
 }

@@ -1,0 +1,69 @@
+#include "config/directory.h"
+
+#include "base/ascii.h"
+#include "base/text.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+bool lq_is_directory(const char *path)
+{
+    struct stat info;
+
+    return stat(path, &info) == 0 && S_ISDIR(info.st_mode);
+}
+
+static int is_entry_file(const struct dirent *file)
+{
+    const char *const name = file->d_name;
+
+    return *name != '.' && (lq_ascii_has_suffix(name, ".ini") ||
+                            lq_ascii_has_suffix(name, ".json") ||
+                            lq_ascii_has_suffix(name, ".toml"));
+}
+
+/* alphasort() would depend on the locale. */
+static int compare_names(const struct dirent **a, const struct dirent **b)
+{
+    return strcmp((*a)->d_name, (*b)->d_name);
+}
+
+static void add_file(struct lq_array *paths, const char *directory,
+                     const char *name, struct lq_arena *arena)
+{
+    const char *const path =
+        lq_format(arena, "%s%s%s", directory,
+                  lq_ascii_has_suffix(directory, "/") ? "" : "/", name);
+    const char **const slot =
+        lq_is_directory(path) ? NULL : lq_array_push(paths, arena);
+
+    if (slot) {
+        *slot = path;
+    }
+}
+
+enum lq_status lq_list_entry_files(const char *path, struct lq_diags *diags,
+                                   struct lq_array *out)
+{
+    struct lq_arena *const arena = diags->arena;
+    struct dirent **files = NULL;
+    const int count = scandir(path, &files, is_entry_file, compare_names);
+    const int reason = errno;
+
+    lq_array_init(out, sizeof(const char *));
+    for (int i = 0; i < count; ++i) {
+        add_file(out, path, files[i]->d_name, arena);
+        free(files[i]);
+    }
+    free(files);
+    if (out->count == 0) {
+        lq_error(diags, NULL, "cannot read '%s': %s",
+                 lq_printable(arena, path, strlen(path)),
+                 count < 0 ? strerror(reason)
+                           : "the directory has no .ini, .json or .toml file");
+    }
+    return lq_arena_status(arena, out->count > 0 ? LQ_OK : LQ_IO);
+}
