@@ -8,7 +8,7 @@
 
 all=$PWD/all.output
 
-"$lilyq" init >plain.ini
+"$lilyq" init --full >plain.ini
 
 # broker LINE...: writes broker.ini, with these lines in [broker].
 broker() {
@@ -286,7 +286,7 @@ amqp://u:hush-url@h:port
 amqp://u:hush-url@h:0
 amqp://u:hush-url@h:65536
 amqp://u:hush-url@h/a/b
-amqp://u:hush-url@h/v?heartbeat=5
+amqp://u:hush-url@h/v?heartbeat
 amqp://u:hush-url%@h
 amqp://u:hush-url%00@h
 amqp://u:hush@url@h
@@ -328,14 +328,13 @@ LILYQ_URL=amqp://127.0.0.1:6 LILYQ_MANAGEMENT_URL=http://127.0.0.1:7 \
 has "$err" 'lilyq: management API from LILYQ_MANAGEMENT_URL: http://127.0.0.1:7' \
     'takes one from the environment'
 hasnt "$err" 'does not apply' 'which replaces that of the file'
-for from in '--url' "$(in_broker url)"; do
-    elsewhere=()
-    [[ $from != --url ]] || elsewhere=(--url amqp://127.0.0.1:6)
-    LILYQ_MANAGEMENT_URL=http://127.0.0.1:7 apply -v "${elsewhere[@]}" broker.ini
-    has "$err" "lilyq: LILYQ_MANAGEMENT_URL does not apply to the URL of $from; '--management-url' does" \
-        "leaves it out for the broker of $from, whose password it must not get"
-    hasnt "$err" '127.0.0.1:7' 'and does not ask it'
-done
+LILYQ_MANAGEMENT_URL=http://127.0.0.1:7 apply -v --url amqp://127.0.0.1:6 broker.ini
+has "$err" "lilyq: LILYQ_MANAGEMENT_URL does not apply to the URL of --url; '--management-url' does" \
+    'leaves it out for the broker of --url, whose password it must not get'
+hasnt "$err" '127.0.0.1:7' 'and does not ask it'
+LILYQ_MANAGEMENT_URL=http://127.0.0.1:7 apply broker.ini
+has "$err" 'lilyq: management API http://127.0.0.1:7 ' "asks it about the file's broker"
+has "$err" "lilyq: LILYQ_MANAGEMENT_URL overrides $place" 'and says what it overrides'
 apply --url amqp://127.0.0.1:4 --management-url http://u:hush-url@127.0.0.1:4 \
     plain.ini
 exits 1 'fails when the management API is not reached'
@@ -346,7 +345,7 @@ run "$lilyq" diff --url amqp://deployer@127.0.0.1:4 --password-file missing.pw \
 exits 1 'a diff by the management API alone needs no password for the broker'
 has "$err" 'lilyq: management API http://127.0.0.1:4 ' 'and goes on without'
 apply --url amqps://127.0.0.1:4 --management-url http://192.0.2.1:4 \
-    --connect-timeout 1 plain.ini
+    --password-file missing.pw plain.ini
 has "$err" 'warning: --management-url: whoever is between here and the management API can read the password: use https://' \
     "warns about a management URL that is less safe than the broker's"
 apply --url amqps://127.0.0.1:4 --management-url http://127.0.0.1:4 plain.ini

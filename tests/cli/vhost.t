@@ -6,7 +6,7 @@
 # shellcheck disable=SC2016 # lilyq expands ${env:...}, not the shell
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
-"$lilyq" init | sed 's/^;\(queue_type\) = .*/\1 = quorum/' >plain.ini
+"$lilyq" init --full | sed 's/^;\(queue_type\) = .*/\1 = quorum/' >plain.ini
 
 # broker LINE...: writes broker.ini, with these lines in [broker].
 broker() {
@@ -76,10 +76,16 @@ for command in "${commands[@]}"; do
     exits 0 "$command takes --vhost though the URL is not known"
     hasnt "$err" 'vhost' "$command does not speak of what is asked for"
     run "$lilyq" "${words[@]}" broker.ini
-    exits 2 "$command ends when the URL is not known"
-    is "$out" '' "$command then prints nothing"
-    like "$err" "broker.ini:[0-9]+: \[broker\] 'url': the environment variable 'RABBIT' is not set\$" \
-        "$command says why"
+    exits 0 "$command works when the URL is not known"
+    has "$err" "warning: assuming vhost '/'" "$command says what it assumes"
+    like "$err" "broker.ini:[0-9]+: \[broker\] 'url': 'RABBIT' is not set" "$command says why"
+    RABBITMQ_URL='amqps://h/app?heartbeat=30&verify=verify_none&x=y' \
+        run "$lilyq" "${words[@]}" plain.ini
+    exits 0 "$command works with any parameters in a URL"
+    has "$err" "vhost 'app', from RABBITMQ_URL" "$command takes its virtual host"
+    AMQP_URL=pyamqp://u:hush@h// run "$lilyq" "${words[@]}" plain.ini
+    exits 0 "$command works with an application's URL that it cannot read"
+    has "$err" "assuming vhost '/'" "$command then assumes the default"
     LILYQ_URL=amqp://127.0.0.1:4/%0A run "$lilyq" "${words[@]}" broker.ini
     exits 0 "$command succeeds with a URL in the environment"
     has "$err" "lilyq: vhost '\\x0a', from LILYQ_URL" \
@@ -96,7 +102,7 @@ for command in "${commands[@]}"; do
         "$command names them"
     hasnt "$err$out" hush "$command shows no password"
 done
-broker 'vhost = five'
+broker 'url = ${file:missing}' 'vhost = five'
 run "$lilyq" permissions broker.ini
 has "$err" "lilyq: vhost 'five', from broker.ini:$(sed -n '/^vhost/=' broker.ini): [broker] 'vhost'" \
     'the place in [broker] is reported too'

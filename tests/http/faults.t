@@ -27,8 +27,10 @@ for mode in garbage amqp http09; do
 done
 fault html "$refused" 'API: the server answers with text/html, not JSON: this is no management API' \
     'a page instead of JSON'
-fault html404 "$refused" 'API: there is no management API (404)' \
-    'a web server that knows no such page'
+for mode in html404 json404; do
+    fault $mode "$refused" "API: there is no management API at this path (404): the URL must end in the broker's management.path_prefix, if it has one" \
+        "a web server that knows no such page ($mode)"
+done
 fault redirect "$refused" "API: the server redirects to 'http://127.0.0.1:1/else\\x1bwhere', which is not followed (301)" \
     'a redirection'
 fault redirect307 "$refused" "API: the server redirects to 'http://127.0.0.1:1/else\\x1bwhere', which is not followed (307)" \
@@ -40,7 +42,7 @@ fault login "$refused" 'API: access is refused: Login failed\x1b[31m (401)' \
     'a wrong password'
 fault forbidden "$refused" 'API: access is refused (403)' \
     'a refusal without a reason'
-fault json404 "$refused" 'API: there is no such virtual host, or this user may not use it: Not Found (404)' \
+fault novhost "$refused" 'API: there is no such virtual host, or this user may not use it: Not Found (404)' \
     'a virtual host that is not there'
 fault vhost "$refused" 'API: there is no such virtual host: vhost_not_found (400)' \
     'a virtual host that is not there, in other words'
@@ -83,16 +85,16 @@ for mode in silent dribble; do
     has "$err" 'not done within the timeout of 700 ms' \
         "the timeout ends a peer that is too slow ($mode): says so"
 done
-for mode in silent dribble trickle headers; do
+for mode in silent stall headers; do
     peer $mode
     survey -a 1500 "$url" /
-    exits "$lost" "no answer, or hardly any, ends without a timeout ($mode)"
-    has "$err" 'no answer, or hardly any, within 1.5 s; --answer-timeout waits longer' \
-        "no answer, or hardly any, ends without a timeout ($mode): says so"
+    exits "$lost" "silence ends without a timeout ($mode)"
+    has "$err" 'no data for 1.5 s; --answer-timeout waits longer' \
+        "silence ends without a timeout ($mode): says so"
 done
 peer stroll
-survey -a 1500 "$url" /
-exits "$ok_status" 'a long answer by a slow link is waited for'
+survey -a 4000 "$url" /
+exits "$ok_status" 'an answer by a very slow link is waited for'
 end_peer
 survey -T 500 "$url" /
 exits "$lost" 'nobody there'

@@ -133,7 +133,19 @@ def page(path):
         return answer(b"200 OK", file.read())
 
 
+# What the mode "flaky" answers first.
+setbacks = [
+    ANSWERS["gateway"],
+    answer(b"503 Service Unavailable", b'{"status":"failed"}'),
+    answer(b"429 Too Many Requests", headers=b"Retry-After: 2\r\n"),
+]
+
+
 def good(path, mode):
+    if mode == "flaky" and setbacks:
+        return setbacks.pop(0)
+    if mode == "novhost":
+        return answer(b"200 OK", b"{}") if path.endswith(b"/whoami") else ANSWERS["json404"]
     if mode == "pages":
         return page(path)
     kind = path.split(b"?")[0].split(b"/api/")[1].split(b"/")[0]
@@ -162,8 +174,6 @@ def good(path, mode):
         return answer(b"200 OK", BOUND)
     if mode == "failing" and kind == b"definitions":
         return ANSWERS["silent500"]
-    if mode == "stroll":
-        return answer(b"200 OK", b" " * 20000 + GOOD[kind])
     return answer(b"200 OK", GOOD[kind])
 
 
@@ -185,12 +195,10 @@ def dribble(connection):
         connection.sendall(b" ")
 
 
-def trickle(connection):
-    """An answer that never ends, at 150 bytes a second."""
-    connection.sendall(answer(b"200 OK", b"[", length=1 << 20))
-    while True:
-        time.sleep(0.1)
-        connection.sendall(b" " * 15)
+def stall(connection):
+    """An answer that begins, and then nothing."""
+    connection.sendall(answer(b"200 OK", b"[", length=5000))
+    time.sleep(600)
 
 
 def creep(connection):
@@ -202,9 +210,11 @@ def creep(connection):
 
 
 def stroll(connection, text):
-    """A long answer by a slow link: some 8 KiB a second."""
-    for at in range(0, len(text), 820):
-        connection.sendall(text[at : at + 820])
+    """An answer whose body comes at ten bytes a second."""
+    start = text.index(b"\r\n\r\n")
+    connection.sendall(text[:start])
+    for byte in text[start:]:
+        connection.sendall(bytes([byte]))
         time.sleep(0.1)
 
 
@@ -234,9 +244,9 @@ def serve(connection, mode, context):
                 time.sleep(60)
             elif mode == "dribble":
                 dribble(connection)
-            elif mode == "trickle":
-                trickle(connection)
-            elif mode == "stroll":
+            elif mode == "stall":
+                stall(connection)
+            elif mode == "stroll" and b"/exchanges" in path:
                 stroll(connection, good(path, mode))
             elif mode == "headers":
                 creep(connection)

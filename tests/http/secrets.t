@@ -157,13 +157,13 @@ ways 'an odd vhost' $'127.0.0.1:4/%ff' ''
 
 # --- peers that answer with something else ---------------------------------------------
 
-for mode in redirect redirect307 html gateway unavailable busy gzip cut cutjson \
+for mode in redirect redirect307 html gzip cut cutjson \
     http09 hangup garbage amqp login vhost broken; do
     peer "$mode"
     briefly "$mode" "127.0.0.1:$port"
     end_peer
 done
-for mode in silent dribble; do
+for mode in silent dribble gateway unavailable busy; do
     peer "$mode"
     briefly "$mode" "127.0.0.1:$port" --timeout 1
     end_peer

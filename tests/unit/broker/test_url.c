@@ -184,12 +184,10 @@ static const struct {
     {" amqp://h", "must not contain blanks or control characters"},
     {"amqp://h\n", "must not contain blanks or control characters"},
     {"amqp://h\x7f", "must not contain blanks or control characters"},
-    {"amqp://h/v?heartbeat=5", "must end with the virtual host: it takes no "
-                               "'?' query and no '#' fragment"},
-    {"amqp://h?x", "must end with the virtual host: it takes no '?' query and "
-                   "no '#' fragment"},
-    {"amqp://h/v#x", "must end with the virtual host: it takes no '?' query "
-                     "and no '#' fragment"},
+    {"amqp://h/v?password=" SECRET,
+     "parameter 'password' is not supported, see lilyq-connection(7)"},
+    {"amqp://h?x", "must write a parameter as name=value"},
+    {"amqp://h/v#x", "takes no '#' fragment"},
     {"amqp://u:" SECRET "/x@h/v", AMBIGUOUS},
     {"amqp://u:" SECRET "?@h", AMBIGUOUS},
     {"amqp://u:12/" SECRET "@h", AMBIGUOUS},
@@ -258,7 +256,7 @@ static void never_shows_a_password(void **state)
                          LQ_INVALID);
         assert_null(strstr(lq_diags_at(&fixture->diags, i)->text, SECRET));
     }
-    assert_int_equal(secrets, 12);
+    assert_int_equal(secrets, 13);
 }
 
 static void takes_a_vhost_of_255_bytes_and_no_more(void **state)

@@ -122,8 +122,7 @@ static void says_which_of_several_is_wrong(void **state)
         "amqp://one,amqp://two (in a name it is %2C)");
     assert_string_equal(
         lq_diags_at(&fixture.diags, 2)->text,
-        "broker URL 4 of 4 must end with the virtual host: it takes no '?' "
-        "query and no '#' fragment");
+        "broker URL 4 of 4 must write a parameter as name=value");
     end(&fixture);
 }
 

@@ -1,0 +1,106 @@
+#!/bin/bash
+#
+# Named environments against URL variables, URL parameters, and the spellings and
+# paths of [broker]. No run connects: each names a user and gives no password,
+# so it ends by saying which broker the password is for.
+
+# shellcheck disable=SC2016 # lilyq expands ${env:...}, not the shell
+. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+
+"$lilyq" init | sed '/^\[broker\]/,/^$/d' >entries.ini
+cat >broker.ini <<'END'
+[broker:staging]
+url = amqp://u@localhost:5/shop?heartbeat=5, amqp://u@localhost:6/shop
+[broker:qa]
+vhost = qa
+[broker:shared]
+url = ${env:RABBITMQ_URL}
+vhost = shared
+END
+
+apply() {
+    run "$lilyq" apply entries.ini "$@"
+}
+
+# chooses TARGET NAME
+chooses() {
+    has "$err" "no password for $1 as u" "$2"
+}
+
+for variable in RABBITMQ_URL AMQP_URL; do
+    run env "$variable=amqp://u:hush@localhost:4/live" "$lilyq" apply --env staging \
+        entries.ini broker.ini
+    exits 2 "$variable may not contradict the environment"
+    is "$err" "lilyq: $variable contradicts environment 'staging'; nothing was done
+lilyq: $variable: localhost:4 vhost 'live'
+lilyq: broker.ini:2: [broker:staging] 'url': localhost:5, localhost:6 vhost 'shop'
+lilyq: unset $variable, or choose the broker with '--url' or LILYQ_URL" 'both are named'
+done
+for other in localhost:5/live localhost:55/shop localhost:5/shop,amqp://u@localhost:4/shop; do
+    LILYQ_ENV=staging AMQP_URL=amqp://u@$other apply broker.ini
+    has "$err" 'AMQP_URL contradicts' "$other contradicts the environment of LILYQ_ENV"
+done
+RABBITMQ_URL='amqp://u@127.0.0.1:6/%73hop?heartbeat=9' apply --env staging broker.ini
+chooses "127.0.0.1:6 vhost 'shop'" "another spelling of one of the environment's nodes agrees"
+
+export RABBITMQ_URL=amqp://u@localhost:4/live
+apply --env qa broker.ini
+has "$err" "[broker:qa] 'vhost': localhost:4 vhost 'qa'" 'a vhost alone can be contradicted'
+apply --env shared broker.ini
+chooses "localhost:4 vhost 'shared'" 'an environment may refer to the variable'
+LILYQ_URL=amqp://u@localhost:7 apply --env staging broker.ini
+chooses "localhost:7 vhost '/'" 'LILYQ_URL wins'
+has "$err" "LILYQ_URL overrides environment 'staging' (broker.ini:2: " 'and says so'
+apply --env staging --url amqp://u@localhost:8 broker.ini
+chooses "localhost:8 vhost '/'" '--url wins'
+has "$err" "--url overrides environment 'staging'" 'and says so too'
+run "$lilyq" plan -o definitions --env staging entries.ini broker.ini
+is "$(jq -r '.queues[0].vhost' "$out_file")" shop "a plan is for the environment's vhost"
+unset RABBITMQ_URL
+
+apply --url 'amqp://u@localhost:4/v?heartbeat=30,amqp://u@localhost:5/v?heartbeat=30'
+chooses "localhost:4, localhost:5 vhost 'v'" 'URLs may have parameters'
+is "$(grep ignored "$err_file")" "lilyq: --url: broker URL parameter 'heartbeat' is ignored" \
+    'an ignored one is noted once'
+while IFS='|' read -r url message; do
+    apply --url "$url"
+    has "$err" "lilyq: --url: broker URL parameter $message" "$url is refused"
+    hasnt "$err" 'no password' 'before anything else'
+done <<'END'
+amqp://u@localhost?cacertfile=ca.pem|'cacertfile' needs amqps://
+amqp://u@localhost?ssl=true|'ssl' is not supported
+amqps://u@localhost?verify=verify_none|'verify=verify_none' turns off certificate checks
+amqps://u@localhost?verify=no|'verify' must be verify_peer or verify_none
+amqps://u@localhost?server_name_indication=other|'server_name_indication' must be the URL's host
+amqps://u@localhost?auth_mechanism=external|'auth_mechanism=external' needs
+amqp://u@localhost?auth_mechanism=anonymous|'auth_mechanism' must allow plain or external
+amqp://u@localhost?connection_timeout=soon|'connection_timeout' must be a number
+END
+
+# The contradiction with the URL shows which file a spelling has named.
+export LILYQ_URL='amqps://u@localhost?cacertfile=/a.pem'
+for option in --tls-ca-file --tls-ca-cert-file --tls-ca; do
+    apply "$option" b.pem
+    has "$err" "names '/a.pem', but an option or key names 'b.pem'" "$option names the CA file"
+done
+mkdir config
+for key in tls_ca_cert_file tls-ca-file tls_ca_file; do
+    printf '[broker]\n%s = b.pem\n' "$key" >config/broker.ini
+    apply config/broker.ini
+    has "$err" "names 'config/b.pem'" "$key names the CA file"
+done
+unset LILYQ_URL
+
+printf '%s\n' '[broker]' 'url = ${file:where}' >config/broker.ini
+echo amqp://u@localhost:4/working >where
+apply config/broker.ini
+chooses "localhost:4 vhost 'working'" 'a file is found in the working directory'
+echo amqp://u@localhost:4/beside >config/where
+apply config/broker.ini
+chooses "localhost:4 vhost 'beside'" 'but first beside the configuration'
+echo 'password_file = empty' >>config/broker.ini
+: >empty
+apply config/broker.ini
+has "$err" "'empty' is empty" 'a password file is found in the working directory too'
+
+done_testing
