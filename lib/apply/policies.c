@@ -4,6 +4,9 @@
 #include "policy/pcre.h"
 #include "policy/retained.h"
 
+/* Added to a policy's index to number its temporary copy. */
+#define HANDOVER_INDEX 100000
+
 static enum lq_status find_policies(struct lq_policy_job *job,
                                     const struct lq_policy_wants *wants,
                                     const struct lq_live *live)
@@ -120,15 +123,23 @@ static enum lq_status take(struct lq_policy_job *job, size_t index,
     return status;
 }
 
-static enum lq_status set(struct lq_policy_job *job, size_t index,
+static const char *path_of(const struct lq_policy_job *job, const char *policy)
+{
+    struct lq_arena *const arena = job->diags->arena;
+    const char *const vhost = lq_url_encode(arena, job->management.peer.vhost);
+
+    return lq_format(arena, "policies/%s/%s", vhost,
+                     lq_url_encode(arena, policy));
+}
+
+/* Sets the policy at `index`, or a copy of it, and records the outcome. */
+static enum lq_status put(struct lq_policy_job *job, size_t index,
+                          const struct lq_own_policy *policy,
                           struct lq_management *management,
                           struct lq_diags *errors)
 {
     struct lq_arena *const arena = job->diags->arena;
-    const struct lq_own_policy *const policy = &job->policies->list[index];
-    const char *const vhost = lq_url_encode(arena, job->management.peer.vhost);
-    const char *const name = lq_url_encode(arena, policy->name);
-    const char *const path = lq_format(arena, "policies/%s/%s", vhost, name);
+    const char *const path = path_of(job, policy->name);
     const char *const body = lq_policy_body(policy, arena);
     struct lq_response response;
     enum lq_status status = lq_arena_status(arena, LQ_OK);
@@ -148,6 +159,61 @@ static enum lq_status set(struct lq_policy_job *job, size_t index,
     return take(job, index, status, &response);
 }
 
+/*
+ * Policies are set one at a time. A copy with the former pattern covers a queue
+ * between leaving one and entering the next: a moment without at-least-once is
+ * enough for the broker to discard the dead letters that the queue holds.
+ */
+static struct lq_own_policy handover_of(const struct lq_policy_job *job,
+                                        size_t index)
+{
+    struct lq_own_policy copy = job->policies->list[index];
+
+    copy.name = lq_policy_name(job->diags->arena, job->policies->name,
+                               copy.kind, HANDOVER_INDEX + index);
+    copy.pattern = job->steps[index].handover;
+    return copy;
+}
+
+static enum lq_status set(struct lq_policy_job *job, size_t index,
+                          struct lq_management *management,
+                          struct lq_diags *errors)
+{
+    enum lq_status status = LQ_OK;
+
+    if (job->steps[index].handover) {
+        const struct lq_own_policy copy = handover_of(job, index);
+
+        status = put(job, index, &copy, management, errors);
+    }
+    return status == LQ_OK ? put(job, index, &job->policies->list[index],
+                                 management, errors)
+                           : status;
+}
+
+static enum lq_status delete_handover(const struct lq_policy_job *job,
+                                      size_t index,
+                                      struct lq_management *management)
+{
+    const char *const name = handover_of(job, index).name;
+    const char *const path = path_of(job, name);
+    struct lq_response response;
+    enum lq_status status = lq_arena_status(job->diags->arena, LQ_OK);
+
+    if (status == LQ_OK) {
+        status = lq_management_delete(management, path, &response);
+    }
+    if (status == LQ_OK) {
+        status = lq_management_accept(management, &response);
+    }
+    if (status != LQ_OK) {
+        lq_warning(job->diags, NULL,
+                   "cannot delete the temporary policy '%s'; delete it by hand",
+                   name);
+    }
+    return status == LQ_NOMEM ? LQ_NOMEM : LQ_OK;
+}
+
 static bool is_stopped(const struct lq_policy_job *job)
 {
     return job->hooks->stop && job->hooks->stop(job->hooks->data);
@@ -164,6 +230,11 @@ static enum lq_status set_all(struct lq_policy_job *job,
             continue;
         }
         status = is_stopped(job) ? LQ_REFUSED : set(job, i, management, errors);
+    }
+    for (size_t i = 0; i < job->policies->count && status == LQ_OK; ++i) {
+        if (job->steps[i].handover) {
+            status = delete_handover(job, i, management);
+        }
     }
     return status;
 }

@@ -128,6 +128,17 @@ static const char *add_word(struct lq_arena *arena, const char *words,
     return *words ? lq_format(arena, "%s, %s", words, word) : word;
 }
 
+/* lilyq used to end patterns with "$", which matches the same queues. */
+static bool is_same_pattern(const char *now, const char *planned)
+{
+    size_t length = 0;
+
+    return lq_str_equal(now, planned) ||
+           (lq_name_ends(planned, "\\z", &length) &&
+            strncmp(now, planned, length) == 0 &&
+            lq_str_equal(now + length, "$"));
+}
+
 struct lq_policy_step lq_policy_need(const struct lq_policy_future *future,
                                      size_t index, struct lq_arena *arena)
 {
@@ -136,10 +147,10 @@ struct lq_policy_step lq_policy_need(const struct lq_policy_future *future,
     const char *words = "";
 
     if (!now) {
-        return (struct lq_policy_step){LQ_POLICY_CREATE, "", NULL};
+        return (struct lq_policy_step){.need = LQ_POLICY_CREATE, .change = ""};
     }
-    words = add_word(arena, words, !lq_str_equal(now->pattern, then->pattern),
-                     "pattern");
+    words = add_word(arena, words,
+                     !is_same_pattern(now->pattern, then->pattern), "pattern");
     words = add_word(arena, words, now->scope != then->scope, "apply-to");
     words = add_word(arena, words,
                      now->priority < then->priority ||
@@ -147,10 +158,11 @@ struct lq_policy_step lq_policy_need(const struct lq_policy_future *future,
                      "priority");
     words = add_word(arena, words, !lq_policy_is_same(now, then), "definition");
     if (words && !*words) {
-        return (struct lq_policy_step){LQ_POLICY_KEEP, "", NULL};
+        return (struct lq_policy_step){.need = LQ_POLICY_KEEP, .change = ""};
     }
     return (struct lq_policy_step){
-        LQ_POLICY_UPDATE, lq_format(arena, "another %s is there", words), NULL};
+        .need = LQ_POLICY_UPDATE,
+        .change = lq_format(arena, "differs in %s", words)};
 }
 
 /* Where policies meet, and what to say about it. */
@@ -216,8 +228,8 @@ static void tell_rival(struct lq_judge *judge, const struct lq_meeting *met,
         judge, met->own,
         lq_format(judge->diags->arena,
                   "the policy '%s' of priority %.15g %s for queue %s, and not "
-                  "this one of priority %u; give ours a higher priority, or "
-                  "the other a pattern that leaves them out",
+                  "this one of priority %u; use a higher '--priority', or "
+                  "exclude those queues from the other policy's pattern",
                   words->other, met->other->priority,
                   met->kind == LQ_POLICY_RIVAL ? "would be in force"
                                                : "may be in force",
@@ -229,11 +241,12 @@ static void tell_stranger(struct lq_judge *judge, const struct lq_meeting *met,
 {
     add_conflict(
         judge, met->own,
-        lq_format(judge->diags->arena,
-                  "it is in force for queue %s too, which the plan does not "
-                  "have; give ours another name if that is of another "
-                  "topology, else delete it first",
-                  words->queues));
+        lq_format(
+            judge->diags->arena,
+            "also in force for queue %s, which the plan does not have; use "
+            "'--policy-name' if the queue belongs to another topology, else "
+            "delete the queue first with 'lilyq prune --against'",
+            words->queues));
 }
 
 static void tell_leftover(const struct lq_judge *judge,
@@ -242,16 +255,37 @@ static void tell_leftover(const struct lq_judge *judge,
     lq_warning(
         judge->diags, NULL,
         "policy '%s' is no longer in force for queue %s, which the plan no "
-        "longer has: empty it before its target is full",
+        "longer has: empty the queue before its target is full",
         words->own, words->queues);
 }
 
-static void tell_displaced(const struct lq_judge *judge,
-                           const struct lq_meeting *met,
+/* Whether a policy by itself makes a queue hold dead letters for a target. */
+static bool holds_dead_letters(const struct lq_live_policy *policy)
+{
+    const struct lq_live_argument *const strategy =
+        lq_live_argument(&policy->definition, "dead-letter-strategy");
+
+    return strategy && lq_str_equal(strategy->text, "at-least-once") &&
+           lq_live_argument(&policy->definition, "dead-letter-exchange");
+}
+
+static void tell_displaced(struct lq_judge *judge, const struct lq_meeting *met,
                            const struct meeting_words *words)
 {
     const char *const keys = keys_of(met->other, judge->diags->arena);
 
+    if (judge->own->list[met->own].kind == LQ_POLICY_DLQ &&
+        holds_dead_letters(met->other)) {
+        add_conflict(
+            judge, met->own,
+            lq_format(
+                judge->diags->arena,
+                "would end the at-least-once dead-lettering of policy '%s' for "
+                "queue %s, which discards held messages; exclude those queues "
+                "from that policy once they hold none",
+                words->other, words->queues));
+        return;
+    }
     lq_warning(judge->diags, NULL,
                "policy '%s' replaces '%s' for queue %s, where these "
                "keys of the latter are no longer in force: %s",
@@ -285,7 +319,8 @@ static void tell_former(const struct lq_judge *judge,
                         const struct lq_live_policy *policy)
 {
     if (!lq_policy_is_own(&judge->future, policy) &&
-        lq_own_policies_had(judge->own, policy->name)) {
+        lq_own_policies_had(judge->own, policy->name) &&
+        !lq_policy_serves_others(judge, policy)) {
         lq_warning(judge->diags, NULL,
                    "policy '%s' is no longer wanted, but stays in force until "
                    "you delete it",
@@ -365,6 +400,76 @@ static const struct lq_live_policy *rival_of(const struct lq_winner *others,
     return is_in_the_way(others->rival, own) ? others->rival : NULL;
 }
 
+/* The index of a policy of ours that the broker has. */
+static size_t index_of(const struct lq_judge *judge,
+                       const struct lq_live_policy *policy)
+{
+    const struct lq_live_policy **const slot =
+        lq_map_get(&judge->future.own, policy->name);
+
+    return (size_t)(slot - judge->future.now);
+}
+
+static bool has_update(const struct lq_judge *judge)
+{
+    for (size_t i = 0; i < judge->own->count; ++i) {
+        if (judge->out[i].need == LQ_POLICY_UPDATE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum lq_target target_of_policy(const struct lq_own_policy *policy)
+{
+    return policy->kind == LQ_POLICY_DLQ_CLASSIC ? LQ_TARGET_CLASSIC
+                                                 : LQ_TARGET_QUORUM;
+}
+
+static enum lq_target target_of_queue(const struct lq_live_queue *queue)
+{
+    return queue->type && lq_str_equal(queue->type, "quorum")
+               ? LQ_TARGET_QUORUM
+               : LQ_TARGET_CLASSIC;
+}
+
+/* Notes that a queue goes from a policy, or from none, to ours at `to`. */
+static void note_move(const struct lq_judge *judge, const char *queue,
+                      const struct lq_live_policy *policy, size_t to)
+{
+    size_t from = 0;
+
+    if (!policy || !lq_policy_is_own(&judge->future, policy)) {
+        judge->out[to].reassigns = true;
+        return;
+    }
+    from = index_of(judge, policy);
+    if (judge->own->list[from].kind != judge->own->list[to].kind) {
+        judge->out[from].reassigns = true;
+        judge->out[to].reassigns = true;
+    } else if (from < to && lq_live_queue(judge->live, queue)) {
+        judge->out[from].handover = policy->pattern;
+    }
+}
+
+static void judge_moves(const struct lq_judge *judge)
+{
+    for (size_t i = 0; i < judge->own->count; ++i) {
+        const struct lq_own_policy *const policy = &judge->own->list[i];
+
+        for (size_t at = 0; at < policy->queue_count; ++at) {
+            const char *const queue = policy->queues[at]->name;
+            const struct lq_winner now =
+                winner_of(judge, &judge->now, target_of_policy(policy), queue);
+
+            note_move(judge, queue, now.policy, i);
+            if (now.rival) {
+                note_move(judge, queue, now.rival, i);
+            }
+        }
+    }
+}
+
 /*
  * Our policy matches its own queues for certain, so only the others need to be
  * matched: there are few of them.
@@ -373,10 +478,7 @@ static void judge_queue(struct lq_judge *judge, size_t index,
                         const struct lq_queue *queue)
 {
     const struct lq_live_policy *const own = judge->future.then[index];
-    const enum lq_target target =
-        judge->own->list[index].kind == LQ_POLICY_DLQ_CLASSIC
-            ? LQ_TARGET_CLASSIC
-            : LQ_TARGET_QUORUM;
+    const enum lq_target target = target_of_policy(&judge->own->list[index]);
     const struct lq_winner others =
         winner_of(judge, &judge->others, target, queue->name);
     struct lq_meeting met = {.own = index, .queue = queue->name};
@@ -419,16 +521,6 @@ static bool is_leftover(const struct lq_judge *judge, const char *name)
            lq_own_entry(&judge->names, name, length, &logical) == LQ_OWN_ENTRY;
 }
 
-/* The index of a policy of ours that the broker has. */
-static size_t index_of(const struct lq_judge *judge,
-                       const struct lq_live_policy *policy)
-{
-    const struct lq_live_policy **const slot =
-        lq_map_get(&judge->future.own, policy->name);
-
-    return (size_t)(slot - judge->future.now);
-}
-
 /*
  * A queue that is not planned. It loses a policy of ours that changes, as no
  * planned policy matches it.
@@ -436,9 +528,7 @@ static size_t index_of(const struct lq_judge *judge,
 static void judge_stranger(struct lq_judge *judge,
                            const struct lq_live_queue *queue)
 {
-    const enum lq_target target =
-        queue->type && lq_str_equal(queue->type, "quorum") ? LQ_TARGET_QUORUM
-                                                           : LQ_TARGET_CLASSIC;
+    const enum lq_target target = target_of_queue(queue);
     struct lq_meeting met = {
         .kind = is_leftover(judge, queue->name) ? LQ_POLICY_LEFTOVER
                                                 : LQ_POLICY_STRANGER,
@@ -465,12 +555,8 @@ static bool is_planned(const struct lq_judge *judge, const char *queue)
 static void judge_strangers(struct lq_judge *judge)
 {
     const struct lq_live *const live = judge->live;
-    bool any = false;
 
-    for (size_t i = 0; i < judge->own->count; ++i) {
-        any = any || judge->out[i].need == LQ_POLICY_UPDATE;
-    }
-    for (size_t i = 0; any && i < live->queues.count; ++i) {
+    for (size_t i = 0; i < live->queues.count; ++i) {
         const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
 
         if (!is_planned(judge, queue->name) &&
@@ -478,6 +564,23 @@ static void judge_strangers(struct lq_judge *judge)
             judge_stranger(judge, queue);
         }
     }
+}
+
+bool lq_policy_serves_others(const struct lq_judge *judge,
+                             const struct lq_live_policy *policy)
+{
+    for (size_t i = 0; i < judge->live->queues.count; ++i) {
+        const struct lq_live_queue *const queue =
+            lq_live_queue_at(judge->live, i);
+
+        if (!is_planned(judge, queue->name) &&
+            !lq_map_get(&judge->listed, queue->name) &&
+            winner_of(judge, &judge->now, target_of_queue(queue), queue->name)
+                    .policy == policy) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static enum lq_status prepare(struct lq_judge *judge,
@@ -516,7 +619,10 @@ enum lq_status lq_judge_find(struct lq_judge *judge,
         judge->out[i] = lq_policy_need(&judge->future, i, arena);
     }
     judge_queues(judge);
-    judge_strangers(judge);
+    if (has_update(judge)) {
+        judge_moves(judge);
+        judge_strangers(judge);
+    }
     return lq_arena_status(arena, LQ_OK);
 }
 

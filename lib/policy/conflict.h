@@ -18,6 +18,12 @@ struct lq_policy_step {
     const char *change;   /* LQ_POLICY_UPDATE: what differs */
     const char *conflict; /* why it would be useless or harmful to set it; NULL:
                              nothing is in the way */
+    /* LQ_POLICY_UPDATE: its present pattern, if the update drops a queue that a
+       later policy takes over; else NULL */
+    const char *handover;
+    /* a queue would get a policy of another kind than it has now, and this is
+       one of the two */
+    bool reassigns;
 };
 
 /* The plan's own policies beside those that a broker holds. */
@@ -122,5 +128,12 @@ struct lq_judge {
 enum lq_status lq_judge_find(struct lq_judge *judge,
                              const struct lq_topology *plan,
                              const struct lq_matcher *matcher) LQ_CHECK;
+
+/*
+ * After lq_judge_find(): whether a policy of the broker is in force for a queue
+ * that does not belong to the plan.
+ */
+bool lq_policy_serves_others(const struct lq_judge *judge,
+                             const struct lq_live_policy *policy);
 
 #endif
