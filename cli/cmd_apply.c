@@ -5,10 +5,13 @@
 #include "policy.h"
 #include "watch.h"
 
+#include "base/buffer.h"
 #include "base/text.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define INDENT "  " /* of the continuation of a line */
 
 static const char *const formats[] = {
     [LILYQ_REPORT_TEXT] = "text", [LILYQ_REPORT_JSON] = "json", NULL};
@@ -31,10 +34,10 @@ static const struct option_row max_in_flight_option = {
     .help = "how many requests may be unanswered at a time"};
 static const struct option_row pause_option = {
     .name = "pause-when-blocked",
-    .help = "wait while an alarm of the broker blocks it (the default)"};
+    .help = "wait while a resource alarm blocks the connection (the default)"};
 static const struct option_row fail_option = {
     .name = "fail-when-blocked",
-    .help = "fail when an alarm of the broker blocks it"};
+    .help = "fail when a resource alarm blocks the connection"};
 
 static const struct option_row confirm_option = {
     .name = "confirm",
@@ -91,21 +94,20 @@ static const char *rest(const struct lilyq_report *report)
     switch (report->cause) {
     case LILYQ_CAUSE_REFUSED:
         return conflicts > 0 ? "resolve the conflicts and fix what the broker "
-                               "refused, then run it again"
-                             : "fix what the broker refused, then run it again";
+                               "refused, then apply again"
+                             : "fix what the broker refused, then apply again";
     case LILYQ_CAUSE_CONFLICT:
-        return "resolve the conflicts, then run it again";
+        return "resolve the conflicts, then apply again";
     case LILYQ_CAUSE_LOST:
         if (!report->broker) {
-            return "once the broker can be reached, running it again completes "
-                   "it";
+            return "once the broker can be reached, apply again to resume";
         }
         break;
     case LILYQ_CAUSE_STOPPED:
     case LILYQ_NO_CAUSE:
         break;
     }
-    return "running it again completes it";
+    return "apply again to resume";
 }
 
 static const char *verb(enum lilyq_apply_mode mode)
@@ -278,13 +280,50 @@ static enum lilyq_report_format format_of(const struct invocation *invocation)
                : format;
 }
 
+static int collect(void *buffer, const char *bytes, size_t length)
+{
+    lq_buffer_add_bytes(buffer, bytes, length);
+    return 0;
+}
+
+/* Prints a line, wrapped between words with a hanging indent. */
+static void print_wrapped(struct output *output, const char *line,
+                          size_t columns)
+{
+    for (size_t room = columns; *line; room = columns - strlen(INDENT)) {
+        const size_t length = lq_line_length(line, room);
+
+        output_bytes(output, line, length);
+        line += length;
+        line += strspn(line, " ");
+        output_text(output, *line ? "\n" INDENT : "\n");
+    }
+}
+
 static enum exit_code print_report(struct invocation *invocation)
 {
+    const size_t columns = invocation->reporter.output_columns;
+    const enum lilyq_report_format format = format_of(invocation);
     struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
-    const enum lilyq_status status =
-        lilyq_render_report(invocation->run, format_of(invocation), &sink);
+    struct lq_buffer text;
+    const struct lilyq_sink sink =
+        format != LILYQ_REPORT_JSON && columns > strlen(INDENT)
+            ? (struct lilyq_sink){collect, &text}
+            : output_sink(&output);
+    enum lilyq_status status = LILYQ_OK;
 
+    lq_buffer_init(&text, invocation->arena);
+    status = lilyq_render_report(invocation->run, format, &sink);
+    for (const char *at = lq_buffer_text(&text); *at; at += *at == '\n') {
+        const size_t length = strcspn(at, "\n");
+
+        print_wrapped(&output, lq_strndup(invocation->arena, at, length),
+                      columns);
+        at += length;
+    }
+    if (invocation->arena->failed) {
+        status = LILYQ_NOMEM;
+    }
     return rendering_end(invocation, status, &output);
 }
 
@@ -310,7 +349,7 @@ static void report_limits(const struct invocation *invocation,
     if (mode_of(invocation) == LILYQ_NO_PREFLIGHT) {
         text = "only external resources are checked first";
     } else if (target->connection.read_management_url) {
-        text = "the management API shows no exclusive queues; permissions and "
+        text = "permissions and "
                "the effects of other policies are not checked";
     }
     report_detail(&invocation->reporter, "%s", text);

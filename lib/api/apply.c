@@ -2,6 +2,7 @@
 
 #include "apply/apply.h"
 #include "broker/route.h"
+#include "compare/unfinished.h"
 #include "live/source.h"
 #include "render/apply.h"
 
@@ -24,7 +25,8 @@ struct job {
 static enum lq_status read_live(struct job *job,
                                 const struct lilyq_connection *connection)
 {
-    const struct lq_live_wants wants = {.policies = job->policies != NULL};
+    const struct lq_live_wants wants = {.policies = job->policies != NULL,
+                                        .limits_for = job->run->chosen};
     struct lq_diags *const diags = &job->run->diags;
     struct lq_management_settings *const management = &job->setting.management;
     const struct lq_live_source source = {&job->route, management, &wants,
@@ -209,6 +211,22 @@ static enum lilyq_cause cause_of(const struct job *job, enum lq_status status)
     return is_stopped(job) ? LILYQ_CAUSE_STOPPED : LILYQ_CAUSE_REFUSED;
 }
 
+/* A first deployment has no migration to look for. */
+static void warn_unfinished(struct job *job, enum lq_status status)
+{
+    struct lilyq *const run = job->run;
+
+    if (job->options.live) {
+        lq_warn_unfinished(run->chosen, &job->live, &run->diags);
+    } else if ((status == LQ_OK ||
+                run->report.ending == LILYQ_ENDED_CONFLICT) &&
+               any(run->report.exchanges, run->chosen->exchange_count,
+                   LQ_EXISTING)) {
+        lq_probe_unfinished(run->chosen, &job->broker.broker, job->hooks,
+                            &run->diags);
+    }
+}
+
 static enum lq_status apply(struct job *job,
                             const struct lilyq_connection *connection)
 {
@@ -220,6 +238,7 @@ static enum lq_status apply(struct job *job,
                           &run->diags, &run->report);
         add_addresses(job);
         status = conclude(job, status);
+        warn_unfinished(job, status);
     }
     lq_lazy_close(&job->broker);
     return status;
@@ -303,6 +322,7 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
         .mode = options->mode,
         .max_in_flight = options->max_in_flight,
         .fail_when_blocked = options->fail_when_blocked,
+        .await_durable = true,
         .hooks = *job.hooks};
     if (!run->chosen) {
         return lq_session_end(

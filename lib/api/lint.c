@@ -1,6 +1,7 @@
 #include "api/session.h"
 
 #include "compare/compare.h"
+#include "compare/unfinished.h"
 #include "live/source.h"
 #include "policy/conflict.h"
 #include "policy/pcre.h"
@@ -64,6 +65,7 @@ static enum lq_status compare(struct lilyq *run, const struct lq_live *live,
         (void)lq_version_read(live->version, &settings->version);
     }
     warn_unseen(run, live);
+    lq_warn_unfinished(run->chosen, live, &run->diags);
     return lq_diff_all(run->topology, live, NULL, &run->arena, diff);
 }
 

@@ -76,6 +76,7 @@ struct lq_apply_options {
     const struct lq_live *live;
     size_t max_in_flight;   /* as in struct lq_batch */
     bool fail_when_blocked; /* an alarm ends the run, instead of a wait */
+    bool await_durable;     /* wait until new quorum queues survive a crash */
     /*
      * With LILYQ_PREFLIGHT, called before the first declaration if there are no
      * conflicts; any status but LQ_OK ends the run. May be NULL.

@@ -1,5 +1,6 @@
 #include "apply/job.h"
 
+#include "base/clock.h"
 #include "base/map.h"
 #include "compare/answer.h"
 
@@ -230,6 +231,7 @@ enum lq_status lq_job_declare(struct lq_job *job)
     struct steps steps = {.items = lq_alloc_array(job->stages.diags->arena,
                                                   room, sizeof(struct step))};
     enum lq_status status = LQ_NOMEM;
+    uint64_t declared_at = 0;
 
     if (steps.items) {
         status = lq_stages_reserve(&job->stages, room);
@@ -240,7 +242,11 @@ enum lq_status lq_job_declare(struct lq_job *job)
     if (status == LQ_OK) {
         status = declare_queues(job, &steps);
     }
-    return status == LQ_OK ? bind(job, &steps) : status;
+    declared_at = lq_now_millis();
+    if (status == LQ_OK) {
+        status = bind(job, &steps);
+    }
+    return status == LQ_OK ? lq_job_await_durable(job, declared_at) : status;
 }
 
 /* What a dry run makes of what is not done. */

@@ -75,7 +75,11 @@ static void add_conflict(struct taking *taking,
     }
     *outcome = (struct lq_outcome){.result = LQ_CONFLICT, .text = text};
     taking->job->conflict = true;
-    taking->conflict = finding;
+    /* no advice about arguments helps while the queue is exclusive */
+    if (!taking->conflict ||
+        !lq_str_equal(taking->conflict->field, "exclusive")) {
+        taking->conflict = finding;
+    }
 }
 
 /* Reports the conflict, if there is one, now that it is complete. */
@@ -127,8 +131,8 @@ static void add_unseen(struct taking *taking, const char *subject,
         .result = LQ_FAILED, .text = "not shown by the management API"};
     taking->job->failed = true;
     lq_error(diags, NULL,
-             "%s: the management API does not show %s of it to this user: "
-             "leave the API out to ask over AMQP",
+             "%s: the management API does not show %s to this user: "
+             "omit the management URL to check over AMQP",
              subject, finding->field ? finding->field : "anything");
 }
 
@@ -312,6 +316,9 @@ enum lq_status lq_job_compare(struct lq_job *job)
     const enum lq_status status =
         job->options->live ? compare_live(job) : compare_broker(job);
 
+    if (status == LQ_OK) {
+        lq_job_check_limits(job);
+    }
     return status == LQ_OK && (job->conflict || job->failed) ? LQ_REFUSED
                                                              : status;
 }

@@ -53,4 +53,14 @@ enum lq_status lq_job_declare(struct lq_job *job) LQ_CHECK;
 /* declare.c: marks what is missing as pending: LQ_OK or LQ_NOMEM. */
 enum lq_status lq_job_leave_pending(struct lq_job *job) LQ_CHECK;
 
+/* limits.c: fails the missing queues that the broker is known to refuse. */
+void lq_job_check_limits(struct lq_job *job);
+
+/*
+ * durable.c: waits once for all new quorum queues, the last of which was
+ * declared at that lq_now_millis(). The status of lq_stages_run().
+ */
+enum lq_status lq_job_await_durable(struct lq_job *job,
+                                    uint64_t declared_at) LQ_CHECK;
+
 #endif

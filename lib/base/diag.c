@@ -195,6 +195,17 @@ void lq_diags_init(struct lq_diags *diags, struct lq_arena *arena)
     lq_array_init(&diags->logins, sizeof(struct lq_login));
 }
 
+void lq_diags_rewind(struct lq_diags *diags, const struct lq_diags *before)
+{
+    struct lq_diag *const items = diags->items.items;
+
+    for (size_t i = before->items.count; i < diags->items.count; ++i) {
+        items[i] = (struct lq_diag){0}; /* a push expects zeros */
+    }
+    diags->items.count = before->items.count;
+    diags->error_count = before->error_count;
+}
+
 void lq_diags_add_file(struct lq_diags *diags, const char *file)
 {
     const char **const slot = lq_array_push(&diags->files, diags->arena);

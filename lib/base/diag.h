@@ -58,6 +58,9 @@ struct lq_diags {
 
 void lq_diags_init(struct lq_diags *diags, struct lq_arena *arena);
 
+/* Drops what was added since `before` was copied from the diags. */
+void lq_diags_rewind(struct lq_diags *diags, const struct lq_diags *before);
+
 /*
  * Notes a file under the name that places use: its problems come before those
  * of files noted later. The text is not copied.

@@ -100,7 +100,7 @@ static void blocked(void *data, const char *reason)
     struct lq_stages *const stages = data;
 
     if (!reason) {
-        tell(stages, "the broker is no longer blocked: going on");
+        tell(stages, "the broker is no longer blocked: resuming");
     } else if (stages->fail_when_blocked) {
         stages->stopped = true;
         lq_error(stages->diags, NULL, "the broker is blocked by an alarm (%s)",

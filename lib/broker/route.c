@@ -461,17 +461,6 @@ uint64_t lq_route_deadline(const struct lq_route *route)
     return route->begun + route->ways[0].timeout_millis;
 }
 
-static void forget_since(struct lq_diags *diags, const struct lq_diags *before)
-{
-    struct lq_diag *const items = diags->items.items;
-
-    for (size_t i = before->items.count; i < diags->items.count; ++i) {
-        items[i] = (struct lq_diag){0}; /* a push expects zeros */
-    }
-    diags->items.count = before->items.count;
-    diags->error_count = before->error_count;
-}
-
 /* Makes warnings of the errors since, about ways that are not needed. */
 static void excuse_since(struct lq_diags *diags, const struct lq_diags *before)
 {
@@ -528,7 +517,7 @@ enum lq_status lq_persist(const struct lq_route *route,
             return status;
         }
         pause = least(pause * 2, LONGEST_PAUSE_MILLIS);
-        forget_since(diags, &before);
+        lq_diags_rewind(diags, &before);
         status = attempt(data);
     }
     return status;

@@ -1,0 +1,81 @@
+/* Finds, before any write, the queues that the broker would refuse to create.
+ */
+#include "apply/job.h"
+
+#include "base/text.h"
+
+#include <inttypes.h>
+
+static bool is_to_create(const struct lq_job *job, size_t index)
+{
+    return job->report->queues[index].result == LQ_NOT_DONE &&
+           lq_is_managed(lq_owner(job->plan->queues[index].logical));
+}
+
+static void refuse(struct lq_job *job, size_t index, const char *reason)
+{
+    job->report->queues[index] =
+        (struct lq_outcome){.result = LQ_FAILED, .text = reason};
+    job->conflict = true;
+}
+
+static void check_max_queues(struct lq_job *job, const struct lq_live *live)
+{
+    struct lq_diags *const diags = job->stages.diags;
+    const uint64_t room = lq_live_queue_room(live);
+    size_t missing = 0;
+
+    for (size_t i = 0; i < job->plan->queue_count; ++i) {
+        if (is_to_create(job, i) && ++missing > room) {
+            refuse(job, i, "exceeds the vhost's max-queues limit");
+        }
+    }
+    if (missing > room) {
+        lq_error(
+            diags, NULL,
+            "the vhost has %s and the plan needs %zu more, but its max-queues "
+            "limit is %" PRIu64
+            ": raise the limit with 'rabbitmqctl set_vhost_limits'",
+            lq_counted(diags->arena, live->queues.count, "queue"), missing,
+            live->max_queues);
+    }
+}
+
+static void check_transient(struct lq_job *job, enum lq_live_flag permitted)
+{
+    const char *first = NULL;
+
+    for (size_t i = 0; i < job->plan->queue_count; ++i) {
+        if (job->plan->queues[i].durable || !is_to_create(job, i)) {
+            continue;
+        }
+        first = first ? first : job->plan->queues[i].name;
+        if (permitted == LQ_LIVE_NO) {
+            refuse(job, i, "the broker denies transient queues");
+        }
+    }
+    if (first && permitted == LQ_LIVE_NO) {
+        lq_error(job->stages.diags, NULL,
+                 "queue '%s': the broker denies transient queues: set 'durable "
+                 "= true', "
+                 "or permit the deprecated feature transient_nonexcl_queues",
+                 first);
+    } else if (first && permitted == LQ_LIVE_UNKNOWN &&
+               job->report->mode == LILYQ_DRY_RUN) {
+        lq_warning(
+            job->stages.diags, NULL,
+            "queue '%s': cannot check whether the broker permits transient "
+            "queues; RabbitMQ 4.3 denies them by default",
+            first);
+    }
+}
+
+void lq_job_check_limits(struct lq_job *job)
+{
+    const struct lq_live *const live = job->options->live;
+
+    if (live) {
+        check_max_queues(job, live);
+    }
+    check_transient(job, live ? live->permits_transient : LQ_LIVE_UNKNOWN);
+}
