@@ -45,6 +45,14 @@ static const struct option_row fail_on_option = {
     .preset = "all but unverified",
     .help = "kinds of findings that make it exit with 3, separated by commas"};
 
+static const struct option_row owns_vhost_option = {
+    .name = "owns-vhost",
+    .help = "no other topology shares the virtual host: entries that the files "
+            "lack are drift"};
+static const struct option_row no_owns_vhost_option = {
+    .name = "no-owns-vhost",
+    .help = "allow other topologies, even if [broker] owns_vhost is set"};
+
 static const struct option_row *const options[] = {&format_option,
                                                    &option_input,
                                                    &option_env,
@@ -53,6 +61,8 @@ static const struct option_row *const options[] = {&format_option,
                                                    &against_option,
                                                    &passive_only_option,
                                                    &fail_on_option,
+                                                   &owns_vhost_option,
+                                                   &no_owns_vhost_option,
                                                    &option_policies,
                                                    &option_no_policies,
                                                    NULL};
@@ -139,7 +149,7 @@ static const char *left_out(struct lq_arena *arena,
 
     return lq_format(arena, "%s%s", accepted,
                      drift->policies_left_out
-                         ? "; its policies were not compared ('--policies')"
+                         ? "; policies were not compared ('--policies')"
                          : "");
 }
 
@@ -158,13 +168,49 @@ static void conclude_change(const struct invocation *invocation,
     }
 }
 
+static void tell_amqp_limits(const struct invocation *invocation,
+                             const struct lilyq_drift *drift)
+{
+    const struct reporter *const reporter = &invocation->reporter;
+
+    if (option_text(invocation, &passive_only_option)) {
+        report_note(
+            reporter,
+            "only existence was checked, not arguments, bindings or policies");
+        return;
+    }
+    report_note(reporter, "AMQP shows no bindings or policies; "
+                          "'--management-url' checks them too");
+    if (drift->counts[LILYQ_DIFFERENT] > 0) {
+        report_note(reporter,
+                    "AMQP shows only the first difference of a resource");
+    }
+}
+
+static void tell_neighbours(const struct invocation *invocation)
+{
+    int64_t count = 0;
+
+    if (lilyq_get_info_number(invocation->run, LILYQ_INFO_NEIGHBOUR_COUNT,
+                              &count) == LILYQ_OK &&
+        count > 0) {
+        report_note(&invocation->reporter,
+                    "%s may belong to another topology; see '--owns-vhost'",
+                    words_count(invocation->arena, (size_t)count, "resource"));
+    }
+}
+
 static void conclude_drift(const struct invocation *invocation,
                            const struct lilyq_drift *drift, unsigned chosen)
 {
     const struct reporter *const reporter = &invocation->reporter;
     struct lq_arena *const arena = invocation->arena;
 
-    if (total(drift) > 0) {
+    if (drift->kind == LILYQ_SOURCE_AMQP && !fails(drift, chosen) &&
+        total(drift) == drift->counts[LILYQ_UNVERIFIED]) {
+        report_note(reporter, "%s: %s vhost '%s'", result(drift, chosen),
+                    drift->source, drift->vhost);
+    } else if (total(drift) > 0) {
         report_note(reporter, "%s: %s; compared with %s vhost '%s'%s",
                     result(drift, chosen), counted(arena, drift, words),
                     drift->source, drift->vhost, left_out(arena, drift));
@@ -174,15 +220,9 @@ static void conclude_drift(const struct invocation *invocation,
                     left_out(arena, drift));
     }
     if (drift->kind == LILYQ_SOURCE_AMQP) {
-        report_note(reporter,
-                    option_text(invocation, &passive_only_option)
-                        ? "only existence was checked: declarations, bindings, "
-                          "policies and what is not planned were not"
-                        : "AMQP shows no bindings or policies, nothing that is "
-                          "not planned, no arguments that the broker does not "
-                          "compare, and only the first difference of a "
-                          "resource");
+        tell_amqp_limits(invocation, drift);
     }
+    tell_neighbours(invocation);
 }
 
 /* Writes one word of a command for a POSIX shell. */
@@ -312,11 +352,11 @@ static void tell_commands(const struct invocation *invocation,
                           const struct lilyq_drift *drift)
 {
     static const struct mending mendings[] = {
-        {LILYQ_MENDS_MIGRATE, "migrate", "to bring the broker to the plan"},
+        {LILYQ_MENDS_MIGRATE, "migrate", "to migrate the queues"},
         {LILYQ_MENDS_APPLY, "apply", "to declare what is missing"},
         {LILYQ_MENDS_POLICIES, "apply",
          "to set the policies and declare what is missing"},
-        {LILYQ_MENDS_PRUNE, "prune", "to take away what former plans left"},
+        {LILYQ_MENDS_PRUNE, "prune", "to delete what former plans left"},
     };
     unsigned menders = drift->menders;
 
@@ -433,6 +473,21 @@ static enum exit_code print_findings(struct invocation *invocation)
     return rendering_end(invocation, status, &output);
 }
 
+static enum exit_code set_ownership(struct invocation *invocation)
+{
+    bool owns = option_text(invocation, &owns_vhost_option) != NULL;
+    enum exit_code code = EXIT_DONE;
+
+    if (!owns && !option_text(invocation, &no_owns_vhost_option)) {
+        code = input_answer(invocation, "owns_vhost", &owns);
+    }
+    if (owns && lilyq_set_option_number(
+                    invocation->run, LILYQ_OPTION_OWNS_VHOST, 1) != LILYQ_OK) {
+        return command_out_of_memory(invocation);
+    }
+    return code;
+}
+
 static enum exit_code diff_plan(struct invocation *invocation,
                                 const struct lilyq_policy_options *read)
 {
@@ -440,6 +495,9 @@ static enum exit_code diff_plan(struct invocation *invocation,
     struct lilyq_drift drift;
     enum exit_code code = policy_options_settle(invocation, read, &policies);
 
+    if (code == EXIT_DONE) {
+        code = set_ownership(invocation);
+    }
     if (code != EXIT_DONE) {
         return code;
     }
@@ -466,6 +524,7 @@ static bool is_consistent(const struct invocation *invocation)
         {&against_option, &option_management_url},
         {&against_option, &passive_only_option},
         {&against_option, &option_vhost},
+        {&owns_vhost_option, &no_owns_vhost_option},
         {&option_management_url, &passive_only_option},
     };
 

@@ -110,6 +110,8 @@ enum lilyq_info {
     LILYQ_INFO_WARNING_COUNT,
     /* text: the message of the first error among the problems */
     LILYQ_INFO_FIRST_ERROR,
+    /* number: resources that the last diff left to other topologies */
+    LILYQ_INFO_NEIGHBOUR_COUNT,
 };
 
 /*

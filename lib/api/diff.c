@@ -4,6 +4,8 @@
 #include "broker/route.h"
 #include "compare/amqp.h"
 #include "compare/compare.h"
+#include "compare/neighbours.h"
+#include "compare/unfinished.h"
 #include "live/source.h"
 #include "render/diff.h"
 
@@ -44,6 +46,10 @@ static enum lq_status look_over_amqp(struct lilyq *run, struct lq_lazy *lazy,
         &stages, run->chosen,
         source->passive_only ? LQ_AMQP_PASSIVE : LQ_AMQP_COMPARED, &out->diff);
     out->source = lq_connection_address(&run->arena, lazy->used);
+    if (status == LQ_OK) {
+        lq_probe_unfinished(run->chosen, &lazy->broker, lazy->hooks,
+                            &run->diags);
+    }
     return status == LQ_OK ? add_unseen(run, source->policies, out) : status;
 }
 
@@ -144,8 +150,8 @@ static enum lq_status compare(struct comparison *job,
     job->drift.source = live->source;
     job->drift.vhost = live->vhost;
     job->drift.version = live->version;
-    status = lq_session_own_policies(job->run->topology, live->version,
-                                     job->policies, &job->run->diags, &own);
+    status = lq_session_live_policies(job->run->topology, live, job->policies,
+                                      &job->run->diags, &own);
     return status == LQ_OK ? lq_diff_all(job->run->ranked, live, own,
                                          &job->run->arena, &job->drift.diff)
                            : status;
@@ -155,8 +161,10 @@ static enum lq_status
 compare_management(struct comparison *job,
                    const struct lilyq_connection *connection)
 {
-    static const struct lq_live_wants wants = {
-        .policies = true, .exclusive = true, .sums = true};
+    const struct lq_live_wants wants = {.policies = true,
+                                        .exclusive = true,
+                                        .sums = true,
+                                        .leaders_of = job->run->chosen};
     struct lq_diags *const diags = &job->run->diags;
     struct lq_management_settings management;
     struct lq_route route;
@@ -357,8 +365,16 @@ enum lilyq_status lilyq_diff(struct lilyq *run,
         .policies = source->policies,
         .drift = {.plan = run->chosen,
                   .has_policies = source->policies != NULL}};
-    const enum lq_status status = compare_source(&job, source);
+    enum lq_status status = compare_source(&job, source);
 
+    if (status == LQ_OK && source->definitions) {
+        lq_diff_excuse_rounding(&job.drift.diff);
+    }
+    if (status == LQ_OK && !source->earlier &&
+        !lq_option_number(run, LILYQ_OPTION_OWNS_VHOST)) {
+        status = lq_diff_split_neighbours(run->ranked, &job.drift.diff,
+                                          &run->arena, &job.drift.neighbours);
+    }
     conclude(&job, status, out);
     return lq_session_end(run, first, status);
 }

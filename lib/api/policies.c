@@ -1,5 +1,6 @@
 #include "api/session.h"
 
+#include "policy/retained.h"
 #include "render/policies.h"
 
 /* What a policy's message-ttl may be, as x-message-ttl of v2. */
@@ -45,11 +46,10 @@ static enum lq_status build(struct lilyq *run, const char *vhost,
                                        &out->own);
 }
 
-enum lq_status
-lq_session_own_policies(const struct lq_topology *plan, const char *version,
-                        const struct lilyq_policy_options *options,
-                        struct lq_diags *diags,
-                        const struct lq_own_policies **out)
+enum lq_status lq_session_live_policies(
+    const struct lq_topology *plan, const struct lq_live *live,
+    const struct lilyq_policy_options *options, struct lq_diags *diags,
+    const struct lq_own_policies **out)
 {
     struct lilyq_policy_options learnt = {.name = NULL};
     struct lq_own_policies *found = NULL;
@@ -70,9 +70,22 @@ lq_session_own_policies(const struct lq_topology *plan, const char *version,
     if (status != LQ_OK) {
         return status;
     }
-    wants.broker = lq_own_policy_version(version);
+    wants.broker = lq_own_policy_version(live->version);
     *out = found;
-    return lq_own_policies_build(plan, &wants, diags, found);
+    return lq_own_policies_for(plan, &wants, live, diags, found);
+}
+
+enum lq_status
+lq_session_own_policies(const struct lq_topology *plan, const char *version,
+                        const struct lilyq_policy_options *options,
+                        struct lq_diags *diags,
+                        const struct lq_own_policies **out)
+{
+    struct lq_live empty;
+
+    lq_live_init(&empty, NULL, diags->arena);
+    empty.version = version;
+    return lq_session_live_policies(plan, &empty, options, diags, out);
 }
 
 static enum lq_status find(struct lilyq *run, const char *vhost,

@@ -140,4 +140,10 @@ lq_session_own_policies(const struct lq_topology *plan, const char *version,
                         struct lq_diags *diags,
                         const struct lq_own_policies **out) LQ_CHECK;
 
+/* The same for a broker that holds `live`: see lq_own_policies_for(). */
+enum lq_status lq_session_live_policies(
+    const struct lq_topology *plan, const struct lq_live *live,
+    const struct lilyq_policy_options *options, struct lq_diags *diags,
+    const struct lq_own_policies **out) LQ_CHECK;
+
 #endif

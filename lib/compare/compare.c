@@ -4,6 +4,7 @@
 #include "model/names.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 enum { CLASSIC = 1 << 0, QUORUM = 1 << 1, STREAM = 1 << 2 };
 
@@ -350,6 +351,48 @@ enum lq_status lq_diff(const struct lq_topology *plan,
     return lq_arena_status(arena, LQ_OK);
 }
 
+/* A double holds every integer below this, and prints at most 17 digits. */
+#define DOUBLE_EXACT_BELOW 9007199254740992.0
+#define DOUBLE_DIGITS 17
+
+/* Whether a value is what the planned one becomes when printed as a double. */
+static bool is_rounded(const struct lq_side_value *planned,
+                       const struct lq_side_value *actual)
+{
+    double wanted = 0;
+    double found = 0;
+    size_t digits = 0;
+
+    if (!planned->text || !actual->text ||
+        !lq_str_equal(planned->type, "integer") ||
+        lq_str_equal(actual->type, "string") ||
+        lq_parse_double(planned->text, &wanted) != LQ_NUMBER_OK ||
+        lq_parse_double(actual->text, &found) != LQ_NUMBER_OK) {
+        return false;
+    }
+    digits = strspn(actual->text, "0123456789");
+    while (digits > 0 && actual->text[digits - 1] == '0') {
+        --digits;
+    }
+    return wanted >= DOUBLE_EXACT_BELOW &&
+           !(wanted < found || wanted > found) &&
+           (digits <= DOUBLE_DIGITS || lq_str_equal(actual->type, "number"));
+}
+
+void lq_diff_excuse_rounding(struct lq_diff *diff)
+{
+    struct lq_finding *const findings = diff->findings.items;
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        if (findings[i].code == LQ_QUEUE_ARGUMENT_DIFFERENT &&
+            is_rounded(&findings[i].planned, &findings[i].actual)) {
+            findings[i].code = LQ_ARGUMENT_ROUNDED;
+            --diff->counts[LILYQ_DIFFERENT];
+            ++diff->counts[LILYQ_UNVERIFIED];
+        }
+    }
+}
+
 #define BOUND "x-max-length"
 
 /* A queue is near its bound from this percentage on. */
@@ -476,8 +519,13 @@ void lq_diff_notes(const struct lq_topology *plan, const struct lq_live *live,
         const struct lq_live_queue *const actual =
             lq_live_queue(live, planned->name);
 
-        if (actual && actual->counted &&
-            lq_owner(planned->logical) != LQ_EXTERNAL) {
+        if (actual && actual->leaderless) {
+            struct lq_finding about = lq_about_queue(planned);
+
+            about.code = LQ_QUEUE_LEADERLESS;
+            lq_diff_add(diff, &about, arena);
+        } else if (actual && actual->counted &&
+                   lq_owner(planned->logical) != LQ_EXTERNAL) {
             note_queue(planned, actual, arena, diff);
         }
     }

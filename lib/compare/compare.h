@@ -64,9 +64,15 @@ bool lq_is_compared(const struct lq_live *live,
 bool lq_is_compared_exchange(const char *key);
 
 /*
- * Adds notes on figures, if `live` has them: buckets with consumers, and queues
- * that the plan manages and that hold 80 % of their x-max-length or more. In
- * the order of the plan.
+ * For a diff with a file: makes a difference unverified if a tool that keeps
+ * numbers as doubles, such as jq, would have caused it.
+ */
+void lq_diff_excuse_rounding(struct lq_diff *diff);
+
+/*
+ * Adds notes on figures, if `live` has them: queues without a leader, buckets
+ * with consumers, and queues that the plan manages and that hold 80 % of their
+ * x-max-length or more. In the order of the plan.
  */
 void lq_diff_notes(const struct lq_topology *plan, const struct lq_live *live,
                    struct lq_arena *arena, struct lq_diff *diff);

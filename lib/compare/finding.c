@@ -13,55 +13,55 @@ struct finding_row {
     const char *advice; /* NULL: it depends, see advisers */
 };
 
-#define PRUNE "'lilyq prune' takes it away"
+#define PRUNE "run 'lilyq prune'"
 
 /* Only that file tells such an entry from one of another file. */
 #define PRUNE_GONE                                                             \
-    "'lilyq prune --against FILE' takes it away, with the FILE that had it"
+    "run 'lilyq prune --against FILE' with the file that had the entry"
 
 static const char *advise_on_gone(const struct lq_finding *finding)
 {
     switch (finding->role) {
     case LQ_ROLE_MAIN:
-        return "no entry has it: add the file that does; or stop its "
-               "publishers and let its consumers work until it and its buckets "
-               "are empty, then " PRUNE_GONE;
+        return "add the file that has this entry; or stop the publishers, let "
+               "the consumers empty the main queue and the retry buckets, "
+               "then " PRUNE_GONE;
     case LQ_ROLE_RETRY:
-        return "no entry has it, and messages in it still go to the main "
-               "exchange: add the file that does; or, once it is "
+        return "messages in the bucket still go to the main exchange: add the "
+               "file that has this entry; or, once the bucket is "
                "empty, " PRUNE_GONE;
     case LQ_ROLE_DEAD_LETTER:
         break;
     }
-    return "no entry has it: add the file that does; or replay, export or "
-           "discard its dead letters with 'lilyq dlq', then " PRUNE_GONE;
+    return "add the file that has this entry; or replay, export or discard the "
+           "messages with 'lilyq dlq', then " PRUNE_GONE;
 }
 
 static const char *advise_on_gone_binding(const struct lq_finding *finding)
 {
     switch (finding->role) {
     case LQ_ROLE_MAIN:
-        return "no entry has it, and messages with its key still reach the "
-               "queue: add the file that does, or unbind it once nothing "
-               "publishes with its key";
+        return "messages with this routing key still reach the queue: add the "
+               "file that has this entry, or unbind the queue once nothing "
+               "publishes with the key";
     case LQ_ROLE_RETRY:
-        return "no entry has it: add the file that does, or leave it until its "
-               "bucket is deleted, since retries use it while consumers run";
+        return "add the file that has this entry, or keep the binding until "
+               "the bucket is deleted: running consumers need it for retries";
     case LQ_ROLE_DEAD_LETTER:
         break;
     }
-    return "no entry has it: add the file that does, or leave it until its DLQ "
-           "is deleted, since dead letters use it while the main queue exists";
+    return "add the file that has this entry, or keep the binding until the "
+           "dead-letter queue is deleted: the main queue needs it for "
+           "dead-lettering";
 }
 
-#define V1_LEFT "topology v1 left it: once no release that uses v1 runs, "
+#define V1_LEFT "once no release that uses topology v1 runs, "
 
 static const char *advise_on_v1(const struct lq_finding *finding)
 {
     return finding->role == LQ_ROLE_RETRY ? V1_LEFT PRUNE
                                           : V1_LEFT
-               "'lilyq prune --move-letters' takes it away, and keeps "
-               "its dead letters";
+               "run 'lilyq prune --move-letters', which keeps the messages";
 }
 
 /* What shows more than AMQP and exported definitions. */
@@ -69,21 +69,26 @@ static const char *advise_on_v1(const struct lq_finding *finding)
 
 /* For a binding that may be meant. */
 #define ACCEPT                                                                 \
-    "accept it with a comment above the entry: '; lilyq:ignore LQ036 REASON'"
+    "accept the binding with a comment above the entry: '; lilyq:ignore "      \
+    "LQ036 REASON'"
+
+#define UNSEEN "to verify, use " API
+
+#define DECLARE "declare with 'lilyq apply'"
+
+#define OUTRANK                                                                \
+    "use a higher '--priority', or exclude those queues from the other "       \
+    "policy's pattern"
 
 /* For a policy of lilyq that is not shown, or may not be in force. */
 static const char *advise_on_unseen_policy(const struct lq_finding *finding)
 {
     if (finding->policy) {
-        return "it is unknown whether ours is in force: give it a higher "
-               "'--priority', or the other a pattern that leaves those queues "
-               "out";
+        return "lilyq's policy may not be in force: " OUTRANK;
     }
     return finding->field
-               ? "it depends on the version of the broker, which is not shown: "
-                 "use a source that shows it, such as " API
-               : "policies are not shown: use a source that lists them, such "
-                 "as " API;
+               ? "the value depends on the version of the broker; " UNSEEN
+               : UNSEEN;
 }
 
 /* For a queue that soon refuses messages. */
@@ -91,33 +96,31 @@ static const char *advise_on_full(const struct lq_finding *finding)
 {
     switch (finding->role) {
     case LQ_ROLE_MAIN:
-        return "once it is full, publishers are refused and retries that come "
-               "back may be lost: check its consumers";
+        return "a full main queue rejects publishes and may lose returning "
+               "retries: check the consumers";
     case LQ_ROLE_RETRY:
-        return "once it is full, the consumer cannot hand on what fails, and "
-               "stops: find out why so much fails";
+        return "a full retry bucket stops the consumer at the next failed "
+               "message: find out why so many fail";
     case LQ_ROLE_DEAD_LETTER:
         break;
     }
-    return "once it is full, the consumer cannot hand on what fails for good, "
-           "and stops: deal with its dead letters";
+    return "a full dead-letter queue stops the consumer at the next final "
+           "failure: replay, export or discard messages with 'lilyq dlq'";
 }
 
-#define UNSEEN "use a source that shows it, such as " API
-
 #define WANTED                                                                 \
-    "it is external: apply ends with exit status 4 and writes nothing until "  \
-    "its owner has declared it"
+    "apply ends with exit status 4 and writes nothing until the owner has "    \
+    "declared the external resource"
 
 #define DROPPED                                                                \
-    "it is external: apply no longer checks it, and its owner decides "        \
-    "what happens to it"
+    "apply no longer checks the external resource; its owner decides whether " \
+    "to delete it"
 
 #define REPLACE "'lilyq migrate', which keeps its messages"
 
 #define DIFFERENT                                                              \
-    "a queue cannot be changed in place: plan what is there, or replace it "   \
-    "with " REPLACE
+    "a queue cannot be changed in place: change the file to match, or "        \
+    "replace the queue with " REPLACE
 
 #define CHANGED                                                                \
     "apply ends with a conflict, exit status 4, and writes nothing: keep the " \
@@ -127,36 +130,34 @@ static const char *advice_of_orphaned_exchange(enum lq_role role)
 {
     switch (role) {
     case LQ_ROLE_MAIN:
-        return "it stays, and so do its bindings: what is published to it "
-               "still reaches the queues bound to it; once nothing publishes "
-               "to it, " PRUNE;
+        return "the exchange still routes messages to the queues bound to it; "
+               "once nothing publishes there, " PRUNE;
     case LQ_ROLE_RETRY:
-        return "it stays, and so do its bindings: consumers of the old plan "
-               "still hand retries to it; once they are gone, " PRUNE
-               ", unless another file has it";
+        return "consumers of the old plan still publish retries to the "
+               "exchange; once they are gone, " PRUNE
+               ", unless another file has the exchange";
     case LQ_ROLE_DEAD_LETTER:
         break;
     }
-    return "it stays, and so do its bindings: queues declared with it still "
-           "dead-letter to it; once they are gone, " PRUNE
-           ", unless another file has it";
+    return "queues of the old plan still dead-letter to the exchange; once "
+           "they are gone, " PRUNE ", unless another file has the exchange";
 }
 
 static const char *advice_of_orphaned_queue(enum lq_role role)
 {
     switch (role) {
     case LQ_ROLE_MAIN:
-        return "it stays with its messages and its binding, and still fills; "
-               "stop its publishers and let its consumers work until it and "
-               "its buckets are empty; then " PRUNE;
+        return "the queue stays bound, and still fills; stop the publishers, "
+               "let the consumers empty the queue and its retry buckets, "
+               "then " PRUNE;
     case LQ_ROLE_RETRY:
-        return "it stays, and messages in it still return when their delay is "
-               "over; once no consumer of the old plan runs, " PRUNE;
+        return "messages in the bucket still return when their delay is over; "
+               "once no consumer of the old plan runs, " PRUNE;
     case LQ_ROLE_DEAD_LETTER:
         break;
     }
-    return "it stays with its dead letters: empty it with 'lilyq dlq'; "
-           "then " PRUNE;
+    return "the dead-letter queue keeps its messages: empty it with 'lilyq "
+           "dlq', then " PRUNE;
 }
 
 static const char *advise_on_orphan(const struct lq_finding *finding)
@@ -165,34 +166,34 @@ static const char *advise_on_orphan(const struct lq_finding *finding)
         return advice_of_orphaned_queue(finding->role);
     }
     return finding->logical ? advice_of_orphaned_exchange(finding->role)
-                            : "no entry has it: add the file that does, or "
-                              "leave it, as it goes with its queues";
+                            : "add the file that has this exchange, or prune "
+                              "it with its queues";
 }
 
 static const struct finding_row rows[] = {
     [LQ_EXCHANGE_MISSING] = {"exchange-missing", LILYQ_MISSING, LQ_REMEDY_APPLY,
-                             true, "apply declares it"},
+                             true, DECLARE},
     [LQ_QUEUE_MISSING] = {"queue-missing", LILYQ_MISSING, LQ_REMEDY_APPLY, true,
-                          "apply declares it"},
+                          DECLARE},
     [LQ_BINDING_MISSING] = {"binding-missing", LILYQ_MISSING, LQ_REMEDY_APPLY,
-                            true, "apply declares it"},
+                            true, DECLARE},
     [LQ_EXTERNAL_EXCHANGE_MISSING] =
         {"external-exchange-missing", LILYQ_MISSING, LQ_REMEDY_NONE, true,
-         "it is external: have its owner declare it"},
-    [LQ_EXTERNAL_QUEUE_MISSING] = {"external-queue-missing", LILYQ_MISSING,
-                                   LQ_REMEDY_NONE, true,
-                                   "it is external: have its owner declare it"},
+         "ask the owner to declare the external resource"},
+    [LQ_EXTERNAL_QUEUE_MISSING] =
+        {"external-queue-missing", LILYQ_MISSING, LQ_REMEDY_NONE, true,
+         "ask the owner to declare the external resource"},
     [LQ_EXTERNAL_BINDING_MISSING] =
         {"external-binding-missing", LILYQ_MISSING, LQ_REMEDY_LEAVE, true,
-         "it is external: have its owner bind the queue"},
+         "ask the owner to bind the external queue"},
     [LQ_EXCHANGE_PROPERTY_DIFFERENT] =
         {"exchange-property-different", LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
-         "an exchange cannot be changed in place: plan another "
-         "exchange_name, or delete it while nothing publishes to it and apply"},
+         "an exchange cannot be changed in place: plan another exchange_name, "
+         "or stop the publishers, delete the exchange and apply"},
     [LQ_EXCHANGE_ARGUMENT_DIFFERENT] =
         {"exchange-argument-different", LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
-         "an exchange's arguments cannot be changed in place: plan another "
-         "exchange_name, or delete it while nothing publishes to it and apply"},
+         "an exchange cannot be changed in place: plan another exchange_name, "
+         "or stop the publishers, delete the exchange and apply"},
     [LQ_QUEUE_PROPERTY_DIFFERENT] = {"queue-property-different",
                                      LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
                                      DIFFERENT},
@@ -201,12 +202,12 @@ static const struct finding_row rows[] = {
                                      DIFFERENT},
     [LQ_EXCHANGE_ARGUMENT_EXTRA] =
         {"exchange-argument-extra", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE, false,
-         "the broker does not compare it: declarations succeed, so it may stay "
-         "until the exchange is next created"},
+         "the broker does not compare this argument: declarations succeed, so "
+         "it may stay until the exchange is next created"},
     [LQ_QUEUE_ARGUMENT_EXTRA] =
         {"queue-argument-extra", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE, false,
-         "the broker does not compare it: declarations succeed, so it may stay "
-         "until the queue is next created"},
+         "the broker does not compare this argument: declarations succeed, so "
+         "it may stay until the queue is next created"},
     [LQ_EXCHANGE_NOT_SEEN] = {"exchange-unverified", LILYQ_UNVERIFIED,
                               LQ_REMEDY_LEAVE, false, UNSEEN},
     [LQ_QUEUE_NOT_SEEN] = {"queue-unverified", LILYQ_UNVERIFIED,
@@ -215,43 +216,46 @@ static const struct finding_row rows[] = {
                              LQ_REMEDY_LEAVE, false, UNSEEN},
     [LQ_PROPERTY_NOT_SEEN] = {"property-unverified", LILYQ_UNVERIFIED,
                               LQ_REMEDY_LEAVE, false, UNSEEN},
+    [LQ_ARGUMENT_ROUNDED] =
+        {"argument-rounded", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE, false,
+         "a tool such as jq seems to have rounded a large integer in the file: "
+         "compare with an unedited export"},
     [LQ_EXCHANGE_CREATED] = {"exchange-created", LILYQ_MISSING, LQ_REMEDY_APPLY,
-                             true, "apply declares it"},
+                             true, DECLARE},
     [LQ_QUEUE_CREATED] = {"queue-created", LILYQ_MISSING, LQ_REMEDY_APPLY, true,
-                          "apply declares it"},
+                          DECLARE},
     [LQ_BINDING_CREATED] = {"binding-created", LILYQ_MISSING, LQ_REMEDY_APPLY,
-                            true, "apply binds it"},
+                            true, DECLARE},
     [LQ_EXTERNAL_EXCHANGE_WANTED] = {"external-exchange-wanted", LILYQ_MISSING,
                                      LQ_REMEDY_NONE, true, WANTED},
     [LQ_EXTERNAL_QUEUE_WANTED] = {"external-queue-wanted", LILYQ_MISSING,
                                   LQ_REMEDY_NONE, true, WANTED},
     [LQ_EXTERNAL_BINDING_WANTED] = {"external-binding-wanted", LILYQ_MISSING,
                                     LQ_REMEDY_LEAVE, true,
-                                    "it is external: apply does not bind it, "
-                                    "so its owner must"},
+                                    "ask the owner to bind the external queue"},
     [LQ_QUEUE_PROPERTY_CHANGED] = {"queue-property-changed", LILYQ_DIFFERENT,
                                    LQ_REMEDY_NONE, false, CHANGED},
     [LQ_QUEUE_ARGUMENT_CHANGED] = {"queue-argument-changed", LILYQ_DIFFERENT,
                                    LQ_REMEDY_NONE, false, CHANGED},
-    [LQ_OWNER_ENTERS] = {"owner-enters", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE, true,
-                         "apply declares it from now on: unless what its "
-                         "owner declared is as planned, it ends with a "
-                         "conflict, exit status 4"},
+    [LQ_OWNER_ENTERS] =
+        {"owner-enters", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE, true,
+         "apply declares the resource from now on, and ends with a conflict, "
+         "exit status 4, if the former owner declared it differently"},
     [LQ_OWNER_LEAVES] = {"owner-leaves", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE, true,
-                         "apply no longer declares it and only checks that it "
-                         "is there: its new owner must keep it as planned"},
+                         "apply only checks from now on that the resource "
+                         "exists: the new owner must keep it as planned"},
     [LQ_EXCHANGE_ORPHANED] = {"exchange-orphaned", LILYQ_UNEXPECTED,
                               LQ_REMEDY_LEAVE, false, NULL},
     [LQ_QUEUE_ORPHANED] = {"queue-orphaned", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
                            false, NULL},
-    [LQ_BINDING_ORPHANED] = {"binding-orphaned", LILYQ_UNEXPECTED,
-                             LQ_REMEDY_LEAVE, false,
-                             "it stays, as apply never unbinds, until its "
-                             "queue is deleted"},
-    [LQ_BINDING_LEFT] = {"binding-left", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
-                         false,
-                         "it stays, as apply never unbinds: messages with its "
-                         "key still reach the queue; 'lilyq prune' unbinds it"},
+    [LQ_BINDING_ORPHANED] =
+        {"binding-orphaned", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
+         "apply never unbinds: the binding is deleted with its queue"},
+    [LQ_BINDING_LEFT] =
+        {"binding-left", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
+         "apply never unbinds, so messages with this routing key still reach "
+         "the queue; to unbind, run 'lilyq prune --against FILE' with the file "
+         "that had the binding"},
     [LQ_EXTERNAL_EXCHANGE_DROPPED] = {"external-exchange-dropped",
                                       LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
                                       DROPPED},
@@ -261,9 +265,7 @@ static const struct finding_row rows[] = {
                                      LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
                                      DROPPED},
     [LQ_EXTRAS_NOT_SEEN] = {"extras-unverified", LILYQ_UNVERIFIED,
-                            LQ_REMEDY_LEAVE, false,
-                            "use a source that lists exchanges, queues and "
-                            "bindings, such as " API},
+                            LQ_REMEDY_LEAVE, false, UNSEEN},
     [LQ_QUEUE_OF_GONE_ENTRY] = {"queue-of-gone-entry", LILYQ_UNEXPECTED,
                                 LQ_REMEDY_LEAVE, false, NULL},
     [LQ_BINDING_OF_GONE_ENTRY] = {"binding-of-gone-entry", LILYQ_UNEXPECTED,
@@ -274,34 +276,42 @@ static const struct finding_row rows[] = {
                         NULL},
     [LQ_QUEUE_STAND_IN] = {"queue-stand-in", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
                            false,
-                           "it stands in for a queue that is being replaced: "
-                           "if 'lilyq migrate' no longer runs, run it again, "
-                           "and it goes on"},
+                           "unless 'lilyq migrate' is still running, run it "
+                           "again to resume the migration"},
     [LQ_MAIN_KEY_SHARED] =
         {"main-key-shared", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
-         "it gets every message of the main queue, each retry of one again: "
-         "unbind it, give it an exchange or routing key of its own, "
-         "or " ACCEPT},
-    [LQ_RETRY_SHARED] =
-        {"retry-shared", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
-         "the plan does not have it: what is sent to a bucket with its key "
-         "goes there too, so unbind it"},
+         "the destination gets every message of the main queue, and a "
+         "duplicate with each retry: unbind it, give it an exchange or routing "
+         "key of its own, or " ACCEPT},
+    [LQ_RETRY_SHARED] = {"retry-shared", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+                         false,
+                         "retries with this routing key also go to the "
+                         "destination: delete the binding"},
     [LQ_DEAD_LETTERS_SHARED] =
         {"dead-letters-shared", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
-         "the plan does not have it: dead letters with its key go there too, "
-         "so unbind it, unless another file has it, or " ACCEPT},
+         "dead-lettered messages with this routing key also go to the "
+         "destination: unbind it, unless another file has it, or " ACCEPT},
     [LQ_RETRY_FED] =
         {"retry-fed", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
-         "what it brings into a bucket goes to the main queue after the delay, "
-         "as if it were retried: unbind it"},
+         "messages routed into a retry bucket reach the main queue after the "
+         "delay, as if they were retries: delete the binding"},
     [LQ_DEAD_LETTERS_FED] = {"dead-letters-fed", LILYQ_UNEXPECTED,
                              LQ_REMEDY_LEAVE, false,
-                             "what it brings counts as dead letters, and fills "
-                             "their queue: unbind it, or " ACCEPT},
+                             "messages routed this way fill the dead-letter "
+                             "queue: delete the binding, or " ACCEPT},
+    [LQ_BINDING_DUPLICATE] =
+        {"binding-duplicate", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
+         "a direct exchange ignores arguments, so this binding keeps routing "
+         "when the planned one is removed: delete it by hand"},
+    [LQ_QUEUE_LEADERLESS] =
+        {"queue-leaderless", LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
+         "a quorum queue without a leader accepts and delivers nothing: start "
+         "the nodes that 'rabbitmq-queues quorum_status' lists; if all are "
+         "running, see lilyq-diff(1)"},
     [LQ_BUCKET_CONSUMED] = {"bucket-consumed", LILYQ_NOTE, LQ_REMEDY_LEAVE,
                             false,
-                            "a bucket must not have consumers: what one takes "
-                            "is not retried, so stop it"},
+                            "a message consumed from a retry bucket is not "
+                            "retried: stop the bucket's consumers"},
     [LQ_QUEUE_NEAR_BOUND] = {"queue-near-bound", LILYQ_NOTE, LQ_REMEDY_LEAVE,
                              false, NULL},
     [LQ_EXCHANGE_SHADOWED] = {"exchange-shadowed", LILYQ_SHADOWED,
@@ -309,14 +319,10 @@ static const struct finding_row rows[] = {
     [LQ_QUEUE_SHADOWED] = {"queue-shadowed", LILYQ_SHADOWED, LQ_REMEDY_LEAVE,
                            true, NULL},
     [LQ_POLICIES_NOT_SEEN] = {"policies-unverified", LILYQ_UNVERIFIED,
-                              LQ_REMEDY_LEAVE, false,
-                              "what policies change is not shown: use a source "
-                              "that lists them, such as " API},
-    [LQ_OPERATOR_POLICIES_NOT_SEEN] =
-        {"operator-policies-unverified", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE,
-         false,
-         "what operator policies change is not shown: use a source that lists "
-         "them, such as " API},
+                              LQ_REMEDY_LEAVE, false, UNSEEN},
+    [LQ_OPERATOR_POLICIES_NOT_SEEN] = {"operator-policies-unverified",
+                                       LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE, false,
+                                       UNSEEN},
     [LQ_POLICY_DOUBTFUL] =
         {"policy-unverified", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE, false,
          "its pattern and keys leave open whether the policy is in force: make "
@@ -331,31 +337,30 @@ static const struct finding_row rows[] = {
          "it is meant for what the plan has"},
     [LQ_OWN_POLICY_MISSING] = {"own-policy-missing", LILYQ_MISSING,
                                LQ_REMEDY_APPLY, true,
-                               "'lilyq apply --policies' sets it"},
+                               "set with 'lilyq apply --policies'"},
     [LQ_OWN_POLICY_DIFFERENT] = {"own-policy-different", LILYQ_DIFFERENT,
                                  LQ_REMEDY_APPLY, true,
-                                 "'lilyq apply --policies' sets it as planned"},
+                                 "update with 'lilyq apply --policies'"},
     [LQ_OWN_POLICY_SHARED] =
         {"own-policy-shared", LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
-         "it may be that of another topology, so apply leaves it alone: give "
-         "ours a name with '--policy-name', or delete the queue first"},
+         "the policy may belong to another topology, so apply does not change "
+         "it: use '--policy-name', or delete the queue first"},
     [LQ_OWN_POLICY_ORPHANED] =
         {"own-policy-orphaned", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
-         "it stays in force, as apply deletes nothing: give the options that "
-         "it was set with, or delete it by hand"},
+         "the policy stays in force: pass the options that it was set with, or "
+         "delete it by hand after 'lilyq apply --policies'"},
     [LQ_OWN_POLICY_SHADOWED] =
         {"own-policy-shadowed", LILYQ_SHADOWED, LQ_REMEDY_LEAVE, true,
-         "only one policy is in force for a queue: give ours a higher "
-         "'--priority', or the other a pattern that leaves those queues out"},
+         "only one policy is in force for a queue: " OUTRANK},
     [LQ_OWN_POLICY_NOT_SEEN] = {"own-policy-unverified", LILYQ_UNVERIFIED,
                                 LQ_REMEDY_LEAVE, false, NULL},
     [LQ_OWN_POLICY_CREATED] = {"own-policy-created", LILYQ_MISSING,
                                LQ_REMEDY_APPLY, true,
-                               "'lilyq apply --policies' sets it"},
+                               "set with 'lilyq apply --policies'"},
     [LQ_OWN_POLICY_CHANGED] =
         {"own-policy-changed", LILYQ_DIFFERENT, LQ_REMEDY_APPLY, true,
-         "'lilyq apply --policies' sets it again, and queues that are no "
-         "longer planned lose it: let them run empty first"},
+         "update with 'lilyq apply --policies', which keeps former retry "
+         "buckets in the policy until they are pruned"},
 };
 
 /* The advice that depends on the role of a resource. */
@@ -432,6 +437,12 @@ enum lq_remedy lq_finding_remedy(enum lq_finding_code code)
     return rows[code].remedy;
 }
 
+static bool is_exclusive(const struct lq_finding *finding)
+{
+    return finding->code == LQ_QUEUE_PROPERTY_DIFFERENT && finding->field &&
+           lq_str_equal(finding->field, "exclusive");
+}
+
 unsigned lq_finding_mender(const struct lq_finding *finding)
 {
     static const unsigned char others[LQ_FINDING_CODE_COUNT] = {
@@ -482,6 +493,10 @@ const char *lq_finding_advice(const struct lq_finding *finding)
 {
     const struct finding_row *const row = &rows[finding->code];
 
+    if (is_exclusive(finding)) {
+        return "another connection owns an exclusive queue of this name: close "
+               "that connection, or rename the entry";
+    }
     return row->advice ? row->advice : advisers[finding->code](finding);
 }
 

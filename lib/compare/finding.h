@@ -36,6 +36,7 @@ enum lq_finding_code {
     LQ_QUEUE_NOT_SEEN,
     LQ_BINDING_NOT_SEEN,
     LQ_PROPERTY_NOT_SEEN, /* of an exchange or queue that is there */
+    LQ_ARGUMENT_ROUNDED,  /* lq_diff_excuse_rounding() */
     /* what a change of plans does: lq_change() */
     LQ_EXCHANGE_CREATED,
     LQ_QUEUE_CREATED,
@@ -67,7 +68,9 @@ enum lq_finding_code {
     LQ_DEAD_LETTERS_SHARED, /* one that may get dead letters */
     LQ_RETRY_FED,           /* one that brings others' messages into buckets */
     LQ_DEAD_LETTERS_FED,    /* one that brings them into a DLQ */
+    LQ_BINDING_DUPLICATE,   /* a planned one, but with arguments */
     /* figures: lq_diff_notes() */
+    LQ_QUEUE_LEADERLESS,
     LQ_BUCKET_CONSUMED,
     LQ_QUEUE_NEAR_BOUND,
     /* what policies change: lq_diff_shadowed() */
@@ -134,6 +137,7 @@ struct lq_finding {
     size_t queue_count;   /* how many queues this concerns */
     const char *accepted; /* the reason for which a comment accepts it; NULL:
                              it counts */
+    bool serves_others; /* an orphaned policy is in force for others' queues */
     bool removes; /* shadowed: the broker then deletes the queue, or messages
                      that the plan keeps */
 };

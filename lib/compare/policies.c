@@ -1,6 +1,7 @@
 #include "compare/compare.h"
 
 #include "base/text.h"
+#include "model/names.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -114,16 +115,45 @@ static void compare_keys(const struct policy_checker *checker,
     }
 }
 
-static void compare_policy(const struct policy_checker *checker,
-                           const struct lq_live_policy *then,
-                           const struct lq_live_policy *now)
+/* Whether a pattern lists whole names, as lilyq's own do. */
+static bool lists_names(const char *pattern)
 {
+    size_t length = 0;
+
+    for (const char *at = pattern; *at; ++at) {
+        if (*at == '\\' && at[1]) {
+            ++at;
+        } else if (strchr(".*+[{", *at)) {
+            return false;
+        }
+    }
+    return *pattern == '^' && (lq_name_ends(pattern, "\\z", &length) ||
+                               lq_name_ends(pattern, "$", &length));
+}
+
+/*
+ * Whether the broker's pattern has the effect of the planned one, although it
+ * may still name a queue that was pruned since.
+ */
+static bool has_same_effect(const struct lq_judge *judge, size_t index)
+{
+    return judge->out && (judge->out[index].need == LQ_POLICY_KEEP ||
+                          (!judge->out[index].reassigns &&
+                           lists_names(judge->future.now[index]->pattern)));
+}
+
+static void compare_policy(const struct policy_checker *checker, size_t index)
+{
+    const struct lq_live_policy *const then = checker->judge.future.then[index];
+    const struct lq_live_policy *const now = checker->judge.future.now[index];
     const struct lq_side_value patterns[] = {lq_text_value(then->pattern),
                                              lq_text_value(now->pattern)};
     const struct lq_side_value scopes[] = {scope_value(then->scope),
                                            scope_value(now->scope)};
 
-    compare_values(checker, "pattern", &patterns[0], &patterns[1]);
+    if (!has_same_effect(&checker->judge, index)) {
+        compare_values(checker, "pattern", &patterns[0], &patterns[1]);
+    }
     compare_values(checker, "apply-to", &scopes[0], &scopes[1]);
     compare_priority(checker, then->priority, now->priority);
     compare_keys(checker, &then->definition, &now->definition);
@@ -188,7 +218,7 @@ static void check_policy(struct policy_checker *checker, size_t index)
     if (stranger) {
         add_meeting(checker, stranger, LQ_OWN_POLICY_SHARED);
     } else if (now) {
-        compare_policy(checker, judge->future.then[index], now);
+        compare_policy(checker, index);
     } else {
         check_missing(checker, &judge->own->list[index]);
     }
@@ -222,6 +252,8 @@ static void check_former(struct policy_checker *checker,
         return;
     }
     begin(checker, policy->name);
+    checker->differ.about.serves_others =
+        lq_policy_serves_others(judge, policy);
     lq_differ_add(&checker->differ, LQ_OWN_POLICY_ORPHANED);
 }
 

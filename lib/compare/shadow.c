@@ -197,10 +197,10 @@ struct key_effect {
         WORDS(effect, remedy), WORDS(effect, remedy), WORDS(effect, remedy)    \
     }
 
-#define KEEP_OFF "keep the policy off the queue"
+#define KEEP_OFF "exclude the queue from the policy"
 #define KEEP_OFF_OR_PLAN KEEP_OFF ", or plan that value"
-#define KEEP_OFF_OR_RAISE KEEP_OFF ", or raise it"
-#define KEEP_OFF_OR_REFUSE KEEP_OFF ", or have it say reject-publish"
+#define KEEP_OFF_OR_RAISE KEEP_OFF ", or raise the value"
+#define KEEP_OFF_OR_REFUSE KEEP_OFF ", or set reject-publish"
 
 #define DROPS                                                                  \
     {                                                                          \
@@ -262,28 +262,29 @@ static const struct key_effect rows[] = {
      SAME("what leaves the DLQ does so with that key", KEEP_OFF)},
     {"delivery-limit",
      false,
-     {WORDS("a message that comes back that often is dead-lettered, even if "
+     {WORDS("a message that is requeued that often is dead-lettered, even if "
             "retries are left",
             KEEP_OFF_OR_RAISE),
-      WORDS("a message that comes back that often leaves the bucket before its "
-            "delay is over",
-            KEEP_OFF_OR_RAISE),
+      WORDS(
+          "a message that is requeued that often leaves the bucket before its "
+          "delay is over",
+          KEEP_OFF_OR_RAISE),
       WORDS("the broker deletes a dead letter that was read that often",
             KEEP_OFF_OR_RAISE)}},
     {"consumer-timeout", false,
      SAME("work within delivery_execution_timeout_millis may take longer, and "
           "is then delivered once more",
-          "raise the one or lower the other")},
+          "raise consumer-timeout or lower that timeout")},
     {"alternate-exchange", false,
      SAME("messages that no queue is bound for go there, and their publisher "
           "does not learn of it",
-          "keep the policy off the exchange")},
+          "exclude the exchange from the policy")},
 };
 
 static const struct effect_words *words_of(const struct lq_finding *finding)
 {
     static const struct effect_words other =
-        WORDS("it is not as planned", KEEP_OFF);
+        WORDS("the value in force is not as planned", KEEP_OFF);
     const struct effect_words *found = &other;
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); ++i) {

@@ -298,6 +298,22 @@ static const struct lq_binding *stood_in_for(const struct extras *extras,
                                                                 : NULL;
 }
 
+/* Adds a main queue's planned binding that exists with arguments. */
+static bool check_duplicate(const struct extras *extras,
+                            const struct lq_live_binding *binding)
+{
+    const struct lq_binding *const planned =
+        lq_own_binding_to(&extras->own, binding->destination);
+    struct lq_finding about = lq_about_binding(planned);
+
+    if (planned->role != LQ_ROLE_MAIN ||
+        lq_owner(planned->logical) == LQ_EXTERNAL) {
+        return false;
+    }
+    add_binding(extras, binding, &about, LQ_BINDING_DUPLICATE);
+    return true;
+}
+
 static void check_binding(const struct extras *extras,
                           const struct lq_live_binding *binding)
 {
@@ -318,6 +334,9 @@ static void check_binding(const struct extras *extras,
         return;
     case TRACE_NONE:
         break;
+    }
+    if (named && check_duplicate(extras, binding)) {
+        return;
     }
     if (!check_former_binding(extras, binding) &&
         (named || !check_source(extras, binding))) {

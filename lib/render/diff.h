@@ -9,10 +9,11 @@
 /* A diff, and what it compares. */
 struct lq_diff_document {
     const struct lq_topology *plan;
-    struct lq_diff diff;      /* by logical queue, in the order of the plan */
-    struct lq_array accepted; /* struct lq_finding, no longer in `diff` */
-    bool has_policies;        /* lilyq's own policies are part of it */
-    bool lacks_policies;      /* they are not, which may matter */
+    struct lq_diff diff;       /* by logical queue, in the order of the plan */
+    struct lq_array accepted;  /* struct lq_finding, no longer in `diff` */
+    struct lq_diff neighbours; /* may be another topology's; not in `diff` */
+    bool has_policies;         /* lilyq's own policies are part of it */
+    bool lacks_policies;       /* they are not, which may matter */
     enum lilyq_source_kind kind;
     const char *source;  /* an address or a file, printable */
     const char *vhost;   /* of the source; NULL: it has none */

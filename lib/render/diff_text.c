@@ -1,3 +1,4 @@
+#include "base/buffer.h"
 #include "base/map.h"
 #include "base/text.h"
 #include "base/writer.h"
@@ -61,12 +62,29 @@ static void write_sign(struct diff_printer *printer, const struct sign *sign)
                    sign->text, colour ? LQ_PLAIN " " : " ", NULL);
 }
 
-/* Advice, and how many findings of a kind it is for. */
+/* Writes a sign and its text, wrapped between words. */
+static void write_item(struct diff_printer *printer, const struct sign *sign,
+                       const char *text)
+{
+    write_sign(printer, sign);
+    lq_write_prose(&printer->writer, text, SIGN_COLUMNS,
+                   printer->style->columns);
+}
+
+/* Advice, and how many resources it is for. */
 struct advice {
     const struct sign *sign;
     const char *text;
-    size_t count;
+    size_t counts[LQ_VHOST + 1]; /* by enum lq_resource */
+    const struct lq_finding *last;
 };
+
+static bool is_same_resource(const struct lq_finding *a,
+                             const struct lq_finding *b)
+{
+    return a->resource == b->resource && a->binding == b->binding &&
+           (a->resource == LQ_VHOST || lq_str_equal(a->name, b->name));
+}
 
 static void count_advice(struct diff_printer *printer,
                          const struct lq_finding *finding, struct lq_map *index,
@@ -86,16 +104,35 @@ static void count_advice(struct diff_printer *printer,
         if (!slot) {
             return;
         }
-        *advice = (struct advice){sign, text, 0};
+        *advice = (struct advice){.sign = sign, .text = text};
         *slot = advice;
         if (lq_map_add(index, key, advice, &held) != LQ_OK) {
             return;
         }
     }
-    ++advice->count;
+    if (!advice->last || !is_same_resource(advice->last, finding)) {
+        ++advice->counts[finding->resource];
+    }
+    advice->last = finding;
 }
 
-/* Writes each advice once, with the number of its findings. */
+/* "2 queues, 1 binding: declare with ..." */
+static const char *advice_text(const struct advice *advice,
+                               struct lq_arena *arena)
+{
+    const char *text = "";
+
+    for (unsigned i = 0; i < LQ_VHOST; ++i) {
+        if (advice->counts[i] > 0) {
+            text = lq_format(arena, "%s%s%s", text, *text ? ", " : "",
+                             lq_counted(arena, advice->counts[i],
+                                        lq_resource_word((enum lq_resource)i)));
+        }
+    }
+    return lq_format(arena, "%s%s%s", text, *text ? ": " : "", advice->text);
+}
+
+/* Writes each advice once, with the number of its resources. */
 static void write_advice(struct diff_printer *printer)
 {
     const struct lq_diff *const diff = &printer->about->diff;
@@ -109,13 +146,8 @@ static void write_advice(struct diff_printer *printer)
     }
     for (size_t i = 0; i < list.count; ++i) {
         const struct advice *const advice = ((struct advice **)list.items)[i];
-        const char *const count =
-            lq_format(printer->arena, "%zu: ", advice->count);
 
-        write_sign(printer, advice->sign);
-        lq_write_text(&printer->writer, count);
-        lq_write_prose(&printer->writer, advice->text,
-                       SIGN_COLUMNS + strlen(count), printer->style->columns);
+        write_item(printer, advice->sign, advice_text(advice, printer->arena));
     }
 }
 
@@ -189,57 +221,66 @@ static bool is_new(const struct lq_finding *finding)
                                  finding->code == LQ_QUEUE_CREATED);
 }
 
-static void write_detail(struct diff_printer *printer,
-                         const struct lq_finding *finding)
+static int append(void *buffer, const char *bytes, size_t length)
+{
+    lq_buffer_add_bytes(buffer, bytes, length);
+    return 0;
+}
+
+static void add_declaration(struct lq_buffer *text,
+                            const struct lq_queue *queue)
+{
+    const struct lilyq_sink sink = {append, text};
+    struct lq_writer writer;
+
+    lq_writer_init(&writer, &sink);
+    lq_write_declaration(&writer, queue);
+    lq_arena_note(text->arena, lq_writer_end(&writer));
+}
+
+static void write_finding(struct diff_printer *printer,
+                          const struct lq_finding *finding, const char *subject)
 {
     const char *const detail = lq_finding_detail(finding, printer->arena);
+    struct lq_buffer text;
 
-    lq_write_texts(&printer->writer, *detail ? ": " : "", detail, NULL);
+    lq_buffer_init(&text, printer->arena);
+    lq_buffer_add(&text, subject);
+    lq_buffer_add(&text, *subject && *detail ? ": " : "");
+    lq_buffer_add(&text, detail);
     if (printer->style->whole && is_new(finding)) {
-        lq_write_text(&printer->writer, *detail ? "; " : ": ");
-        lq_write_declaration(&printer->writer, finding->declared);
+        lq_buffer_add(&text, *detail ? "; " : ": ");
+        add_declaration(&text, finding->declared);
     }
-    lq_write_text(&printer->writer, "\n");
+    write_item(printer, sign_of(finding), lq_buffer_text(&text));
 }
 
 static void write_alone(struct diff_printer *printer,
                         const struct lq_finding *finding)
 {
-    write_sign(printer, sign_of(finding));
-    if (finding->resource == LQ_VHOST) { /* the heading names it */
-        lq_write_text(&printer->writer,
-                      lq_finding_detail(finding, printer->arena));
-        lq_write_text(&printer->writer, "\n");
-        return;
-    }
-    lq_write_text(&printer->writer,
-                  lq_finding_subject(finding, printer->arena));
-    write_detail(printer, finding);
+    /* the heading names the virtual host */
+    write_finding(printer, finding,
+                  finding->resource == LQ_VHOST
+                      ? ""
+                      : lq_finding_subject(finding, printer->arena));
 }
 
-/* "17 queues, 'a', 'b' and 15 more" */
+/* "17 queues 'a', 'b' and 15 more" */
 static void write_together(struct diff_printer *printer,
                            const struct line *line)
 {
-    struct lq_writer *const writer = &printer->writer;
+    struct lq_arena *const arena = printer->arena;
     const struct lq_finding *const first = line->named[0];
+    const char *const second = line->named[1]->name;
 
-    write_sign(printer, sign_of(first));
-    lq_write_number(writer, line->count);
-    lq_write_texts(writer, " ", lq_resource_words(first->resource),
-                   first->binding ? " to" : "", NULL);
-    for (size_t i = 0; i < MOST_NAMED; ++i) {
-        const char *const name = line->named[i]->name;
-
-        lq_write_text(writer, i ? ", '" : " '");
-        lq_write_text(&printer->writer,
-                      lq_printable(printer->arena, name, strlen(name)));
-        lq_write_text(writer, "'");
-    }
-    lq_write_text(writer, " and ");
-    lq_write_number(writer, line->count - MOST_NAMED);
-    lq_write_text(writer, " more");
-    write_detail(printer, first);
+    write_finding(
+        printer, first,
+        lq_format(arena, "%zu %s%s '%s', '%s' and %zu more", line->count,
+                  lq_resource_words(first->resource),
+                  first->binding ? " to" : "",
+                  lq_printable(arena, first->name, strlen(first->name)),
+                  lq_printable(arena, second, strlen(second)),
+                  line->count - MOST_NAMED));
 }
 
 static void write_line(struct diff_printer *printer, const struct line *line)
@@ -397,16 +438,39 @@ static void write_groups(struct diff_printer *printer)
     }
 }
 
+/* The findings without those that every diff over AMQP has. */
+static struct lq_diff without_amqp_limits(const struct lq_diff *diff,
+                                          struct lq_arena *arena)
+{
+    struct lq_diff rest = {.counts = {0}};
+
+    lq_array_init(&rest.findings, sizeof(struct lq_finding));
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const finding = lq_diff_at(diff, i);
+
+        if (lq_finding_kind(finding->code) != LILYQ_UNVERIFIED ||
+            finding->resource == LQ_EXCHANGE || finding->resource == LQ_QUEUE) {
+            lq_diff_add(&rest, finding, arena);
+        }
+    }
+    return rest;
+}
+
 enum lq_status lq_diff_text_render(const struct lq_diff_document *about,
                                    const struct lilyq_diff_style *style,
                                    struct lq_arena *arena,
                                    const struct lilyq_sink *sink)
 {
+    struct lq_diff_document shown = *about;
     struct diff_printer printer = {
-        .arena = arena, .about = about, .style = style};
+        .arena = arena, .about = &shown, .style = style};
 
+    if (about->kind == LILYQ_SOURCE_AMQP && !style->whole &&
+        !(style->fail_on & 1U << LILYQ_UNVERIFIED)) {
+        shown.diff = without_amqp_limits(&about->diff, arena);
+    }
     lq_writer_init(&printer.writer, sink);
-    if (about->diff.findings.count > 0) {
+    if (shown.diff.findings.count > 0) {
         write_groups(&printer);
         lq_write_texts(&printer.writer, style->colour ? LQ_BOLD : "",
                        "What to do", style->colour ? LQ_PLAIN : "", "\n", NULL);

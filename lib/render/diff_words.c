@@ -236,7 +236,7 @@ static const char *meeting_detail(const struct lq_finding *finding,
 
     if (!finding->policy) {
         return lq_format(arena,
-                         "it is not as planned, and in force for %s, which the "
+                         "not as planned, and in force for %s, which the "
                          "plan does not have",
                          queues);
     }
@@ -260,8 +260,9 @@ static const char *unseen_detail(const struct lq_finding *finding,
         return lq_format(arena, "%s '%s' may be in force", kind, policy);
     }
     if (finding->code == LQ_POLICY_TIED) {
-        return lq_format(arena, "%s '%s' is as good as the one in force", kind,
-                         policy);
+        return lq_format(arena,
+                         "%s '%s' has the same priority as the one in force",
+                         kind, policy);
     }
     if (finding->code == LQ_POLICIES_NOT_SEEN) {
         return "policies are not shown";
@@ -311,16 +312,18 @@ static const char *const outcomes[LQ_FINDING_CODE_COUNT] = {
     [LQ_EXTERNAL_EXCHANGE_DROPPED] = "external, and no longer wanted",
     [LQ_EXTERNAL_QUEUE_DROPPED] = "external, and no longer wanted",
     [LQ_EXTERNAL_BINDING_DROPPED] = "external, and no longer wanted",
-    [LQ_QUEUE_OF_GONE_ENTRY] = "no entry has it",
-    [LQ_BINDING_OF_GONE_ENTRY] = "no entry has it",
+    [LQ_QUEUE_OF_GONE_ENTRY] = "belongs to no entry",
+    [LQ_BINDING_OF_GONE_ENTRY] = "belongs to no entry",
     [LQ_EXCHANGE_OF_V1] = "left by topology v1",
     [LQ_QUEUE_OF_V1] = "left by topology v1",
-    [LQ_QUEUE_STAND_IN] = "stands in for a queue that is being replaced",
+    [LQ_QUEUE_STAND_IN] = "temporary queue of an unfinished migration",
+    [LQ_BINDING_DUPLICATE] = "duplicates the planned binding",
+    [LQ_QUEUE_LEADERLESS] = "has no leader",
     [LQ_MAIN_KEY_SHARED] = "gets what the main queue gets",
-    [LQ_RETRY_SHARED] = "may get what waits for a retry",
-    [LQ_DEAD_LETTERS_SHARED] = "may get dead letters",
-    [LQ_RETRY_FED] = "brings messages to those that wait for a retry",
-    [LQ_DEAD_LETTERS_FED] = "brings messages to the dead letters",
+    [LQ_RETRY_SHARED] = "may get retries",
+    [LQ_DEAD_LETTERS_SHARED] = "may get dead-lettered messages",
+    [LQ_RETRY_FED] = "routes other messages into a retry bucket",
+    [LQ_DEAD_LETTERS_FED] = "routes other messages into the dead-letter queue",
 };
 
 /* "orphaned; 3 messages, 1 consumer; with arguments a=1" */
@@ -329,8 +332,8 @@ static const char *unexpected_detail(const struct lq_finding *finding,
 {
     const bool fills = finding->code == LQ_QUEUE_OF_GONE_ENTRY &&
                        finding->role == LQ_ROLE_MAIN;
-    const char *const outcome =
-        fills ? "no entry has it, and it still fills" : outcomes[finding->code];
+    const char *const outcome = fills ? "belongs to no entry, and still fills"
+                                      : outcomes[finding->code];
     const char *const counts = finding->counted ? figures(finding, arena) : "";
     const char *const field =
         finding->field ? shown(finding->field, arena) : "";
