@@ -28,7 +28,10 @@ completes() {
     is "$(count_queues)" "$total" 'and all is there'
 }
 
-gate "kill -INT \$(cat pid); until grep -q stopping '$err_file'; do sleep 0.02; done"
+# apply checks for a signal at intervals: the last sleep is longer than one.
+gate "kill -INT \$(cat pid)
+    until grep -q stopping '$err_file'; do sleep 0.02; done
+    sleep 0.5"
 run sh -c 'echo $$ >pid && exec "$@"' - env --default-signal=INT \
     "$lilyq" apply -o json --max-in-flight 4 --url "$gate_url" lilyq.ini
 printf '%s\n' "$out" "$err" >>"$seen"

@@ -7,6 +7,7 @@
 # Succeeds if the JSON file $2 has every value of $1 in the same place. Python
 # compares, because jq rounds large integers.
 has_all_of() {
+    ! at_least 3.13 || set -- "$@" --sort-headers
     /usr/bin/python3 "$releases/contains.py" "$@"
 }
 
