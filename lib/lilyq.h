@@ -89,6 +89,8 @@ enum lilyq_option {
     LILYQ_OPTION_OWNS_VHOST,
     /* text: deletionPolicy of Kubernetes resources, "retain" or "delete" */
     LILYQ_OPTION_DELETION_POLICY,
+    /* 0 or 1: lilyq_prune() is limited to the `queues` of its options too */
+    LILYQ_OPTION_PRUNE_ONLY,
 };
 
 /*

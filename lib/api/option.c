@@ -26,6 +26,7 @@ struct lq_option_value {
 static const struct option_spec options[] = {
     NUMBER(LILYQ_OPTION_OWNS_VHOST, 1),
     TEXT(LILYQ_OPTION_DELETION_POLICY, "retain|delete"),
+    NUMBER(LILYQ_OPTION_PRUNE_ONLY, 1),
 };
 
 #define OPTION_COUNT (sizeof(options) / sizeof(options[0]))
