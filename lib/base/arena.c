@@ -16,6 +16,33 @@ struct lq_arena_block {
     alignas(max_align_t) unsigned char data[];
 };
 
+struct lq_arena_cleanup {
+    struct lq_arena_cleanup *next;
+    void (*release)(void *data);
+    void *data;
+};
+
+bool lq_arena_defer(struct lq_arena *arena, void (*release)(void *data),
+                    void *data)
+{
+    struct lq_arena_cleanup *const cleanup = lq_alloc(arena, sizeof(*cleanup));
+
+    if (cleanup) {
+        *cleanup = (struct lq_arena_cleanup){arena->cleanups, release, data};
+        arena->cleanups = cleanup;
+    }
+    return cleanup != NULL;
+}
+
+/* Runs the cleanups that are newer than `kept`. */
+static void clean_up(struct lq_arena *arena,
+                     const struct lq_arena_cleanup *kept)
+{
+    for (; arena->cleanups != kept; arena->cleanups = arena->cleanups->next) {
+        arena->cleanups->release(arena->cleanups->data);
+    }
+}
+
 void lq_arena_init(struct lq_arena *arena)
 {
     *arena = (struct lq_arena){.limit = SIZE_MAX};
@@ -25,6 +52,7 @@ void lq_arena_free(struct lq_arena *arena)
 {
     struct lq_arena_block *block = arena->blocks;
 
+    clean_up(arena, NULL);
     while (block) {
         struct lq_arena_block *const next = block->next;
         free(block);
@@ -107,7 +135,8 @@ struct lq_arena_mark lq_arena_mark(const struct lq_arena *arena)
 {
     struct lq_arena_block *const block = arena->blocks;
 
-    return block ? (struct lq_arena_mark){block, block->next, block->used}
+    return block ? (struct lq_arena_mark){block, block->next, block->used,
+                                          arena->cleanups}
                  : (struct lq_arena_mark){0};
 }
 
@@ -127,6 +156,7 @@ void lq_arena_release(struct lq_arena *arena, const struct lq_arena_mark *mark)
 {
     struct lq_arena_block *const block = mark->block;
 
+    clean_up(arena, mark->cleanups);
     free_blocks(arena->blocks, block);
     arena->blocks = block;
     if (block) {

@@ -8,6 +8,7 @@
 #include <stddef.h>
 
 struct lq_arena_block;
+struct lq_arena_cleanup;
 
 /*
  * Memory of one run: everything is released together. An arena is not
@@ -20,6 +21,7 @@ struct lq_arena_block;
  */
 struct lq_arena {
     struct lq_arena_block *blocks;
+    struct lq_arena_cleanup *cleanups; /* the newest first */
     size_t limit; /* allocations that may still succeed; tests lower it */
     bool failed;  /* until the arena is initialized again */
 };
@@ -55,11 +57,19 @@ void *lq_alloc_array(struct lq_arena *arena, size_t count, size_t size);
  */
 void lq_arena_drop(struct lq_arena *arena, const void *memory, size_t size);
 
+/*
+ * Has `release(data)` called when what is allocated now is freed. False when
+ * out of memory: it will not be called then.
+ */
+bool lq_arena_defer(struct lq_arena *arena, void (*release)(void *data),
+                    void *data);
+
 /* A moment in an arena's life. */
 struct lq_arena_mark {
     struct lq_arena_block *block; /* the current one at that moment, or NULL */
     struct lq_arena_block *next;
     size_t used; /* bytes of it */
+    struct lq_arena_cleanup *cleanups;
 };
 
 struct lq_arena_mark lq_arena_mark(const struct lq_arena *arena);

@@ -160,9 +160,27 @@ size_t lq_utf8_encode(uint32_t code, char *out)
     return size;
 }
 
+size_t lq_ascii_length(const char *text, size_t length)
+{
+    const uint64_t ones = UINT64_MAX / 0xff;
+    uint64_t word = 0;
+    size_t at = 0;
+
+    for (; length - at >= sizeof(word); at += sizeof(word)) {
+        memcpy(&word, text + at, sizeof(word));
+        if ((word | (word + ones)) & (ones * 0x80)) {
+            break;
+        }
+    }
+    while (at < length && (unsigned char)text[at] < 0x7f) {
+        ++at;
+    }
+    return at;
+}
+
 bool lq_utf8_valid(const char *text, size_t length)
 {
-    size_t at = 0;
+    size_t at = lq_ascii_length(text, length);
 
     while (at < length) {
         uint32_t code = 0;

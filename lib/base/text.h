@@ -32,6 +32,9 @@ size_t lq_utf8_decode(const char *text, size_t length, uint32_t *out);
 /* Writes a code point as UTF-8, without a NUL. Returns its bytes, 1 to 4. */
 size_t lq_utf8_encode(uint32_t code, char *out);
 
+/* Returns how many bytes at the start of a text are ASCII other than DEL. */
+size_t lq_ascii_length(const char *text, size_t length);
+
 bool lq_utf8_valid(const char *text, size_t length);
 
 /* Whether a code point is a control character: C0, DEL or C1. */

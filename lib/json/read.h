@@ -2,23 +2,11 @@
 #define LQ_JSON_READ_H
 
 #include "base/diag.h"
+#include "json/parse.h"
 #include "json/tree.h"
 
 #include <stdbool.h>
 #include <stddef.h>
-
-/* How deep lists and tables may nest; one at this depth must be empty. */
-#define LQ_JSON_DEPTH_MAX 2047
-
-/* Longer documents are refused: the links of a tree reach no further. */
-#define LQ_JSON_MAX_BYTES ((size_t)256 * 1024 * 1024)
-
-/* A JSON text and its name in messages, printable; NULL: none. */
-struct lq_json_source {
-    const char *file;
-    const char *text;
-    size_t length;
-};
 
 /*
  * Which members to keep, as NULL-terminated lists of keys: `outer` for a table

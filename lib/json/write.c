@@ -2,226 +2,185 @@
 
 #include "base/text.h"
 
-#include <inttypes.h>
-#include <stdio.h>
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-static const char *line_break(const struct lq_json *json)
+/* Writes a value and releases it. */
+static void write_value(struct lq_json *json, json_t *value)
 {
-    if (json->depth == 1) {
-        return "\n  ";
+    json->line.length = 0;
+    lq_json_dump(&json->line, value, 0);
+    json_decref(value);
+    if (json->line.failed) {
+        lq_writer_fail(&json->writer, LQ_NOMEM);
+    } else {
+        lq_write_bytes(&json->writer, json->line.bytes, json->line.length);
     }
-    if (json->depth == 2 && json->lines) {
-        return "\n    ";
-    }
-    return json->first ? "" : " ";
 }
 
-static void begin_value(struct lq_json *json, const char *key)
+static void begin_line(struct lq_json *json, const char *key)
 {
-    lq_write_texts(&json->writer, json->first ? "" : ",", line_break(json),
-                   NULL);
+    const char *const separator = json->indented ? ",\n    " : ",\n  ";
+
+    lq_write_text(&json->writer, separator + json->first);
+    json->first = false;
     if (key) {
-        lq_write_texts(&json->writer, "\"", key, "\": ", NULL);
+        write_value(json, lq_json_string(key));
+        lq_write_text(&json->writer, ": ");
     }
-    json->first = false;
-}
-
-static void begin_level(struct lq_json *json, const char *key,
-                        const char *bracket)
-{
-    begin_value(json, key);
-    lq_write_text(&json->writer, bracket);
-    ++json->depth;
-    json->first = true;
-}
-
-static void end_level(struct lq_json *json, const char *bracket)
-{
-    lq_write_text(&json->writer, bracket);
-    --json->depth;
-    json->first = false;
 }
 
 void lq_json_begin(struct lq_json *json, const struct lilyq_sink *sink)
 {
     lq_writer_init(&json->writer, sink);
+    lq_arena_init(&json->arena);
+    lq_buffer_init(&json->line, &json->arena);
     lq_write_text(&json->writer, "{");
-    json->depth = 1;
+    json->depth = 0;
     json->first = true;
-    json->lines = false;
+    json->indented = false;
 }
 
 enum lq_status lq_json_end(struct lq_json *json)
 {
+    if (json->depth > 0) {
+        json_decref(json->open[0]); /* the caller failed within a line */
+    }
+    lq_arena_free(&json->arena);
     lq_write_text(&json->writer, "\n}\n");
     return lq_writer_end(&json->writer);
 }
 
+static void indent(struct lq_json *json, const char *key, const char *bracket)
+{
+    begin_line(json, key);
+    lq_write_text(&json->writer, bracket);
+    json->first = true;
+    json->indented = true;
+}
+
+static void outdent(struct lq_json *json, const char *bracket)
+{
+    lq_write_texts(&json->writer, json->first ? "" : "\n  ", bracket, NULL);
+    json->first = false;
+    json->indented = false;
+}
+
+/* Adds a value to the innermost open one. Returns it, or NULL on failure. */
+static json_t *insert(struct lq_json *json, const char *key, json_t *value)
+{
+    json_t *const parent = json->open[json->depth - 1];
+
+    if (key ? json_object_set_new_nocheck(parent, key, value)
+            : json_array_append_new(parent, value)) {
+        lq_writer_fail(&json->writer, LQ_NOMEM);
+        return NULL;
+    }
+    return value;
+}
+
+void lq_json_value(struct lq_json *json, const char *key, json_t *value)
+{
+    if (json->depth > 0) {
+        (void)insert(json, key, value);
+    } else {
+        begin_line(json, key);
+        write_value(json, value);
+    }
+}
+
+static void push(struct lq_json *json, const char *key, json_t *value)
+{
+    assert(json->depth < LQ_JSON_LINE_DEPTH);
+    if (json->depth > 0) {
+        value = insert(json, key, value);
+    } else {
+        begin_line(json, key);
+    }
+    json->open[json->depth++] = value;
+}
+
+static void pop(struct lq_json *json)
+{
+    if (--json->depth == 0) {
+        write_value(json, json->open[0]);
+    }
+}
+
 void lq_json_lines_begin(struct lq_json *json, const char *key)
 {
-    begin_level(json, key, "[");
-    json->lines = true;
+    indent(json, key, "[");
 }
 
 void lq_json_lines_end(struct lq_json *json)
 {
-    end_level(json, json->first ? "]" : "\n  ]");
-    json->lines = false;
+    outdent(json, "]");
 }
 
 void lq_json_members_begin(struct lq_json *json, const char *key)
 {
-    begin_level(json, key, "{");
-    json->lines = true;
+    indent(json, key, "{");
 }
 
 void lq_json_members_end(struct lq_json *json)
 {
-    end_level(json, json->first ? "}" : "\n  }");
-    json->lines = false;
+    outdent(json, "}");
 }
 
 void lq_json_object_begin(struct lq_json *json, const char *key)
 {
-    begin_level(json, key, "{");
+    push(json, key, json_object());
 }
 
 void lq_json_object_end(struct lq_json *json)
 {
-    end_level(json, "}");
+    pop(json);
 }
 
 void lq_json_array_begin(struct lq_json *json, const char *key)
 {
-    begin_level(json, key, "[");
+    push(json, key, json_array());
 }
 
 void lq_json_array_end(struct lq_json *json)
 {
-    end_level(json, "]");
-}
-
-/* ASCII that needs no escape. */
-static bool is_plain(char c)
-{
-    return c >= ' ' && c < '\x7f' && c != '"' && c != '\\';
-}
-
-/* A part of a string, as it is written. */
-struct piece {
-    const char *bytes;
-    size_t length;
-};
-
-#define ESCAPE_MAX ((size_t)16)
-
-/*
- * The escape of a character that needs one, by JSON's rules or lq_is_shown(); 0
- * bytes: it needs none.
- */
-static size_t escape(uint32_t code, char *out)
-{
-    static const char plain[] = "\"\\\b\f\n\r\t";
-    static const char letters[] = "\"\\bfnrt";
-    const char *const found =
-        code && code < 0x80 ? strchr(plain, (int)code) : NULL;
-
-    if (found) {
-        out[0] = '\\';
-        out[1] = letters[found - plain];
-        return 2;
-    }
-    return lq_is_shown(code) ? 0 : lq_json_escape(code, out);
-}
-
-/* A byte that is not UTF-8, or U+0000 as C0 80: see json/tree.h. */
-static struct piece odd_piece(const char **text, const char *end, char *out)
-{
-    const unsigned char byte = (unsigned char)*(*text)++;
-
-    if (byte == 0xc0 && *text < end && (unsigned char)**text == 0x80) {
-        ++*text;
-        return (struct piece){out, lq_json_escape(0, out)};
-    }
-    return (struct piece){out,
-                          (size_t)snprintf(out, ESCAPE_MAX, "\\\\x%02x", byte)};
-}
-
-/*
- * The next piece of a text that is not at its end; moves past it. Nothing in a
- * name can control the terminal that shows the document.
- */
-static struct piece next_piece(const char **text, const char *end, char *out)
-{
-    const char *const from = *text;
-    const size_t left = (size_t)(end - from);
-    uint32_t code = 0;
-    size_t step = 0;
-
-    while (*text < end && is_plain(**text)) {
-        ++*text; /* nearly all texts are plain */
-    }
-    if (*text > from) {
-        return (struct piece){from, (size_t)(*text - from)};
-    }
-    step = lq_utf8_decode(from, left < 4 ? left : 4, &code);
-    if (step == 0) {
-        return odd_piece(text, end, out);
-    }
-    *text += step;
-    step = escape(code, out);
-    return step > 0 ? (struct piece){out, step}
-                    : (struct piece){from, (size_t)(*text - from)};
+    pop(json);
 }
 
 void lq_json_text(struct lq_json *json, const char *key, const char *text)
 {
-    const char *const end = text + strlen(text);
-    char out[ESCAPE_MAX];
-
-    begin_value(json, key);
-    lq_write_bytes(&json->writer, "\"", 1);
-    while (text < end) {
-        const struct piece piece = next_piece(&text, end, out);
-
-        lq_write_bytes(&json->writer, piece.bytes, piece.length);
-    }
-    lq_write_bytes(&json->writer, "\"", 1);
+    lq_json_value(json, key, lq_json_string(text));
 }
 
 void lq_json_integer(struct lq_json *json, const char *key, int64_t number)
 {
-    char digits[24];
-
-    (void)snprintf(digits, sizeof(digits), "%" PRId64, number);
-    begin_value(json, key);
-    lq_write_text(&json->writer, digits);
+    lq_json_value(json, key, json_integer(number));
 }
 
 void lq_json_count(struct lq_json *json, const char *key, uint64_t number)
 {
-    begin_value(json, key);
-    lq_write_number(&json->writer, number);
+    lq_json_value(json, key, lq_json_unsigned(number));
+}
+
+void lq_json_number(struct lq_json *json, const char *key, const char *digits)
+{
+    lq_json_value(json, key, lq_json_literal(digits, strlen(digits)));
 }
 
 void lq_json_raw(struct lq_json *json, const char *key, const char *value)
 {
-    begin_value(json, key);
-    lq_write_text(&json->writer, value);
+    lq_json_value(json, key, lq_json_literal(value, strlen(value)));
 }
 
 void lq_json_bool(struct lq_json *json, const char *key, bool value)
 {
-    begin_value(json, key);
-    lq_write_text(&json->writer, value ? "true" : "false");
+    lq_json_value(json, key, json_boolean(value));
 }
 
 void lq_json_null(struct lq_json *json, const char *key)
 {
-    begin_value(json, key);
-    lq_write_text(&json->writer, "null");
+    lq_json_value(json, key, json_null());
 }
 
 void lq_json_text_or_null(struct lq_json *json, const char *key,
@@ -260,22 +219,19 @@ struct compacter {
 
 void lq_json_quote_bytes(struct lq_buffer *buffer, struct lq_bytes bytes)
 {
-    const char *text = bytes.length > 0 ? (const char *)bytes.at : "";
-    const char *const end = text + bytes.length;
-    char out[ESCAPE_MAX];
+    json_t *const value = json_stringn(
+        bytes.length > 0 ? (const char *)bytes.at : "", bytes.length);
 
-    lq_buffer_add(buffer, "\"");
-    while (text < end) {
-        const struct piece piece = next_piece(&text, end, out);
-
-        lq_buffer_add_bytes(buffer, piece.bytes, piece.length);
-    }
-    lq_buffer_add(buffer, "\"");
+    lq_json_dump(buffer, value, 0);
+    json_decref(value);
 }
 
 void lq_json_quote(struct lq_buffer *buffer, const char *text)
 {
-    lq_json_quote_bytes(buffer, lq_bytes_of(text));
+    json_t *const value = lq_json_string(text);
+
+    lq_json_dump(buffer, value, 0);
+    json_decref(value);
 }
 
 static int compare_keys(const void *left, const void *right)

@@ -5,26 +5,33 @@
 #include "base/bytes.h"
 #include "base/writer.h"
 #include "lilyq.h"
+#include "json/dump.h"
 #include "json/tree.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
+/* How many objects and arrays may be open within one line. */
+#define LQ_JSON_LINE_DEPTH 16
+
 /*
- * Writes a JSON document as it goes, so that its size costs no memory. The
- * document is one object with a line for each member, and a line for each
- * element of an array begun with lq_json_lines_begin(), or a member of an
- * object begun with lq_json_members_begin(). lq_json_end() reports any failure.
+ * Streams a JSON document, so that its size costs no memory. The document is
+ * one object with a line for each member, and a line for each element of an
+ * array begun with lq_json_lines_begin(), or each member of an object begun
+ * with lq_json_members_begin(). The value of a line is a json_t, which
+ * lq_json_dump() writes once it is complete.
  *
- * `key` is a constant without anything to escape, or NULL for an element of an
- * array. Texts are UTF-8 and survive a round trip: characters for which
- * lq_is_shown() is false are escaped. A byte that is not UTF-8 becomes \xNN.
+ * `key` is UTF-8, or NULL for an element of an array. Texts are converted by
+ * lq_json_string(). lq_json_end() must be called, and reports any failure.
  */
 struct lq_json {
     struct lq_writer writer;
-    unsigned depth; /* of what is open: 1 in the document's object */
-    bool first;     /* nothing was written so far on this level */
-    bool lines;     /* the second level has a line for each element or member */
+    struct lq_arena arena; /* of `line` */
+    struct lq_buffer line;
+    json_t *open[LQ_JSON_LINE_DEPTH]; /* the first one owns the others */
+    unsigned depth;                   /* how many are open */
+    bool first;    /* no line was written yet at this indentation */
+    bool indented; /* lines are within a member of the document */
 };
 
 void lq_json_begin(struct lq_json *json, const struct lilyq_sink *sink);
@@ -46,9 +53,14 @@ void lq_json_object_end(struct lq_json *json);
 void lq_json_array_begin(struct lq_json *json, const char *key);
 void lq_json_array_end(struct lq_json *json);
 
+/* Adds any value and takes the reference; NULL counts as out of memory. */
+void lq_json_value(struct lq_json *json, const char *key, json_t *value);
+
 void lq_json_text(struct lq_json *json, const char *key, const char *text);
 void lq_json_integer(struct lq_json *json, const char *key, int64_t number);
 void lq_json_count(struct lq_json *json, const char *key, uint64_t number);
+/* Adds a number as it is spelled, such as "0.25". */
+void lq_json_number(struct lq_json *json, const char *key, const char *digits);
 /* A value that is JSON already, such as the digits of a number. */
 void lq_json_raw(struct lq_json *json, const char *key, const char *value);
 

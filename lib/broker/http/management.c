@@ -88,6 +88,15 @@ enum lq_status lq_management_get(struct lq_management *management,
     return lq_management_pass(management, path, NULL, out);
 }
 
+enum lq_status lq_response_json(const struct lq_response *response,
+                                struct lq_diags *diags, json_t **out)
+{
+    const struct lq_json_source source = {response->url, response->body,
+                                          response->length};
+
+    return lq_json_parse(&source, LQ_JSON_DUPLICATES, diags, out);
+}
+
 /* An error of the API is short; anything longer is another server's page. */
 #define ERROR_MAX_BYTES 65536
 
@@ -97,19 +106,16 @@ static const char *error_member(const struct lq_management *management,
                                 const char *key)
 {
     struct lq_arena *const arena = management->diags->arena;
-    const struct lq_node *node = NULL;
+    json_t *document = NULL;
     struct lq_diags unheard;
     enum lq_status status = LQ_INVALID;
 
     lq_diags_init(&unheard, arena);
     if (response->length <= ERROR_MAX_BYTES) {
-        status = lq_response_read(response, &unheard, &node);
+        status = lq_response_json(response, &unheard, &document);
     }
     lq_arena_note(arena, status);
-    node = status == LQ_OK ? lq_node_member(node, key) : NULL;
-    return node && node->kind == LQ_NODE_STRING
-               ? keep(management, lq_node_text(node))
-               : "";
+    return keep(management, lq_json_get_text(document, key, ""));
 }
 
 /* Whether a 503 is the broker's verdict, which no proxy words like this. */

@@ -5,6 +5,7 @@
 #include "broker/connection.h"
 #include "lilyq.h"
 #include "json/tree.h"
+#include "json/value.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -139,6 +140,13 @@ lq_management_expect(struct lq_management *management,
 enum lq_status lq_response_read(const struct lq_response *response,
                                 struct lq_diags *diags,
                                 const struct lq_node **out) LQ_CHECK;
+
+/*
+ * Parses the body of a response, as lq_json_parse() does. Keys may repeat in
+ * it: RabbitMQ 4.1 names the type of a quorum queue twice.
+ */
+enum lq_status lq_response_json(const struct lq_response *response,
+                                struct lq_diags *diags, json_t **out) LQ_CHECK;
 
 /* Whether the response says that this user may not do that. */
 bool lq_management_denies(const struct lq_response *response);
