@@ -36,6 +36,9 @@ PLAIN_SCRIPTS := $(addprefix tests/,cli/vectors.t cli/large-input.t cli/schema.t
 	cli/usage.t cli/explain.t cli/drawing.t http/secrets.t)
 BROKER_SCRIPTS := $(wildcard tests/broker/*.t tests/dlq/*.t tests/migrate/*.t tests/rehearse/*.t)
 BROKER_SCRIPTS += $(wildcard tests/release/*.t)
+# It starts a broker of its own, whose timers it changes.
+CONSERVATION_SCRIPT := tests/conservation/conservation.t
+BROKER_SCRIPTS += $(CONSERVATION_SCRIPT)
 CLUSTER_SCRIPTS := $(wildcard tests/cluster/*.t)
 BROKERS ?= 3.10 4.0 newest
 # The one that takes minutes starts first.
@@ -60,7 +63,7 @@ SAN_SCRIPTS = ASAN_OPTIONS=$(ASAN_WANTS):detect_leaks=0 \
 SAN_MAKE = $(MAKE) BUILD=$(SAN) CC=clang SANITIZE='$(SAN_FLAGS)' CFLAGS='-O0 -g1' \
 	LDFLAGS='-no-pie -fuse-ld=lld' $(SAN)/lilyq
 
-.PHONY: check check-brokers check-built check-faults check-hazards check-san check-valgrind coverage units
+.PHONY: check check-brokers check-built check-conservation check-faults check-hazards check-san check-valgrind coverage units
 
 units: $(UNIT_BINARIES) $(DRIVERS)
 
@@ -123,6 +126,16 @@ check-brokers: ## run the broker tests on BROKERS="3.10 4.0 newest"
 	$(MAKE) -j$(JOBS) all $(DRIVERS)
 	JOBS=$(JOBS) tests/broker/versions $(BUILD) $(BROKERS) -- \
 		$(BROKER_SCRIPTS) $(CLUSTER_SCRIPTS)
+
+# A hundred scenarios take about two minutes on each version.
+SCENARIOS ?= 100
+FIRST_SEED ?= 1
+check-conservation: ## count messages in SCENARIOS=100 random states on BROKERS="..."
+	.mk/packages $(TEST_PACKAGES)
+	$(MAKE) -j$(JOBS) all
+	SEEDS=$(FIRST_SEED)-$$(($(FIRST_SEED) + $(SCENARIOS) - 1)) \
+		tests/broker/versions $(BUILD) $(BROKERS) -- \
+		-c -t $$((900 + 10 * $(SCENARIOS))) $(CONSERVATION_SCRIPT)
 
 # They mostly wait, so several run on one broker. Each version takes four minutes,
 # because the broker itself takes three.

@@ -147,7 +147,8 @@ def progress(trial):
     """What is safe succeeds: refusing everything would pass all other checks."""
     scenario = trial.scenario
     hindered = (trial.fault and not trial.killed) or scenario.unacked
-    if trial.command.is_safe(scenario) and not hindered and "big-header" not in scenario.odd:
+    unmovable = trial.command.republishes and "big-header" in scenario.odd
+    if trial.command.is_safe(scenario) and not hindered and not unmovable:
         if trial.result.status != DONE:
             yield f"nothing is in its way, but it exited with {trial.result.status}"
 

@@ -19,6 +19,7 @@ class Command:
     changes = plans.UNCHANGED
     variants = ("",)
     requests = 10  # roughly how many AMQP requests it makes; faults are spread over them
+    republishes = False  # which a header larger than a frame makes impossible
     moves_to_main = ()  # the groups of messages that it may move to the main queue
 
     def before_fill(self, site):
@@ -92,6 +93,7 @@ class Migrate(Command):
     weight = 10
     changes = plans.REPLACING
     requests = 150
+    republishes = True
 
     def arguments(self, site):
         return ["migrate", *_drain_timeout(self, site.scenario)]
@@ -232,6 +234,7 @@ class JournaledCommand(DlqCommand):
 
 class Replay(JournaledCommand):
     weight = 2
+    republishes = True
     moves_to_main = ("dlq",)
 
     def common_arguments(self, site):
@@ -268,6 +271,7 @@ class Discard(JournaledCommand):
 class Restore(JournaledCommand):
     variants = ("", "no-last-newline")
     requests = 10
+    republishes = True
     selection = ()
 
     def before_fill(self, site):

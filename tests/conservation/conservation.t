@@ -10,7 +10,7 @@
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-read -ra seeds <<<"${SEEDS:-1-8}"
+read -ra seeds <<<"${SEEDS:-8 12 23 41 71 128 239 242 321 793 1019}"
 (($# > 0)) || set -- "${seeds[@]}"
 
 # Statistics lag as on a default broker, but held dead letters are retried after
