@@ -14,22 +14,30 @@ static const struct option_row expect_option = {
     .name = "expect",
     .kind = OPTION_TEXT,
     .metavar = "COUNT",
-    .help = "how many queues you expect to go; if the number differs, nothing "
-            "is done"};
+    .help =
+        "how many queues you expect to delete; if the number differs, nothing "
+        "is done"};
 static const struct option_row against_option = {
     .name = "against",
     .kind = OPTION_INPUT_FILE,
     .metavar = "FILE",
-    .help = "take away only what this earlier file or plan had (by default, "
+    .help = "delete only what this earlier file or plan had (by default, "
             "what entries of the plan no longer have)"};
 static const struct option_row move_letters_option = {
     .name = "move-letters",
-    .help = "move the dead letters that topology v1 left to the present "
+    .help = "move the dead letters that topology v1 left to the current "
             "dead-letter queues"};
+/* Unlike option_only, it may name an entry that the plan no longer has. */
+static const struct option_row only_option = {
+    .name = "only",
+    .kind = OPTION_QUEUES,
+    .metavar = "QUEUE",
+    .help = "only what this entry left, which may be one of the '--against' "
+            "file; may be given several times"};
 
 static const struct option_row *const options[] = {
-    &expect_option, &against_option, &move_letters_option,
-    &steps_no_lock_option, NULL};
+    &expect_option,       &against_option,       &only_option,
+    &move_letters_option, &steps_no_lock_option, NULL};
 
 /* Shows the steps at a terminal, and asks for the number of queues. */
 static bool ask(const struct invocation *invocation, size_t queues)
@@ -89,10 +97,24 @@ static bool can_agree(const struct invocation *invocation)
     return false;
 }
 
+/* lilyq_prune(), limited to the entries that `wanted` names. */
+static enum lilyq_status prune_named(struct lilyq *run,
+                                     const struct lilyq_connection *connection,
+                                     const struct lilyq_steps_options *wanted,
+                                     const struct lilyq_hooks *hooks,
+                                     struct lilyq_steps_report *out)
+{
+    const enum lilyq_status status =
+        lilyq_set_option_number(run, LILYQ_OPTION_PRUNE_ONLY, 1);
+
+    return status == LILYQ_OK ? lilyq_prune(run, connection, wanted, hooks, out)
+                              : status;
+}
+
 static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct stepping prune = {"prune", "pruned", agree,
-                                          lilyq_prune};
+                                          prune_named};
     struct lilyq_steps_options wanted = {
         .no_lock = option_text(invocation, &steps_no_lock_option) != NULL,
         .move_letters = option_text(invocation, &move_letters_option) != NULL};
@@ -101,6 +123,9 @@ static enum exit_code run_command(struct invocation *invocation)
 
     if (!can_agree(invocation)) {
         return EXIT_INVALID;
+    }
+    if (!option_names(invocation, &only_option, &wanted.queues)) {
+        return command_out_of_memory(invocation);
     }
     if (option_text(invocation, &against_option)) {
         const enum exit_code code =
@@ -119,23 +144,23 @@ const struct command cmd_prune = {
     .name = "prune",
     .synopsis = "[FILE...]",
     .summary = "delete empty queues and bindings that former plans left",
-    .about =
-        "Takes away what 'lilyq diff' finds of former plans: buckets that the "
-        "plan no longer has, queues of entries that are gone, their bindings "
-        "and exchanges, and what topology v1 left. It never touches anything "
-        "else, and no message is lost: buckets first return what they hold, "
-        "and a queue goes only when it is empty and nobody consumes it.\n"
-        "\n"
-        "It checks everything first, shows the steps, and asks before it "
-        "starts; without a terminal, --expect gives the number of queues. With "
-        "--dry-run it only prints the steps, and exits with 3 if there are "
-        "any. If it is stopped, running it again goes on.\n"
-        "\n"
-        "An entry that is gone looks like one of another file, so what it left "
-        "stays unless --against names the earlier file that had it.\n"
-        "\n"
-        "It needs the management API: --management-url, or [broker] "
-        "management_url in the file.",
+    .about = "Deletes what former plans left: buckets that the plan no longer "
+             "has, their bindings and exchanges, and what topology v1 left. "
+             "Buckets first return their messages to the main queue. A queue "
+             "is deleted only when it is empty and has no consumers, an "
+             "exchange only when nothing else uses it.\n"
+             "\n"
+             "A removed entry or a former key of a main queue may just as well "
+             "be somebody else's. Both stay unless --against names the earlier "
+             "file that had them.\n"
+             "\n"
+             "The command checks everything first, shows the steps, and asks "
+             "before it starts; without a terminal, --expect gives the number "
+             "of queues. With --dry-run it only prints the steps, and exits "
+             "with 3 if there are any. To resume after a stop, run it again.\n"
+             "\n"
+             "It needs the management API: --management-url, or [broker] "
+             "management_url in the file.",
     .examples = "  lilyq prune --dry-run --against before.ini\n",
     .common = {"dry-run", "against", "expect", "management-url"},
     .operands = OPERAND_FILES,

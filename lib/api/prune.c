@@ -1,30 +1,80 @@
 #include "api/steps.h"
 
+#include "api/option.h"
+#include "base/text.h"
 #include "migrate/preflight.h"
 #include "migrate/prune.h"
+#include "transfer/depth.h"
+
+/* Reads the depths, and waits for fresh ones if a total may be outdated. */
+static enum lq_status read_depths(struct lq_session *session,
+                                  struct lq_depth *depths, size_t count)
+{
+    const enum lq_status status =
+        count > 0 ? lq_depth_read(session, depths, count) : LQ_OK;
+
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        if (depths[i].total.value > depths[i].ready) {
+            return lq_depth_wait(session, depths, count, LQ_DEPTH_FRESH,
+                                 LQ_DEPTH_TIMEOUT_MILLIS);
+        }
+    }
+    return status;
+}
 
 /*
- * Asks what the queues that are to go hold at this moment: the figures of the
- * management API are some seconds old, or missing where a queue is young.
+ * Counts the messages of the queues to delete, in every state. A lower bound is
+ * enough to plan and to refuse: each deletion proves its queue empty.
  */
 static enum lq_status count_messages(struct lq_steps_job *job,
                                      const struct lq_steps *steps)
 {
+    struct lq_depth *const depths = lq_alloc_array(
+        &job->run->arena, steps->items.count + 1, sizeof(*depths));
+    size_t count = 0;
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < steps->items.count && status == LQ_OK; ++i) {
-        const struct lq_step *const step = lq_step_at(steps, i);
+    if (!depths) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        if (lq_step_at(steps, i)->kind == LQ_STEP_DELETE_QUEUE) {
+            depths[count++] = lq_depth_of(lq_step_at(steps, i)->name);
+        }
+    }
+    status = read_depths(&job->session, depths, count);
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         struct lq_live_queue *const queue =
-            step->kind == LQ_STEP_DELETE_QUEUE
-                ? lq_live_queue(&job->session.live, step->name)
-                : NULL;
-        struct lq_queue_stats stats;
+            lq_live_queue(&job->session.live, depths[i].queue);
 
-        if (queue) {
-            status = lq_queue_stats_read(&job->session, queue->name, &stats);
-            queue->counted = status == LQ_OK;
-            queue->messages = stats.ready;
-            queue->consumers = stats.consumers;
+        queue->counted = true;
+        queue->messages = depths[i].total.value;
+        queue->consumers = depths[i].consumers;
+    }
+    return status;
+}
+
+static bool has_entry(const struct lq_topology *plan, const char *name)
+{
+    for (size_t i = 0; plan && i < plan->logical_count; ++i) {
+        if (lq_str_equal(plan->logicals[i].entry->name, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Adds an error for each chosen name that neither plan has. */
+static enum lq_status check_names(struct lilyq *run,
+                                  const struct lq_prune_case *about)
+{
+    enum lq_status status = LQ_OK;
+
+    for (const char *const *name = about->only; name && *name; ++name) {
+        const struct lq_logical *logical = NULL;
+
+        if (!has_entry(about->before, *name)) {
+            status = lq_worse(status, lq_session_entry(run, *name, &logical));
         }
     }
     return status;
@@ -58,6 +108,14 @@ static enum lq_status derive(struct lq_steps_job *job)
                                  &about.before)
             : LQ_OK;
 
+    /* The dry run that found these steps has warned already. */
+    about.quiet = job->options->steps && !job->options->dry_run;
+    if (lq_option_number(job->run, LILYQ_OPTION_PRUNE_ONLY)) {
+        about.only = job->options->queues;
+    }
+    if (status == LQ_OK) {
+        status = check_names(job->run, &about);
+    }
     if (status == LQ_OK) {
         status = plan(job, &about);
     }

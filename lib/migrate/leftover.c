@@ -2,7 +2,7 @@
 
 #include "base/text.h"
 #include "compare/compare.h"
-#include "model/names.h"
+#include "model/own.h"
 
 /* Allocates an item and adds a pointer to it; NULL: out of memory. */
 static void *add(struct lq_array *array, size_t size, struct lq_arena *arena)
@@ -66,12 +66,208 @@ static void take_queue(struct lq_leftovers *left,
     }
 }
 
+bool lq_left_is_chosen(const struct lq_leftovers *left,
+                       const struct lq_logical *logical)
+{
+    for (const char *const *name = left->only; logical && name && *name;
+         ++name) {
+        if (lq_str_equal(*name, logical->entry->name)) {
+            return true;
+        }
+    }
+    return !left->only;
+}
+
+static bool has_text(const struct lq_live_arguments *arguments, const char *key,
+                     const char *text)
+{
+    const struct lq_live_argument *const found =
+        lq_live_argument(arguments, key);
+
+    return found && found->type == LQ_LIVE_STRING &&
+           lq_str_equal(found->text, text);
+}
+
+const char *lq_left_dead_letter_source(const struct lq_leftovers *left,
+                                       const char *exchange, const char *key)
+{
+    for (size_t i = 0; i < left->live->queues.count; ++i) {
+        const struct lq_live_queue *const queue =
+            lq_live_queue_at(left->live, i);
+
+        if (has_text(&queue->arguments, "x-dead-letter-exchange", exchange) &&
+            (!key ||
+             has_text(&queue->arguments, "x-dead-letter-routing-key", key)) &&
+            !lq_map_get(&left->queue_index, queue->name)) {
+            return queue->name;
+        }
+    }
+    return NULL;
+}
+
+static bool leads_to_leftover(const struct lq_leftovers *left,
+                              const struct lq_live_binding *binding)
+{
+    return !binding->to_exchange &&
+           lq_map_get(&left->queue_index, binding->destination);
+}
+
+static bool binding_stays(const struct lq_leftovers *left,
+                          const struct lq_live_binding *binding)
+{
+    return !leads_to_leftover(left, binding) && !lq_left_goes(left, binding);
+}
+
+/* Whether the exchange and key of a binding still lead somewhere without it. */
+static bool has_other_destination(const struct lq_leftovers *left,
+                                  const struct lq_binding *binding)
+{
+    for (size_t i = 0; i < left->live->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_live_binding_at(left->live, i);
+
+        if (lq_str_equal(at->source, binding->source) &&
+            lq_str_equal(at->routing_key, binding->routing_key) &&
+            !lq_str_equal(at->destination, binding->destination) &&
+            binding_stays(left, at)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_binding(struct lq_leftovers *left,
+                        const struct lq_binding *binding, const char *why)
+{
+    struct lq_left_binding *const item =
+        add(&left->bindings, sizeof(*item), left->arena);
+    struct lq_left_binding *first = NULL;
+
+    if (!item) {
+        return;
+    }
+    *item = (struct lq_left_binding){.binding = binding, .why = why};
+    first = lq_map_keep(&left->binding_index, binding->destination, item);
+    if (first && first != item) {
+        item->next = first->next;
+        first->next = item;
+    }
+}
+
+static void keep_binding(struct lq_leftovers *left,
+                         const struct lq_binding *binding,
+                         const char *needed_by)
+{
+    struct lq_kept_binding *const item =
+        lq_array_push(&left->kept, left->arena);
+
+    if (item) {
+        *item = (struct lq_kept_binding){binding, needed_by};
+    }
+}
+
+static void take_binding(struct lq_leftovers *left,
+                         const struct lq_finding *finding)
+{
+    const struct lq_binding *const binding = finding->binding;
+    const char *source = NULL;
+
+    if (lq_live_is_bound(left->live, binding) == LQ_LIVE_NO) {
+        return;
+    }
+    /* Anybody may bind a main queue, so its keys say nothing of their owner. */
+    if (!left->before && binding->role == LQ_ROLE_MAIN) {
+        keep_binding(left, binding, NULL);
+        return;
+    }
+    source =
+        lq_left_dead_letter_source(left, binding->source, binding->routing_key);
+    if (source && !has_other_destination(left, binding)) {
+        keep_binding(left, binding, source);
+    } else {
+        add_binding(left, binding, reason_of(finding));
+    }
+}
+
+/* Whether an exchange is a dead-letter or alternate exchange of what stays. */
+static bool is_referenced(const struct lq_leftovers *left, const char *exchange)
+{
+    const struct lq_live *const live = left->live;
+    const struct lq_live_exchange *const *const exchanges =
+        live->exchanges.items;
+
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        if (has_text(&exchanges[i]->arguments, "alternate-exchange",
+                     exchange)) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < live->policies.count; ++i) {
+        const struct lq_live_arguments *const definition =
+            &lq_live_policy_at(&live->policies, i)->definition;
+
+        if (has_text(definition, "alternate-exchange", exchange) ||
+            has_text(definition, "dead-letter-exchange", exchange)) {
+            return true;
+        }
+    }
+    return lq_left_dead_letter_source(left, exchange, NULL) != NULL;
+}
+
+/* Whether an exchange has a binding that stays, or one that goes. */
+static bool has_binding(const struct lq_leftovers *left, const char *exchange,
+                        bool stays)
+{
+    for (size_t i = 0; i < left->live->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_live_binding_at(left->live, i);
+
+        if (lq_str_equal(at->source, exchange) &&
+            binding_stays(left, at) == stays) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Unbinds the queues that go from a v1 exchange that other entries still use.
+ */
+static void take_v1_bindings(struct lq_leftovers *left, const char *exchange)
+{
+    for (size_t i = 0; i < left->live->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_live_binding_at(left->live, i);
+        const struct lq_left_queue *const queue =
+            lq_map_get(&left->queue_index, at->destination);
+        struct lq_binding *binding = NULL;
+
+        if (queue && !at->to_exchange && lq_str_equal(at->source, exchange)) {
+            binding = lq_alloc(left->arena, sizeof(*binding));
+        }
+        if (binding) {
+            *binding = (struct lq_binding){.source = at->source,
+                                           .destination = at->destination,
+                                           .routing_key = at->routing_key,
+                                           .role = queue->role,
+                                           .logical = queue->logical};
+            add_binding(left, binding, queue->why);
+        }
+    }
+}
+
 static void take_exchange(struct lq_leftovers *left,
                           const struct lq_finding *finding)
 {
     struct lq_left_exchange *source = NULL;
 
     if (!lq_live_exchange(left->live, finding->name)) {
+        return;
+    }
+    if (has_binding(left, finding->name, true) ||
+        is_referenced(left, finding->name)) {
+        if (finding->code == LQ_EXCHANGE_OF_V1) {
+            take_v1_bindings(left, finding->name);
+        }
         return;
     }
     source = add(&left->exchanges, sizeof(*source), left->arena);
@@ -83,95 +279,62 @@ static void take_exchange(struct lq_leftovers *left,
     }
 }
 
-static void take_binding(struct lq_leftovers *left,
-                         const struct lq_finding *finding)
+/* The entry of the earlier plan that had what a finding is about, or NULL. */
+static const struct lq_logical *earlier_entry(const struct lq_own *earlier,
+                                              const struct lq_finding *finding)
 {
-    const struct lq_binding *const binding = finding->binding;
-    struct lq_left_binding *way = NULL;
+    const struct lq_own_exchange *const exchange =
+        lq_own_exchange(earlier, finding->name);
+    const struct lq_binding *const binding =
+        lq_own_binding_to(earlier, finding->name);
 
-    if (lq_live_is_bound(left->live, binding) == LQ_LIVE_NO) {
-        return;
+    if (finding->resource == LQ_EXCHANGE) {
+        return exchange ? exchange->logical : NULL;
     }
-    way = add(&left->bindings, sizeof(*way), left->arena);
-    if (way) {
-        *way = (struct lq_left_binding){.binding = binding,
-                                        .why = reason_of(finding)};
-    }
-}
-
-/* Whether an exchange leads to a queue of an entry that the plan lacks. */
-static bool is_shared(const struct lq_diff *diff, const char *exchange)
-{
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        const struct lq_finding *const at = lq_diff_at(diff, i);
-
-        if (at->code == LQ_BINDING_OF_GONE_ENTRY &&
-            lq_str_equal(at->binding->source, exchange)) {
-            return true;
-        }
-    }
-    return false;
+    return binding ? binding->logical : NULL;
 }
 
 /*
  * Whether something may go. An entry that the plan does not have may just as
- * well be another plan's: only an earlier plan can tell.
+ * well be another plan's: only an earlier plan can tell. An exchange is also
+ * chosen with any entry that it has a binding for.
  */
-static bool may_go(const struct lq_leftovers *left, const struct lq_diff *diff,
+static bool may_go(const struct lq_leftovers *left,
+                   const struct lq_own *earlier,
                    const struct lq_finding *finding)
 {
-    return left->before || (!lq_finding_is_of_gone(finding) &&
-                            (finding->resource != LQ_EXCHANGE ||
-                             !is_shared(diff, finding->name)));
+    if (!left->before && lq_finding_is_of_gone(finding)) {
+        return false;
+    }
+    return lq_left_is_chosen(left, left->before
+                                       ? earlier_entry(earlier, finding)
+                                       : finding->logical) ||
+           (finding->resource == LQ_EXCHANGE &&
+            has_binding(left, finding->name, false));
 }
 
-/* Takes a finding about what a former plan had; anything else stays. */
-static void take(struct lq_leftovers *left, const struct lq_finding *finding)
+/* Takes the resources of one kind that a former plan had. */
+static void take(struct lq_leftovers *left, const struct lq_own *earlier,
+                 const struct lq_diff *diff, enum lq_resource resource)
 {
     static void (*const takers[LQ_FINDING_CODE_COUNT])(
         struct lq_leftovers * left, const struct lq_finding *finding) = {
         [LQ_QUEUE_ORPHANED] = take_queue,
-        [LQ_QUEUE_OF_GONE_ENTRY] = take_queue,
         [LQ_QUEUE_OF_V1] = take_queue,
         [LQ_EXCHANGE_ORPHANED] = take_exchange,
         [LQ_EXCHANGE_OF_V1] = take_exchange,
         [LQ_BINDING_ORPHANED] = take_binding,
         [LQ_BINDING_LEFT] = take_binding,
-        [LQ_BINDING_OF_GONE_ENTRY] = take_binding,
     };
 
-    if (takers[finding->code]) {
-        takers[finding->code](left, finding);
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const finding = lq_diff_at(diff, i);
+
+        if (finding->resource == resource && takers[finding->code] &&
+            may_go(left, earlier, finding)) {
+            takers[finding->code](left, finding);
+        }
     }
-}
-
-/* Whether a queue has a binding from an exchange with a key. */
-static bool has_binding(const struct lq_leftovers *left, const char *queue,
-                        const char *source, const char *key)
-{
-    const struct lq_live_binding *at = lq_live_bindings_to(left->live, queue);
-
-    while (at && source && key &&
-           (!lq_str_equal(at->source, source) ||
-            !lq_str_equal(at->routing_key, key))) {
-        at = at->next;
-    }
-    return at && source && key;
-}
-
-/*
- * Whether the main queue of an entry that is gone is still known for one when
- * nothing is bound to it: by the dead-letter queue that it has.
- */
-static bool is_known_unbound(const struct lq_leftovers *left,
-                             const struct lq_left_queue *main)
-{
-    return left->before ||
-           has_binding(left,
-                       lq_name_join(left->arena, main->name,
-                                    LQ_DEAD_LETTER_QUEUE_SUFFIX),
-                       lq_live_text(main->live, "x-dead-letter-exchange"),
-                       lq_live_text(main->live, "x-dead-letter-routing-key"));
 }
 
 /* When a binding goes. */
@@ -190,10 +353,8 @@ static enum lq_left_phase phase_of(const struct lq_leftovers *left,
     if (leaver->phase == LQ_LEFT_BUCKETS) {
         return LQ_LEFT_BUCKETS;
     }
-    return leaver->logical || (leaver->role == LQ_ROLE_MAIN &&
-                               is_known_unbound(left, leaver))
-               ? LQ_LEFT_WAYS
-               : LQ_LEFT_FAMILIES;
+    return leaver->logical || leaver->role == LQ_ROLE_MAIN ? LQ_LEFT_WAYS
+                                                           : LQ_LEFT_FAMILIES;
 }
 
 static void place_ways(struct lq_leftovers *left)
@@ -206,16 +367,9 @@ static void place_ways(struct lq_leftovers *left)
     }
     for (size_t i = 0; i < left->bindings.count; ++i) {
         struct lq_left_binding *const way = way_at(left, i);
-        const char *const queue = way->binding->destination;
         struct lq_left_exchange *const source =
             lq_map_get(&left->exchange_index, way->binding->source);
-        struct lq_left_binding *const first =
-            lq_map_keep(&left->binding_index, queue, way);
 
-        if (first && first != way) {
-            way->next = first->next;
-            first->next = way;
-        }
         way->phase = phase_of(left, way);
         if (source && way->phase > source->phase) {
             source->phase = way->phase;
@@ -236,9 +390,11 @@ bool lq_left_is_unbound(const struct lq_leftovers *left,
 bool lq_left_goes(const struct lq_leftovers *left,
                   const struct lq_live_binding *binding)
 {
-    const bool ends = !binding->to_exchange &&
-                      lq_map_get(&left->exchange_index, binding->source) &&
-                      lq_map_get(&left->queue_index, binding->destination);
+    const struct lq_left_queue *const queue =
+        lq_map_get(&left->queue_index, binding->destination);
+    const bool ends = !binding->to_exchange && queue &&
+                      queue->role != LQ_ROLE_MAIN &&
+                      lq_map_get(&left->exchange_index, binding->source);
     const struct lq_left_binding *way =
         binding->to_exchange
             ? NULL
@@ -255,8 +411,10 @@ bool lq_left_goes(const struct lq_leftovers *left,
 enum lq_status lq_leftovers_find(struct lq_leftovers *left)
 {
     struct lq_diff diff = {.counts = {0}};
+    struct lq_own earlier = {.plan = NULL};
     enum lq_status status = LQ_OK;
 
+    lq_array_init(&left->kept, sizeof(struct lq_kept_binding));
     lq_array_init(&left->queues, sizeof(void *));
     lq_array_init(&left->bindings, sizeof(void *));
     lq_array_init(&left->exchanges, sizeof(void *));
@@ -268,10 +426,14 @@ enum lq_status lq_leftovers_find(struct lq_leftovers *left)
         left->before
             ? lq_change(left->before, left->plan, left->arena, &diff)
             : lq_diff_unexpected(left->plan, left->live, left->arena, &diff);
-    for (size_t i = 0; i < diff.findings.count && status == LQ_OK; ++i) {
-        if (may_go(left, &diff, lq_diff_at(&diff, i))) {
-            take(left, lq_diff_at(&diff, i));
-        }
+    if (status == LQ_OK && left->before) {
+        status = lq_own_init(&earlier, left->before, left->arena);
+    }
+    if (status == LQ_OK) {
+        /* What may go of each kind depends on the kinds before it. */
+        take(left, &earlier, &diff, LQ_QUEUE);
+        take(left, &earlier, &diff, LQ_BINDING);
+        take(left, &earlier, &diff, LQ_EXCHANGE);
     }
     place_ways(left);
     return lq_arena_status(left->arena, status);

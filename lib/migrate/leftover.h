@@ -37,16 +37,25 @@ struct lq_left_exchange {
     const struct lq_logical *logical;
 };
 
+/* A binding that the plan does not have, but that may still be in use. */
+struct lq_kept_binding {
+    const struct lq_binding *binding;
+    const char *needed_by; /* a queue that dead-letters through the binding;
+                              NULL: no former plan is known to have had it */
+};
+
 struct lq_leftovers {
     /* the caller sets these; the rest is zeroed at first */
     const struct lq_topology *plan;
     const struct lq_topology *before; /* as in struct lq_prune_case */
+    const char *const *only;          /* likewise */
     const struct lq_live *live;
     struct lq_arena *arena;
     /* set by lq_leftovers_find() */
     struct lq_array queues;    /* struct lq_left_queue * */
     struct lq_array bindings;  /* struct lq_left_binding * */
     struct lq_array exchanges; /* struct lq_left_exchange * */
+    struct lq_array kept;      /* struct lq_kept_binding */
     struct lq_map queue_index;
     struct lq_map binding_index; /* the first to each queue */
     struct lq_map exchange_index;
@@ -54,6 +63,17 @@ struct lq_leftovers {
 
 /* LQ_OK or LQ_NOMEM. */
 enum lq_status lq_leftovers_find(struct lq_leftovers *left) LQ_CHECK;
+
+/* Whether `only` admits an entry. NULL is admitted only if all entries are. */
+bool lq_left_is_chosen(const struct lq_leftovers *left,
+                       const struct lq_logical *logical);
+
+/*
+ * Returns the name of a queue that stays and dead-letters to this exchange with
+ * this key, or NULL. A NULL `key` matches any.
+ */
+const char *lq_left_dead_letter_source(const struct lq_leftovers *left,
+                                       const char *exchange, const char *key);
 
 const struct lq_left_queue *lq_left_queue_at(const struct lq_leftovers *left,
                                              size_t index);
@@ -66,7 +86,10 @@ lq_left_exchange_at(const struct lq_leftovers *left, size_t index);
 bool lq_left_is_unbound(const struct lq_leftovers *left,
                         const struct lq_left_binding *binding);
 
-/* Whether a live binding goes, if only as both its ends do. */
+/*
+ * Whether a live binding goes: it is a leftover, or it leads from an exchange
+ * that goes to a bucket or dead-letter queue that goes.
+ */
 bool lq_left_goes(const struct lq_leftovers *left,
                   const struct lq_live_binding *binding);
 

@@ -20,29 +20,105 @@ static const char *shown(const struct pruner *pruner, const char *name)
     return lq_printable(pruner->arena, name, strlen(name));
 }
 
-/* A binding by which something else gets messages from, or to, what goes. */
+/* A binding by which somebody else's messages reach what goes. */
 static void refuse_binding(const struct pruner *pruner,
                            const struct lq_live_binding *binding)
 {
-    const char *const destination = shown(pruner, binding->destination);
-    size_t length = 0;
+    (void)lq_error(pruner->diags, NULL,
+                   "cannot delete %s '%s': no plan has its binding to exchange "
+                   "'%s' with key '%s'; remove that binding if nobody needs it",
+                   binding->to_exchange ? "exchange" : "queue",
+                   shown(pruner, binding->destination),
+                   shown(pruner, binding->source),
+                   shown(pruner, binding->routing_key));
+}
 
-    if (!binding->to_exchange &&
-        lq_name_ends(binding->destination, LQ_TEMPORARY_SUFFIX, &length)) {
+static void refuse_dead_letter_target(const struct pruner *pruner,
+                                      const char *target, const char *source)
+{
+    (void)lq_error(pruner->diags, NULL,
+                   "cannot delete queue '%s': queue '%s' dead-letters to it",
+                   shown(pruner, target), shown(pruner, source));
+}
+
+static void warn_kept(const struct pruner *pruner,
+                      const struct lq_kept_binding *kept)
+{
+    lq_warning(
+        pruner->diags, NULL,
+        "queue '%s' stays bound to exchange '%s' with key '%s': %s",
+        shown(pruner, kept->binding->destination),
+        shown(pruner, kept->binding->source),
+        shown(pruner, kept->binding->routing_key),
+        kept->needed_by
+            ? lq_format(pruner->arena, "queue '%s' dead-letters with that key",
+                        shown(pruner, kept->needed_by))
+            : "if a former plan had that key, name its file with '--against'");
+}
+
+/* Reports the bindings that stay; an error if their queue would not. */
+static void check_kept(const struct pruner *pruner)
+{
+    const struct lq_kept_binding *const kept = pruner->left.kept.items;
+
+    for (size_t i = 0; i < pruner->left.kept.count; ++i) {
+        const char *const queue = kept[i].binding->destination;
+
+        if (kept[i].needed_by && lq_map_get(&pruner->left.queue_index, queue)) {
+            refuse_dead_letter_target(pruner, queue, kept[i].needed_by);
+        } else if (!pruner->about->quiet) {
+            warn_kept(pruner, &kept[i]);
+        }
+    }
+}
+
+static bool is_kept(const struct pruner *pruner,
+                    const struct lq_live_binding *binding)
+{
+    const struct lq_kept_binding *const kept = pruner->left.kept.items;
+
+    for (size_t i = 0; i < pruner->left.kept.count; ++i) {
+        if (kept[i].needed_by &&
+            lq_str_equal(kept[i].binding->source, binding->source) &&
+            lq_str_equal(kept[i].binding->destination, binding->destination) &&
+            lq_str_equal(kept[i].binding->routing_key, binding->routing_key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A temporary queue still needs its queue, and the routes of both plans. */
+static void check_migration(const struct pruner *pruner, const char *queue)
+{
+    const struct lq_live *const live = pruner->about->live;
+    const char *const temporary =
+        lq_name_join(pruner->arena, queue, LQ_TEMPORARY_SUFFIX);
+
+    if (lq_live_queue(live, temporary) ||
+        lq_live_bindings_to(live, temporary)) {
         (void)lq_error(pruner->diags, NULL,
                        "an earlier 'lilyq migrate' did not finish, and queue "
-                       "'%s' may have messages: finish it first, with the file "
-                       "that it had",
-                       destination);
-        return;
+                       "'%s' may have messages: resume the migration first, "
+                       "with the same file",
+                       shown(pruner, temporary));
     }
-    (void)lq_error(pruner->diags, NULL,
-                   "somebody else uses what would go: exchange '%s' leads to "
-                   "%s '%s' with key '%s', which no plan has; unbind it if it "
-                   "is not needed",
-                   shown(pruner, binding->source),
-                   binding->to_exchange ? "exchange" : "queue", destination,
-                   shown(pruner, binding->routing_key));
+}
+
+/* Checks the chosen queues of a plan, if any, that are not `checked` yet. */
+static void check_migrations(const struct pruner *pruner,
+                             const struct lq_topology *plan,
+                             struct lq_map *checked)
+{
+    for (size_t i = 0; plan && i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+
+        if (lq_left_is_chosen(&pruner->left, queue->logical) &&
+            !lq_map_get(checked, queue->name)) {
+            (void)lq_map_keep(checked, queue->name, checked);
+            check_migration(pruner, queue->name);
+        }
+    }
 }
 
 /* Adds an error for each binding by which others use what goes. */
@@ -53,13 +129,12 @@ static void check_bindings(const struct pruner *pruner)
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
         const bool touches =
-            lq_map_get(&pruner->left.exchange_index, at->source) ||
             lq_map_get(at->to_exchange ? &pruner->left.exchange_index
                                        : &pruner->left.queue_index,
                        at->destination);
 
-        if (touches && *at->source != '\0' &&
-            !lq_left_goes(&pruner->left, at)) {
+        if (touches && *at->source != '\0' && !lq_name_is_road(at->source) &&
+            !lq_left_goes(&pruner->left, at) && !is_kept(pruner, at)) {
             refuse_binding(pruner, at);
         }
     }
@@ -97,27 +172,25 @@ static const char *advise(const struct pruner *pruner,
     if (leaver->phase == LQ_LEFT_BUCKETS) {
         return has_way_back(pruner, leaver->live)
                    ? NULL
-                   : "no queue gets what it returns: bind the main queue to "
-                     "the "
-                     "exchange that its messages go to";
+                   : "they would expire into no queue; bind the main queue to "
+                     "the bucket's dead-letter exchange";
     }
     switch (leaver->role) {
     case LQ_ROLE_MAIN:
-        return "let its consumers work until it is empty";
+        return "let its consumers empty the queue";
     case LQ_ROLE_RETRY:
-        return "what it returns goes to its main queue: let its consumers "
-               "work until both are empty";
+        return "they expire into the main queue; let its consumers empty both "
+               "queues";
     case LQ_ROLE_DEAD_LETTER:
         break;
     }
     if (leaver->logical) {
-        return pruner->about->moves_letters
-                   ? NULL
-                   : "'--move-letters' moves its letters to the present "
-                     "dead-letter queue";
+        return pruner->about->moves_letters ? NULL
+                                            : "'--move-letters' moves them to "
+                                              "the current dead-letter queue";
     }
-    return "replay, export or discard its letters by 'lilyq dlq', with the "
-           "file that had the entry";
+    return "replay or discard them with 'lilyq dlq' and the file that had the "
+           "entry";
 }
 
 static void check_queue(const struct pruner *pruner,
@@ -127,7 +200,12 @@ static void check_queue(const struct pruner *pruner,
     const char *const name = shown(pruner, leaver->name);
     const char *const advice =
         live->messages > 0 ? advise(pruner, leaver) : NULL;
+    const char *const source =
+        lq_left_dead_letter_source(&pruner->left, "", leaver->name);
 
+    if (source) {
+        refuse_dead_letter_target(pruner, leaver->name, source);
+    }
     if (!live->counted) {
         (void)lq_error(pruner->diags, NULL,
                        "the management API does not say what queue '%s' holds",
@@ -161,7 +239,9 @@ static enum lq_status check_plan(const struct pruner *pruner)
         const enum lilyq_finding kind =
             lq_finding_kind(lq_diff_at(&diff, i)->code);
 
-        if (!first && (kind == LILYQ_MISSING || kind == LILYQ_DIFFERENT)) {
+        if (!first &&
+            lq_left_is_chosen(&pruner->left, lq_diff_at(&diff, i)->logical) &&
+            (kind == LILYQ_MISSING || kind == LILYQ_DIFFERENT)) {
             first = lq_diff_at(&diff, i);
         }
     }
@@ -327,6 +407,7 @@ enum lq_status lq_prune(const struct lq_prune_case *about,
                             .steps = out,
                             .left = {.plan = about->plan,
                                      .before = about->before,
+                                     .only = about->only,
                                      .live = about->live,
                                      .arena = diags->arena}};
     const struct lq_leftovers *const left = &pruner.left;
@@ -334,9 +415,15 @@ enum lq_status lq_prune(const struct lq_prune_case *about,
     enum lq_status status = lq_leftovers_find(&pruner.left);
 
     lq_array_init(&out->items, sizeof(struct lq_step));
+    check_kept(&pruner);
     if (status == LQ_OK &&
         left->queues.count + left->bindings.count + left->exchanges.count > 0) {
+        struct lq_map checked;
+
+        lq_map_init(&checked, diags->arena);
         status = check_plan(&pruner);
+        check_migrations(&pruner, about->plan, &checked);
+        check_migrations(&pruner, about->before, &checked);
         check_bindings(&pruner);
         for (size_t i = 0; i < left->queues.count; ++i) {
             check_queue(&pruner, lq_left_queue_at(left, i));

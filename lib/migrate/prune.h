@@ -14,6 +14,10 @@ struct lq_prune_case {
     /* an earlier plan: only what it had, and `plan` has not, goes; NULL:
        whatever lq_diff_unexpected() takes for a former plan's */
     const struct lq_topology *before;
+    /* names of the entries to prune, of either plan, ending with NULL; NULL:
+     * all */
+    const char *const *only;
+    bool quiet;         /* no warnings about bindings that stay */
     bool moves_letters; /* of v1, to the present dead-letter queues */
 };
 

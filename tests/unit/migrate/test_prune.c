@@ -59,12 +59,15 @@ static size_t list_changes(struct change *out)
     out[count++] = change_of("other delays", entry);
     entry = entry_with("q", 2);
     entry.exchange_name = "shop";
-    out[count++] = change_of("another exchange", entry);
+    out[count] = change_of("another exchange", entry);
+    out[count++].is_apart = true;
     entry.retry_backoff_millis = 700;
-    out[count++] = change_of("another exchange and other delays", entry);
+    out[count] = change_of("another exchange and other delays", entry);
+    out[count++].is_apart = true;
     entry = entry_with("q", 2);
     entry.routing_key = "former";
-    out[count++] = change_of("another key", entry);
+    out[count] = change_of("another key", entry);
+    out[count++].is_apart = true;
     entry = entry_with("gone", 2);
     out[count] = change_of("an entry less", entry);
     out[count++].is_apart = true;
@@ -276,15 +279,14 @@ static void says_which_messages_are_in_the_way(void **state)
         const char *queue;
         const char *line;
     } cases[] = {
-        {"gone", "queue 'gone' has 2 messages: let its consumers work until it "
-                 "is empty"},
+        {"gone",
+         "queue 'gone' has 2 messages: let its consumers empty the queue"},
         {"gone.retry.v2.1000ms",
-         "queue 'gone.retry.v2.1000ms' has 2 messages: what it returns goes to "
-         "its "
-         "main queue: let its consumers work until both are empty"},
-        {"gone.dlq.v2", "queue 'gone.dlq.v2' has 2 messages: replay, export or "
-                        "discard its letters "
-                        "by 'lilyq dlq', with the file that had the entry"},
+         "queue 'gone.retry.v2.1000ms' has 2 messages: they expire into the "
+         "main queue; let its consumers empty both queues"},
+        {"gone.dlq.v2",
+         "queue 'gone.dlq.v2' has 2 messages: replay or discard them with "
+         "'lilyq dlq' and the file that had the entry"},
     };
     struct scene scene;
 
@@ -308,9 +310,10 @@ static void does_not_let_a_bucket_lose_what_it_holds(void **state)
                 scene.world.bindings[--scene.world.binding_count];
         }
     }
-    assert_refused(&scene, "queue 'q.retry.v2.700ms' has 1 message: no queue "
-                           "gets what it returns: bind the main queue to the "
-                           "exchange that its messages go to");
+    assert_refused(
+        &scene,
+        "queue 'q.retry.v2.700ms' has 1 message: they would expire into no "
+        "queue; bind the main queue to the bucket's dead-letter exchange");
 }
 
 static void says_who_else_uses_what_would_go(void **state)
@@ -322,10 +325,9 @@ static void says_who_else_uses_what_would_go(void **state)
         (struct lq_binding){.source = "theirs",
                             .destination = "q.retry.v2.700ms",
                             .routing_key = "k"};
-    assert_refused(&scene,
-                   "somebody else uses what would go: exchange 'theirs' leads "
-                   "to queue 'q.retry.v2.700ms' with key 'k', which no plan "
-                   "has; unbind it if it is not needed");
+    assert_refused(&scene, "cannot delete queue 'q.retry.v2.700ms': no plan "
+                           "has its binding to exchange 'theirs' with key 'k'; "
+                           "remove that binding if nobody needs it");
 }
 
 static void wants_an_earlier_migration_to_be_finished(void **state)
@@ -338,11 +340,9 @@ static void wants_an_earlier_migration_to_be_finished(void **state)
         (struct lq_binding){.source = "shop",
                             .destination = "gone.lilyq-migrate",
                             .routing_key = "gone"};
-    assert_refused(
-        &scene,
-        "an earlier 'lilyq migrate' did not finish, and "
-        "queue 'gone.lilyq-migrate' may have messages: finish it first, "
-        "with the file that it had");
+    assert_refused(&scene, "an earlier 'lilyq migrate' did not finish, and "
+                           "queue 'gone.lilyq-migrate' may have messages: "
+                           "resume the migration first, with the same file");
 }
 
 static void wants_the_plan_to_be_there_first(void **state)
