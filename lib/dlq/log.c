@@ -106,10 +106,20 @@ enum lq_status lq_log_write(const struct lq_log *log, const char *bytes,
     return LQ_OK;
 }
 
+/* macOS has no fdatasync(), and its fsync() stops at the drive's cache. */
+static int sync_data(int file)
+{
+#ifdef F_FULLFSYNC
+    return fcntl(file, F_FULLFSYNC) == 0 ? 0 : fsync(file);
+#else
+    return fdatasync(file);
+#endif
+}
+
 enum lq_status lq_log_sync(const struct lq_log *log)
 {
     /* what is no file, such as a pipe, has no disk */
-    return fdatasync(log->file) && errno != EINVAL && errno != EROFS
+    return sync_data(log->file) && errno != EINVAL && errno != EROFS
                ? lq_log_fail(log, "write")
                : LQ_OK;
 }
