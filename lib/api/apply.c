@@ -37,13 +37,44 @@ static enum lq_status read_live(struct job *job,
     if (status == LQ_OK) {
         status = lq_live_persist(&source, diags, &job->live);
     }
+    job->route.management = management;
     job->options.live = status == LQ_OK ? &job->live : NULL;
     return status;
 }
 
+static bool any(const struct lq_outcome *outcomes, size_t count,
+                enum lq_result result)
+{
+    for (size_t i = 0; i < count; ++i) {
+        if (outcomes[i].result == result) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_declarations(const struct job *job)
+{
+    const struct lq_topology *const plan = job->run->chosen;
+    const struct lq_apply_report *const report = &job->run->report;
+
+    return any(report->exchanges, plan->exchange_count, LQ_NOT_DONE) ||
+           any(report->queues, plan->queue_count, LQ_NOT_DONE) ||
+           any(report->bindings, plan->binding_count, LQ_NOT_DONE);
+}
+
+/* Connects first, so that policies and queues do not go to different brokers.
+ */
 static enum lq_status set_policies(void *data)
 {
-    return lq_policy_job_set(data);
+    struct job *const job = data;
+    const enum lq_status connected =
+        has_declarations(job) ? lq_lazy_connect(&job->broker) : LQ_OK;
+    const enum lq_status status = connected == LQ_OK || connected == LQ_LOST
+                                      ? lq_policy_job_set(&job->setting)
+                                      : connected;
+
+    return status == LQ_OK ? connected : status;
 }
 
 /* Prepares the policies, which are set before anything is declared, so that no
@@ -55,7 +86,7 @@ static enum lq_status judge_policies(struct job *job)
     job->setting.route = &job->route;
     job->setting.hooks = job->hooks;
     job->options.before = set_policies;
-    job->options.before_data = &job->setting;
+    job->options.before_data = job;
     return lq_policy_job_compare(&job->setting, &job->wants, &job->live);
 }
 
@@ -145,17 +176,6 @@ static enum lq_status conclude(struct job *job, enum lq_status status)
         report->ending = LILYQ_ENDED_CONFLICT;
     }
     return status;
-}
-
-static bool any(const struct lq_outcome *outcomes, size_t count,
-                enum lq_result result)
-{
-    for (size_t i = 0; i < count; ++i) {
-        if (outcomes[i].result == result) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* Whether something was refused, on its own or with the connection. */

@@ -128,6 +128,13 @@ struct lq_broker {
      * be told from the others.
      */
     bool refused;
+    /*
+     * The product name of a server that is not RabbitMQ, else NULL. It takes no
+     * LQ_COMPARE_... request: LavinMQ, for one, ignores the barriers when it
+     * creates, and counts them as a difference when it compares.
+     */
+    const char *foreign;
+    bool identified; /* the management API is proven to be this broker's */
 };
 
 /* Requests to one broker, stage by stage; each stage is a batch. */

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "broker/identity.h"
 #include "broker/url.h"
 
 #include <stdbool.h>
@@ -536,9 +537,22 @@ struct route_search {
 static enum lq_status try_once(struct route_search *search)
 {
     struct lq_connection limited = *search->used;
+    struct lq_identity_check check;
+    enum lq_status status = LQ_OK;
 
     limited.deadline = lq_route_deadline(search->route);
-    return lq_amqp_open(&limited, search->diags, &search->broker);
+    lq_identity_begin(&check, search->route->management, &limited,
+                      search->diags->arena);
+    status = lq_amqp_open(&limited, search->diags, &search->broker);
+    if (status == LQ_OK) {
+        status = lq_identity_verify(&check, search->broker, search->diags);
+    }
+    lq_identity_end(&check);
+    if (status != LQ_OK) {
+        lq_amqp_close(search->broker);
+        search->broker = NULL;
+    }
+    return status;
 }
 
 /* Tries each way once. */
@@ -590,7 +604,8 @@ enum lq_status lq_route_go_on(const struct lq_route *route,
     const size_t first = (size_t)(*used - route->ways) + 1;
     const struct lq_route rest = {.ways = route->ways + first,
                                   .count = route->count - first,
-                                  .begun = route->begun};
+                                  .begun = route->begun,
+                                  .management = route->management};
     enum lq_status status = LQ_LOST;
 
     if (rest.count > 0 && has_time(route) && !stopped(hooks)) {
@@ -666,6 +681,7 @@ enum lq_status lq_lazy_connect(struct lq_lazy *lazy)
                            &lazy->inner);
     if (status == LQ_OK) {
         lazy->used = used;
+        lazy->broker.foreign = lazy->inner->foreign;
     }
     return status;
 }

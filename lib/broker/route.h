@@ -19,6 +19,8 @@ struct lq_route {
     size_t count;
     unsigned wait_millis; /* how long to try again when none leads there */
     uint64_t begun;       /* when the run began: lq_now_millis() */
+    /* lq_route_open() refuses a broker that is not this API's; may be NULL */
+    const struct lq_management_settings *management;
 };
 
 /*

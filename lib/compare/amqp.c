@@ -202,7 +202,7 @@ static enum lq_status compare_at_once(struct run *run)
     bool likely = false;
     enum lq_status status = sample(run, &likely);
 
-    if (status != LQ_OK || !likely) {
+    if (status != LQ_OK || !likely || run->stages->broker->foreign) {
         return status;
     }
     for (size_t i = 0; i < run->count; ++i) {
@@ -228,7 +228,7 @@ static enum lq_status ask_all(struct run *run)
     if (status == LQ_OK) {
         status = check(run);
     }
-    if (status == LQ_OK) {
+    if (status == LQ_OK && !run->stages->broker->foreign) {
         status = compare(run);
     }
     return status == LQ_OK ? confirm(run) : status;

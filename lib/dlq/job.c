@@ -202,8 +202,10 @@ static enum lq_status look(struct lq_dlq_job *job)
     if (status == LQ_OK) {
         status = lq_dlq_open(session, job->logical, &job->queue);
     }
-    if (status == LQ_OK && !options->no_lock) {
-        status = lock(job);
+    if (status == LQ_OK) {
+        status = options->no_lock
+                     ? lq_session_identify(session, job->queue.name)
+                     : lock(job);
     }
     if (status == LQ_OK && options->resume) {
         status = lq_resume_await(&job->resume, session, &job->queue);

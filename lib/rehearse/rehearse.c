@@ -297,6 +297,7 @@ enum lq_status lq_rehearse(struct lq_rehearsal *rehearsal,
     if (status == LQ_OK) {
         settings.stop = rehearsal->hooks->stop;
         settings.data = rehearsal->hooks->data;
+        route.management = &settings;
         status = rehearse(rehearsal, &settings, &route, diags);
     }
     if (status == LQ_OK) {

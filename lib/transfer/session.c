@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/sha256.h"
 #include "base/text.h"
+#include "broker/identity.h"
 #include "live/source.h"
 #include "model/names.h"
 
@@ -85,8 +86,9 @@ static enum lq_status survey(struct lq_session *session)
 {
     const struct lq_live_wants wants = {.policies = true,
                                         .figures = session->figures};
-    struct lq_management_settings management;
-    const struct lq_live_source source = {&session->route, &management, &wants,
+    struct lq_management_settings *const management =
+        &session->management_settings;
+    const struct lq_live_source source = {&session->route, management, &wants,
                                           session->hooks};
     enum lq_status status = LQ_OK;
 
@@ -94,7 +96,8 @@ static enum lq_status survey(struct lq_session *session)
         return LQ_OK;
     }
     status = lq_resolve_management(session->settings, &session->route,
-                                   session->diags, &management);
+                                   session->diags, management);
+    session->route.management = management;
     if (status == LQ_OK) {
         status = lq_live_persist(&source, session->diags, &session->live);
     }
@@ -111,6 +114,12 @@ static enum lq_status connect(struct lq_session *session)
 
     if (status != LQ_OK) {
         return status;
+    }
+    if (session->control->foreign) {
+        return lq_session_refuse(session,
+                                 "this command needs RabbitMQ: lilyq cannot "
+                                 "rule out that it loses messages on %s",
+                                 session->control->foreign);
     }
     session->address = lq_connection_address(session->diags->arena, used);
     session->connection = *used;
@@ -190,6 +199,23 @@ static const char *lock_name(const struct lq_session *session,
                         fits ? queue : digest);
 }
 
+/* A lock settles whether the API is this broker's, if connecting has not. */
+static enum lq_status identify(struct lq_session *session, const char *holder)
+{
+    const struct lq_held_lock lock = {session->connection.vhost, session->lock,
+                                      holder};
+    enum lq_status status = LQ_OK;
+
+    if (!session->route.management || session->control->identified) {
+        return LQ_OK;
+    }
+    status = lq_session_open_management(session);
+    return status == LQ_OK
+               ? lq_identity_verify_lock(session->management, &lock,
+                                         session->control, session->diags)
+               : status;
+}
+
 static enum lq_status take_lock(struct lq_session *session, const char *name,
                                 const char *holder, struct lq_answer *answer)
 {
@@ -198,6 +224,7 @@ static enum lq_status take_lock(struct lq_session *session, const char *name,
 
     if (status == LQ_OK && answer->kind == LQ_DONE) {
         session->lock = name;
+        return identify(session, holder);
     }
     return status;
 }
@@ -248,4 +275,28 @@ enum lq_status lq_session_unlock(struct lq_session *session)
     session->lock = NULL;
     /* denied: the broker has freed it already */
     return name ? lq_consumer_unlock(session->consumer, name, &answer) : LQ_OK;
+}
+
+enum lq_status lq_session_identify(struct lq_session *session,
+                                   const char *queue)
+{
+    bool busy = false;
+    enum lq_status status = LQ_OK;
+
+    if (!session->route.management || session->control->identified) {
+        return LQ_OK;
+    }
+    status = lq_session_try_lock(session, queue,
+                                 lq_format(session->diags->arena,
+                                           "broker check %lld",
+                                           (long long)lq_unix_millis()),
+                                 &busy);
+    if (status == LQ_OK && !session->control->identified) {
+        lq_warning(session->diags, NULL,
+                   "cannot verify that AMQP and the management API are the "
+                   "same broker: %s",
+                   busy ? "another run holds the lock"
+                        : "the broker denies the lock");
+    }
+    return status == LQ_OK ? lq_session_unlock(session) : status;
 }

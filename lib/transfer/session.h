@@ -61,6 +61,14 @@ enum lq_status lq_session_try_lock(struct lq_session *session,
                                    const char *queue, const char *holder,
                                    bool *busy) LQ_CHECK;
 
+/*
+ * Proves that the management API is this broker's, for a run that may write
+ * without holding a lock. If connecting has not proven it, this holds the lock
+ * of `queue` for a moment, or warns that it cannot.
+ */
+enum lq_status lq_session_identify(struct lq_session *session,
+                                   const char *queue) LQ_CHECK;
+
 /* Frees the lock taken last, if any. Others last until the session ends. */
 enum lq_status lq_session_unlock(struct lq_session *session) LQ_CHECK;
 

@@ -72,16 +72,16 @@ is "$(users '(rabbitmq-c/|amqp).*' 'lib/broker/amqp/[a-z_]*\.[ch]')" '' \
     'rabbitmq-c is used in broker/amqp/ only'
 is "$(users 'openssl/.*' 'lib/(base/(sha256|base64)|broker/(amqp/tls|connection))\.c')" '' \
     'OpenSSL is used in sha256.c, base64.c, broker/amqp/tls.c and connection.c only'
-is "$(users 'curl/.*|dlfcn\.h' 'lib/broker/http/curl\.[ch]')" '' \
-    'libcurl is loaded in broker/http/curl.[ch] only'
+is "$(users 'curl/.*' 'lib/broker/http/[a-z_]*\.[ch]')" '' \
+    'libcurl is used in broker/http/ only'
 is "$(users 'pcre2\.h' 'lib/policy/pcre\.c')" '' \
     'PCRE2 is used in policy/pcre.c only'
-is "$(grep -rlE '"broker/(http|amqp)/(curl|link|wire|carrier)\.h"' lib cli |
+is "$(grep -rlE '"broker/(http|amqp)/(link|wire|carrier)\.h"' lib cli |
     grep -v '^lib/broker/\(http\|amqp\)/')" '' \
     'what the transports share stays in their rooms'
 
 # The headers that a pure C11 and POSIX program has.
-own='(sys|netinet|arpa)/[a-z]*\.h|assert\.h|ctype\.h|dirent\.h|dlfcn\.h|errno\.h|fcntl\.h'
+own='(sys|netinet|arpa)/[a-z]*\.h|assert\.h|ctype\.h|dirent\.h|errno\.h|fcntl\.h'
 own+='|float\.h|getopt\.h|inttypes\.h|limits\.h|locale\.h|math\.h|netdb\.h'
 own+='|poll\.h|pthread\.h|pwd\.h|signal\.h|std[a-z]*\.h|string\.h|strings\.h|termios\.h'
 own+='|time\.h|unistd\.h'

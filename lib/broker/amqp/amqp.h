@@ -19,6 +19,17 @@ enum lq_status lq_amqp_open(const struct lq_connection *connection,
                             struct lq_diags *diags,
                             struct lq_broker **out) LQ_CHECK;
 
+/* The other end of a connection. The strings are printable. */
+struct lq_amqp_server {
+    const char *address;         /* "host:5672" */
+    const char *connection_name; /* as RabbitMQ lists it without a proxy */
+    const char *version;
+    bool is_rabbitmq; /* it says so itself */
+};
+
+/* Describes an open broker of lq_amqp_open(). */
+struct lq_amqp_server lq_amqp_server(const struct lq_broker *broker);
+
 /* Says goodbye if the peer still listens, and hangs up. NULL is fine. */
 void lq_amqp_close(struct lq_broker *broker);
 

@@ -451,6 +451,17 @@ static enum lq_status take_off(struct lq_flight *flight)
     return status;
 }
 
+static bool has_comparison(const struct lq_batch *batch)
+{
+    for (size_t i = 0; i < batch->count; ++i) {
+        if (batch->requests[i].kind == LQ_COMPARE_EXCHANGE ||
+            batch->requests[i].kind == LQ_COMPARE_QUEUE) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum lq_status lq_amqp_run(struct lq_broker *broker,
                            const struct lq_batch *batch)
 {
@@ -466,6 +477,11 @@ enum lq_status lq_amqp_run(struct lq_broker *broker,
     }
     if (batch->count == 0) {
         return LQ_OK;
+    }
+    if (broker->foreign && has_comparison(batch)) {
+        return lq_amqp_fail(link, LQ_REFUSED,
+                            "comparing arguments over AMQP is not safe on %s",
+                            broker->foreign);
     }
     status = take_off(&flight);
     while (status == LQ_LOST && link->short_of_channels) {

@@ -71,6 +71,7 @@ struct lq_link {
     amqp_pool_t pool;    /* of the last incoming method */
     const char *product; /* what the broker calls itself, printable */
     const char *version;
+    bool is_rabbitmq;
     const char *unspeakable; /* what the peer may be unable to name, or NULL */
     bool carries;            /* messages; not for lq_amqp_run() */
     uint64_t heartbeat_millis; /* as agreed; 0: none */
@@ -119,6 +120,11 @@ enum lq_status lq_amqp_reopen(struct lq_link *link) LQ_CHECK;
  */
 enum lq_status lq_amqp_log_in(struct lq_link *link,
                               const struct lq_connection *connection) LQ_CHECK;
+
+/* server.c */
+
+/* Tells RabbitMQ from other servers by the greeting, and warns of those. */
+void lq_amqp_recognise(struct lq_link *link, const char *platform);
 
 /* tls.c */
 

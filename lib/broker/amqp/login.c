@@ -193,6 +193,7 @@ static enum lq_status greet(struct login *login)
     login->greeted = true;
     link->product = property(link, &greeting, "product");
     link->version = property(link, &greeting, "version");
+    lq_amqp_recognise(link, property(link, &greeting, "platform"));
     return LQ_OK;
 }
 

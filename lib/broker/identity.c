@@ -1,0 +1,218 @@
+#include "broker/identity.h"
+
+#include "base/text.h"
+#include "broker/amqp/amqp.h"
+#include "broker/url.h"
+
+#include <jansson.h>
+#include <poll.h>
+#include <string.h>
+
+/* A busy node, or another node of a cluster, shows news late: 6 s in all. */
+#define ATTEMPTS 16
+#define PAUSE_STEP_MILLIS 50
+
+/* What a list of connections says about the one that was just opened. */
+enum connection_evidence {
+    CONNECTION_ABSENT,
+    CONNECTION_POSSIBLE, /* a new one from another address, or no list */
+    CONNECTION_LISTED
+};
+
+/* The document of a 200, which the caller releases; otherwise NULL. */
+static json_t *document_of(const struct lq_response *response)
+{
+    return response->status == 200
+               ? json_loadb(response->body, response->length, 0, NULL)
+               : NULL;
+}
+
+static const char *text_of(const json_t *object, const char *key)
+{
+    const char *const text = json_string_value(json_object_get(object, key));
+
+    return text ? text : "";
+}
+
+/* With a certificate or an OAuth 2 token, the broker chooses the user name. */
+static bool knows_user(const struct lq_connection *connection)
+{
+    return connection->username && *connection->username &&
+           connection->password && strncmp(connection->password, "eyJ", 3) != 0;
+}
+
+/* The user's connections, which the caller releases; NULL: not shown. */
+static json_t *list_connections(struct lq_identity_check *check)
+{
+    const char *const reader = check->settings.peer.username;
+    struct lq_response response;
+    json_t *list = NULL;
+    enum lq_status status =
+        lq_management_get(check->management, check->path, &response);
+
+    /*
+     * 3.10 fails for a user without the monitoring tag. Its general list is as
+     * fresh, unlike that of later versions.
+     */
+    if (status == LQ_OK && response.status == 500 && response.length == 0 &&
+        reader && lq_str_equal(reader, check->connection->username)) {
+        check->path = "connections?disable_stats=true";
+        check->needs_old_broker = true;
+        status = lq_management_get(check->management, check->path, &response);
+    }
+    list = status == LQ_OK ? document_of(&response) : NULL;
+    if (!json_is_array(list)) {
+        json_decref(list);
+        return NULL;
+    }
+    return list;
+}
+
+void lq_identity_begin(struct lq_identity_check *check,
+                       const struct lq_management_settings *settings,
+                       const struct lq_connection *connection,
+                       struct lq_arena *arena)
+{
+    json_t *list = NULL;
+
+    *check = (struct lq_identity_check){.connection = connection};
+    if (!settings || !knows_user(connection)) {
+        return;
+    }
+    check->settings = *settings;
+    check->settings.peer.deadline = connection->deadline;
+    check->settings.stop = connection->stop;
+    check->settings.data = connection->stop_data;
+    check->path = lq_format(arena, "connections/username/%s",
+                            lq_url_encode(arena, connection->username));
+    lq_diags_init(&check->ignored, arena);
+    lq_map_init(&check->earlier, arena);
+    if (lq_management_open(&check->settings, &check->ignored,
+                           &check->management) == LQ_OK) {
+        list = list_connections(check);
+    }
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        (void)lq_map_keep(
+            &check->earlier,
+            lq_strdup(arena, text_of(json_array_get(list, i), "name")), check);
+    }
+    if (!list) {
+        lq_identity_end(check);
+    }
+    json_decref(list);
+}
+
+void lq_identity_end(struct lq_identity_check *check)
+{
+    lq_management_close(check->management);
+    check->management = NULL;
+}
+
+static enum connection_evidence find_connection(struct lq_identity_check *check,
+                                                const char *wanted)
+{
+    json_t *const list = list_connections(check);
+    enum connection_evidence found =
+        list ? CONNECTION_ABSENT : CONNECTION_POSSIBLE;
+
+    for (size_t i = 0; i < json_array_size(list) && found != CONNECTION_LISTED;
+         ++i) {
+        const json_t *const item = json_array_get(list, i);
+        const char *const name = text_of(item, "name");
+
+        if (lq_str_equal(text_of(item, "vhost"), check->connection->vhost) &&
+            !lq_map_get(&check->earlier, name)) {
+            found = lq_str_equal(name, wanted) ? CONNECTION_LISTED
+                                               : CONNECTION_POSSIBLE;
+        }
+    }
+    json_decref(list);
+    return found;
+}
+
+static enum lq_status report_mismatch(const struct lq_management *management,
+                                      const struct lq_broker *broker,
+                                      const char *missing,
+                                      struct lq_diags *diags)
+{
+    (void)lq_error(
+        diags, NULL,
+        "%s and the management API %s are not the same broker: the API does "
+        "not show this run's %s; correct one of the two URLs",
+        lq_amqp_server(broker).address, lq_management_url(management, ""),
+        missing);
+    return LQ_REFUSED;
+}
+
+enum lq_status lq_identity_verify(struct lq_identity_check *check,
+                                  struct lq_broker *broker,
+                                  struct lq_diags *diags)
+{
+    enum connection_evidence found = CONNECTION_ABSENT;
+    struct lq_amqp_server server;
+
+    if (!check->management) {
+        return LQ_OK;
+    }
+    server = lq_amqp_server(broker);
+    if (!server.is_rabbitmq) {
+        return LQ_OK; /* a pooling proxy may reuse an earlier connection */
+    }
+    for (int i = 0; i < ATTEMPTS && found == CONNECTION_ABSENT; ++i) {
+        (void)poll(NULL, 0, i * PAUSE_STEP_MILLIS);
+        found = find_connection(check, server.connection_name);
+        if (check->needs_old_broker &&
+            strncmp(server.version, "3.10.", 5) != 0) {
+            found = CONNECTION_POSSIBLE;
+        }
+    }
+    broker->identified = found == CONNECTION_LISTED;
+    return lq_arena_status(
+        diags->arena,
+        found == CONNECTION_ABSENT
+            ? report_mismatch(check->management, broker, "connection", diags)
+            : LQ_OK);
+}
+
+/* The API cannot show a holder that is not UTF-8 as it is. */
+static bool shows_lock(const struct lq_response *response, const char *holder)
+{
+    json_t *const queue = document_of(response);
+    const bool shown =
+        queue && (!lq_utf8_valid(holder, strlen(holder)) ||
+                  lq_str_equal(text_of(json_object_get(queue, "arguments"),
+                                       "x-lilyq-holder"),
+                               holder));
+
+    json_decref(queue);
+    return shown;
+}
+
+enum lq_status lq_identity_verify_lock(struct lq_management *management,
+                                       const struct lq_held_lock *lock,
+                                       struct lq_broker *broker,
+                                       struct lq_diags *diags)
+{
+    struct lq_arena *const arena = diags->arena;
+    const char *const path = lq_format(arena, "queues/%s/%s?disable_stats=true",
+                                       lq_url_encode(arena, lock->vhost),
+                                       lq_url_encode(arena, lock->queue));
+
+    for (int i = 0; i < ATTEMPTS && !broker->identified; ++i) {
+        struct lq_response response;
+        enum lq_status status = LQ_OK;
+
+        (void)poll(NULL, 0, i * PAUSE_STEP_MILLIS);
+        status = lq_management_get(management, path, &response);
+        if (status == LQ_OK && response.status != 404) {
+            status = lq_management_expect(management, &response);
+        }
+        if (status != LQ_OK) {
+            return status;
+        }
+        broker->identified = shows_lock(&response, lock->holder);
+    }
+    return broker->identified
+               ? LQ_OK
+               : report_mismatch(management, broker, "lock", diags);
+}
