@@ -3,8 +3,8 @@
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
 #include "broker/url.h"
+#include "json/value.h"
 
-#include <jansson.h>
 #include <poll.h>
 #include <string.h>
 
@@ -19,21 +19,6 @@ enum connection_evidence {
     CONNECTION_LISTED
 };
 
-/* The document of a 200, which the caller releases; otherwise NULL. */
-static json_t *document_of(const struct lq_response *response)
-{
-    return response->status == 200
-               ? json_loadb(response->body, response->length, 0, NULL)
-               : NULL;
-}
-
-static const char *text_of(const json_t *object, const char *key)
-{
-    const char *const text = json_string_value(json_object_get(object, key));
-
-    return text ? text : "";
-}
-
 /* With a certificate or an OAuth 2 token, the broker chooses the user name. */
 static bool knows_user(const struct lq_connection *connection)
 {
@@ -41,7 +26,7 @@ static bool knows_user(const struct lq_connection *connection)
            connection->password && strncmp(connection->password, "eyJ", 3) != 0;
 }
 
-/* The user's connections, which the caller releases; NULL: not shown. */
+/* The user's connections; NULL: not shown. */
 static json_t *list_connections(struct lq_identity_check *check)
 {
     const char *const reader = check->settings.peer.username;
@@ -60,12 +45,10 @@ static json_t *list_connections(struct lq_identity_check *check)
         check->needs_old_broker = true;
         status = lq_management_get(check->management, check->path, &response);
     }
-    list = status == LQ_OK ? document_of(&response) : NULL;
-    if (!json_is_array(list)) {
-        json_decref(list);
-        return NULL;
+    if (status == LQ_OK && response.status == 200) {
+        status = lq_response_json(&response, &check->ignored, &list);
     }
-    return list;
+    return status == LQ_OK && json_is_array(list) ? list : NULL;
 }
 
 void lq_identity_begin(struct lq_identity_check *check,
@@ -92,14 +75,13 @@ void lq_identity_begin(struct lq_identity_check *check,
         list = list_connections(check);
     }
     for (size_t i = 0; i < json_array_size(list); ++i) {
-        (void)lq_map_keep(
-            &check->earlier,
-            lq_strdup(arena, text_of(json_array_get(list, i), "name")), check);
+        (void)lq_map_keep(&check->earlier,
+                          lq_json_get_text(json_array_get(list, i), "name", ""),
+                          check);
     }
     if (!list) {
         lq_identity_end(check);
     }
-    json_decref(list);
 }
 
 void lq_identity_end(struct lq_identity_check *check)
@@ -118,15 +100,15 @@ static enum connection_evidence find_connection(struct lq_identity_check *check,
     for (size_t i = 0; i < json_array_size(list) && found != CONNECTION_LISTED;
          ++i) {
         const json_t *const item = json_array_get(list, i);
-        const char *const name = text_of(item, "name");
+        const char *const name = lq_json_get_text(item, "name", "");
 
-        if (lq_str_equal(text_of(item, "vhost"), check->connection->vhost) &&
+        if (lq_str_equal(lq_json_get_text(item, "vhost", ""),
+                         check->connection->vhost) &&
             !lq_map_get(&check->earlier, name)) {
             found = lq_str_equal(name, wanted) ? CONNECTION_LISTED
                                                : CONNECTION_POSSIBLE;
         }
     }
-    json_decref(list);
     return found;
 }
 
@@ -175,17 +157,13 @@ enum lq_status lq_identity_verify(struct lq_identity_check *check,
 }
 
 /* The API cannot show a holder that is not UTF-8 as it is. */
-static bool shows_lock(const struct lq_response *response, const char *holder)
+static bool is_held_by(const json_t *queue, const char *holder)
 {
-    json_t *const queue = document_of(response);
-    const bool shown =
-        queue && (!lq_utf8_valid(holder, strlen(holder)) ||
-                  lq_str_equal(text_of(json_object_get(queue, "arguments"),
-                                       "x-lilyq-holder"),
-                               holder));
+    const json_t *const arguments = json_object_get(queue, "arguments");
 
-    json_decref(queue);
-    return shown;
+    return !lq_utf8_valid(holder, strlen(holder)) ||
+           lq_str_equal(lq_json_get_text(arguments, "x-lilyq-holder", ""),
+                        holder);
 }
 
 enum lq_status lq_identity_verify_lock(struct lq_management *management,
@@ -200,6 +178,7 @@ enum lq_status lq_identity_verify_lock(struct lq_management *management,
 
     for (int i = 0; i < ATTEMPTS && !broker->identified; ++i) {
         struct lq_response response;
+        json_t *queue = NULL;
         enum lq_status status = LQ_OK;
 
         (void)poll(NULL, 0, i * PAUSE_STEP_MILLIS);
@@ -207,10 +186,13 @@ enum lq_status lq_identity_verify_lock(struct lq_management *management,
         if (status == LQ_OK && response.status != 404) {
             status = lq_management_expect(management, &response);
         }
-        if (status != LQ_OK) {
-            return status;
+        if (status == LQ_OK && response.status == 200) {
+            status = lq_response_json(&response, diags, &queue);
         }
-        broker->identified = shows_lock(&response, lock->holder);
+        if (status != LQ_OK) {
+            return status == LQ_INVALID ? LQ_REFUSED : status;
+        }
+        broker->identified = queue && is_held_by(queue, lock->holder);
     }
     return broker->identified
                ? LQ_OK

@@ -3,6 +3,7 @@
 #include "broker/url.h"
 #include "live/read.h"
 #include "live/status.h"
+#include "json/value.h"
 
 /* One request: what to ask for, and what the answer is. */
 struct question {
@@ -253,6 +254,28 @@ static void ask_leaders(struct api *api, const struct lq_topology *plan)
     }
 }
 
+/* LavinMQ's API resembles RabbitMQ's, but has a version of its own. */
+static void warn_other_product(struct api *api)
+{
+    struct lq_response response;
+    struct lq_diags ignored;
+    json_t *document = NULL;
+
+    if (api->status != LQ_OK || api->live->version) {
+        return;
+    }
+    lq_diags_init(&ignored, api->diags->arena);
+    api->status = lq_management_get(api->management, "overview", &response);
+    if (api->status == LQ_OK &&
+        lq_response_json(&response, &ignored, &document) == LQ_OK &&
+        lq_json_get_text(document, "lavinmq_version", NULL)) {
+        lq_warning(
+            api->diags, NULL,
+            "the management API is LavinMQ's, not RabbitMQ's: what lilyq says "
+            "about queue types, policies and limits may not apply");
+    }
+}
+
 static void ask_all(struct api *api, const struct lq_live_wants *wants)
 {
     bool whole = false;
@@ -313,6 +336,7 @@ enum lq_status lq_live_ask(const struct lq_management_settings *settings,
     lq_live_init(out, vhost ? vhost : "/", diags->arena);
     api = open_api(settings, diags, out);
     ask_all(&api, wants);
+    warn_other_product(&api);
     lq_management_close(api.management);
     return api.status;
 }

@@ -36,6 +36,12 @@ fault redirect "$refused" "API: the server redirects to 'http://127.0.0.1:1/else
 fault redirect307 "$refused" "API: the server redirects to 'http://127.0.0.1:1/else\\x1bwhere', which is not followed (307)" \
     'a temporary redirection'
 
+peer lavinmq
+survey "$url" /
+exits "$ok_status" "LavinMQ's API is read"
+has "$err" "is LavinMQ's, not RabbitMQ's" 'with a warning'
+end_peer
+
 # --- refusals -----------------------------------------------------------------------
 
 fault login "$refused" 'API: access is refused: Login failed\x1b[31m (401)' \

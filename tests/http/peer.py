@@ -172,6 +172,9 @@ def good(path, mode):
         return answer(b"200 OK", text.replace(b"[]}", BOUND + b"}"))
     if mode == "exclusive" and kind == b"bindings":
         return answer(b"200 OK", BOUND)
+    if mode == "lavinmq" and kind in (b"definitions", b"overview"):
+        text = GOOD[kind].replace(b"rabbitmq_", b"lavinmq_").replace(b"rabbit_", b"lavinmq_")
+        return answer(b"200 OK", text)
     if mode == "failing" and kind == b"definitions":
         return ANSWERS["silent500"]
     return answer(b"200 OK", GOOD[kind])

@@ -461,9 +461,15 @@ bool lq_management_denies(const struct lq_response *response)
     return response->status == 401 || response->status == 403;
 }
 
+/* Outside the API, RabbitMQ's handler of static files may answer as well. */
+static bool may_be_wrong_path(int status)
+{
+    return status == 400 || (status >= 404 && status <= 406);
+}
+
 /*
- * Whether a 404 is about the API's own path. RabbitMQ words that like a missing
- * virtual host, so this asks for something that every user may read.
+ * Whether a refusal is about the API's own path. RabbitMQ words that like a
+ * missing virtual host, so this asks for something that every user may read.
  */
 static bool is_wrong_prefix(struct lq_management *management)
 {
@@ -473,7 +479,8 @@ static bool is_wrong_prefix(struct lq_management *management)
     return !management->answered &&
            !ask(management, lq_format(management->diags->arena, "%swhoami",
                                       management->base)) &&
-           describe(management, &response) == LQ_OK && response.status == 404;
+           describe(management, &response) == LQ_OK &&
+           (response.status == 404 || response.status == 406);
 }
 
 /* Reports that a request was not granted. */
@@ -487,11 +494,12 @@ static enum lq_status refused(struct lq_management *management,
         return redirected(management, response);
     }
     reason = error_member(management, response, "reason");
-    if (status == 404 && is_wrong_prefix(management)) {
+    if (may_be_wrong_path(status) && is_wrong_prefix(management)) {
         return lq_management_fail(
             management, LQ_REFUSED,
-            "there is no management API at this path (404): the URL must end "
-            "in the broker's management.path_prefix, if it has one");
+            "there is no management API at this path (%d): the URL must end in "
+            "the broker's management.path_prefix, if it has one",
+            status);
     }
     return lq_management_fail(management, status >= 500 ? LQ_LOST : LQ_REFUSED,
                               "%s%s%s (%d)", status_words(status, reason),
