@@ -40,7 +40,7 @@ static void sum_up(struct lilyq *run, const struct lq_look *look,
         .chosen = lq_look_count(look),
         .refused = look->refused,
         .undated = look->select.undated,
-        .deleted = look->doomed,
+        .deleted = look->browse.rescue.deleted,
         .declined = look->session.refused > 0,
     };
 }

@@ -7,6 +7,7 @@
 #include "dlq/queue.h"
 #include "dlq/replay.h"
 #include "letter/digest.h"
+#include "transfer/inspect.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -220,6 +221,7 @@ static enum lq_status look(struct lq_dlq_job *job)
     if (job->verb == LQ_VERB_RESTORE) {
         job->browse.session = session;
         job->browse.queue = &job->queue;
+        job->browse.consumer = session->consumer;
         job->browse.until = LQ_NEVER; /* nothing is held */
         return lq_source_take(&job->source, &job->browse,
                               options->resume ? want_again : NULL, job);
@@ -227,6 +229,7 @@ static enum lq_status look(struct lq_dlq_job *job)
     job->browse = (struct lq_browse){
         .session = session,
         .queue = &job->queue,
+        .read_only = options->dry_run,
         .choose = options->resume ? choose_again : choose,
         .data = job,
         .first = options->letters ? options->letters->limit : 0,
@@ -264,6 +267,39 @@ static enum lq_status check_count(struct lq_dlq_job *job)
                      *expected, count);
 }
 
+/* Checks that the broker accepts the messages, now or in a later restore. */
+static enum lq_status check_sizes(struct lq_dlq_job *job)
+{
+    const struct lq_replay replay = {
+        .how = &job->how,
+        .restores = job->verb == LQ_VERB_REPLAY ? NULL : job->logical};
+    const char *const source =
+        job->verb == LQ_VERB_RESTORE ? job->source.path : job->queue.name;
+    const struct lq_arena_mark mark = lq_arena_mark(&job->scratch);
+    struct lq_inspection inspection = {.messages = 0};
+
+    for (size_t i = 0; i < job->browse.chosen.count; ++i) {
+        struct lq_message message;
+        struct lq_message published;
+        const enum lq_status status = lq_browse_read(&job->browse, i, &message);
+
+        if (status != LQ_OK) {
+            return status;
+        }
+        if (lq_replay_build(&replay, &message, &job->scratch, &published)) {
+            lq_inspect_message(&job->session, &published, &inspection);
+        }
+        lq_arena_release(&job->scratch, &mark);
+        lq_consumer_heartbeat(job->session.consumer);
+    }
+    if (job->scratch.failed) {
+        return LQ_NOMEM;
+    }
+    return job->verb == LQ_VERB_DISCARD
+               ? lq_inspection_warn(&job->session, source, &inspection)
+               : lq_inspection_check(&job->session, source, &inspection);
+}
+
 /* Finds every objection at once, so that one look is enough. */
 static enum lq_status check(struct lq_dlq_job *job)
 {
@@ -291,6 +327,12 @@ static enum lq_status check(struct lq_dlq_job *job)
         (status == LQ_OK || status == LQ_REFUSED)) {
         status = lq_replay_preflight(&job->session, &load);
     }
+    if (job->verb == LQ_VERB_RESTORE && load.letters > 0) {
+        lq_restore_preflight(&job->session, job->logical);
+    }
+    if (status == LQ_OK || status == LQ_REFUSED) {
+        status = lq_worse(status, check_sizes(job));
+    }
     return status == LQ_OK && job->session.refused > 0 ? LQ_REFUSED : status;
 }
 
@@ -300,6 +342,12 @@ static enum lq_status wait(struct lq_dlq_job *job)
     const struct timespec pause = {.tv_nsec = ASK_MILLIS * 1000000L};
 
     (void)nanosleep(&pause, NULL);
+    if (lq_now_millis() >= job->browse.until) {
+        return lq_session_refuse(
+            &job->session,
+            "no answer within the consumer timeout of queue '%s'",
+            job->queue.name);
+    }
     return lq_session_is_cancelled(&job->session)
                ? LQ_REFUSED
                : lq_browse_keepalive(&job->browse);
@@ -349,6 +397,7 @@ static enum lq_status add_letters(struct lq_dlq_job *job)
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < job->tasks.count && status == LQ_OK; ++i) {
+        lq_consumer_heartbeat(job->session.consumer);
         status = lq_task_read(&job->tasks, i, &message);
         if (status == LQ_OK) {
             lq_letter_read(&message, job->logical->entry->name, &letter);
@@ -422,6 +471,39 @@ static void take_counts(struct lq_dlq_job *job, const struct lq_mover *move)
     report->bounces = move->counts.bounces;
 }
 
+/*
+ * A confirm does not say which queue took a message. Where the bindings are not
+ * known, a target without consumers shows it by its length.
+ */
+static enum lq_status replay_and_count(struct lq_dlq_job *job,
+                                       struct lq_replay *replay)
+{
+    struct lq_session *const session = &job->session;
+    const char *const target =
+        replay->restores ? job->queue.name : job->logical->entry->name;
+    struct lq_queue_stats before;
+    struct lq_queue_stats after = {.exists = false};
+    enum lq_status status = lq_queue_stats_read(session, target, &before);
+
+    if (status == LQ_OK) {
+        status = lq_replay_run(replay);
+    }
+    if (status == LQ_OK && before.consumers == 0) {
+        status = lq_queue_stats_read(session, target, &after);
+    }
+    if (after.exists && after.consumers == 0 && after.ready <= before.ready &&
+        replay->move.counts.confirmed > 0) {
+        lq_warning(
+            session->diags, NULL,
+            "queue '%s' has not grown, and has no consumer: the messages "
+            "probably went to another queue or an alternate exchange instead",
+            shown(job, target));
+        job->report->to = lq_format(session->diags->arena, "exchange '%s'",
+                                    shown(job, job->run.exchange));
+    }
+    return status;
+}
+
 static enum lq_status replay(struct lq_dlq_job *job)
 {
     const struct lilyq_dlq_options *const options = job->options;
@@ -436,7 +518,9 @@ static enum lq_status replay(struct lq_dlq_job *job)
     enum lq_status status = finishes ? finish_moved(job) : LQ_OK;
 
     if (status == LQ_OK) {
-        status = lq_replay_run(&replay);
+        status = job->session.surveyed || options->continues
+                     ? lq_replay_run(&replay)
+                     : replay_and_count(job, &replay);
         take_counts(job, &replay.move);
     }
     return status;

@@ -3,25 +3,8 @@
 #include "dlq/queue.h"
 #include "letter/replay.h"
 
-#define DELIVERY_COUNT "x-delivery-count"
-
 /* A replay's id has as many bytes as this one. */
 #define ANY_ID "00000000-0000-0000-0000-000000000000"
-
-/* Whether the broker deletes a letter when it is put back once more. */
-static bool is_doomed(const struct lq_look *look,
-                      const struct lq_letter *letter)
-{
-    const struct lq_bytes headers = letter->properties.parts[LQ_HEADERS];
-    struct lq_field field;
-    int64_t count = 0;
-
-    return look->queue.cost.kind == LQ_COST_SPENT &&
-           look->queue.rules.limit_known && headers.length > 0 &&
-           lq_fields_find(headers, DELIVERY_COUNT, &field) &&
-           lq_field_integer(&field, &count) &&
-           count >= look->queue.rules.delivery_limit;
-}
 
 static enum lq_admission judge(struct lq_look *look,
                                const struct lq_message *message)
@@ -46,7 +29,6 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     struct lq_letter letter;
 
     lq_letter_read(message, look->logical->entry->name, &letter);
-    look->doomed += is_doomed(look, &letter);
     if (!lq_select_takes(&look->select, &letter, &look->scratch)) {
         return lq_arena_status(&look->scratch, LQ_OK);
     }
@@ -99,12 +81,12 @@ enum lq_status lq_look_at(struct lq_look *look)
     (void)lq_alloc(&look->scratch, 1);
     lq_array_init(&look->verdicts, sizeof(enum lq_admission));
     look->refused = 0;
-    look->doomed = 0;
     look->browse = (struct lq_browse){.session = session,
                                       .queue = &look->queue,
                                       .choose = choose,
                                       .data = look,
                                       .bodiless = look->bodiless,
+                                      .read_only = true,
                                       .first = look->limit};
     status = lq_dlq_open(session, look->logical, &look->queue);
     if (status == LQ_OK) {

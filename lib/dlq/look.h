@@ -21,8 +21,6 @@ struct lq_look {
     struct lq_arena scratch;
     struct lq_array verdicts; /* enum lq_admission of each chosen letter */
     size_t refused;           /* chosen ones that would be refused again */
-    size_t doomed; /* letters that were at their delivery limit: the broker
-                      deletes them when they are put back */
 };
 
 /*

@@ -128,9 +128,10 @@ static enum lq_status check_routes(struct lq_session *session,
         return check_bindings(session, load);
     }
     if (!load->allow_fan_out) {
-        lq_warning(session->diags, NULL,
-                   "AMQP does not show bindings, so other queues may get the "
-                   "letters as well; to check that, use '--management-url'");
+        lq_warning(
+            session->diags, NULL,
+            "AMQP does not show bindings, so other queues may get the messages "
+            "as well, or instead; to check that, use '--management-url'");
     }
     return LQ_OK;
 }
@@ -240,6 +241,13 @@ static enum lq_status check_main(struct lq_session *session,
     return status == LQ_OK ? check_room(session, load, &main) : status;
 }
 
+static const char *duration(const struct lq_session *session, uint64_t millis)
+{
+    return millis < 120000
+               ? lq_counted(session->diags->arena, millis / 1000, "second")
+               : lq_counted(session->diags->arena, millis / 60000, "minute");
+}
+
 static enum lq_status check_pace(struct lq_session *session,
                                  const struct lq_replay_load *load)
 {
@@ -256,11 +264,13 @@ static enum lq_status check_pace(struct lq_session *session,
                ? status
                : goes_on(lq_session_refuse(
                      session,
-                     "%s would take %" PRIu64
-                     " minutes at that pace, but may take only 25, as brokers "
-                     "take letters back after 30: use a higher '--rate', no "
+                     "%s would take %s at that pace, but may take only %s, as "
+                     "the consumer timeout is %s: use a higher '--rate', no "
                      "'--canary', or '--limit' to replay fewer",
-                     counted(session, load->letters), load->millis / 60000));
+                     counted(session, load->letters),
+                     duration(session, load->millis),
+                     duration(session, lq_queue_hold_millis(load->queue)),
+                     duration(session, load->queue->consumer_timeout_millis)));
 }
 
 enum lq_status lq_replay_preflight(struct lq_session *session,
@@ -278,4 +288,42 @@ enum lq_status lq_replay_preflight(struct lq_session *session,
         status = check_pace(session, load);
     }
     return status == LQ_OK && session->refused > 0 ? LQ_REFUSED : status;
+}
+
+void lq_restore_preflight(struct lq_session *session,
+                          const struct lq_logical *logical)
+{
+    const struct lq_live *const live = &session->live;
+    const char *const exchange = logical->dead_letter_exchange;
+    const char *const key = logical->dead_letter_routing_key;
+    bool bound = false;
+
+    if (!session->surveyed || !lq_live_has(live, LQ_LIVE_HAS_BINDINGS)) {
+        return;
+    }
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const binding =
+            lq_live_binding_at(live, i);
+
+        if (!lq_str_equal(binding->source, exchange) ||
+            !routes(lq_live_exchange(live, exchange), binding, key)) {
+            continue;
+        }
+        if (!binding->to_exchange &&
+            lq_str_equal(binding->destination, logical->dead_letter_queue)) {
+            bound = true;
+        } else {
+            lq_warning(
+                session->diags, NULL,
+                "'%s' gets the messages as well: it is bound to exchange '%s'",
+                shown(session, binding->destination), shown(session, exchange));
+        }
+    }
+    if (!bound) {
+        (void)lq_session_refuse(
+            session,
+            "queue '%s' would get no messages: it is not bound to exchange "
+            "'%s' with the key '%s'; run 'lilyq apply'",
+            logical->dead_letter_queue, exchange, key);
+    }
 }

@@ -35,4 +35,8 @@ struct lq_replay_load {
 enum lq_status lq_replay_preflight(struct lq_session *session,
                                    const struct lq_replay_load *load) LQ_CHECK;
 
+/* Refuses a restore that would miss its queue, and warns of other receivers. */
+void lq_restore_preflight(struct lq_session *session,
+                          const struct lq_logical *logical);
+
 #endif

@@ -1,43 +1,26 @@
 #include "dlq/replay.h"
 
-#include "letter/properties.h"
+#include "transfer/republish.h"
 
 #define FEW 100 /* letters that go at once */
 /* With more to confirm, a channel of RabbitMQ 3.10 takes a third more of the
    processor's time for each letter, and none is faster. */
 #define FLIGHT 256
 
-static bool is_own(const struct lq_properties *properties, const char *user)
+bool lq_replay_build(const struct lq_replay *replay,
+                     const struct lq_message *message, struct lq_arena *arena,
+                     struct lq_message *out)
 {
-    return user && lq_bytes_equal(lq_property_text(properties, LQ_USER_ID),
-                                  lq_bytes_of(user));
-}
+    const struct lq_republish how = {.user = replay->how->user,
+                                     .drop_expiration = true};
 
-/*
- * The letter as it was, but for what would keep it from its queue: an
- * expiration, since it would vanish there, and the name of another user.
- */
-static bool restore(const struct lq_replay *replay,
-                    const struct lq_message *letter, struct lq_arena *arena,
-                    struct lq_message *out)
-{
-    const struct lq_logical *const logical = replay->restores;
-    struct lq_properties properties;
-
-    if (!lq_properties_read(letter->properties, &properties)) {
-        return false;
+    if (!replay->restores) {
+        return lq_replay_message(replay->how, message, arena, out);
     }
-    properties.parts[LQ_EXPIRATION] = (struct lq_bytes){NULL, 0};
-    if (!is_own(&properties, replay->how->user)) {
-        properties.parts[LQ_USER_ID] = (struct lq_bytes){NULL, 0};
-    }
-    *out = (struct lq_message){
-        lq_bytes_of(logical->dead_letter_exchange),
-        lq_bytes_of(logical->dead_letter_routing_key),
-        lq_properties_write(&properties, arena),
-        letter->body,
-    };
-    return !arena->failed;
+    *out = *message;
+    out->exchange = lq_bytes_of(replay->restores->dead_letter_exchange);
+    out->routing_key = lq_bytes_of(replay->restores->dead_letter_routing_key);
+    return lq_republish(&how, out, arena);
 }
 
 static enum lq_status make(void *data, size_t letter, struct lq_arena *scratch,
@@ -57,11 +40,7 @@ static enum lq_status make(void *data, size_t letter, struct lq_arena *scratch,
         return LQ_NOMEM;
     }
     /* what is malformed was refused before */
-    return (replay->restores
-                ? restore(replay, &held, scratch, out)
-                : lq_replay_message(replay->how, &held, scratch, out))
-               ? LQ_OK
-               : LQ_NOMEM;
+    return lq_replay_build(replay, &held, scratch, out) ? LQ_OK : LQ_NOMEM;
 }
 
 static enum lq_status note(void *data, enum lq_outcome outcome, size_t first,
@@ -94,67 +73,52 @@ static enum lq_status acknowledge(void *data, size_t first, size_t count)
     return lq_task_ack(replay->tasks, first, count);
 }
 
-/* Takes new dead letters, and counts those of this run. */
-static enum lq_status watch(void *data, size_t *bounces)
+static enum lq_status count_bounce(void *data, const struct lq_message *message,
+                                   enum lq_choice *out)
 {
-    const struct lq_replay *const replay = data;
-    struct lq_delivery delivery;
-    enum lq_status status = lq_browse_keepalive(replay->tasks->browse);
+    struct lq_replay *const replay = data;
 
-    if (status != LQ_OK || !replay->watcher) {
-        return status;
-    }
-    do {
-        status = lq_consumer_next(replay->watcher, 0, &delivery);
-        if (status == LQ_OK && delivery.kind == LQ_DELIVERY) {
-            *bounces +=
-                lq_replay_is_of_run(&delivery.message, replay->how->run_id);
-        }
-    } while (status == LQ_OK && delivery.kind == LQ_DELIVERY);
-    return status == LQ_OK && delivery.kind != LQ_NO_DELIVERY
-               ? lq_browse_revoked(replay->tasks->browse, &delivery)
-               : status;
+    replay->bounces += lq_replay_is_of_run(message, replay->how->run_id);
+    *out = LQ_CHOICE_PASS;
+    return LQ_OK;
 }
 
-/* Has what arrives from now on delivered to a link of its own. */
+/* Reads new dead letters, and counts those of this run. */
+static enum lq_status watch(void *data, size_t *bounces)
+{
+    struct lq_replay *const replay = data;
+    enum lq_status status = lq_browse_keepalive(replay->tasks->browse);
+
+    if (status == LQ_OK && replay->watcher.consumer) {
+        status = lq_browse_keepalive(&replay->watcher);
+    }
+    *bounces = replay->bounces;
+    return status;
+}
+
+/* Follows the dead-letter queue on a connection of its own. */
 static enum lq_status begin_watch(struct lq_replay *replay)
 {
     struct lq_session *const session = replay->session;
-    struct lq_answer answer = {.kind = LQ_UNSENT};
-    enum lq_status status = lq_consumer_open(&session->connection,
-                                             session->diags, &replay->watcher);
-
-    if (status == LQ_OK) {
-        status = lq_consumer_start(replay->watcher,
-                                   replay->tasks->browse->queue->name,
-                                   LQ_PREFETCH_MAX, &answer);
-    }
-    return status == LQ_OK && answer.kind != LQ_DONE
-               ? lq_session_refuse(session, "cannot watch queue '%s': %s",
-                                   replay->tasks->browse->queue->name,
-                                   answer.shown ? answer.shown : "")
-               : status;
-}
-
-/* Puts back what arrived, to where it was. */
-static enum lq_status end_watch(struct lq_replay *replay)
-{
-    struct lq_surplus surplus;
-    struct lq_answer answer;
     enum lq_status status = LQ_OK;
 
-    if (!replay->tasks->browse->queue->cost.by_closing) {
-        status = lq_consumer_stop(replay->watcher, &surplus, &answer);
-        if (status == LQ_OK && answer.kind == LQ_DONE) {
-            status = lq_consumer_put_back(replay->watcher, 0, true);
-        }
-        if (status == LQ_OK) {
-            status = lq_consumer_sync(replay->watcher, &answer);
-        }
-    }
-    lq_consumer_close(replay->watcher);
-    /* the broker puts them back whatever happened to the link */
-    return status == LQ_NOMEM ? LQ_NOMEM : LQ_OK;
+    replay->watcher = (struct lq_browse){.session = session,
+                                         .queue = replay->tasks->browse->queue,
+                                         .choose = count_bounce,
+                                         .data = replay};
+    status = lq_consumer_open(&session->connection, session->diags,
+                              &replay->watcher.consumer);
+    return status == LQ_OK ? lq_browse_follow(&replay->watcher) : status;
+}
+
+static enum lq_status end_watch(struct lq_replay *replay)
+{
+    const enum lq_status status = lq_browse_requeue(&replay->watcher);
+
+    lq_consumer_close(replay->watcher.consumer);
+    /* the broker requeues what a lost connection held */
+    return status == LQ_LOST && replay->watcher.rescue.deleted == 0 ? LQ_OK
+                                                                    : status;
 }
 
 /* Whether letters can be back before the last one has gone. */
@@ -190,5 +154,6 @@ enum lq_status lq_replay_run(struct lq_replay *replay)
         status = lq_mover_run(&replay->move);
     }
     lq_publisher_close(replay->move.publisher);
-    return replay->watcher ? lq_worse(status, end_watch(replay)) : status;
+    return replay->watcher.consumer ? lq_worse(status, end_watch(replay))
+                                    : status;
 }

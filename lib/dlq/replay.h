@@ -17,10 +17,16 @@ struct lq_replay {
                                           back to its dead-letter queue as they
                                           were; or NULL */
     struct lq_mover move; /* the caller sets its pace; the rest is the result */
-    struct lq_consumer *watcher; /* sees what comes back; zeroed at first */
+    size_t bounces;       /* zeroed at first */
+    struct lq_browse watcher; /* sees what comes back; zeroed at first */
 };
 
 /* Gives back the letters of the tasks. As lq_mover_run(). */
 enum lq_status lq_replay_run(struct lq_replay *replay) LQ_CHECK;
+
+/* Builds what is published for a message; false if that is malformed. */
+bool lq_replay_build(const struct lq_replay *replay,
+                     const struct lq_message *message, struct lq_arena *arena,
+                     struct lq_message *out);
 
 #endif

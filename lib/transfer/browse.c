@@ -3,27 +3,25 @@
 #include "base/clock.h"
 #include "base/text.h"
 
+#include <inttypes.h>
 #include <poll.h>
 #include <string.h>
 
-#define PORTION 1000        /* letters to ask for at first */
-#define PORTION_MILLIS 1000 /* that later portions may take */
-#define SILENCE_MILLIS 1000 /* then the broker is asked what is left */
-/* What is not ready may be on its way for so long; heartbeats are longer apart.
- */
-#define TRAVEL_MILLIS 4000
-/* A quorum queue reads all that it is asked for before it sends the first. */
-#define QUORUM_PORTION_MOST 4000
-#define PATIENCE_MILLIS 30000 /* for letters that it says are there */
-#define RETURN_MILLIS 5000    /* until one more letter is in its queue again */
-#define RETURN_PAUSE_MILLIS 5
+#define FIRST_BATCH 1000  /* messages */
+#define BATCH_MILLIS 1000 /* that a later batch should take */
+/* A quorum queue loads a whole batch before it sends the first message. */
+#define QUORUM_BATCH_MAX 4000
+#define CHECK_MILLIS 1000    /* of silence, before the queue is counted */
+#define TRANSIT_MILLIS 4000  /* of silence, before an empty queue is believed  \
+                              */
+#define TIMEOUT_MILLIS 30000 /* of silence although messages are ready */
+#define REQUEUE_MILLIS 5000  /* for one more message to be ready again */
+#define REQUEUE_POLL_MILLIS 5
 
-/* Letters that are asked for together. */
-struct portion {
-    size_t size;
-    size_t taken;
-    uint64_t patience; /* for the next one, until that moment */
-};
+static size_t least(size_t a, size_t b)
+{
+    return a < b ? a : b;
+}
 
 static const struct lq_held *held_at(const struct lq_browse *browse,
                                      size_t index)
@@ -31,21 +29,10 @@ static const struct lq_held *held_at(const struct lq_browse *browse,
     return (const struct lq_held *)browse->chosen.items + index;
 }
 
-static const char *queue_of(const struct lq_browse *browse)
+static const char *queue_shown(const struct lq_browse *browse)
 {
-    return browse->queue->name;
-}
-
-enum lq_status lq_browse_revoked(const struct lq_browse *browse,
-                                 const struct lq_delivery *delivery)
-{
-    (void)lq_error(browse->session->diags, NULL,
-                   "the broker took back the letters of queue '%s': %s",
-                   queue_of(browse),
-                   delivery->shown ? delivery->shown
-                                   : "it was deleted, or they were held for "
-                                     "too long");
-    return LQ_REFUSED;
+    return lq_printable(browse->session->diags->arena, browse->queue->name,
+                        strlen(browse->queue->name));
 }
 
 static enum lq_status keep(struct lq_browse *browse,
@@ -66,20 +53,25 @@ static enum lq_status keep(struct lq_browse *browse,
     return lq_spill_add(&browse->spill, &message, &held->at);
 }
 
-/* Whether letters are still being looked at, not just held. */
-static bool is_looking(const struct lq_browse *browse)
+static bool wants_more(const struct lq_browse *browse)
 {
     return !browse->enough && browse->failure == LQ_OK;
 }
 
-static void take(struct lq_browse *browse, const struct lq_delivery *delivery)
+static void handle_delivery(struct lq_browse *browse,
+                            const struct lq_delivery *delivery)
 {
-    const struct lilyq_hooks *const hooks = browse->session->hooks;
+    const int64_t count = lq_delivery_count(delivery);
     enum lq_choice choice = LQ_CHOICE_PASS;
 
     ++browse->looked;
-    browse->last_was_back = delivery->redelivered;
-    if (!is_looking(browse)) {
+    browse->last_redelivered = delivery->redelivered;
+    if (count > browse->highest_count) {
+        browse->highest_count = count;
+    }
+    browse->failure =
+        lq_worse(browse->failure, lq_rescue_note(&browse->rescue, delivery));
+    if (!wants_more(browse)) {
         return;
     }
     browse->failure = browse->choose(browse->data, &delivery->message, &choice);
@@ -87,38 +79,54 @@ static void take(struct lq_browse *browse, const struct lq_delivery *delivery)
     if (browse->failure == LQ_OK && choice != LQ_CHOICE_PASS) {
         browse->failure = keep(browse, delivery);
     }
-    if (hooks->progress) {
-        hooks->progress(hooks->data, browse->looked,
-                        browse->queue->stats.ready);
-    }
 }
 
-/* How long nothing at all has come in, not even a part of a letter. */
+/* Handles the next delivery, if one arrives by `until`. */
+static enum lq_status receive(struct lq_browse *browse, uint64_t until)
+{
+    struct lq_delivery delivery;
+    const enum lq_status status =
+        lq_consumer_next(browse->consumer, until, &delivery);
+
+    if (status != LQ_OK || delivery.kind == LQ_NO_DELIVERY) {
+        return status;
+    }
+    if (delivery.kind == LQ_DELIVERY) {
+        handle_delivery(browse, &delivery);
+        return LQ_OK;
+    }
+    if (!browse->revoked) {
+        (void)lq_error(browse->session->diags, NULL,
+                       "the broker took back the messages of queue '%s': %s",
+                       queue_shown(browse),
+                       delivery.shown ? delivery.shown
+                                      : "the queue was deleted, or the "
+                                        "consumer timeout has passed");
+    }
+    browse->revoked = true;
+    return LQ_REFUSED;
+}
+
 static uint64_t silence_of(const struct lq_browse *browse)
 {
-    return lq_now_millis() - lq_consumer_heard(browse->session->consumer);
+    return lq_now_millis() - lq_consumer_heard(browse->consumer);
 }
 
-/*
- * Nothing came for a while: `*left` is false when nothing is there that could.
- */
-static enum lq_status ask_why(const struct lq_browse *browse,
-                              const struct portion *portion, bool *left)
+/* Nothing has arrived for a while. `*more` is false if nothing will. */
+static enum lq_status check_silence(const struct lq_browse *browse, bool *more)
 {
+    const uint64_t silence = silence_of(browse);
     struct lq_queue_stats stats;
     const enum lq_status status =
-        lq_queue_stats_read(browse->session, queue_of(browse), &stats);
+        lq_queue_stats_read(browse->session, browse->queue->name, &stats);
 
-    *left = status != LQ_OK ||
-            (stats.exists &&
-             (stats.ready > 0 || silence_of(browse) < TRAVEL_MILLIS));
-    return status == LQ_OK && *left && lq_now_millis() > portion->patience
-               ? lq_session_refuse(
-                     browse->session,
-                     "queue '%s' has letters that the broker does "
-                     "not deliver: another consumer may be its "
-                     "single active one",
-                     queue_of(browse))
+    *more = stats.exists && (stats.ready > 0 || silence < TRANSIT_MILLIS);
+    return status == LQ_OK && *more && silence > TIMEOUT_MILLIS
+               ? lq_session_refuse(browse->session,
+                                   "queue '%s' has messages that the broker "
+                                   "does not deliver: another consumer may be "
+                                   "its single active one",
+                                   browse->queue->name)
                : status;
 }
 
@@ -132,166 +140,187 @@ static void check_time(struct lq_browse *browse)
     } else if (lq_now_millis() >= browse->until) {
         browse->failure = lq_session_refuse(
             browse->session,
-            "reading the letters of queue '%s' takes too long: brokers take "
-            "them back after 30 minutes",
-            queue_of(browse));
+            "reading queue '%s' takes too long for its consumer timeout",
+            browse->queue->name);
     }
 }
 
-/* Takes what comes next; `*left` is false when nothing will. */
-static enum lq_status take_next(struct lq_browse *browse,
-                                struct portion *portion, bool *left)
-{
-    const uint64_t until = lq_now_millis() + SILENCE_MILLIS;
-    struct lq_delivery delivery;
-    const enum lq_status status =
-        lq_consumer_next(browse->session->consumer, until, &delivery);
-
-    if (status != LQ_OK) {
-        return status;
-    }
-    if (delivery.kind == LQ_DELIVERY) {
-        take(browse, &delivery);
-        ++portion->taken;
-        portion->patience = until + PATIENCE_MILLIS;
-        return LQ_OK;
-    }
-    if (delivery.kind != LQ_NO_DELIVERY) {
-        return lq_browse_revoked(browse, &delivery);
-    }
-    return silence_of(browse) >= SILENCE_MILLIS ? ask_why(browse, portion, left)
-                                                : LQ_OK;
-}
-
-static enum lq_status start(const struct lq_browse *browse, size_t size)
+static enum lq_status subscribe(struct lq_browse *browse, size_t prefetch)
 {
     struct lq_answer answer;
     const enum lq_status status = lq_consumer_start(
-        browse->session->consumer, queue_of(browse), (unsigned)size, &answer);
+        browse->consumer, browse->queue->name, (unsigned)prefetch, &answer);
 
-    return status == LQ_OK && answer.kind != LQ_DONE
-               ? lq_session_refuse(
-                     browse->session, "cannot read queue '%s': %s",
-                     queue_of(browse), answer.shown ? answer.shown : "")
-               : status;
+    if (status == LQ_OK && answer.kind != LQ_DONE) {
+        return lq_session_refuse(browse->session, "cannot read queue '%s': %s",
+                                 browse->queue->name,
+                                 answer.shown ? answer.shown : "");
+    }
+    browse->requested = browse->looked + prefetch;
+    return status;
 }
 
-/*
- * Takes a portion to its end, so that all of it is known to be held; `*left` is
- * false when the queue has no more.
- */
-static enum lq_status take_portion(struct lq_browse *browse, size_t size,
-                                   bool *left)
+/* Cancels the consumer, and handles the deliveries that are under way. */
+static enum lq_status unsubscribe(struct lq_browse *browse)
 {
-    struct portion portion = {.size = size,
-                              .patience = lq_now_millis() + PATIENCE_MILLIS};
-    struct lq_surplus surplus;
+    const uint64_t until = lq_now_millis() + CHECK_MILLIS;
+    struct lq_surplus surplus = {.count = 0};
     struct lq_answer answer;
-    enum lq_status status = start(browse, size);
+    enum lq_status status = lq_consumer_cancel(browse->consumer);
 
-    while (status == LQ_OK && *left && portion.taken < size) {
-        status = take_next(browse, &portion, left);
+    while (status == LQ_OK && lq_consumer_is_active(browse->consumer) &&
+           (lq_now_millis() < until || silence_of(browse) < TRANSIT_MILLIS)) {
+        lq_consumer_heartbeat(browse->session->consumer);
+        status = receive(browse, lq_now_millis() + CHECK_MILLIS);
+    }
+    if (status == LQ_OK) {
+        status = lq_consumer_stop(browse->consumer, &surplus, &answer);
+    }
+    if (status == LQ_OK) {
+        browse->looked += surplus.count;
+        browse->requested = browse->looked;
+    }
+    return status;
+}
+
+/* Reads a batch to its end. `*more` is false if the queue has run out. */
+static enum lq_status read_batch(struct lq_browse *browse, size_t size,
+                                 bool *more)
+{
+    const struct lilyq_hooks *const hooks = browse->session->hooks;
+    enum lq_status status = subscribe(browse, size);
+
+    while (status == LQ_OK && *more && browse->looked < browse->requested) {
+        const size_t before = browse->looked;
+
+        status = receive(browse, lq_now_millis() + CHECK_MILLIS);
+        if (status == LQ_OK && browse->looked == before &&
+            silence_of(browse) >= CHECK_MILLIS) {
+            status = check_silence(browse, more);
+        }
+        if (hooks->progress) {
+            hooks->progress(hooks->data, browse->looked,
+                            browse->queue->stats.ready);
+        }
         check_time(browse);
     }
-    return status == LQ_OK
-               ? lq_consumer_stop(browse->session->consumer, &surplus, &answer)
-               : status;
+    return status == LQ_OK ? unsubscribe(browse) : status;
 }
 
-/*
- * Whether to go on: for more letters, or because those that are held would go
- * back behind others.
- */
-static bool is_unfinished(const struct lq_browse *browse)
+/* More are wanted, or those read so far would be requeued behind others. */
+static bool must_continue(const struct lq_browse *browse)
 {
     return browse->looked < browse->queue->stats.ready &&
-           (is_looking(browse) ||
-            (browse->queue->cost.returns_in_line && browse->last_was_back));
-}
-
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
+           (wants_more(browse) ||
+            (browse->queue->cost.returns_in_line && browse->last_redelivered));
 }
 
 /*
- * As many letters as come in PORTION_MILLIS, going by those before. When no
- * more are wanted, a few are enough to find one that was never put back: the
- * fewer are put back now, the fewer the next look must hold.
+ * As many messages as arrive in BATCH_MILLIS. When no more are wanted, a few
+ * suffice to find one that was never requeued, and the next read is shorter.
  */
 static size_t next_size(const struct lq_browse *browse, size_t size,
-                        uint64_t begun)
+                        uint64_t began)
 {
-    const uint64_t took = lq_now_millis() - begun + 1;
-    const size_t most = (size_t)(size * PORTION_MILLIS / took) + 1;
+    const uint64_t took = lq_now_millis() - began + 1;
+    const size_t most = (size_t)(size * BATCH_MILLIS / took) + 1;
 
-    return is_looking(browse) ? most : least(most, browse->looked / 2 + 1);
+    return wants_more(browse) ? most : least(most, browse->looked / 2 + 1);
 }
 
-static enum lq_status collect(struct lq_browse *browse)
+static bool has_limit(const struct lq_queue_info *queue)
 {
-    const size_t most = browse->queue->rules.type == LQ_QUORUM
-                            ? QUORUM_PORTION_MOST
-                            : LQ_PREFETCH_MAX;
-    size_t size = browse->first > 0 ? browse->first : PORTION;
-    bool left = true;
-    enum lq_status status = LQ_OK;
-
-    while (status == LQ_OK && left && is_unfinished(browse)) {
-        const uint64_t begun = lq_now_millis();
-        const size_t rest = browse->queue->stats.ready - browse->looked;
-
-        size = least(least(size, rest), most);
-        status = take_portion(browse, size, &left);
-        size = next_size(browse, size, begun);
-    }
-    return status == LQ_OK ? browse->failure : status;
+    return queue->rules.type == LQ_QUORUM && queue->rules.delivery_limit >= 0;
 }
 
-/* Other runs of this program hold the lock as well. */
-static void tell_of_others(const struct lq_browse *browse)
+/*
+ * Where only failed reads count, the first message has been part of all of
+ * them. Reading it alone shows whether another failure can be afforded.
+ */
+static enum lq_status check_head(struct lq_browse *browse, bool *more)
 {
-    const struct lq_session *const session = browse->session;
+    const struct lq_requeue_rules *const rules = &browse->queue->rules;
+    const enum lq_status status = read_batch(browse, 1, more);
+    const int64_t count = browse->highest_count;
 
-    if (session->lock && browse->queue->stats.consumers > 0) {
-        lq_warning(session->diags, NULL,
-                   "somebody consumes queue '%s': the letters that they hold "
-                   "are left out",
-                   lq_printable(session->diags->arena, queue_of(browse),
-                                strlen(queue_of(browse))));
+    if (status != LQ_OK || count == 0 || count > rules->delivery_limit ||
+        !lq_is_near_limit(rules, count)) {
+        return status;
     }
+    return lq_session_refuse(
+        browse->session,
+        "messages of queue '%s' have had %" PRId64 " deliveries, and failed "
+        "reads would delete them at the delivery limit of %" PRId64
+        "%s; remove "
+        "the limit, or accept the risk with '--spend-delivery'",
+        browse->queue->name, count, rules->delivery_limit,
+        rules->limit_known ? "" : " (assumed without '--management-url')");
+}
+
+static void begin(struct lq_browse *browse)
+{
+    if (!browse->consumer) {
+        browse->consumer = browse->session->consumer;
+    }
+    lq_array_init(&browse->chosen, sizeof(struct lq_held));
+    lq_rescue_init(&browse->rescue, browse->session, browse->queue,
+                   browse->consumer);
+    browse->spill.diags = browse->session->diags;
+    browse->until = lq_now_millis() + lq_queue_hold_millis(browse->queue);
 }
 
 enum lq_status lq_browse_collect(struct lq_browse *browse)
 {
-    tell_of_others(browse);
-    lq_array_init(&browse->chosen, sizeof(struct lq_held));
-    browse->spill.diags = browse->session->diags;
-    browse->until = lq_now_millis() + lq_queue_hold_millis(browse->queue);
-    return collect(browse);
+    const struct lq_queue_info *const queue = browse->queue;
+    const size_t most =
+        queue->rules.type == LQ_QUORUM ? QUORUM_BATCH_MAX : LQ_PREFETCH_MAX;
+    size_t size = browse->first > 0 ? browse->first : FIRST_BATCH;
+    bool more = true;
+    enum lq_status status = LQ_OK;
+
+    begin(browse);
+    /* without the lock, the consumer is most likely the run that has it */
+    if (browse->session->lock && queue->stats.consumers > 0) {
+        lq_warning(browse->session->diags, NULL,
+                   "somebody consumes queue '%s': the messages that they hold "
+                   "are left out",
+                   queue_shown(browse));
+    }
+    if (browse->read_only && !browse->session->spend_delivery &&
+        has_limit(queue) && must_continue(browse)) {
+        status = check_head(browse, &more);
+        size -= size > 1;
+    }
+    while (status == LQ_OK && more && must_continue(browse)) {
+        const uint64_t began = lq_now_millis();
+
+        size = least(least(size, queue->stats.ready - browse->looked), most);
+        status = read_batch(browse, size, &more);
+        size = next_size(browse, size, began);
+    }
+    return status == LQ_OK ? browse->failure : status;
+}
+
+enum lq_status lq_browse_follow(struct lq_browse *browse)
+{
+    enum lq_status status = LQ_OK;
+
+    begin(browse);
+    status = subscribe(browse, LQ_PREFETCH_MAX);
+    browse->requested = 0; /* the prefetch says nothing about what will come */
+    return status;
 }
 
 enum lq_status lq_browse_keepalive(struct lq_browse *browse)
 {
-    struct lq_delivery delivery;
-    const enum lq_status status =
-        lq_consumer_next(browse->session->consumer, 0, &delivery);
+    enum lq_status status = LQ_OK;
+    size_t before = 0;
 
-    return status == LQ_OK && delivery.kind != LQ_NO_DELIVERY
-               ? lq_browse_revoked(browse, &delivery)
-               : status;
-}
-
-/* How many letters from `first` on, before `end`, were delivered in a row. */
-static size_t row_of(const struct lq_browse *browse, size_t first, size_t end)
-{
-    size_t count = 1;
-
-    while (first + count < end && held_at(browse, first + count)->tag ==
-                                      held_at(browse, first)->tag + count) {
-        ++count;
-    }
-    return count;
+    do {
+        before = browse->looked;
+        status = receive(browse, 0);
+    } while (status == LQ_OK && browse->looked > before);
+    return status == LQ_OK ? browse->failure : status;
 }
 
 enum lq_status lq_browse_ack(struct lq_browse *browse, size_t first,
@@ -300,83 +329,140 @@ enum lq_status lq_browse_ack(struct lq_browse *browse, size_t first,
     const size_t end = first + count;
     enum lq_status status = LQ_OK;
 
-    for (size_t at = first; at < end && status == LQ_OK;) {
-        const bool next = held_at(browse, at)->tag == browse->acked_to + 1;
-        const size_t row = next ? row_of(browse, at, end) : 1;
-        const uint64_t tag = held_at(browse, at + row - 1)->tag;
+    for (size_t at = first; at < end && status == LQ_OK; ++at) {
+        const uint64_t tag = held_at(browse, at)->tag;
+        const bool multiple = tag == browse->acked_to + 1;
 
-        status = lq_consumer_ack(browse->session->consumer, tag, row > 1);
-        browse->acked_to = next ? tag : browse->acked_to;
-        browse->acked += row;
-        at += row;
+        /* one basic.ack for consecutive tags with nothing open before them */
+        if (!multiple || at + 1 == end ||
+            held_at(browse, at + 1)->tag != tag + 1) {
+            status = lq_consumer_ack(browse->consumer, tag, multiple);
+        }
+        browse->acked_to += multiple;
+        ++browse->acked;
+        lq_rescue_forget(&browse->rescue, tag);
     }
     return status;
 }
 
-/*
- * Waits until the queue has that many letters again, or no more come back:
- * somebody else must have taken some. The next look then finds all of them.
+/* Waits until the ready messages rise from `most` to `ready`, or stop rising.
  */
-static enum lq_status await_return(const struct lq_browse *browse,
-                                   uint64_t ready)
+static enum lq_status await_ready(const struct lq_browse *browse, uint64_t most,
+                                  uint64_t ready, enum lq_requeue_end *end)
 {
-    uint64_t until = lq_now_millis() + RETURN_MILLIS;
+    const uint64_t began = lq_now_millis();
+    uint64_t until = began + REQUEUE_MILLIS;
     struct lq_queue_stats stats = {.exists = true};
-    uint64_t most = 0;
+
     enum lq_status status = LQ_OK;
 
     while (status == LQ_OK && stats.exists && stats.ready < ready &&
            lq_now_millis() < until) {
-        (void)poll(NULL, 0, RETURN_PAUSE_MILLIS);
-        status = lq_queue_stats_read(browse->session, queue_of(browse), &stats);
+        (void)poll(NULL, 0, REQUEUE_POLL_MILLIS);
+        status =
+            lq_queue_stats_read(browse->session, browse->queue->name, &stats);
         if (stats.ready > most) {
             most = stats.ready;
-            until = lq_now_millis() + RETURN_MILLIS;
+
+            until = lq_now_millis() + REQUEUE_MILLIS;
         }
+    }
+    /* after a longer wait, new messages may have made up the number */
+    if (status == LQ_OK && stats.ready == ready &&
+        lq_now_millis() - began < CHECK_MILLIS) {
+        *end = LQ_REQUEUE_VERIFIED;
     }
     return status;
 }
 
-/* Whether somebody consumes the queue, and gets what is put back. */
-static bool is_shared(const struct lq_browse *browse,
-                      const struct lq_queue_stats *stats)
+static enum lq_status requeue(const struct lq_browse *browse, size_t held,
+                              enum lq_requeue_end *end)
 {
-    /* a quorum queue counts whoever still holds letters */
-    return browse->queue->rules.type == LQ_CLASSIC && stats->consumers > 0;
+    const struct lq_queue_info *const queue = browse->queue;
+    struct lq_queue_stats before;
+    struct lq_answer answer;
+    const enum lq_status counted =
+        lq_queue_stats_read(browse->session, queue->name, &before);
+    enum lq_status status =
+        queue->cost.by_closing
+            ? LQ_OK
+            : lq_consumer_put_back(browse->consumer, 0, true);
+
+    if (status == LQ_OK) {
+        status = lq_consumer_sync(browse->consumer, &answer);
+    }
+    if (status == LQ_OK && queue->cost.by_closing) {
+        status = lq_consumer_let_go(browse->consumer, &answer);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    *end = LQ_REQUEUE_SENT;
+    /* other consumers take them; a quorum queue still counts this one */
+    if (counted != LQ_OK ||
+        (queue->rules.type == LQ_CLASSIC && before.consumers > 0)) {
+        return counted;
+    }
+    return await_ready(browse, before.ready, before.ready + held, end);
 }
 
-/* Every queue takes letters back with a delay, the more the longer. */
-static enum lq_status put_back(const struct lq_browse *browse, size_t held)
+/* Says what the requeue of `held` messages has cost, unless it is nothing. */
+static void report_cost(const struct lq_browse *browse, size_t held,
+                        bool forced)
 {
-    struct lq_consumer *const consumer = browse->session->consumer;
-    struct lq_answer answer;
-    struct lq_queue_stats before;
-    const enum lq_status asked =
-        lq_queue_stats_read(browse->session, queue_of(browse), &before);
-    const enum lq_status status = browse->queue->cost.by_closing
-                                      ? lq_consumer_let_go(consumer, &answer)
-                                      : lq_consumer_put_back(consumer, 0, true);
+    struct lq_diags *const diags = browse->session->diags;
+    const struct lq_queue_info *const queue = browse->queue;
+    const char *const messages = lq_counted(diags->arena, held, "message");
 
-    if (status != LQ_OK || asked != LQ_OK) {
-        return lq_worse(status, asked);
+    if (has_limit(queue) && (forced || queue->cost.kind == LQ_COST_SPENT)) {
+        lq_warning(diags, NULL,
+                   "this read counts as a delivery for %s%s of queue '%s', "
+                   "whose delivery limit is %" PRId64 "%s",
+                   forced ? "up to " : "", messages, queue_shown(browse),
+                   queue->rules.delivery_limit,
+                   queue->rules.limit_known ? "" : " unless configured");
+    } else if (forced) {
+        lq_warning(diags, NULL,
+                   "the broker requeues up to %s of queue '%s'; %s", messages,
+                   queue_shown(browse),
+                   queue->cost.kind == LQ_COST_SPENT
+                       ? "that counts towards its delivery limit, if it has one"
+                       : "no delivery limit applies");
     }
-    return is_shared(browse, &before)
-               ? lq_consumer_sync(consumer, &answer)
-               : await_return(browse, before.ready + held);
+}
+
+static size_t unsettled(const struct lq_browse *browse)
+{
+    const size_t delivered =
+        browse->requested > browse->looked ? browse->requested : browse->looked;
+
+    return delivered - browse->acked - browse->rescue.copied;
 }
 
 enum lq_status lq_browse_requeue(struct lq_browse *browse)
 {
-    const size_t held = browse->looked - browse->acked;
+    enum lq_requeue_end end = LQ_REQUEUE_FORCED;
     enum lq_status status = LQ_OK;
 
-    if (held == 0) {
-        return LQ_OK;
+    if (!browse->rescue.session) {
+        return LQ_OK; /* nothing was read */
     }
-    browse->acked = browse->looked;
-    status = put_back(browse, held);
-    /* refused: the broker has taken them back already */
-    return status == LQ_REFUSED ? LQ_OK : status;
+    if (lq_consumer_is_active(browse->consumer)) {
+        status = unsubscribe(browse);
+    }
+    if (status == LQ_OK && unsettled(browse) > 0) {
+        status = receive(browse, 0); /* notices a lost connection */
+    }
+    if (status == LQ_OK && unsettled(browse) > 0) {
+        lq_rescue_copy(&browse->rescue);
+        status = requeue(browse, unsettled(browse), &end);
+    }
+    if (unsettled(browse) > 0) {
+        report_cost(browse, unsettled(browse), end == LQ_REQUEUE_FORCED);
+    }
+    /* refused: the broker has requeued them already */
+    return lq_worse(status == LQ_REFUSED ? LQ_OK : status,
+                    lq_rescue_finish(&browse->rescue, end));
 }
 
 void lq_browse_close(struct lq_browse *browse)

@@ -3,6 +3,8 @@
 #include "base/clock.h"
 #include "transfer/depth.h"
 #include "transfer/mover.h"
+#include "transfer/republish.h"
+#include "transfer/rescue.h"
 
 #include <poll.h>
 
@@ -23,6 +25,8 @@ struct drain_round {
     struct lq_drain *drain;
     struct lq_session *session;
     struct lq_mover mover;
+    struct lq_queue_info queue;
+    struct lq_rescue rescue;
     struct lq_arena scratch;                  /* of the messages */
     struct drain_slot slots[LQ_DRAIN_WINDOW]; /* ring, by the mover's index */
     size_t unacked;      /* index of the first unacknowledged message */
@@ -61,6 +65,7 @@ static enum lq_status ack(void *data, size_t first, size_t count)
             status = lq_consumer_ack(round->session->consumer,
                                      slot_at(round, i)->tag, multiple);
         }
+        lq_rescue_forget(&round->rescue, slot_at(round, i)->tag);
         slot_at(round, i)->tag = 0;
     }
     while (round->unacked < round->mover.count &&
@@ -70,12 +75,21 @@ static enum lq_status ack(void *data, size_t first, size_t count)
     return status;
 }
 
-static void copy(struct lq_bytes *bytes, struct lq_arena *arena)
+/* The queue's settings are read only once a message has a delivery count. */
+static enum lq_status note_delivery(struct drain_round *round,
+                                    const struct lq_delivery *delivery)
 {
-    if (bytes->length > 0) {
-        bytes->at = (const uint8_t *)lq_copy(arena, (const char *)bytes->at,
-                                             bytes->length);
+    enum lq_status status = LQ_OK;
+
+    ++round->received;
+    if (lq_delivery_count(delivery) == 0) {
+        return LQ_OK;
     }
+    if (!round->queue.name) {
+        status = lq_queue_info_read(round->session, round->drain->from,
+                                    LQ_QUORUM, &round->queue);
+    }
+    return status == LQ_OK ? lq_rescue_note(&round->rescue, delivery) : status;
 }
 
 static enum lq_status accept_delivery(struct drain_round *round,
@@ -85,14 +99,10 @@ static enum lq_status accept_delivery(struct drain_round *round,
     struct lq_arena *const scratch = &round->scratch;
     struct lq_message message = delivery->message;
     bool drop = false;
-    enum lq_status status = LQ_OK;
+    enum lq_status status = note_delivery(round, delivery);
 
-    ++round->received;
-    copy(&message.exchange, scratch);
-    copy(&message.routing_key, scratch);
-    copy(&message.properties, scratch);
-    copy(&message.body, scratch);
-    if (!scratch->failed) {
+    lq_message_copy(&message, scratch);
+    if (status == LQ_OK && !scratch->failed) {
         status = drain->prepare(drain->data, &message, scratch, &drop);
     }
     if (status != LQ_OK || scratch->failed) {
@@ -100,6 +110,7 @@ static enum lq_status accept_delivery(struct drain_round *round,
     }
     if (drop) {
         ++round->dropped;
+        lq_rescue_forget(&round->rescue, delivery->tag);
         return lq_consumer_ack(round->session->consumer, delivery->tag, false);
     }
     *slot_at(round, round->mover.count++) =
@@ -309,6 +320,32 @@ static enum lq_status await_settlement(struct lq_consumer *consumer,
     return status;
 }
 
+/* Cancels the consumer, and rescues what a requeue would delete. */
+static enum lq_status stop_consuming(struct drain_round *round,
+                                     struct lq_surplus *surplus)
+{
+    struct lq_consumer *const consumer = round->session->consumer;
+    struct lq_delivery delivery;
+    struct lq_answer answer;
+    enum lq_status status = lq_consumer_cancel(consumer);
+
+    round->busy_at = lq_now_millis();
+    while (status == LQ_OK && lq_consumer_is_active(consumer) &&
+           source_silence(round) < SETTLE_MILLIS) {
+        status = lq_consumer_next(consumer, lq_now_millis() + IDLE_MILLIS,
+                                  &delivery);
+        if (status == LQ_OK && delivery.kind == LQ_DELIVERY) {
+            status = note_delivery(round, &delivery);
+        }
+    }
+    status = lq_worse(status, lq_consumer_stop(consumer, surplus, &answer));
+    if (status == LQ_OK && answer.kind == LQ_DONE) {
+        lq_rescue_copy(&round->rescue);
+        round->drain->reordered |= round->rescue.copied > 0;
+    }
+    return status;
+}
+
 /*
  * Requeues what was not moved and closes the channel, since the next queue of
  * this name may be of another type. `*left`: there was something to requeue.
@@ -319,7 +356,7 @@ static enum lq_status unsubscribe(struct drain_round *round, bool *left)
     const uint64_t settled = round->mover.counts.acked + round->dropped;
     struct lq_surplus surplus = {.count = 0};
     struct lq_answer answer;
-    enum lq_status status = lq_consumer_stop(consumer, &surplus, &answer);
+    enum lq_status status = stop_consuming(round, &surplus);
     /* before 4.3, only a closed channel keeps the order of a quorum queue */
     bool by_closing = false;
 
@@ -341,6 +378,12 @@ static enum lq_status unsubscribe(struct drain_round *round, bool *left)
     }
     if (status == LQ_OK) {
         status = lq_consumer_let_go(consumer, &answer);
+    }
+    if (lq_rescue_finish(&round->rescue, status == LQ_OK
+                                             ? LQ_REQUEUE_SENT
+                                             : LQ_REQUEUE_FORCED) != LQ_OK) {
+        round->drain->end = LQ_DRAIN_FAILED;
+        return lq_worse(status, LQ_REFUSED);
     }
     return status == LQ_REFUSED ? LQ_OK : status; /* it was closed already */
 }
@@ -380,6 +423,9 @@ static enum lq_status consume(struct drain_round *round, bool *left)
     }
     round->busy_at = lq_now_millis();
     round->checked_at = round->busy_at;
+    lq_rescue_init(&round->rescue, round->session, &round->queue,
+                   round->session->consumer);
+    round->rescue.by_name = true;
     status = move(round);
     if (round->failure == LQ_OK) {
         explain(round);

@@ -144,39 +144,65 @@ enum lq_status lq_probe_message_size(struct lq_session *session, uint64_t size,
     return status;
 }
 
-enum lq_status lq_inspection_check(struct lq_session *session,
-                                   const char *source,
-                                   const struct lq_inspection *inspection)
+static void report(struct lq_session *session, const char *source, bool refuses,
+                   const char *what)
+{
+    const char *const name =
+        lq_printable(session->diags->arena, source, strlen(source));
+
+    if (refuses) {
+        (void)lq_session_refuse(session, "'%s' has %s", source, what);
+    } else {
+        lq_warning(session->diags, NULL, "'%s' has %s", name, what);
+    }
+}
+
+static enum lq_status check(struct lq_session *session, const char *source,
+                            const struct lq_inspection *inspection,
+                            bool refuses)
 {
     struct lq_arena *const arena = session->diags->arena;
+    const size_t refused = session->refused;
     uint64_t limit = UINT64_MAX;
-    enum lq_status status =
+    const enum lq_status status =
         inspection->largest_body > SMALL_BYTES
             ? lq_probe_message_size(session, inspection->largest_body, &limit)
             : LQ_OK;
 
-    if (status != LQ_OK) {
-        return status;
-    }
     if (limit != UINT64_MAX) {
-        status = lq_session_refuse(
-            session,
-            "'%s' has a message of %" PRIu64 " bytes that cannot be published "
-            "again: raise the broker's max_message_size, now %" PRIu64,
-            source, inspection->largest_body, limit);
+        report(session, source, refuses,
+               lq_format(arena,
+                         "a message of %" PRIu64
+                         " bytes that cannot be published again until the "
+                         "broker's max_message_size, now %" PRIu64
+                         ", is raised",
+                         inspection->largest_body, limit));
     }
     if (inspection->oversized > 0) {
-        status = lq_session_refuse(
-            session,
-            "'%s' has %s with headers too large to be published again: raise "
-            "the broker's frame_max",
-            source, lq_counted(arena, inspection->oversized, "message"));
+        report(session, source, refuses,
+               lq_format(arena,
+                         "%s with headers too large to be published again "
+                         "until the broker's frame_max is raised",
+                         lq_counted(arena, inspection->oversized, "message")));
     }
     if (inspection->amqp10 > 0) {
-        lq_warning(session->diags, NULL,
-                   "'%s' has %s published over AMQP 1.0: " LQ_AMQP10_LOSS,
-                   lq_printable(arena, source, strlen(source)),
-                   lq_counted(arena, inspection->amqp10, "message"));
+        report(session, source, false,
+               lq_format(arena, "%s published over AMQP 1.0: " LQ_AMQP10_LOSS,
+                         lq_counted(arena, inspection->amqp10, "message")));
     }
-    return status;
+    return status == LQ_OK && session->refused > refused ? LQ_REFUSED : status;
+}
+
+enum lq_status lq_inspection_check(struct lq_session *session,
+                                   const char *source,
+                                   const struct lq_inspection *inspection)
+{
+    return check(session, source, inspection, true);
+}
+
+enum lq_status lq_inspection_warn(struct lq_session *session,
+                                  const char *source,
+                                  const struct lq_inspection *inspection)
+{
+    return check(session, source, inspection, false);
 }

@@ -44,4 +44,9 @@ enum lq_status
 lq_inspection_check(struct lq_session *session, const char *source,
                     const struct lq_inspection *inspection) LQ_CHECK;
 
+/* The same with warnings only, for messages that may be published later. */
+enum lq_status
+lq_inspection_warn(struct lq_session *session, const char *source,
+                   const struct lq_inspection *inspection) LQ_CHECK;
+
 #endif

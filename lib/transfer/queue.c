@@ -38,7 +38,10 @@ static void apply_policies(const struct lq_live *live,
     const int64_t timeout =
         effective_number(in_force, queue, "x-consumer-timeout", 0);
 
-    if (timeout > 0 && lq_version_is_from(rules->broker, 3, 12)) {
+    /* classic queues of 4.3 ignore it */
+    if (timeout > 0 && lq_version_is_from(rules->broker, 3, 12) &&
+        (rules->type == LQ_QUORUM ||
+         !lq_version_is_from(rules->broker, 4, 3))) {
         out->consumer_timeout_millis = (uint64_t)timeout;
     }
     rules->delivery_limit = effective_number(

@@ -68,3 +68,19 @@ bool lq_republish(const struct lq_republish *how, struct lq_message *message,
     message->properties = lq_properties_write(&properties, arena);
     return !arena->failed;
 }
+
+static void copy(struct lq_bytes *bytes, struct lq_arena *arena)
+{
+    if (bytes->length > 0) {
+        bytes->at = (const uint8_t *)lq_copy(arena, (const char *)bytes->at,
+                                             bytes->length);
+    }
+}
+
+void lq_message_copy(struct lq_message *message, struct lq_arena *arena)
+{
+    copy(&message->exchange, arena);
+    copy(&message->routing_key, arena);
+    copy(&message->properties, arena);
+    copy(&message->body, arena);
+}

@@ -23,4 +23,7 @@ struct lq_republish {
 bool lq_republish(const struct lq_republish *how, struct lq_message *message,
                   struct lq_arena *arena);
 
+/* Copies the bytes of a message into `arena`, which the caller then checks. */
+void lq_message_copy(struct lq_message *message, struct lq_arena *arena);
+
 #endif
