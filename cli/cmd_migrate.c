@@ -1,22 +1,112 @@
 #include "command.h"
 #include "connection.h"
 #include "input.h"
+#include "policy.h"
 #include "steps.h"
+#include "watch.h"
+
+#include "base/text.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const struct option_row confirm_option = {
+    .name = "confirm", .help = "show the steps, and ask before taking them"};
+static const struct option_row no_confirm_option = {
+    .name = "no-confirm",
+    .help = "do not ask, even if [broker] confirm wants it"};
 
 static const struct option_row *const options[] = {&option_only,
-                                                   &steps_no_lock_option, NULL};
+                                                   &steps_no_lock_option,
+                                                   &confirm_option,
+                                                   &no_confirm_option,
+                                                   &option_policies,
+                                                   &option_no_policies,
+                                                   NULL};
+
+static bool ask(struct invocation *invocation,
+                const struct lilyq_steps_report *found)
+{
+    char line[16] = "";
+
+    steps_show(invocation);
+    report_paragraph(&invocation->reporter, "This takes %s on %s vhost '%s'.",
+                     words_count(invocation->arena, found->steps, "step"),
+                     found->broker, found->vhost);
+    (void)fputs("To migrate, type yes; to cancel, press Enter: ", stderr);
+    (void)fflush(stderr); /* the line has no end */
+    if (interrupt_or_line(line, sizeof(line))) {
+        line[strcspn(line, "\n")] = '\0';
+    }
+    if (lq_str_equal(line, "yes")) {
+        return true;
+    }
+    report_error(&invocation->reporter, "cancelled; nothing was changed");
+    return false;
+}
+
+/* Saved steps were reviewed, and a dry run changes nothing. */
+static enum exit_code settle_confirmation(struct invocation *invocation,
+                                          struct stepping *stepping)
+{
+    bool asks = option_text(invocation, &confirm_option) != NULL;
+    const enum exit_code code =
+        asks || option_text(invocation, &no_confirm_option)
+            ? EXIT_DONE
+            : input_answer(invocation, "confirm", &asks);
+
+    if (code != EXIT_DONE || !asks || steps_dry(invocation) ||
+        steps_reviewed(invocation)) {
+        return code;
+    }
+    if (!report_can_ask(&invocation->reporter)) {
+        report_error(
+            &invocation->reporter,
+            "nobody can confirm without a terminal: save 'lilyq migrate "
+            "--dry-run -o json', review the file, and pass it with "
+            "'--steps'; or use '--no-confirm'");
+        return EXIT_INVALID;
+    }
+    stepping->agree = ask;
+    return EXIT_DONE;
+}
+
+static enum exit_code prepare(struct invocation *invocation,
+                              struct stepping *stepping)
+{
+    const struct lilyq_policy_options *policies = NULL;
+    struct lilyq_policy_options given;
+    enum lilyq_status status = LILYQ_OK;
+
+    if (policy_options_read(invocation, &given) != EXIT_DONE ||
+        policy_options_settle(invocation, &given, &policies) != EXIT_DONE) {
+        return EXIT_INVALID;
+    }
+    status = lilyq_set_migrate_policies(invocation->run, policies);
+    input_show_problems(invocation);
+    if (status == LILYQ_NOMEM) {
+        return command_out_of_memory(invocation);
+    }
+    return status == LILYQ_OK ? settle_confirmation(invocation, stepping)
+                              : EXIT_INVALID;
+}
 
 static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct stepping migrate = {"migrate", "migrated", NULL,
                                             lilyq_migrate};
+    static const struct option_pair pair = {&confirm_option,
+                                            &no_confirm_option};
     struct lilyq_steps_options wanted = {
         .no_lock = option_text(invocation, &steps_no_lock_option) != NULL};
 
+    if (!option_pairs_agree(invocation, &pair, 1)) {
+        return EXIT_INVALID;
+    }
     if (!option_names(invocation, &option_only, &wanted.queues)) {
         return command_out_of_memory(invocation);
     }
-    return steps_run(invocation, &migrate, &wanted);
+    return steps_run_prepared(invocation, migrate, &wanted, prepare);
 }
 
 const struct command cmd_migrate = {
@@ -24,16 +114,15 @@ const struct command cmd_migrate = {
     .synopsis = "[FILE...]",
     .summary = "replace queues whose arguments changed; keep their messages",
     .about =
-        "Brings a broker to what 'lilyq plan' prints, even where 'lilyq apply' "
-        "ends with a conflict: queues cannot change in place, so it replaces "
-        "them. Their messages move to queues that stand in for them, and then "
-        "back. Publishers go on meanwhile; consumers of main queues and "
-        "dead-letter queues that are replaced must be stopped. Buckets run "
-        "empty by themselves, within their delay.\n"
+        "Replaces the queues that differ from the plan, where 'lilyq apply' "
+        "ends with a conflict. Their messages move to temporary queues and "
+        "back. Stop their consumers, and publishers that use the default "
+        "exchange; other publishers can continue. Buckets empty themselves "
+        "within their delay.\n"
         "\n"
-        "It checks everything first. With --dry-run it prints the steps, how "
-        "long they take at least and what to know about them, and exits with 3 "
-        "if there are any. If it is stopped, running it again goes on.\n"
+        "Everything is checked first. --dry-run prints the steps and their "
+        "risks, and exits with 3 if there are any. A run that cannot finish "
+        "puts the queues back in service; after a kill, the next run resumes.\n"
         "\n"
         "It needs the management API: --management-url, or [broker] "
         "management_url in the file. The broker, user, password and virtual "
@@ -43,6 +132,7 @@ const struct command cmd_migrate = {
     .common = {"dry-run", "only", "url", "management-url"},
     .heading = "Change and operate",
     .operands = OPERAND_FILES,
-    .options = {steps_options, options, connection_options},
+    .options = {steps_options, options, policy_name_options, policy_dlq_options,
+                connection_options},
     .run = run_command,
 };

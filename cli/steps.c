@@ -6,6 +6,7 @@
 #include "watch.h"
 
 #include "base/buffer.h"
+#include "base/text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -31,8 +32,8 @@ static const struct option_row drain_option = {
     .name = "drain-timeout",
     .kind = OPTION_TEXT,
     .metavar = "DURATION",
-    .help = "how long buckets may take to run empty, such as 20m (by default, "
-            "their delay and five minutes more)"};
+    .help = "how long to wait for buckets and held dead letters, such as 20m "
+            "(by default, the delay and seven minutes more)"};
 
 const struct option_row steps_no_lock_option = {
     .name = "no-lock",
@@ -83,12 +84,12 @@ static void report_rest(const struct invocation *invocation,
 
     if (report->doubled > 0) {
         report_warning(
-            reporter, "up to %s may be in their queue twice",
+            reporter, "up to %s may be duplicated",
             words_count(invocation->arena, (size_t)report->doubled, "message"));
     }
     if (report->extras > 0) {
         report_note(reporter,
-                    "%s left by former plans: 'lilyq prune' takes them away",
+                    "%s left by former plans: 'lilyq prune' deletes them",
                     words_count(invocation->arena, report->extras, "resource"));
     }
 }
@@ -99,6 +100,28 @@ static const char *least(struct lq_arena *arena, uint64_t millis)
     return millis > 0
                ? lq_format(arena, ", in at least %s", words_time(arena, millis))
                : "";
+}
+
+/* The state in which a run that stopped has left the queues. */
+static const char *aftermath(const struct invocation *invocation)
+{
+    const char *rollback = NULL;
+
+    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_ROLLBACK, &rollback);
+    if (!rollback) {
+        return interrupt_came()
+                   ? "run the command again to resume"
+                   : "fix the cause, then run the command again to resume";
+    }
+    if (lq_str_equal(rollback, "complete")) {
+        return "the rest was rolled back, and every queue is in service";
+    }
+    return lq_str_equal(rollback, "in-service")
+               ? "every queue is in service, but temporary queues are left: "
+                 "'lilyq migrate' resumes, and deletes them once they are empty"
+               : "the rollback failed too, so messages may be in queues named "
+                 "'*.lilyq-migrate': fix the cause, then resume with 'lilyq "
+                 "migrate'";
 }
 
 static enum exit_code conclude(const struct invocation *invocation,
@@ -119,7 +142,7 @@ static enum exit_code conclude(const struct invocation *invocation,
                         words_count(arena, report->steps, "step"),
                         report->broker, report->vhost,
                         least(arena, report->least_millis));
-            if (stepping->agree) {
+            if (report->queues > 0) {
                 report_note(reporter, "to delete %s, use '--expect %zu'",
                             words_count(arena, report->queues, "queue"),
                             report->queues);
@@ -142,9 +165,9 @@ static enum exit_code conclude(const struct invocation *invocation,
         break;
     }
     report_rest(invocation, report);
-    report_error(reporter, "%s%s; running it again goes on",
+    report_error(reporter, "%s%s; %s",
                  interrupt_came() ? "interrupted, partly " : "partly ",
-                 account(invocation, stepping, report));
+                 account(invocation, stepping, report), aftermath(invocation));
     return EXIT_PARTLY;
 }
 
@@ -291,6 +314,15 @@ enum exit_code steps_run(struct invocation *invocation,
                          const struct stepping *stepping,
                          const struct lilyq_steps_options *options)
 {
+    return steps_run_prepared(invocation, *stepping, options, NULL);
+}
+
+enum exit_code
+steps_run_prepared(struct invocation *invocation, struct stepping stepping,
+                   const struct lilyq_steps_options *options,
+                   enum exit_code (*prepare)(struct invocation *invocation,
+                                             struct stepping *stepping))
+{
     struct lilyq_steps_options wanted = *options;
     struct lilyq_earlier earlier = {NULL, NULL, 0};
     struct input_file file;
@@ -310,5 +342,8 @@ enum exit_code steps_run(struct invocation *invocation,
     if (code == EXIT_DONE) {
         code = input_plan(invocation);
     }
-    return code == EXIT_DONE ? act(invocation, stepping, &wanted) : code;
+    if (code == EXIT_DONE && prepare) {
+        code = prepare(invocation, &stepping);
+    }
+    return code == EXIT_DONE ? act(invocation, &stepping, &wanted) : code;
 }

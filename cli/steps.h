@@ -35,6 +35,13 @@ enum exit_code steps_run(struct invocation *invocation,
                          const struct stepping *stepping,
                          const struct lilyq_steps_options *options);
 
+/* The same; `prepare` settles what depends on the files, such as `agree`. */
+enum exit_code
+steps_run_prepared(struct invocation *invocation, struct stepping stepping,
+                   const struct lilyq_steps_options *options,
+                   enum exit_code (*prepare)(struct invocation *invocation,
+                                             struct stepping *stepping));
+
 /* Shows on stderr the steps that were found. */
 void steps_show(const struct invocation *invocation);
 

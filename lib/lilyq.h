@@ -114,6 +114,11 @@ enum lilyq_info {
     LILYQ_INFO_FIRST_ERROR,
     /* number: resources that the last diff left to other topologies */
     LILYQ_INFO_NEIGHBOUR_COUNT,
+    /*
+     * text: how the last lilyq_migrate() rolled back, if it did: "complete",
+     * "in-service" (temporary queues are left) or "failed"
+     */
+    LILYQ_INFO_ROLLBACK,
 };
 
 /*
@@ -1130,7 +1135,7 @@ struct lilyq_steps_options {
      */
     const struct lilyq_earlier *steps;
     uint64_t wait_millis; /* how long buckets may take to drain; 0: their delay
-                             and five minutes more */
+                             and seven minutes more */
     const char *actor;    /* who does it, for others, such as "jane@host" */
     bool no_lock;         /* others may be working on these dead letters */
     /* of lilyq_migrate() */
@@ -1149,7 +1154,7 @@ enum lilyq_steps_ending {
     LILYQ_STEPS_DRY,       /* a dry run that found no problem */
     LILYQ_STEPS_REFUSED,   /* a check found a problem; nothing was changed */
     LILYQ_STEPS_UNTOUCHED, /* it failed before it changed anything */
-    LILYQ_STEPS_PARTLY     /* some are left: running it again takes them */
+    LILYQ_STEPS_PARTLY     /* stopped early; see LILYQ_INFO_ROLLBACK */
 };
 
 /* What a run of steps did, or would do. All texts are printable. */
@@ -1157,7 +1162,7 @@ struct lilyq_steps_report {
     enum lilyq_steps_ending ending;
     size_t steps;          /* that are needed */
     size_t done;           /* those of them that were taken */
-    uint64_t moved;        /* messages, some more than once */
+    uint64_t moved;        /* messages, each counted once */
     uint64_t doubled;      /* messages that may be in their queue twice, at
                               most */
     uint64_t least_millis; /* that all steps take at least */
@@ -1170,10 +1175,10 @@ struct lilyq_steps_report {
 
 /*
  * Brings a broker to the plan, queues that cannot change in place included:
- * their messages move to queues that stand in for them, and back. Each is
+ * their messages move to temporary queues, and back. Each is
  * acknowledged only once the broker has confirmed the other, so none is lost.
- * What is live says how far an earlier run came: after one that ended early,
- * the next goes on. `options` and `hooks` may be NULL. LILYQ_OK when the ending
+ * A run that fails or is stopped puts the queues back in service; after a kill,
+ * the next resumes. `options` and `hooks` may be NULL. LILYQ_OK when the ending
  * is LILYQ_STEPS_DONE or LILYQ_STEPS_DRY; otherwise the report says how far it
  * came: LILYQ_REFUSED, LILYQ_LOST, LILYQ_INVALID (a setting is wrong),
  * LILYQ_IO or LILYQ_NOMEM.
@@ -1182,6 +1187,15 @@ LILYQ_API enum lilyq_status
 lilyq_migrate(struct lilyq *run, const struct lilyq_connection *connection,
               const struct lilyq_steps_options *options,
               const struct lilyq_hooks *hooks, struct lilyq_steps_report *out);
+
+/*
+ * Makes later calls of lilyq_migrate() set these policies first, as
+ * lilyq_apply() does. The options are copied; NULL, the default, sets none.
+ * LILYQ_OK, LILYQ_INVALID or LILYQ_NOMEM.
+ */
+LILYQ_API enum lilyq_status
+lilyq_set_migrate_policies(struct lilyq *run,
+                           const struct lilyq_policy_options *options);
 
 /*
  * Takes away what former plans left: buckets that the plan no longer has,

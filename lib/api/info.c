@@ -34,10 +34,16 @@ static int64_t neighbour_count(const struct lilyq *run)
     return run->compared ? (int64_t)run->drift.neighbours.findings.count : -1;
 }
 
+static const char *rollback(const struct lilyq *run)
+{
+    return run->steps.rollback;
+}
+
 static const struct info_getter getters[] = {
     [LILYQ_INFO_WARNING_COUNT] = {.number = warning_count},
     [LILYQ_INFO_FIRST_ERROR] = {.text = first_error},
     [LILYQ_INFO_NEIGHBOUR_COUNT] = {.number = neighbour_count},
+    [LILYQ_INFO_ROLLBACK] = {.text = rollback},
 };
 
 static struct info_getter find_getter(enum lilyq_info info)

@@ -1,10 +1,20 @@
 #include "api/steps.h"
 
+#include "apply/apply.h"
+#include "live/source.h"
+#include "live/status.h"
 #include "migrate/check.h"
 #include "migrate/leader.h"
 #include "migrate/preflight.h"
-#include "migrate/renew.h"
+#include "migrate/rollback.h"
 #include "policy/pcre.h"
+
+/* The `data` of the job. */
+struct migrate_job {
+    struct lq_migration_input input;
+    struct lq_migration migration;
+    struct lq_policy_job policies;
+};
 
 /* The entries that the caller names; NULL: all. */
 static enum lq_status choose(struct lq_steps_job *job, const bool **out)
@@ -27,20 +37,56 @@ static enum lq_status choose(struct lq_steps_job *job, const bool **out)
     return status;
 }
 
-static enum lq_status check(struct lq_steps_job *job,
-                            const struct lq_renew_case *about,
-                            const struct lq_renewal *renewal)
+/* Finds out which of the plan's own policies a broker with `live` needs. */
+static enum lq_status compare_policies(struct lq_steps_job *job,
+                                       const struct lq_live *live)
 {
-    struct lq_diags *const diags = &job->run->diags;
-    struct lq_pcre *pcre = NULL;
-    struct lq_matcher matcher;
-    enum lq_status status = lq_pcre_open(diags->arena, &pcre);
+    struct migrate_job *const own = job->data;
+
+    own->policies =
+        (struct lq_policy_job){.topology = job->run->topology,
+                               .diags = &job->run->diags,
+                               .route = &job->session.route,
+                               .hooks = job->hooks,
+                               .management = job->session.management_settings};
+    job->policies = &own->policies;
+    return lq_policy_job_compare(job->policies, job->run->migrate_policies,
+                                 live);
+}
+
+/* Policies are set first, so that no queue is declared without them. */
+static enum lq_status plan_policies(struct lq_steps_job *job,
+                                    struct lq_live *future)
+{
+    const enum lq_status status = compare_policies(job, &job->session.live);
+    const struct lq_own_policies *const policies = job->policies->policies;
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    for (size_t i = 0; i < policies->count; ++i) {
+        const struct lq_step step = {.kind = LQ_STEP_SET_POLICY,
+                                     .name = policies->list[i].name,
+                                     .policy = &policies->list[i]};
+
+        if (job->policies->steps[i].need != LQ_POLICY_KEEP) {
+            lq_steps_add(&job->steps, &step, &job->run->arena);
+        }
+    }
+    return lq_policy_future_live(&job->session.live, policies, &job->run->arena,
+                                 future);
+}
+
+static enum lq_status read_limits(struct lq_session *session,
+                                  struct lq_migration_input *input)
+{
+    enum lq_status status = lq_session_open_management(session);
 
     if (status == LQ_OK) {
-        matcher = lq_pcre_matcher(pcre);
-        status = lq_renewal_check(about, renewal, &matcher, diags);
+        status = lq_live_ask_limits(session->management, &session->live);
     }
-    lq_pcre_close(pcre);
+    input->limited = session->live.has_max_queues;
+    input->free_queues = (size_t)lq_live_queue_room(&session->live);
     return status;
 }
 
@@ -62,66 +108,139 @@ static size_t count_extras(const struct lq_diff *extras)
     return count;
 }
 
-static enum lq_status derive(struct lq_steps_job *job)
+/* Adds an error for each reason not to migrate, and updates the counts. */
+static enum lq_status check(struct lq_steps_job *job)
 {
-    struct lq_renewal *const renewal = job->data;
-    struct lq_renew_case about = {.plan = job->run->topology,
-                                  .live = &job->session.live};
-    enum lq_status found = choose(job, &about.chosen);
-    enum lq_status asked = LQ_OK;
+    const struct migrate_job *const own = job->data;
+    struct lq_diags *const diags = &job->run->diags;
+    const size_t errors = diags->error_count;
+    struct lq_flows flows;
+    enum lq_status status =
+        lq_flows_find(&own->input, &own->migration, diags->arena, &flows);
 
-    if (found == LQ_OK) {
-        found = lq_renew(&about, &job->run->arena, renewal);
+    if (status == LQ_OK) {
+        status = lq_preflight_broker(&job->session, &own->migration);
     }
-    if (found != LQ_OK) {
-        return found;
+    if (status == LQ_OK) {
+        status = lq_preflight_count(&job->session, &flows);
     }
-    job->steps = renewal->steps;
-    job->report->extras = count_extras(&renewal->extras);
-    found = check(job, &about, renewal);
-    if (renewal->replaced.count > 0 && found != LQ_NOMEM) {
-        asked = lq_renewal_ask(&job->session, renewal);
+    if (status == LQ_OK) {
+        lq_migration_check(&own->input, &own->migration, diags);
     }
-    if (asked != LQ_OK) {
-        return asked;
+    if (status == LQ_OK && diags->error_count == errors) {
+        status = lq_preflight_messages(&job->session, &flows);
     }
-    return found == LQ_OK && job->session.refused > 0 ? LQ_REFUSED : found;
+    if (status == LQ_OK) {
+        lq_capacity_check(&flows, diags);
+    }
+    return status;
 }
 
-static enum lq_status lock(struct lq_steps_job *job)
+/* Plans once to know which queues matter, and once more with their counts. */
+static enum lq_status plan_queues(struct lq_steps_job *job,
+                                  const struct lq_live *future,
+                                  struct lq_pcre *pcre)
 {
-    const char *const actor = job->options->actor;
-    const enum lq_status status =
-        job->options->no_lock ? LQ_OK
-                              : lq_renewal_lock(&job->session, job->data,
-                                                actor ? actor : "lilyq");
+    struct migrate_job *const own = job->data;
+    struct lq_arena *const arena = &job->run->arena;
+    const struct lq_matcher matcher = lq_pcre_matcher(pcre);
+    struct lq_policies policies;
+    enum lq_status status =
+        lq_policies_init(&policies, future, &matcher, arena);
 
-    return status == LQ_OK && job->session.refused > 0 ? LQ_REFUSED : status;
+    own->input.policies = &policies;
+    if (status == LQ_OK) {
+        status = lq_migration_plan(&own->input, arena, &own->migration);
+    }
+    if (status == LQ_OK) {
+        status = check(job);
+    }
+    if (status == LQ_OK) {
+        status = lq_migration_plan(&own->input, arena, &own->migration);
+    }
+    own->input.policies = NULL;
+    for (size_t i = 0; i < own->migration.steps.items.count; ++i) {
+        lq_steps_add(&job->steps, lq_step_at(&own->migration.steps, i), arena);
+    }
+    job->report->extras = count_extras(&own->migration.extras);
+    return lq_arena_status(arena, status);
+}
+
+static enum lq_status derive(struct lq_steps_job *job)
+{
+    struct migrate_job *const own = job->data;
+    const size_t errors = job->run->diags.error_count;
+    struct lq_live future = job->session.live;
+    struct lq_pcre *pcre = NULL;
+    enum lq_status status = choose(job, &own->input.chosen);
+
+    own->input.plan = job->run->topology;
+    own->input.live = &job->session.live;
+    own->input.no_lock = job->options->no_lock;
+    if (status == LQ_OK) {
+        status = read_limits(&job->session, &own->input);
+    }
+    if (status == LQ_OK && job->run->migrate_policies) {
+        status = plan_policies(job, &future);
+    }
+    if (status == LQ_OK) {
+        status = lq_pcre_open(&job->run->arena, &pcre);
+    }
+    if (status == LQ_OK) {
+        status = plan_queues(job, &future, pcre);
+    }
+    lq_pcre_close(pcre);
+    return status == LQ_OK && job->run->diags.error_count > errors ? LQ_REFUSED
+                                                                   : status;
+}
+
+/* NULL: no locks are taken. */
+static const char *lock_holder(const struct lilyq_steps_options *options)
+{
+    if (options->no_lock) {
+        return NULL;
+    }
+    return options->actor ? options->actor : "lilyq";
+}
+
+static enum lq_status lock(struct lq_steps_job *job,
+                           const struct lq_migration *migration)
+{
+    const struct lq_logical *const *const entries = migration->entries.items;
+    const char *const holder = lock_holder(job->options);
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0;
+         holder && i < migration->entries.count && status == LQ_OK; ++i) {
+        status = lq_session_lock(&job->session, entries[i]->dead_letter_queue,
+                                 holder);
+    }
+    return status;
 }
 
 /*
  * The queue that was declared last, so that nothing can have moved to it yet:
- * the stand-in while its queue still has to go, and that queue once it is
+ * the temporary one while its queue still has to go, and that queue once it is
  * right.
  */
 static const struct lq_queue *last_declared(const struct lq_replaced *item)
 {
-    return item->planned[item->why ? LQ_STAND_IN : LQ_ITSELF];
+    return item->planned[item->why ? LQ_TEMPORARY : LQ_ORIGINAL];
 }
 
 /* Declares once more what a broker that was killed has forgotten. */
 static enum lq_status restore(struct lq_session *session,
-                              const struct lq_renewal *renewal)
+                              const struct lq_migration *migration)
 {
-    struct lq_replaced *const *const items = renewal->replaced.items;
-    const struct lq_queue *const *const unbound = renewal->unbound.items;
+    struct lq_replaced *const *const items = migration->replaced.items;
+    const struct lq_queue *const *const unbound = migration->unbound.items;
     enum lq_status status = LQ_OK;
     bool renewed = false;
 
-    for (size_t i = 0; i < renewal->replaced.count && status == LQ_OK; ++i) {
+    for (size_t i = 0; i < migration->replaced.count && status == LQ_OK; ++i) {
         status = lq_leader_restore(session, last_declared(items[i]), &renewed);
     }
-    for (size_t i = 0; i < renewal->unbound.count && status == LQ_OK; ++i) {
+    for (size_t i = 0; i < migration->unbound.count && status == LQ_OK; ++i) {
         status = lq_leader_restore(session, unbound[i], &renewed);
     }
     return status == LQ_OK && renewed ? lq_leader_settle(session) : status;
@@ -129,9 +248,94 @@ static enum lq_status restore(struct lq_session *session,
 
 static enum lq_status begin(struct lq_steps_job *job)
 {
-    const enum lq_status status = lock(job);
+    const struct migrate_job *const own = job->data;
+    enum lq_status status = lock(job, &own->migration);
 
-    return status == LQ_OK ? restore(&job->session, job->data) : status;
+    if (status == LQ_OK) {
+        status = lq_preflight_transient(&job->session, &own->migration);
+    }
+    if (status == LQ_OK) {
+        status = restore(&job->session, &own->migration);
+    }
+    if (status == LQ_OK && !job->options->steps) {
+        lq_steps_announce(&job->run->steps, job->hooks, &job->run->arena);
+    }
+    return status;
+}
+
+/* A quorum queue that became classic has kept its policy until now. */
+static enum lq_status update_policies(struct lq_steps_job *job)
+{
+    static const struct lq_live_wants wants = {.policies = true};
+    struct lq_live live;
+    enum lq_status status = lq_live_ask(&job->session.management_settings,
+                                        &wants, &job->run->diags, &live);
+
+    if (status == LQ_OK) {
+        status = compare_policies(job, &live);
+    }
+    return status == LQ_OK ? lq_policy_job_set(job->policies) : status;
+}
+
+static void roll_back(struct lq_steps_job *job,
+                      const struct lq_migration *migration)
+{
+    struct lq_rollback rollback = {.failed = &job->session,
+                                   .plan = job->run->topology,
+                                   .migration = migration,
+                                   .lock_holder = lock_holder(job->options)};
+
+    lq_roll_back(&rollback);
+    job->report->moved += rollback.moved;
+    job->report->doubled += rollback.duplicates;
+    job->run->steps.rollback = rollback.complete     ? "complete"
+                               : rollback.in_service ? "in-service"
+                                                     : "failed";
+}
+
+static enum lq_status end(struct lq_steps_job *job, enum lq_status status)
+{
+    const struct migrate_job *const own = job->data;
+
+    if (own->migration.replaced.count == 0 || status == LQ_NOMEM) {
+        return status;
+    }
+    if (status == LQ_OK) {
+        return job->policies ? update_policies(job) : LQ_OK;
+    }
+    roll_back(job, &own->migration);
+    /* LQ_INVALID would say that nothing was changed */
+    return status == LQ_INVALID ? LQ_REFUSED : status;
+}
+
+static enum lq_status keep_policies(struct lilyq *run,
+                                    struct lilyq_policy_options options)
+{
+    struct lq_policy_wants *const wants = lq_alloc(&run->arena, sizeof(*wants));
+    enum lq_status status = LQ_NOMEM;
+
+    if (options.native_retry) {
+        return lq_error(&run->diags, NULL,
+                        "migrate does not set policies for native retries");
+    }
+    options.name = options.name ? lq_strdup(&run->arena, options.name) : NULL;
+    options.broker_version = NULL;
+    if (wants) {
+        status = lq_session_policy_wants(&options, &run->diags, wants);
+    }
+    run->migrate_policies = status == LQ_OK ? wants : NULL;
+    return status;
+}
+
+enum lilyq_status
+lilyq_set_migrate_policies(struct lilyq *run,
+                           const struct lilyq_policy_options *options)
+{
+    const size_t first = run->diags.items.count;
+
+    run->migrate_policies = NULL;
+    return lq_session_end(run, first,
+                          options ? keep_policies(run, *options) : LQ_OK);
 }
 
 enum lilyq_status lilyq_migrate(struct lilyq *run,
@@ -141,7 +345,7 @@ enum lilyq_status lilyq_migrate(struct lilyq *run,
                                 struct lilyq_steps_report *out)
 {
     const size_t first = run->diags.items.count;
-    struct lq_renewal renewal;
+    struct migrate_job own = {.input.plan = NULL};
     struct lq_steps_job job = {.run = run,
                                .command = "migrate",
                                .connection = connection,
@@ -150,7 +354,8 @@ enum lilyq_status lilyq_migrate(struct lilyq *run,
                                .report = out,
                                .derive = derive,
                                .begin = begin,
-                               .data = &renewal};
+                               .end = end,
+                               .data = &own};
 
     return lq_session_end(run, first, lq_steps_job_run(&job));
 }

@@ -59,10 +59,11 @@ struct lilyq {
     struct lq_verdict verdict;
     struct lilyq_dlq_report dlq_report; /* of the last run on dead letters;
                                           zeroed when there was none */
-    struct lq_steps_document steps;     /* the same of migrate or prune */
-    const char *imported;               /* what lilyq_import() wrote, or NULL */
-    bool imports_part;                  /* of the entries that there are */
-    bool rehearsed;                     /* there is a rehearsal to render */
+    const struct lq_policy_wants *migrate_policies; /* NULL: none */
+    struct lq_steps_document steps; /* the same of migrate or prune */
+    const char *imported;           /* what lilyq_import() wrote, or NULL */
+    bool imports_part;              /* of the entries that there are */
+    bool rehearsed;                 /* there is a rehearsal to render */
     struct lq_rehearsal rehearsal;
 };
 

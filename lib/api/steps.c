@@ -3,12 +3,12 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "migrate/walk.h"
+#include "migrate/execute.h"
 
 #include <string.h>
 
 /* Connects, and learns what is live. */
-static enum lq_status open_desk(struct lq_steps_job *job)
+static enum lq_status open_session(struct lq_steps_job *job)
 {
     struct lq_session *const session = &job->session;
     enum lq_status status = LQ_OK;
@@ -73,17 +73,21 @@ static enum lq_status compare(struct lq_steps_job *job)
                            : status;
 }
 
-static enum lq_status walk(struct lq_steps_job *job)
+static enum lq_status execute(struct lq_steps_job *job)
 {
     struct lilyq_steps_report *const report = job->report;
-    struct lq_walk walk = {.session = &job->session,
-                           .steps = &job->steps,
-                           .wait_millis = job->options->wait_millis};
-    const enum lq_status status = lq_walk(&walk);
+    struct lq_execution execution = {.session = &job->session,
+                                     .steps = &job->steps,
+                                     .policies = job->policies,
+                                     .wait_millis = job->options->wait_millis};
+    enum lq_status status = lq_execute(&execution);
 
-    report->done = walk.done;
-    report->moved = walk.moved;
-    report->doubled = walk.doubled + walk.abandoned;
+    report->done = execution.done;
+    report->moved = execution.moved;
+    report->doubled = execution.duplicates;
+    if (job->end) {
+        status = job->end(job, status);
+    }
     report->ending = status == LQ_OK ? LILYQ_STEPS_DONE : LILYQ_STEPS_PARTLY;
     return status;
 }
@@ -112,7 +116,7 @@ static enum lq_status take(struct lq_steps_job *job)
     if (status == LQ_REFUSED && !lq_session_is_cancelled(&job->session)) {
         job->report->ending = LILYQ_STEPS_REFUSED;
     }
-    return status == LQ_OK ? walk(job) : status;
+    return status == LQ_OK ? execute(job) : status;
 }
 
 enum lq_status lq_steps_job_run(struct lq_steps_job *job)
@@ -123,10 +127,11 @@ enum lq_status lq_steps_job_run(struct lq_steps_job *job)
     enum lq_status status = LQ_OK;
 
     *job->report = (struct lilyq_steps_report){.ending = LILYQ_STEPS_UNTOUCHED};
+    job->run->steps.rollback = NULL;
     job->options = job->options ? job->options : &no_options;
     job->hooks = job->hooks ? job->hooks : &no_hooks;
     lq_array_init(&job->steps.items, sizeof(struct lq_step));
-    status = open_desk(job);
+    status = open_session(job);
     if (status == LQ_OK) {
         status = take(job);
     }

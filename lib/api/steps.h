@@ -6,6 +6,8 @@
 #include "migrate/step.h"
 #include "transfer/depth.h"
 
+struct lq_policy_job;
+
 struct lq_steps_job {
     /* the caller sets these; the rest is zeroed at first */
     struct lilyq *run;
@@ -21,7 +23,10 @@ struct lq_steps_job {
     enum lq_status (*derive)(struct lq_steps_job *job);
     /* Called before the first step: the same. May be NULL. */
     enum lq_status (*begin)(struct lq_steps_job *job);
-    void *data; /* of the caller, for both */
+    /* Called after the steps with their status, which it passes on; or NULL. */
+    enum lq_status (*end)(struct lq_steps_job *job, enum lq_status status);
+    void *data;                     /* of the caller, for all three */
+    struct lq_policy_job *policies; /* if `derive` makes steps that set some */
     struct lq_session session;
     struct lq_steps steps;
 };

@@ -3,14 +3,16 @@
 #include "base/text.h"
 #include "compare/answer.h"
 #include "compare/compare.h"
-#include "policy/in_force.h"
+#include "migrate/limits.h"
 
-#include <inttypes.h>
 #include <string.h>
 
+/* A TTL or expiry from this length on outlasts a migration. */
+#define HARMLESS_MILLIS 3600000
+
 struct checker {
-    const struct lq_renew_case *about;
-    const struct lq_renewal *renewal;
+    const struct lq_migration_input *about;
+    const struct lq_migration *migration;
     struct lq_diags *diags;
 };
 
@@ -28,12 +30,8 @@ static const char *counted(const struct checker *checker, uint64_t messages)
 static bool concerns(const struct checker *checker,
                      const struct lq_finding *finding)
 {
-    const struct lq_renew_case *const about = checker->about;
-    const struct lq_logical *const logical = finding->logical;
-
-    return !logical ||
-           (lq_owner(logical) != LQ_EXTERNAL &&
-            (!about->chosen || about->chosen[logical - about->plan->logicals]));
+    return !finding->logical ||
+           lq_migration_includes(checker->about, finding->logical);
 }
 
 static void check_exchange(const struct checker *checker,
@@ -78,9 +76,9 @@ static void check_findings(const struct checker *checker,
 static void check_bindings(const struct checker *checker)
 {
     const struct lq_live_binding *const *const others =
-        checker->renewal->others.items;
+        checker->migration->others.items;
 
-    for (size_t i = 0; i < checker->renewal->others.count; ++i) {
+    for (size_t i = 0; i < checker->migration->others.count; ++i) {
         const struct lq_live_binding *const other = others[i];
 
         (void)lq_error(
@@ -103,7 +101,7 @@ static void check_kind(const struct checker *checker,
     if (queue->exclusive == LQ_LIVE_YES) {
         (void)lq_error(diags, NULL,
                        "queue '%s' is exclusive, so only its owner can use it: "
-                       "it goes when the owner disconnects",
+                       "it is deleted when the owner disconnects",
                        name);
     } else if (queue->auto_delete == LQ_LIVE_YES) {
         (void)lq_error(diags, NULL,
@@ -134,173 +132,116 @@ static void check_delay(const struct checker *checker,
     }
 }
 
-/* What a queue holds of what is bounded by a key. */
-static uint64_t held_of(const struct lq_live_queue *queue, const char *key)
+/* Refuses the value that a policy gives to a key of a temporary queue. */
+static void refuse_policy(const struct checker *checker,
+                          const struct lq_queue *queue,
+                          const struct lq_queue_limits *limits, const char *key)
 {
-    if (!queue) {
-        return 0;
+    const struct lq_effective effective = lq_effective(
+        &limits->in_force, lq_target_of(queue->logical->entry->queue_type), key,
+        lq_argument_of_key(queue, key));
+
+    if (effective.value) {
+        (void)lq_error(checker->diags, NULL,
+                       "%s '%s' would set %s = %s for temporary queue '%s': "
+                       "exclude that queue from the pattern",
+                       effective.by_operator ? "operator policy" : "policy",
+                       shown(checker, effective.policy->name), key,
+                       shown(checker, effective.value->text),
+                       shown(checker, queue->name));
     }
-    return lq_str_equal(key, "max-length") ? queue->messages : queue->bytes;
 }
 
-/* What moves back must fit. */
-static void check_room(const struct checker *checker,
-                       const struct lq_replaced *item, const char *key)
+/* A temporary queue has a name of its own, which other policies may match. */
+static void check_policies(const struct checker *checker,
+                           const struct lq_replaced *item)
 {
-    const struct lq_queue *const queue = item->planned[LQ_ITSELF];
-    const struct lq_argument *const bound = lq_argument_of_key(queue, key);
-    uint64_t held = 0;
+    const struct lq_policies *const policies = checker->about->policies;
+    const struct lq_live_queue *const live = item->live[LQ_ORIGINAL];
+    const struct lq_queue *const queue = item->planned[LQ_TEMPORARY];
+    const struct lq_queue_limits limits =
+        lq_limits_of_planned(queue, policies, checker->diags->arena);
+    const struct lq_queue_limits planned = lq_limits_of_planned(
+        item->planned[LQ_ORIGINAL], policies, checker->diags->arena);
+    const struct lq_live_policy *const doubtful =
+        limits.in_force.policy.doubtful
+            ? limits.in_force.policy.doubtful
+            : limits.in_force.operator_policy.doubtful;
 
-    for (size_t i = 0; i < LQ_HOLDER_COUNT; ++i) {
-        held += held_of(item->live[i], key);
+    if (doubtful) {
+        lq_warning(checker->diags, NULL,
+                   "policy '%s' may be in force for temporary queue '%s'",
+                   shown(checker, doubtful->name), shown(checker, queue->name));
     }
-    if (bound && held > (uint64_t)bound->number) {
-        (void)lq_error(
-            checker->diags, NULL,
-            "queue '%s' holds %s, and the plan lets it hold "
-            "%" PRId64 ": plan more, or remove some first",
-            shown(checker, queue->name),
-            lq_counted(checker->diags->arena, held,
-                       lq_str_equal(key, "max-length") ? "message" : "byte"),
-            bound->number);
+    if (limits.ttl_millis < HARMLESS_MILLIS &&
+        limits.ttl_millis < planned.ttl_millis) {
+        refuse_policy(checker, queue, &limits, "message-ttl");
+    }
+    if (limits.expires_millis < HARMLESS_MILLIS) {
+        refuse_policy(checker, queue, &limits, "expires");
+    }
+    if (limits.drops_head && !planned.drops_head) {
+        refuse_policy(checker, queue, &limits, "overflow");
+    }
+    if (limits.messages <= live->messages) {
+        refuse_policy(checker, queue, &limits, "max-length");
+    }
+    if (limits.bytes <= live->bytes) {
+        refuse_policy(checker, queue, &limits, "max-length-bytes");
     }
 }
 
 static void check_queue(const struct checker *checker,
                         const struct lq_replaced *item)
 {
-    const bool is_bucket = item->planned[LQ_ITSELF]->role == LQ_ROLE_RETRY;
-    const struct lq_live_queue *const live = item->live[LQ_ITSELF];
+    const struct lq_live_queue *const live = item->live[LQ_ORIGINAL];
 
-    if (live && item->why) {
-        check_kind(checker, live);
-        if (is_bucket) {
-            check_delay(checker, live);
-        }
+    if (!live || !item->why) {
+        return;
     }
-    if (!is_bucket) {
-        check_room(checker, item, "max-length");
-        check_room(checker, item, "max-length-bytes");
+    check_kind(checker, live);
+    if (item->planned[LQ_ORIGINAL]->role == LQ_ROLE_RETRY) {
+        check_delay(checker, live);
     }
-}
-
-/* Whether a policy costs messages; a bound may be high enough. */
-static bool bites(const struct lq_finding *finding,
-                  const struct lq_live_queue *queue)
-{
-    uint64_t bound = 0;
-
-    return finding->removes ||
-           ((lq_str_equal(finding->field, "max-length") ||
-             lq_str_equal(finding->field, "max-length-bytes")) &&
-            lq_parse_u64(finding->actual.text, &bound) == LQ_NUMBER_OK &&
-            bound <= held_of(queue, finding->field));
-}
-
-/* A stand-in has a name of its own, which other policies may match. */
-static void check_policy(const struct checker *checker,
-                         const struct lq_finding *finding,
-                         const struct lq_replaced *item)
-{
-    struct lq_diags *const diags = checker->diags;
-    const char *const name = shown(checker, finding->name);
-
-    if (finding->code == LQ_POLICY_DOUBTFUL) {
-        lq_warning(diags, NULL,
-                   "policy '%s' may be in force for queue '%s', which is to "
-                   "hold messages for a while",
-                   shown(checker, finding->policy->name), name);
-    } else if (finding->code == LQ_QUEUE_SHADOWED &&
-               bites(finding, item->live[LQ_ITSELF])) {
-        (void)lq_error(diags, NULL,
-                       "%s '%s' would set %s = %s for queue '%s', which is to "
-                       "hold messages for a while: give it a pattern that "
-                       "leaves that queue out",
-                       finding->by_operator ? "operator policy" : "policy",
-                       shown(checker, finding->policy->name), finding->field,
-                       shown(checker, finding->actual.text), name);
-    }
-}
-
-/* The stand-ins as a plan; main queues become what nothing may be lost from. */
-static struct lq_topology stand_ins_of(const struct checker *checker)
-{
-    const struct lq_array *const replaced = &checker->renewal->replaced;
-    struct lq_replaced *const *const items = replaced->items;
-    struct lq_queue *const queues =
-        lq_alloc_array(checker->diags->arena, replaced->count, sizeof(*queues));
-    struct lq_topology plan = *checker->about->plan;
-
-    for (size_t i = 0; i < replaced->count && queues; ++i) {
-        queues[i] = *items[i]->planned[LQ_STAND_IN];
-        if (queues[i].role == LQ_ROLE_MAIN) {
-            queues[i].role = LQ_ROLE_DEAD_LETTER;
-        }
-    }
-    plan.exchange_count = 0;
-    plan.queues = queues;
-    plan.queue_count = queues ? replaced->count : 0;
-    return plan;
+    check_policies(checker, item);
 }
 
 /* Policies that are not shown may be harmless. */
-static void warn_of_unseen(const struct checker *checker,
-                           const struct lq_finding *finding)
+static void warn_if_unseen(const struct checker *checker,
+                           enum lq_live_part part, const char *what)
 {
-    lq_warning(checker->diags, NULL,
-               "the management API does not show %s to this user: one that is "
-               "in force for queues named '*%s' may remove messages",
-               finding->code == LQ_POLICIES_NOT_SEEN ? "policies"
-                                                     : "operator policies",
-               LQ_TEMPORARY_SUFFIX);
+    if (checker->migration->replaced.count > 0 &&
+        !lq_live_has(checker->about->live, part)) {
+        lq_warning(
+            checker->diags, NULL,
+            "the management API does not show %s to this user: one that is "
+            "in force for queues named '*%s' may remove messages",
+            what, LQ_TEMPORARY_SUFFIX);
+    }
 }
 
-static enum lq_status check_policies(const struct checker *checker,
-                                     const struct lq_matcher *matcher)
+void lq_migration_check(const struct lq_migration_input *about,
+                        const struct lq_migration *migration,
+                        struct lq_diags *diags)
 {
-    const struct lq_topology plan = stand_ins_of(checker);
-    struct lq_replaced *const *const items = checker->renewal->replaced.items;
-    struct lq_diff diff = {.counts = {0}};
-    enum lq_status status = LQ_OK;
-    size_t index = 0;
+    const struct checker checker = {about, migration, diags};
+    struct lq_replaced *const *const items = migration->replaced.items;
 
-    if (plan.queue_count == 0) {
-        return LQ_OK;
-    }
-    lq_array_init(&diff.findings, sizeof(struct lq_finding));
-    status = lq_diff_shadowed(&plan, checker->about->live, matcher,
-                              checker->diags->arena, &diff);
-    for (size_t i = 0; i < diff.findings.count && status == LQ_OK; ++i) {
-        const struct lq_finding *const finding = lq_diff_at(&diff, i);
-
-        if (finding->resource == LQ_VHOST) {
-            warn_of_unseen(checker, finding);
-            continue;
-        }
-        while (items[index]->planned[LQ_STAND_IN]->name != finding->name) {
-            ++index;
-        }
-        check_policy(checker, finding, items[index]);
-    }
-    return status;
-}
-
-enum lq_status lq_renewal_check(const struct lq_renew_case *about,
-                                const struct lq_renewal *renewal,
-                                const struct lq_matcher *matcher,
-                                struct lq_diags *diags)
-{
-    const struct checker checker = {about, renewal, diags};
-    struct lq_replaced *const *const items = renewal->replaced.items;
-    const size_t errors = diags->error_count;
-    enum lq_status status = LQ_OK;
-
-    check_findings(&checker, &renewal->diff);
-    check_findings(&checker, &renewal->extras);
+    check_findings(&checker, &migration->diff);
+    check_findings(&checker, &migration->extras);
     check_bindings(&checker);
-    for (size_t i = 0; i < renewal->replaced.count; ++i) {
+    for (size_t i = 0; i < migration->replaced.count; ++i) {
         check_queue(&checker, items[i]);
     }
-    status = lq_arena_status(diags->arena, check_policies(&checker, matcher));
-    return status == LQ_OK && diags->error_count > errors ? LQ_REFUSED : status;
+    if (about->limited && migration->needed_queues > about->free_queues) {
+        (void)lq_error(diags, NULL,
+                       "max-queues of the virtual host leaves room for %s, too "
+                       "few for missing queues, locks and a temporary queue: "
+                       "raise max-queues by %zu",
+                       lq_counted(diags->arena, about->free_queues, "queue"),
+                       migration->needed_queues - about->free_queues);
+    }
+    warn_if_unseen(&checker, LQ_LIVE_HAS_POLICIES, "policies");
+    warn_if_unseen(&checker, LQ_LIVE_HAS_OPERATOR_POLICIES,
+                   "operator policies");
 }

@@ -26,8 +26,7 @@ static struct lilyq_hooks hooks_of(const struct lq_demand *demand,
         return (struct lilyq_hooks){.stop = lq_keepalive_tick,
                                     .data = keepalive};
     }
-    return (struct lilyq_hooks){.stop = demand->tidies ? NULL : hooks->stop,
-                                .data = hooks->data};
+    return (struct lilyq_hooks){.stop = hooks->stop, .data = hooks->data};
 }
 
 enum lq_status lq_demand(struct lq_session *session,

@@ -9,7 +9,6 @@ struct lq_demand {
     size_t count;
     bool in_order; /* one after the other */
     bool at_rest;  /* nothing is consumed meanwhile, however long it takes */
-    bool tidies;   /* a stop of the hooks does not keep them from being sent */
 };
 
 /*

@@ -1,129 +1,151 @@
-#include "migrate/guard.h"
+#include "migrate/stage.h"
 
 #include "base/text.h"
 #include "live/source.h"
 
-/* Reads what is live once more, into `diags` whose arena the caller frees. */
-static enum lq_status survey(const struct lq_guard *guard,
-                             struct lq_diags *diags, struct lq_live *out)
+/* Sets, in memory of one check. */
+struct guard {
+    struct lq_session *session;
+    struct lq_arena *arena;
+    struct lq_map queues;    /* of the stage */
+    struct lq_map exchanges; /* of the stage */
+    struct lq_map known;     /* their bindings when the steps were derived */
+    struct lq_map unbound;   /* by earlier steps */
+};
+
+static const char *id_of(const struct guard *guard,
+                         const struct lq_live_binding *binding)
+{
+    return lq_binding_id(binding->source, binding->routing_key,
+                         binding->destination, guard->arena);
+}
+
+static bool is_to_queue(const struct guard *guard,
+                        const struct lq_live_binding *binding)
+{
+    return !binding->to_exchange && *binding->source &&
+           !lq_name_is_road(binding->source) &&
+           lq_map_get(&guard->queues, binding->destination);
+}
+
+static bool is_guarded(const struct guard *guard,
+                       const struct lq_live_binding *binding)
+{
+    return is_to_queue(guard, binding) ||
+           lq_map_get(&guard->exchanges, binding->source) ||
+           (binding->to_exchange &&
+            lq_map_get(&guard->exchanges, binding->destination));
+}
+
+static void build_sets(struct guard *guard, const struct lq_stage *stage)
+{
+    const struct lq_live *const before = &guard->session->live;
+    const struct lq_step *step = lq_step_at(stage->execution->steps, 0);
+
+    lq_map_init(&guard->queues, guard->arena);
+    lq_map_init(&guard->exchanges, guard->arena);
+    lq_map_init(&guard->known, guard->arena);
+    lq_map_init(&guard->unbound, guard->arena);
+    for (; step < stage->steps; ++step) {
+        if (step->kind == LQ_STEP_UNBIND) {
+            (void)lq_map_keep(&guard->unbound,
+                              lq_binding_id(step->binding->source,
+                                            step->binding->routing_key,
+                                            step->name, guard->arena),
+                              guard);
+        }
+    }
+    for (; step < stage->steps + stage->count; ++step) {
+        (void)lq_map_keep(step->kind == LQ_STEP_DELETE_EXCHANGE
+                              ? &guard->exchanges
+                              : &guard->queues,
+                          step->name, guard);
+    }
+    for (size_t i = 0; i < before->bindings.count; ++i) {
+        const struct lq_live_binding *const binding =
+            lq_live_binding_at(before, i);
+
+        /* no step foresees a binding with arguments */
+        if (is_guarded(guard, binding) && binding->arguments.count == 0) {
+            (void)lq_map_keep(&guard->known, id_of(guard, binding), guard);
+        }
+    }
+}
+
+static enum lq_status check_binding(const struct guard *guard,
+                                    const struct lq_live_binding *binding)
+{
+    const char *const id = id_of(guard, binding);
+
+    if (lq_map_get(&guard->unbound, id)) {
+        return lq_session_refuse(
+            guard->session,
+            "queue '%s' is bound to exchange '%s' again: somebody still "
+            "uses it, such as a client with the former configuration",
+            binding->destination, binding->source);
+    }
+    if (lq_map_get(&guard->known, id)) {
+        return LQ_OK;
+    }
+    if (is_to_queue(guard, binding)) {
+        return lq_session_refuse(
+            guard->session,
+            "somebody has bound queue '%s' to exchange '%s' with key '%s', and "
+            "deleting the queue would delete that binding",
+            binding->destination, binding->source, binding->routing_key);
+    }
+    return lq_session_refuse(guard->session,
+                             "somebody has begun to use exchange '%s': it "
+                             "leads to '%s' with key '%s'",
+                             binding->source, binding->destination,
+                             binding->routing_key);
+}
+
+static enum lq_status read_live(const struct guard *guard, struct lq_live *out)
 {
     static const struct lq_live_wants wants;
-    struct lq_diags *const heard = guard->session->diags;
-    const enum lq_status status =
-        lq_live_ask(guard->settings, &wants, diags, out);
+    struct lq_session *const session = guard->session;
+    struct lq_diags diags;
+    enum lq_status status = lq_session_open_management(session);
 
-    for (size_t i = 0; i < diags->items.count; ++i) {
-        (void)lq_error(heard, NULL, "%s",
-                       lq_strdup(heard->arena, lq_diags_at(diags, i)->text));
+    lq_diags_init(&diags, guard->arena);
+    diags.logins = session->diags->logins;
+    if (status == LQ_OK) {
+        struct lq_keepalive keepalive = {session, LQ_OK};
+        struct lq_management_settings settings = session->management_settings;
+
+        settings.stop = lq_keepalive_tick;
+        settings.data = &keepalive;
+        status = lq_live_ask(&settings, &wants, &diags, out);
+        status = lq_worse(status, keepalive.status);
+    }
+    for (size_t i = 0; i < diags.items.count && status != LQ_OK; ++i) {
+        (void)lq_error(session->diags, NULL, "%s",
+                       lq_diags_at(&diags, i)->text);
     }
     return status;
 }
 
-static bool is_in(const struct lq_guard *guard, const char *queue)
-{
-    for (size_t i = guard->first; i < guard->end; ++i) {
-        if (lq_str_equal(lq_step_at(guard->steps, i)->name, queue)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Looks whether somebody has bound a queue again that was unbound. */
-static enum lq_status check_queues(const struct lq_guard *guard,
-                                   const struct lq_live *live)
-{
-    for (size_t i = 0; i < guard->first; ++i) {
-        const struct lq_step *const step = lq_step_at(guard->steps, i);
-
-        if (step->kind == LQ_STEP_UNBIND && is_in(guard, step->name) &&
-            lq_live_is_bound(live, step->binding) != LQ_LIVE_NO) {
-            return lq_session_refuse(
-                guard->session,
-                "queue '%s' is bound to exchange '%s' again: somebody still "
-                "uses it, such as a consumer with the former configuration",
-                step->name, step->binding->source);
-        }
-    }
-    return LQ_OK;
-}
-
-static bool is_known(const struct lq_live *live,
-                     const struct lq_live_binding *binding)
-{
-    for (size_t i = 0; i < live->bindings.count; ++i) {
-        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
-
-        if (at->to_exchange == binding->to_exchange &&
-            lq_str_equal(at->source, binding->source) &&
-            lq_str_equal(at->destination, binding->destination) &&
-            lq_str_equal(at->routing_key, binding->routing_key)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/*
- * A binding from or to an exchange that was not there when the steps were
- * derived; NULL: none.
- */
-static const struct lq_live_binding *
-new_binding_of(const struct lq_guard *guard, const struct lq_live *live,
-               const char *exchange)
-{
-    for (size_t i = 0; i < live->bindings.count; ++i) {
-        const struct lq_live_binding *const binding =
-            lq_live_binding_at(live, i);
-
-        if ((lq_str_equal(binding->source, exchange) ||
-             (binding->to_exchange &&
-              lq_str_equal(binding->destination, exchange))) &&
-            !is_known(&guard->session->live, binding)) {
-            return binding;
-        }
-    }
-    return NULL;
-}
-
-static enum lq_status check_exchanges(const struct lq_guard *guard,
-                                      const struct lq_live *live)
-{
-    for (size_t i = guard->first; i < guard->end; ++i) {
-        const struct lq_step *const step = lq_step_at(guard->steps, i);
-        const struct lq_live_binding *const binding =
-            step->kind == LQ_STEP_DELETE_EXCHANGE
-                ? new_binding_of(guard, live, step->name)
-                : NULL;
-
-        if (binding) {
-            return lq_session_refuse(
-                guard->session,
-                "somebody has begun to use exchange '%s': it leads to '%s' "
-                "with key '%s'",
-                binding->source, binding->destination, binding->routing_key);
-        }
-    }
-    return LQ_OK;
-}
-
-enum lq_status lq_guard_check(const struct lq_guard *guard)
+enum lq_status lq_guard_bindings(const struct lq_stage *stage)
 {
     struct lq_arena scratch;
-    struct lq_diags diags;
-    struct lq_live live;
+    struct guard guard = {.session = stage->execution->session,
+                          .arena = &scratch};
+    struct lq_live live = {.arena = NULL};
     enum lq_status status = LQ_OK;
 
     lq_arena_init(&scratch);
-    lq_diags_init(&diags, &scratch);
-    diags.logins = guard->session->diags->logins;
-    status = survey(guard, &diags, &live);
-    if (status == LQ_OK) {
-        status = check_queues(guard, &live);
+    build_sets(&guard, stage);
+    status = read_live(&guard, &live);
+    for (size_t i = 0; status == LQ_OK && i < live.bindings.count; ++i) {
+        const struct lq_live_binding *const binding =
+            lq_live_binding_at(&live, i);
+
+        if (is_guarded(&guard, binding)) {
+            status = check_binding(&guard, binding);
+        }
     }
-    if (status == LQ_OK) {
-        status = check_exchanges(guard, &live);
-    }
+    status = lq_arena_status(&scratch, status);
     lq_arena_free(&scratch);
     return status;
 }

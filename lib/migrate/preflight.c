@@ -3,239 +3,374 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "compare/answer.h"
-#include "model/names.h"
+#include "migrate/demand.h"
+#include "migrate/exchange.h"
+#include "transfer/delete.h"
+#include "transfer/inspect.h"
 
-#include <string.h>
+#define ACCESS_REFUSED 403
+#define HTTP_UNAVAILABLE 503
 
-#define FORBIDDEN 403 /* of AMQP, as the next */
-#define LOCKED 405
-#define ALARMED 503 /* of HTTP */
+#define CONSUMER_MILLIS 3000 /* a consumer that has left is counted so long */
+#define POLL_MILLIS 200
 
-#define LEAVING_MILLIS 3000 /* consumers that are gone are counted so long */
-#define COUNT_MILLIS 200    /* between two counts */
+/* Reading more would strain the broker; the first move then is the proof. */
+#define MAX_INSPECTED_MESSAGES 100000
+#define MAX_INSPECTED_BYTES (UINT64_C(256) << 20)
 
-/* The most that is asked about one thing. */
-#define REQUESTS_MAX 3
+/* No binding has this key, so unbinding it only checks permissions. */
+#define UNUSED_KEY "lilyq.permission-check"
 
-/*
- * What is asked about a queue that is replaced, or about its stand-in: who
- * consumes it, and whether this user may do what it takes. For that there are
- * declarations that cannot create anything, and unbindings with nothing to
- * undo.
- */
-struct inquiry {
-    struct lq_request requests[REQUESTS_MAX];
-    struct lq_answer answers[REQUESTS_MAX];
-    size_t count;
-    struct lq_binding way; /* to the queue */
-};
-
-static const char *shown(const struct lq_session *session, const char *name)
+static enum lq_status unless_refused(const struct lq_session *session,
+                                     enum lq_status status)
 {
-    return lq_printable(session->diags->arena, name, strlen(name));
+    return status == LQ_REFUSED && !lq_session_is_cancelled(session) ? LQ_OK
+                                                                     : status;
 }
 
-/*
- * Consumers that have just stopped, or were killed, are counted for a moment
- * longer: until `deadline` they are counted again.
- */
-static enum lq_status check_consumers(struct lq_session *session,
-                                      const char *queue, uint64_t deadline,
-                                      const struct lq_answer *answer)
-{
-    struct lq_queue_stats stats = {.consumers = answer->consumers};
-    struct lq_delivery delivery;
-    enum lq_status status = LQ_OK;
-
-    while (status == LQ_OK && stats.consumers > 0 &&
-           lq_now_millis() < deadline && !lq_session_is_cancelled(session)) {
-        status = lq_consumer_next(session->consumer,
-                                  lq_now_millis() + COUNT_MILLIS, &delivery);
-        if (status == LQ_OK) {
-            status = lq_queue_stats_read(session, queue, &stats);
-        }
-    }
-    if (status == LQ_OK && stats.consumers > 0) {
-        (void)lq_session_refuse(
-            session, "queue '%s' has %s: stop them until everything is done",
-            shown(session, queue),
-            lq_counted(session->diags->arena, stats.consumers, "consumer"));
-    }
-    return status;
-}
-
-/* That it differs is known; what matters is who may change it. */
-static void check_right(struct lq_session *session,
-                        const struct lq_request *request,
-                        const struct lq_answer *answer)
-{
-    if (answer->kind == LQ_DENIED && answer->code == FORBIDDEN) {
-        (void)lq_session_refuse(
-            session, "%s",
-            lq_reason_text(request, answer, session->diags->arena));
-    }
-}
-
-static void add(struct inquiry *inquiry, struct lq_request request)
-{
-    inquiry->requests[inquiry->count++] = request;
-}
-
-static void prepare(const struct lq_replaced *item, enum lq_holder holder,
-                    struct inquiry *out)
-{
-    const struct lq_queue *const queue = item->planned[holder];
-    const struct lq_way *const way = item->ways.items;
-
-    add(out, (struct lq_request){LQ_CHECK_QUEUE, {.queue = queue}});
-    add(out, (struct lq_request){LQ_COMPARE_QUEUE, {.queue = queue}});
-    if (!item->live[holder]) {
-        out->way = (struct lq_binding){.source = way->source,
-                                       .destination = queue->name,
-                                       .routing_key = way->routing_key};
-        add(out, (struct lq_request){LQ_UNBIND_QUEUE, {.binding = &out->way}});
-    }
-}
-
-static enum lq_status conclude(struct lq_session *session,
-                               const struct inquiry *inquiry, uint64_t deadline)
-{
-    enum lq_status status = LQ_OK;
-
-    for (size_t i = 0; i < inquiry->count && status == LQ_OK; ++i) {
-        const struct lq_request *const request = &inquiry->requests[i];
-
-        if (request->kind == LQ_CHECK_QUEUE) {
-            status = check_consumers(session, request->of.queue->name, deadline,
-                                     &inquiry->answers[i]);
-        } else {
-            check_right(session, request, &inquiry->answers[i]);
-        }
-    }
-    return status;
-}
-
-static enum lq_status ask_all(struct lq_session *session,
-                              const struct lq_renewal *renewal)
-{
-    /* stands for the exchanges by which messages move */
-    static const struct lq_exchange road = {.name = LQ_ROAD_PREFIX "any"};
-    struct lq_replaced *const *const items = renewal->replaced.items;
-    const size_t queues = renewal->replaced.count * LQ_HOLDER_COUNT;
-    const size_t count = queues + 1;
-    struct lq_stages stages = {.broker = session->control,
-                               .diags = session->diags,
-                               .hooks = *session->hooks};
-    struct inquiry *const inquiries =
-        lq_alloc_array(session->diags->arena, count, sizeof(*inquiries));
-    enum lq_status status = LQ_NOMEM;
-    uint64_t deadline = 0;
-
-    stages.hooks.progress = NULL;
-    if (inquiries) {
-        status = lq_stages_reserve(&stages, count * REQUESTS_MAX);
-    }
-    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
-        struct inquiry *const inquiry = &inquiries[i];
-
-        if (i < queues) {
-            prepare(items[i / LQ_HOLDER_COUNT],
-                    (enum lq_holder)(i % LQ_HOLDER_COUNT), inquiry);
-        } else {
-            add(inquiry,
-                (struct lq_request){LQ_COMPARE_EXCHANGE, {.exchange = &road}});
-        }
-        for (size_t j = 0; j < inquiry->count; ++j) {
-            lq_stages_add(&stages, inquiry->requests[j], &inquiry->answers[j]);
-        }
-    }
-    if (status == LQ_OK) {
-        status = lq_stages_run(&stages, false);
-    }
-    deadline = lq_now_millis() + LEAVING_MILLIS;
-    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
-        status = conclude(session, &inquiries[i], deadline);
-    }
-    return status;
-}
-
-/* An alarm shows only once something is published, so the API is asked. */
+/* An alarm shows over AMQP only once something is published. */
 static enum lq_status check_alarms(struct lq_session *session)
 {
-    struct lq_management_settings settings;
-    struct lq_management *management = NULL;
     struct lq_response response = {.status = 0};
-    enum lq_status status = lq_resolve_management(
-        session->settings, &session->route, session->diags, &settings);
+    enum lq_status status = lq_session_open_management(session);
 
-    settings.stop = session->hooks->stop;
-    settings.data = session->hooks->data;
     if (status == LQ_OK) {
-        status = lq_management_open(&settings, session->diags, &management);
+        status = lq_management_get(session->management, "health/checks/alarms",
+                                   &response);
     }
-    if (status == LQ_OK) {
-        status =
-            lq_management_get(management, "health/checks/alarms", &response);
+    if (status == LQ_OK && response.status == HTTP_UNAVAILABLE) {
+        (void)lq_session_refuse(
+            session, "the broker takes no messages while an "
+                     "alarm is on, such as for memory or disk "
+                     "space: 'rabbitmq-diagnostics alarms' says which");
     }
-    if (status == LQ_OK && response.status == ALARMED) {
-        (void)lq_session_refuse(session,
-                                "the broker takes no messages while an "
-                                "alarm is on, such as for memory or disk "
-                                "space: 'rabbitmq-diagnostics alarms' says "
-                                "which");
-    }
-    lq_management_close(management);
     return status;
 }
 
-enum lq_status lq_renewal_ask(struct lq_session *session,
-                              const struct lq_renewal *renewal)
+static void add_request(struct lq_array *requests, struct lq_request request,
+                        struct lq_arena *arena)
 {
-    const enum lq_status status = check_alarms(session);
+    struct lq_request *const place = lq_array_push(requests, arena);
 
-    return status == LQ_OK ? ask_all(session, renewal) : status;
+    if (place) {
+        *place = request;
+    }
+}
+
+static void add_unbind(struct lq_array *requests, const char *exchange,
+                       const struct lq_queue *queue, struct lq_arena *arena)
+{
+    struct lq_binding *const binding = lq_alloc(arena, sizeof(*binding));
+
+    if (binding) {
+        *binding = (struct lq_binding){exchange, queue->name, UNUSED_KEY,
+                                       queue->role, queue->logical};
+        add_request(requests,
+                    (struct lq_request){LQ_UNBIND_QUEUE, {.binding = binding}},
+                    arena);
+    }
+}
+
+/* Requests that need the permissions of the steps, and change nothing. */
+static void add_probes(struct lq_array *requests,
+                       const struct lq_replaced *item,
+                       const struct lq_queue *queue, struct lq_arena *arena)
+{
+    const struct lq_inbound *const routes = item->routes.items;
+    struct lq_exchange *const exchange =
+        queue->role == LQ_ROLE_RETRY ? NULL
+                                     : lq_alloc(arena, sizeof(*exchange));
+
+    add_request(requests,
+                (struct lq_request){LQ_COMPARE_QUEUE, {.queue = queue}}, arena);
+    for (size_t i = 0; i < item->routes.count; ++i) {
+        add_unbind(requests, routes[i].source, queue, arena);
+    }
+    if (exchange) {
+        exchange->name = lq_transfer_exchange_name(queue->name, arena);
+        add_request(
+            requests,
+            (struct lq_request){LQ_COMPARE_EXCHANGE, {.exchange = exchange}},
+            arena);
+        add_unbind(requests, exchange->name, queue, arena);
+    }
+}
+
+static bool send_heartbeat(void *data, size_t answered)
+{
+    const struct lq_session *const session = data;
+
+    (void)answered;
+    lq_consumer_heartbeat(session->consumer);
+    return lq_session_is_cancelled(session);
+}
+
+static enum lq_status run_probes(struct lq_session *session,
+                                 const struct lq_array *requests)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const struct lq_batch batch = {
+        .requests = requests->items,
+        .count = requests->count,
+        .answers =
+            lq_alloc_array(arena, requests->count, sizeof(struct lq_answer)),
+        .tick = send_heartbeat,
+        .data = session};
+    const enum lq_status status =
+        batch.answers ? session->control->run(session->control, &batch)
+                      : LQ_NOMEM;
+
+    for (size_t i = 0; i < batch.count && status == LQ_OK; ++i) {
+        if (batch.answers[i].code == ACCESS_REFUSED) {
+            (void)lq_session_refuse(
+                session, "%s",
+                lq_reason_text(&batch.requests[i], &batch.answers[i], arena));
+        }
+    }
+    return status == LQ_OK && lq_session_is_cancelled(session) ? LQ_REFUSED
+                                                               : status;
+}
+
+/* The broker checks the permission before it finds that a queue is missing. */
+static enum lq_status check_readable(struct lq_session *session,
+                                     const struct lq_replaced *item)
+{
+    const struct lq_queue *const queue = item->planned[LQ_TEMPORARY];
+    struct lq_answer answer = {.code = 0};
+    enum lq_status status = LQ_OK;
+
+    if (item->live[LQ_TEMPORARY] || queue->role == LQ_ROLE_RETRY) {
+        return LQ_OK;
+    }
+    status = lq_consumer_start(session->consumer, queue->name, 1, &answer);
+    if (answer.code == ACCESS_REFUSED) {
+        (void)lq_session_refuse(
+            session, "queue '%s': the user needs permission to read it",
+            queue->name);
+    }
+    return status == LQ_OK ? lq_consumer_let_go(session->consumer, &answer)
+                           : status;
+}
+
+static enum lq_status check_permissions(struct lq_session *session,
+                                        const struct lq_migration *migration)
+{
+    struct lq_replaced *const *const items = migration->replaced.items;
+    struct lq_array requests;
+    enum lq_status status = LQ_OK;
+
+    lq_array_init(&requests, sizeof(struct lq_request));
+    for (size_t i = 0; i < migration->replaced.count && status == LQ_OK; ++i) {
+        add_probes(&requests, items[i], items[i]->planned[LQ_ORIGINAL],
+                   session->diags->arena);
+        add_probes(&requests, items[i], items[i]->planned[LQ_TEMPORARY],
+                   session->diags->arena);
+        status = check_readable(session, items[i]);
+    }
+    return status == LQ_OK ? run_probes(session, &requests) : status;
+}
+
+static enum lq_status refuse_transient(struct lq_session *session,
+                                       const char *queue)
+{
+    return lq_session_refuse(
+        session,
+        "the broker denies transient queues such as '%s': plan durable = true",
+        queue);
+}
+
+enum lq_status lq_preflight_broker(struct lq_session *session,
+                                   const struct lq_migration *migration)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < migration->steps.items.count; ++i) {
+        const struct lq_queue *const queue =
+            lq_step_at(&migration->steps, i)->queue;
+
+        if (queue && !queue->durable &&
+            session->live.permits_transient == LQ_LIVE_NO) {
+            status = refuse_transient(session, queue->name);
+        }
+    }
+    /* even a probe for such a queue may close the connection */
+    if (status != LQ_OK || migration->replaced.count == 0) {
+        return LQ_OK;
+    }
+    status = check_alarms(session);
+    return status == LQ_OK ? check_permissions(session, migration) : status;
+}
+
+static enum lq_status try_transient(struct lq_session *session,
+                                    const struct lq_replaced *item)
+{
+    struct lq_queue probe = *item->planned[LQ_TEMPORARY];
+    const struct lq_request request = {LQ_DECLARE_QUEUE, {.queue = &probe}};
+    struct lq_depth depth = lq_depth_of(probe.name);
+    enum lq_status status = LQ_OK;
+
+    probe.durable = false;
+    status = lq_demand(session,
+                       &(struct lq_demand){.requests = &request, .count = 1});
+    if (status == LQ_LOST && session->control->refused) {
+        return refuse_transient(session, item->planned[LQ_ORIGINAL]->name);
+    }
+    return status == LQ_OK
+               ? lq_delete_queues(session,
+                                  &(struct lq_deletion){.depth = &depth}, 1)
+               : status;
+}
+
+enum lq_status lq_preflight_transient(struct lq_session *session,
+                                      const struct lq_migration *migration)
+{
+    struct lq_replaced *const *const items = migration->replaced.items;
+
+    for (size_t i = 0; i < migration->replaced.count; ++i) {
+        if (session->live.permits_transient == LQ_LIVE_UNKNOWN &&
+            !items[i]->planned[LQ_ORIGINAL]->durable &&
+            !items[i]->live[LQ_TEMPORARY]) {
+            return try_transient(session, items[i]);
+        }
+    }
+    return LQ_OK;
+}
+
+/* The depths of the queues that the user may ask about. */
+struct counts {
+    struct lq_backlog **backlogs;
+    struct lq_depth *depths;
+    size_t count;
+};
+
+/* Whether the counts may still change in the migration's favour. */
+static bool should_read_again(const struct counts *counts, uint64_t elapsed)
+{
+    bool doubtful = false;
+
+    for (size_t i = 0; i < counts->count; ++i) {
+        const struct lq_depth *const depth = &counts->depths[i];
+        const bool is_deleted = counts->backlogs[i]->is_deleted;
+
+        if (is_deleted && depth->consumers > 0) {
+            return elapsed < CONSUMER_MILLIS;
+        }
+        doubtful |= !depth->fresh && depth->consumers == 0 &&
+                    depth->total.value > depth->ready;
+        doubtful |= is_deleted && depth->unacked.value > 0 &&
+                    (!depth->classic || elapsed < CONSUMER_MILLIS);
+    }
+    return doubtful && elapsed < LQ_DEPTH_TIMEOUT_MILLIS;
+}
+
+static void take_depth(struct lq_session *session, struct lq_backlog *backlog,
+                       const struct lq_depth *depth)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_live_queue *const queue = backlog->queue;
+    const uint64_t messages = depth->total.value;
+
+    /* the statistics are older: only their average size still holds */
+    if (queue->messages != messages) {
+        queue->bytes =
+            queue->messages ? queue->bytes / queue->messages * messages : 0;
+    }
+    queue->messages = messages;
+    queue->consumers = depth->consumers;
+    backlog->held = depth->held.value;
+    if (backlog->is_deleted && depth->consumers > 0) {
+        (void)lq_session_refuse(
+            session, "queue '%s' has %s: stop them until everything is done",
+            queue->name, lq_counted(arena, depth->consumers, "consumer"));
+    } else if (backlog->is_deleted && depth->fresh &&
+               depth->unacked.value > 0) {
+        (void)lq_session_refuse(
+            session, "queue '%s' has %s: stop the client that got them",
+            queue->name,
+            lq_counted(arena, depth->unacked.value, "unacknowledged message"));
+    }
+}
+
+enum lq_status lq_preflight_count(struct lq_session *session,
+                                  const struct lq_flows *flows)
+{
+    struct lq_backlog *const *const all = flows->backlogs.items;
+    const uint64_t began = lq_now_millis();
+    struct counts counts = {lq_alloc_array(flows->arena, flows->backlogs.count,
+                                           sizeof(struct lq_backlog *)),
+                            lq_alloc_array(flows->arena, flows->backlogs.count,
+                                           sizeof(struct lq_depth)),
+                            0};
+    enum lq_status status = LQ_OK;
+
+    if (!counts.backlogs || !counts.depths) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < flows->backlogs.count; ++i) {
+        if (all[i]->is_own && all[i]->queue->exclusive != LQ_LIVE_YES) {
+            counts.backlogs[counts.count] = all[i];
+            counts.depths[counts.count++] = lq_depth_of(all[i]->queue->name);
+        }
+    }
+    status = lq_depth_read(session, counts.depths, counts.count);
+    while (status == LQ_OK &&
+           should_read_again(&counts, lq_now_millis() - began)) {
+        status = lq_session_sleep(session, POLL_MILLIS);
+        if (status == LQ_OK) {
+            status = lq_depth_read(session, counts.depths, counts.count);
+        }
+    }
+    for (size_t i = 0; i < counts.count && status == LQ_OK; ++i) {
+        take_depth(session, counts.backlogs[i], &counts.depths[i]);
+    }
+    return unless_refused(session, status);
+}
+
+static bool should_inspect(const struct lq_backlog *backlog)
+{
+    const struct lq_live_queue *const queue = backlog->queue;
+
+    return (backlog->is_moved || (backlog->needs_size && backlog->is_own)) &&
+           queue->auto_delete == LQ_LIVE_NO && queue->messages > 0 &&
+           queue->messages <= MAX_INSPECTED_MESSAGES &&
+           queue->bytes <= MAX_INSPECTED_BYTES;
+}
+
+static enum lq_status inspect(struct lq_session *session,
+                              struct lq_backlog *backlog)
+{
+    struct lq_live_queue *const queue = backlog->queue;
+    struct lq_inspection found;
+    const enum lq_status status =
+        lq_inspect_queue(session, queue->name, &found);
+
+    if (status != LQ_OK || found.messages == 0) {
+        return status;
+    }
+    /* held messages cannot be read, and count as average ones */
+    queue->bytes = found.body_bytes * queue->messages / found.messages;
+    backlog->property_bytes =
+        found.property_bytes * queue->messages / found.messages;
+    return backlog->is_moved ? lq_inspection_check(session, queue->name, &found)
+                             : LQ_OK;
+}
+
+enum lq_status lq_preflight_messages(struct lq_session *session,
+                                     const struct lq_flows *flows)
+{
+    struct lq_backlog *const *const backlogs = flows->backlogs.items;
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < flows->backlogs.count && status == LQ_OK; ++i) {
+        if (should_inspect(backlogs[i])) {
+            status = unless_refused(session, inspect(session, backlogs[i]));
+        }
+    }
+    return status;
 }
 
 enum lq_status lq_letters_lock(struct lq_session *session, const char *queue,
                                const char *holder)
 {
-    const char *const name =
-        lq_name_join(session->diags->arena, LQ_LOCK_PREFIX, queue);
-    struct lq_answer answer;
-    const enum lq_status status =
-        lq_consumer_lock(session->consumer, name, holder, &answer);
-
-    if (status != LQ_OK || answer.kind == LQ_DONE) {
-        return status;
-    }
-    (void)lq_session_refuse(
-        session,
-        answer.code == LOCKED
-            ? "somebody else is working on queue '%s': they hold the lock '%s' "
-              "until they disconnect"
-            : "cannot work on queue '%s' alone: the broker refuses the lock "
-              "'%s'",
-        shown(session, queue), shown(session, name));
-    return LQ_OK;
-}
-
-enum lq_status lq_renewal_lock(struct lq_session *session,
-                               const struct lq_renewal *renewal,
-                               const char *holder)
-{
-    struct lq_replaced *const *const items = renewal->replaced.items;
-    enum lq_status status = LQ_OK;
-    struct lq_map locked;
-
-    lq_map_init(&locked, session->diags->arena);
-    for (size_t i = 0; i < renewal->replaced.count && status == LQ_OK; ++i) {
-        const char *const queue =
-            items[i]->planned[LQ_ITSELF]->logical->dead_letter_queue;
-
-        if (!lq_map_get(&locked, queue)) {
-            (void)lq_map_keep(&locked, queue, items[i]);
-            status = lq_letters_lock(session, queue, holder);
-        }
-    }
-    return status;
+    return unless_refused(session, lq_session_lock(session, queue, holder));
 }

@@ -1,33 +1,40 @@
-/* What only the broker itself can say before anything is changed. */
+/*
+ * What only the broker can tell before a migration. Each problem is an error in
+ * the session, and the functions still return LQ_OK, so that one run finds all.
+ */
 #ifndef LQ_MIGRATE_PREFLIGHT_H
 #define LQ_MIGRATE_PREFLIGHT_H
 
-#include "migrate/renew.h"
+#include "migrate/capacity.h"
 #include "transfer/depth.h"
 
-/*
- * Asks about the queues that are replaced, and adds an error to the session for
- * each that has consumers, each right that is missing, and an alarm that keeps
- * the broker from taking messages. It changes nothing. LQ_OK, even if there
- * are errors; LQ_REFUSED when the hooks say stop; LQ_LOST; LQ_NOMEM.
+/* Checks alarms, permissions, and that the broker permits the queues. */
+enum lq_status
+lq_preflight_broker(struct lq_session *session,
+                    const struct lq_migration *migration) LQ_CHECK;
+
+/* Updates the backlogs, and checks for consumers and unacknowledged messages.
  */
-enum lq_status lq_renewal_ask(struct lq_session *session,
-                              const struct lq_renewal *renewal) LQ_CHECK;
+enum lq_status lq_preflight_count(struct lq_session *session,
+                                  const struct lq_flows *flows) LQ_CHECK;
 
 /*
- * Takes the lock of a dead-letter queue; `holder` tells others who has it. The
- * same, and an error if somebody else has it.
+ * Reads and requeues messages, where that is harmless, to learn their size and
+ * whether they can be published again. No replaced queue may be auto-delete.
  */
+enum lq_status lq_preflight_messages(struct lq_session *session,
+                                     const struct lq_flows *flows) LQ_CHECK;
+
+/*
+ * Declares and deletes a transient queue, if one is to replace a queue and the
+ * broker does not say whether it permits them. LQ_REFUSED if it does not.
+ */
+enum lq_status
+lq_preflight_transient(struct lq_session *session,
+                       const struct lq_migration *migration) LQ_CHECK;
+
+/* Takes the lock of a dead-letter queue; `holder` tells others who has it. */
 enum lq_status lq_letters_lock(struct lq_session *session, const char *queue,
-                               const char *holder) LQ_CHECK;
-
-/*
- * Takes the lock of each entry whose queues are replaced, so that nobody works
- * on its dead letters; `holder` tells others who has it. The same, and an error
- * for each that somebody else has.
- */
-enum lq_status lq_renewal_lock(struct lq_session *session,
-                               const struct lq_renewal *renewal,
                                const char *holder) LQ_CHECK;
 
 #endif

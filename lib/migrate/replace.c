@@ -1,251 +1,223 @@
 #include "migrate/replace.h"
 
 #include "base/text.h"
-#include "model/names.h"
+#include "migrate/limits.h"
 
 #include <string.h>
 
-#define TTL "x-message-ttl"
+/* No move is faster, in messages a millisecond. */
+#define MAX_MOVE_RATE 20
 
-/* A mover is no faster than this. */
-#define MOST_PER_MILLI 20
+/* Buckets that are rebound at once; more would be bound twice for longer. */
+#define BUCKETS_PER_SWITCH 16
 
-/*
- * Whether a stand-in needs an argument of its queue. One for a bucket delays
- * messages as long, and one for another queue keeps them: only those that have
- * an expiration of their own leave it, for where they would go otherwise. If a
- * policy bounds it, it refuses messages rather than drop them.
- */
-static bool is_needed(const struct lq_queue *queue, const char *key)
-{
-    return lq_str_equal(key, "x-queue-type") ||
-           lq_str_equal(key, "x-overflow") ||
-           lq_str_equal(key, "x-dead-letter-exchange") ||
-           lq_str_equal(key, "x-dead-letter-routing-key") ||
-           (lq_str_equal(key, TTL) && queue->role == LQ_ROLE_RETRY);
-}
-
-const struct lq_queue *lq_stand_in(const struct lq_queue *queue,
-                                   struct lq_arena *arena)
-{
-    struct lq_queue *const made = lq_alloc(arena, sizeof(*made));
-    struct lq_argument *const arguments =
-        lq_alloc_array(arena, queue->argument_count, sizeof(*arguments));
-    size_t count = 0;
-
-    if (!made || !arguments) {
-        return NULL;
-    }
-    for (size_t i = 0; i < queue->argument_count; ++i) {
-        if (is_needed(queue, queue->arguments[i].key)) {
-            arguments[count++] = queue->arguments[i];
-        }
-    }
-    *made = (struct lq_queue){
-        .name = lq_name_join(arena, queue->name, LQ_TEMPORARY_SUFFIX),
-        .role = queue->role,
-        .durable = true,
-        .arguments = arguments,
-        .argument_count = count,
-        .logical = queue->logical};
-    return made;
-}
-
-/* Queues whose steps are done together. */
+/* Queues whose messages go from one holder to the other. */
 struct group {
     struct lq_replaced *const *items;
     size_t count;
+    enum lq_holder from;
     struct lq_arena *arena;
     struct lq_steps *steps;
 };
 
-static void add(const struct group *group, const struct lq_step *step)
+static enum lq_holder other(enum lq_holder holder)
 {
-    struct lq_step *const place =
-        lq_array_push(&group->steps->items, group->arena);
+    return holder == LQ_ORIGINAL ? LQ_TEMPORARY : LQ_ORIGINAL;
+}
 
-    if (place) {
-        *place = *step;
+static struct group slice(struct group group, size_t first, size_t count)
+{
+    const size_t left = group.count - first;
+
+    group.items += first;
+    group.count = count < left ? count : left;
+    return group;
+}
+
+/* Calls `add_steps` for each queue whose `from` holder is to be deleted. */
+static void for_each(const struct group *group,
+                     void (*add_steps)(const struct group *group,
+                                       struct lq_replaced *item))
+{
+    for (size_t i = 0; i < group->count; ++i) {
+        if (group->from == LQ_TEMPORARY || group->items[i]->why) {
+            add_steps(group, group->items[i]);
+        }
     }
 }
 
-static enum lq_holder other(enum lq_holder holder)
-{
-    return holder == LQ_ITSELF ? LQ_STAND_IN : LQ_ITSELF;
-}
-
-static struct lq_step about(const struct lq_replaced *item,
-                            enum lq_holder holder, enum lq_step_kind kind)
+static struct lq_step step_of(const struct lq_replaced *item,
+                              enum lq_holder holder, enum lq_step_kind kind)
 {
     const struct lq_queue *const queue = item->planned[holder];
 
     return (struct lq_step){.kind = kind,
                             .name = queue->name,
+                            .partner = item->planned[other(holder)]->name,
                             .logical = queue->logical,
                             .role = queue->role};
 }
 
-static void declare(const struct group *group, const struct lq_replaced *item,
-                    enum lq_holder holder)
+static void declare_target(const struct group *group, struct lq_replaced *item)
 {
-    struct lq_step step = about(item, holder, LQ_STEP_DECLARE_QUEUE);
+    const enum lq_holder to = other(group->from);
+    struct lq_step step = step_of(item, to, LQ_STEP_DECLARE_QUEUE);
 
-    step.queue = item->planned[holder];
-    if (holder == LQ_STAND_IN) {
-        const char *const name = item->planned[LQ_ITSELF]->name;
-
+    if (item->live[to] && !(to == LQ_ORIGINAL && item->why)) {
+        return;
+    }
+    step.queue = item->planned[to];
+    if (to == LQ_TEMPORARY) {
         step.why = lq_format(
             group->arena, "queue '%s' cannot change in place: %s",
-            lq_printable(group->arena, name, strlen(name)), item->why);
+            lq_printable(group->arena, step.partner, strlen(step.partner)),
+            item->why);
     }
-    add(group, &step);
+    lq_steps_add(group->steps, &step, group->arena);
 }
 
-/* Moves what one queue holds to the other. */
-static void move(const struct group *group, struct lq_replaced *item,
-                 enum lq_holder from, bool overlaps)
+static void set_bound(const struct group *group, struct lq_replaced *item,
+                      enum lq_holder holder, bool bound)
 {
-    struct lq_step step = about(item, from, LQ_STEP_MOVE);
+    struct lq_inbound *const routes = item->routes.items;
+    struct lq_step step =
+        step_of(item, holder, bound ? LQ_STEP_BIND : LQ_STEP_UNBIND);
 
-    step.to = item->planned[other(from)]->name;
-    step.messages = item->messages[from];
-    step.least_millis = step.messages / MOST_PER_MILLI;
-    step.overlaps = overlaps;
-    item->messages[other(from)] += item->messages[from];
-    item->messages[from] = 0;
-    add(group, &step);
-}
+    for (size_t i = 0; i < item->routes.count; ++i) {
+        struct lq_binding *const binding =
+            routes[i].bound[holder] != bound
+                ? lq_alloc(group->arena, sizeof(*binding))
+                : NULL;
 
-static void bind(const struct group *group, const struct lq_way *way,
-                 struct lq_step step)
-{
-    struct lq_binding *const binding = lq_alloc(group->arena, sizeof(*binding));
-
-    if (binding) {
-        *binding = (struct lq_binding){.source = way->source,
-                                       .destination = step.name,
-                                       .routing_key = way->routing_key,
-                                       .role = step.role,
-                                       .logical = step.logical};
-        step.binding = binding;
-        add(group, &step);
+        if (binding) {
+            *binding = (struct lq_binding){routes[i].source, step.name,
+                                           routes[i].routing_key, step.role,
+                                           step.logical};
+            step.binding = binding;
+            routes[i].bound[holder] = bound;
+            lq_steps_add(group->steps, &step, group->arena);
+        }
     }
 }
 
-/* Leads messages to the other queue, one key after the other. */
-static void reroute(const struct group *group, const struct lq_replaced *item,
-                    enum lq_holder from)
+static void bind_target(const struct group *group, struct lq_replaced *item)
 {
+    set_bound(group, item, other(group->from), true);
+}
+
+static void unbind_source(const struct group *group, struct lq_replaced *item)
+{
+    set_bound(group, item, group->from, false);
+}
+
+static void move_backlog(const struct group *group, struct lq_replaced *item)
+{
+    const enum lq_holder from = group->from;
     const enum lq_holder to = other(from);
-    struct lq_way *const ways = item->ways.items;
+    const struct lq_inbound *const routes = item->routes.items;
+    struct lq_step step = step_of(item, from, LQ_STEP_MOVE);
 
-    for (size_t i = 0; i < item->ways.count; ++i) {
-        if (!ways[i].bound[to]) {
-            bind(group, &ways[i], about(item, to, LQ_STEP_BIND));
-        }
-        if (ways[i].bound[from]) {
-            bind(group, &ways[i], about(item, from, LQ_STEP_UNBIND));
-        }
-        ways[i].bound[to] = true;
-        ways[i].bound[from] = false;
+    step.to = step.partner;
+    step.messages = item->messages[from];
+    step.least_millis = step.messages / MAX_MOVE_RATE;
+    step.reorders = item->reverted;
+    for (size_t i = 0; i < item->routes.count; ++i) {
+        step.is_fed |= routes[i].bound[from];
+        step.reorders |= routes[i].bound[to];
+        step.both_bound |= routes[i].bound[from] && routes[i].bound[to];
     }
+    item->messages[to] += item->messages[from];
+    item->messages[from] = 0;
+    lq_steps_add(group->steps, &step, group->arena);
 }
 
-/* The delay of a bucket; 0: it has none, or is not there yet. */
-static uint64_t delay_of(const struct lq_live_queue *bucket)
+/* The backlog moves before the routes, so that nothing overtakes it. */
+static void move_and_switch(const struct group *group, struct lq_replaced *item)
 {
-    const struct lq_live_argument *const ttl =
-        bucket ? lq_live_argument(&bucket->arguments, TTL) : NULL;
+    struct lq_step rest = step_of(item, group->from, LQ_STEP_MOVE);
 
-    return ttl && ttl->type == LQ_LIVE_INTEGER ? (uint64_t)ttl->number : 0;
+    move_backlog(group, item);
+    bind_target(group, item);
+    unbind_source(group, item);
+    rest.to = rest.partner;
+    rest.overlaps = true;
+    lq_steps_add(group->steps, &rest, group->arena);
 }
 
-/* Waits until a bucket has returned what it holds. */
-static void drain(const struct group *group, struct lq_replaced *item,
-                  enum lq_holder holder)
+static struct lq_queue_limits limits_of_source(const struct group *group,
+                                               const struct lq_replaced *item)
 {
-    struct lq_step step = about(item, holder, LQ_STEP_DRAIN);
+    const struct lq_live_queue *const live = item->live[group->from];
 
-    step.messages = item->messages[holder];
-    step.least_millis = step.messages > 0 ? delay_of(item->live[holder]) : 0;
-    item->messages[holder] = 0;
-    add(group, &step);
+    return live ? lq_limits_of_live(live, NULL, group->arena)
+                : lq_limits_of_planned(item->planned[group->from], NULL,
+                                       group->arena);
 }
 
-static void drop(const struct group *group, const struct lq_replaced *item,
-                 enum lq_holder holder)
+static void drain_source(const struct group *group, struct lq_replaced *item)
 {
-    const struct lq_live_queue *const live = item->live[holder];
-    struct lq_step step = about(item, holder, LQ_STEP_DELETE_QUEUE);
+    const uint64_t ttl = limits_of_source(group, item).ttl_millis;
+    struct lq_step step = step_of(item, group->from, LQ_STEP_DRAIN);
 
-    step.type = step.logical->entry->queue_type;
-    if (live && live->type) {
-        step.type = lq_str_equal(live->type, "quorum") ? LQ_QUORUM : LQ_CLASSIC;
+    step.messages = item->messages[group->from];
+    step.delay_millis = ttl == LQ_UNLIMITED ? 0 : ttl;
+    step.least_millis = step.messages > 0 ? step.delay_millis : 0;
+    item->messages[group->from] = 0;
+    lq_steps_add(group->steps, &step, group->arena);
+}
+
+static void delete_source(const struct group *group, struct lq_replaced *item)
+{
+    struct lq_step step = step_of(item, group->from, LQ_STEP_DELETE_QUEUE);
+
+    step.type = limits_of_source(group, item).quorum ? LQ_QUORUM : LQ_CLASSIC;
+    if (group->from == LQ_ORIGINAL) {
+        step.replacement = item->planned[LQ_ORIGINAL];
     }
-    add(group, &step);
+    lq_steps_add(group->steps, &step, group->arena);
 }
 
-/* Whether one of the two has to make room for the other. */
-static bool leaves(const struct lq_replaced *item, enum lq_holder from)
+static void empty_by_moving(const struct group *group)
 {
-    return from == LQ_STAND_IN || item->why;
+    for_each(group, move_and_switch);
 }
 
-/*
- * Leads messages from one of each two to the other, with those that it holds
- * and those that reach it meanwhile. Buckets return theirs, all at once.
- */
-static void lead(const struct group *group, enum lq_holder from)
+/* Moving a retry would restart its delay, so buckets empty themselves. */
+static void empty_by_expiry(const struct group *group)
 {
-    struct lq_replaced *const *const items = group->items;
+    for (size_t i = 0; i < group->count; i += BUCKETS_PER_SWITCH) {
+        const struct group some = slice(*group, i, BUCKETS_PER_SWITCH);
 
-    for (size_t i = 0; i < group->count; ++i) {
-        const bool moves = items[i]->planned[from]->role != LQ_ROLE_RETRY;
-
-        if (leaves(items[i], from)) {
-            if (moves) {
-                move(group, items[i], from, false);
-            }
-            reroute(group, items[i], from);
-            if (moves) {
-                move(group, items[i], from, true);
-            }
-        }
+        for_each(&some, bind_target);
+        for_each(&some, unbind_source);
     }
-    for (size_t i = 0; i < group->count; ++i) {
-        if (leaves(items[i], from) &&
-            items[i]->planned[from]->role == LQ_ROLE_RETRY) {
-            drain(group, items[i], from);
-        }
-    }
+    for_each(group, drain_source);
 }
 
-/* Empties and deletes one of each two, once messages go to the other. */
-static void swap(const struct group *group, enum lq_holder from)
+/* Leaves the queues as planned, and their temporary queues empty. */
+static void replace_group(struct group group,
+                          void (*empty)(const struct group *group))
 {
-    lead(group, from);
-    for (size_t i = 0; i < group->count; ++i) {
-        if (leaves(group->items[i], from)) {
-            drop(group, group->items[i], from);
-        }
-    }
+    group.from = LQ_ORIGINAL;
+    for_each(&group, declare_target);
+    empty(&group);
+    for_each(&group, delete_source);
+    group.from = LQ_TEMPORARY;
+    for_each(&group, declare_target);
+    empty(&group);
 }
 
 void lq_replace(struct lq_replaced *const *items, size_t count,
                 struct lq_arena *arena, struct lq_steps *steps)
 {
-    const struct group group = {items, count, arena, steps};
+    const struct group all = {items, count, LQ_TEMPORARY, arena, steps};
+    size_t first_bucket = 0;
 
-    for (size_t i = 0; i < count; ++i) {
-        if (items[i]->why && !items[i]->live[LQ_STAND_IN]) {
-            declare(&group, items[i], LQ_STAND_IN);
-        }
+    while (first_bucket < count &&
+           items[first_bucket]->planned[LQ_ORIGINAL]->role != LQ_ROLE_RETRY) {
+        ++first_bucket;
     }
-    swap(&group, LQ_ITSELF);
-    for (size_t i = 0; i < count; ++i) {
-        if (items[i]->why || !items[i]->live[LQ_ITSELF]) {
-            declare(&group, items[i], LQ_ITSELF);
-        }
-    }
-    swap(&group, LQ_STAND_IN);
+    replace_group(slice(all, 0, first_bucket), empty_by_moving);
+    replace_group(slice(all, first_bucket, count), empty_by_expiry);
+    for_each(&all, delete_source);
 }

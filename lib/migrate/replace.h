@@ -1,45 +1,41 @@
-/* Replaces queues that cannot change in place. */
+/* The order of the steps that replace queues. */
 #ifndef LQ_MIGRATE_REPLACE_H
 #define LQ_MIGRATE_REPLACE_H
 
 #include "live/live.h"
 #include "migrate/step.h"
 
-/* Which of the two queues holds the messages. */
-enum lq_holder { LQ_ITSELF, LQ_STAND_IN, LQ_HOLDER_COUNT };
+/* The queue with the planned name, or its temporary queue. */
+enum lq_holder { LQ_ORIGINAL, LQ_TEMPORARY, LQ_HOLDER_COUNT };
 
-/* An exchange and key by which messages reach them. */
-struct lq_way {
+/* An exchange and key that must always lead to one of the two. */
+struct lq_inbound {
     const char *source;
     const char *routing_key;
-    bool bound[LQ_HOLDER_COUNT];
+    bool bound[LQ_HOLDER_COUNT]; /* after the steps so far */
 };
 
-/*
- * A queue that is replaced. Another one stands in for it meanwhile, which an
- * earlier run may have left.
- */
+/* A queue that is replaced, or whose replacement an earlier run began. */
 struct lq_replaced {
     const struct lq_queue *planned[LQ_HOLDER_COUNT];
     const struct lq_live_queue *live[LQ_HOLDER_COUNT]; /* NULL: missing */
-    const char *why; /* "x-max-length is 1 there, plan says 2"; NULL: it is as
-                        planned or missing, and only its stand-in has to go */
-    struct lq_array ways;               /* struct lq_way */
+    /*
+     * "x-max-length is 1 there, plan says 2". NULL: the queue stays or is
+     * missing, and only its temporary queue is deleted.
+     */
+    const char *why;
+    bool reverted;                      /* differs, but stays: a rollback */
+    struct lq_array routes;             /* struct lq_inbound */
     uint64_t messages[LQ_HOLDER_COUNT]; /* after the steps so far */
 };
 
-/* The queue that stands in for a planned one; NULL: out of memory. */
-const struct lq_queue *lq_stand_in(const struct lq_queue *queue,
-                                   struct lq_arena *arena);
-
 /*
- * Adds the steps that replace some queues together. Messages move to the
- * stand-ins, queue by queue, or drain from buckets, all at once, and then the
- * same way back. The next queue is bound before the last one is unbound, so
- * that none gets lost.
+ * Adds the steps that replace the queues together, so that they share each
+ * wait. `items` has the dead-letter queues, then the main queues, then the
+ * buckets: a target gets its new limits before its sources are waited for.
  *
- * What is there tells how far an earlier run came: a queue that differs still
- * has to go, one that is missing went, and one that is right has come back.
+ * What is live tells how far an earlier run came: a queue that differs is still
+ * to be deleted, and one that is as planned only needs its messages back.
  */
 void lq_replace(struct lq_replaced *const *items, size_t count,
                 struct lq_arena *arena, struct lq_steps *steps);

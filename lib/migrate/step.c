@@ -1,8 +1,58 @@
 #include "migrate/step.h"
 
 #include "base/text.h"
+#include "migrate/temporary.h"
 
 #include <string.h>
+
+void lq_steps_add(struct lq_steps *steps, const struct lq_step *step,
+                  struct lq_arena *arena)
+{
+    struct lq_step *const place = lq_array_push(&steps->items, arena);
+
+    if (place) {
+        *place = *step;
+    }
+}
+
+const char *lq_binding_id(const char *source, const char *routing_key,
+                          const char *destination, struct lq_arena *arena)
+{
+    return lq_format(arena, "%zu:%s%zu:%s%s", strlen(source), source,
+                     strlen(routing_key), routing_key, destination);
+}
+
+const char *lq_step_precondition(const struct lq_step *step)
+{
+    static const char *const texts[LQ_STEP_KIND_COUNT] = {
+        [LQ_STEP_DECLARE_EXCHANGE] = "the exchange is missing or equivalent",
+        [LQ_STEP_DECLARE_QUEUE] = "the queue is missing or equivalent",
+        [LQ_STEP_BIND] = "the exchange and the queue exist",
+        [LQ_STEP_UNBIND] = "the other queue has the same binding",
+        [LQ_STEP_MOVE] = "the source has no consumer",
+        [LQ_STEP_DRAIN] = "the queue is not bound again",
+        [LQ_STEP_DELETE_QUEUE] =
+            "the queue is empty, with no consumer and no new binding",
+        [LQ_STEP_DELETE_EXCHANGE] = "the exchange has no new binding",
+        [LQ_STEP_SET_POLICY] = "no other policy conflicts"};
+
+    return step->kind == LQ_STEP_UNBIND && !step->partner
+               ? "the plan does not have the binding"
+               : texts[step->kind];
+}
+
+const char *lq_step_rollback(const struct lq_step *step)
+{
+    const bool about_target =
+        step->kind == LQ_STEP_DECLARE_QUEUE || step->kind == LQ_STEP_BIND;
+
+    if (!step->partner) {
+        return "the change stays";
+    }
+    return about_target == lq_is_temporary(step->name) && !step->replacement
+               ? "the old queue gets its bindings and messages back"
+               : "the new queue gets the bindings and messages";
+}
 
 const char *lq_step_code(enum lq_step_kind kind)
 {
@@ -14,7 +64,8 @@ const char *lq_step_code(enum lq_step_kind kind)
         [LQ_STEP_MOVE] = "move",
         [LQ_STEP_DRAIN] = "drain",
         [LQ_STEP_DELETE_QUEUE] = "delete-queue",
-        [LQ_STEP_DELETE_EXCHANGE] = "delete-exchange"};
+        [LQ_STEP_DELETE_EXCHANGE] = "delete-exchange",
+        [LQ_STEP_SET_POLICY] = "set-policy"};
 
     return codes[kind];
 }
@@ -55,6 +106,8 @@ const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena)
         return lq_format(arena, "wait until queue '%s' is empty", name);
     case LQ_STEP_DELETE_QUEUE:
         return lq_format(arena, "delete queue '%s'", name);
+    case LQ_STEP_SET_POLICY:
+        return lq_format(arena, "set policy '%s'", name);
     case LQ_STEP_DELETE_EXCHANGE:
         break;
     }

@@ -15,16 +15,19 @@
 
 enum lq_step_kind {
     LQ_STEP_DECLARE_EXCHANGE,
-    LQ_STEP_DECLARE_QUEUE, /* as planned, or one that stands in for it */
+    LQ_STEP_DECLARE_QUEUE, /* as planned, or a temporary one */
     LQ_STEP_BIND,
     LQ_STEP_UNBIND,
     LQ_STEP_MOVE,         /* its messages to another queue, until it is empty */
     LQ_STEP_DRAIN,        /* waits until a bucket's own TTL has emptied it */
     LQ_STEP_DELETE_QUEUE, /* only when it is empty and has no consumers */
-    LQ_STEP_DELETE_EXCHANGE /* only when nothing is bound to or from it */
+    LQ_STEP_DELETE_EXCHANGE, /* only when nothing is bound to or from it */
+    LQ_STEP_SET_POLICY
 };
 
-#define LQ_STEP_KIND_COUNT (LQ_STEP_DELETE_EXCHANGE + 1)
+#define LQ_STEP_KIND_COUNT (LQ_STEP_SET_POLICY + 1)
+
+struct lq_own_policy;
 
 struct lq_step {
     enum lq_step_kind kind;
@@ -45,6 +48,14 @@ struct lq_step {
      * in the other one too.
      */
     bool overlaps;
+    bool is_fed;     /* a move from a queue that is still bound */
+    bool both_bound; /* a move between queues that were found bound alike */
+    bool reorders;   /* a move to a queue that may hold newer messages */
+    /* the temporary queue of a replaced queue, or the reverse; else NULL */
+    const char *partner;
+    const struct lq_queue *replacement; /* of a deleted queue, or NULL */
+    const struct lq_own_policy *policy; /* to be set, else NULL */
+    uint64_t delay_millis;              /* of a bucket that drains */
 };
 
 /* In order. Neighbours of one kind may be done together. */
@@ -57,6 +68,20 @@ static inline const struct lq_step *lq_step_at(const struct lq_steps *steps,
 {
     return (const struct lq_step *)steps->items.items + index;
 }
+
+/* Appends a copy; a lack of memory is noted in the arena. */
+void lq_steps_add(struct lq_steps *steps, const struct lq_step *step,
+                  struct lq_arena *arena);
+
+/* A text that identifies a binding, as a key for maps. */
+const char *lq_binding_id(const char *source, const char *routing_key,
+                          const char *destination, struct lq_arena *arena);
+
+/* What must hold just before a step runs; a constant. */
+const char *lq_step_precondition(const struct lq_step *step);
+
+/* What a migration that fails after a step does about it; a constant. */
+const char *lq_step_rollback(const struct lq_step *step);
 
 /* "declare-exchange", "move", ...: for programs to rely on. */
 const char *lq_step_code(enum lq_step_kind kind);

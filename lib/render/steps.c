@@ -2,8 +2,11 @@
 
 #include "base/text.h"
 #include "explain/figure.h"
+#include "migrate/temporary.h"
 #include "model/names.h"
+#include "policy/own_policies.h"
 #include "render/text.h"
+#include "transfer/inspect.h"
 #include "json/write.h"
 
 #include <string.h>
@@ -14,38 +17,41 @@ struct risk {
     bool (*holds)(const struct lq_step *step); /* for the queue of the step */
     const char *text;                          /* to precede the queues */
     const char *command;                       /* that has it; NULL: both */
+    bool announced; /* by a run that nobody has reviewed, too */
 };
-
-static bool is_stand_in(const char *queue)
-{
-    size_t length = 0;
-
-    return lq_name_ends(queue, LQ_TEMPORARY_SUFFIX, &length);
-}
 
 /* The last move of a queue that is replaced. */
 static bool comes_back(const struct lq_step *step)
 {
     return step->kind == LQ_STEP_MOVE && step->overlaps &&
-           is_stand_in(step->name);
+           lq_is_temporary(step->name);
 }
 
-static bool is_consumed(const struct lq_step *step)
+static bool replaces_main(const struct lq_step *step)
 {
-    return comes_back(step) && step->role == LQ_ROLE_MAIN;
+    return step->replacement && step->role == LQ_ROLE_MAIN;
+}
+
+static bool replaces(const struct lq_step *step)
+{
+    return step->replacement != NULL;
+}
+
+static bool moves_out(const struct lq_step *step)
+{
+    return step->kind == LQ_STEP_MOVE && !step->overlaps &&
+           !lq_is_temporary(step->name);
 }
 
 /* The last wait for a bucket that is replaced. */
 static bool retries_again(const struct lq_step *step)
 {
-    return step->kind == LQ_STEP_DRAIN && is_stand_in(step->name);
+    return step->kind == LQ_STEP_DRAIN && lq_is_temporary(step->name);
 }
 
-/* The broker itself sees to it that a classic queue is empty. */
 static bool is_deleted(const struct lq_step *step)
 {
-    return step->kind == LQ_STEP_DELETE_QUEUE && step->type == LQ_QUORUM &&
-           !is_stand_in(step->name);
+    return step->kind == LQ_STEP_DELETE_QUEUE && !lq_is_temporary(step->name);
 }
 
 static bool is_bucket_unbound(const struct lq_step *step)
@@ -54,23 +60,39 @@ static bool is_bucket_unbound(const struct lq_step *step)
 }
 
 static const struct risk risks[] = {
-    {"consumers", is_consumed,
-     "there must be no consumers until everything is done", NULL},
+    {"consumers", replaces_main,
+     "there must be no consumers until everything is done", NULL, false},
     {"former-consumers", is_bucket_unbound,
      "consumers with the former configuration stop at their next retry, so "
      "restart them first",
-     "prune"},
+     "prune", false},
+    {"declarations", replaces,
+     "applications that declare a queue themselves need the new arguments, "
+     "or fail with 406 PRECONDITION_FAILED",
+     NULL, true},
     {"messages-doubled", comes_back,
-     "a message may be there twice if it arrives in one of the moments when "
-     "both a queue and its stand-in are bound",
-     NULL},
+     "a message is duplicated if it arrives while both a queue and its "
+     "temporary queue are bound",
+     NULL, false},
     {"retries-doubled", retries_again,
-     "a retry may happen twice if it is sent in such a moment", NULL},
+     "a retry is duplicated if it arrives while both a bucket and its "
+     "temporary queue are bound",
+     NULL, false},
     {"direct-publish-lost", is_deleted,
-     "a message may be lost if it is published to a queue by name, without an "
-     "exchange, right before the queue is deleted",
-     NULL},
+     "stop publishers that use the default exchange; what they send to a "
+     "queue by name is lost while the queue is deleted",
+     NULL, false},
+    {"transfer-exchange", comes_back,
+     "moved messages are delivered from an exchange '" LQ_ROAD_PREFIX
+     "*', which "
+     "stays; consumers that publish to it need the write permission",
+     NULL, false},
+    {"amqp-1.0-fields", moves_out,
+     "messages that were published over AMQP 1.0 change; " LQ_AMQP10_LOSS, NULL,
+     true},
 };
+
+#define COLUMNS 80
 
 #define RISK_COUNT (sizeof(risks) / sizeof(risks[0]))
 
@@ -137,6 +159,19 @@ static const char *risk_text(const struct risk *risk,
                        : NULL;
 }
 
+void lq_steps_announce(const struct lq_steps_document *about,
+                       const struct lilyq_hooks *hooks, struct lq_arena *arena)
+{
+    for (size_t i = 0; i < RISK_COUNT && hooks->notice; ++i) {
+        const char *const text =
+            risks[i].announced ? risk_text(&risks[i], about, arena) : NULL;
+
+        if (text) {
+            hooks->notice(hooks->data, text);
+        }
+    }
+}
+
 struct steps_printer {
     struct lq_writer writer;
     struct lq_arena *arena;
@@ -151,7 +186,8 @@ static bool is_alike(const struct lq_step *a, const struct lq_step *b)
     const bool binds = (a->kind == LQ_STEP_BIND || a->kind == LQ_STEP_UNBIND) &&
                        (b->kind == LQ_STEP_BIND || b->kind == LQ_STEP_UNBIND);
 
-    return binds || (a->kind == b->kind && a->kind != LQ_STEP_MOVE);
+    return binds ||
+           (a->kind == b->kind && a->kind != LQ_STEP_MOVE && !a->policy);
 }
 
 /* How many steps from this one on are alike. */
@@ -167,35 +203,29 @@ static size_t count_alike(const struct lq_steps *steps, size_t first)
 }
 
 /* " (3 messages, at least 4 s)", or less of it */
-static void write_figures(struct steps_printer *printer, uint64_t messages,
-                          uint64_t millis)
+static const char *figures_text(struct lq_arena *arena, uint64_t messages,
+                                uint64_t millis)
 {
-    struct lq_writer *const writer = &printer->writer;
-
-    if (messages > 0) {
-        lq_write_texts(writer, " (",
-                       lq_counted(printer->arena, messages, "message"), NULL);
-        if (millis > 0) {
-            lq_write_texts(writer, ", at least ",
-                           lq_duration_about(millis).text, NULL);
-        }
-        lq_write_text(writer, ")");
+    if (messages == 0) {
+        return "";
     }
+    return lq_format(arena, " (%s%s)", lq_counted(arena, messages, "message"),
+                     millis > 0 ? lq_format(arena, ", at least %s",
+                                            lq_duration_about(millis).text)
+                                : "");
 }
 
-static void write_alone(struct steps_printer *printer,
-                        const struct lq_step *step)
+static const char *alone_text(const struct lq_step *step,
+                              struct lq_arena *arena)
 {
-    lq_write_text(&printer->writer, lq_step_text(step, printer->arena));
-    write_figures(printer, step->messages, step->least_millis);
-    if (step->why) {
-        lq_write_texts(&printer->writer, "; ", step->why, NULL);
-    }
+    return lq_format(arena, "%s%s%s%s", lq_step_text(step, arena),
+                     figures_text(arena, step->messages, step->least_millis),
+                     step->why ? "; " : "", step->why ? step->why : "");
 }
 
 /* "declare 9 queues, 'a', 'b' and 7 more" */
-static void write_together(struct steps_printer *printer, size_t first,
-                           size_t count)
+static const char *together_text(const struct steps_printer *printer,
+                                 size_t first, size_t count)
 {
     static const char *const verbs[LQ_STEP_KIND_COUNT] = {
         [LQ_STEP_DECLARE_EXCHANGE] = "declare ",
@@ -221,27 +251,31 @@ static void write_together(struct steps_printer *printer, size_t first,
         messages += step->messages;
         millis = step->least_millis > millis ? step->least_millis : millis;
     }
-    lq_write_texts(&printer->writer, verbs[kind],
-                   names_text(&names, exchanges ? "exchange" : "queue"), NULL);
-    if (names.count < count) {
-        lq_write_texts(&printer->writer,
-                       kind == LQ_STEP_BIND ? ", unbind " : ", bind ", NULL);
-        lq_write_number(&printer->writer, count - names.count);
-    }
-    write_figures(printer, messages, millis);
+    return lq_format(printer->arena, "%s%s%s%s", verbs[kind],
+                     names_text(&names, exchanges ? "exchange" : "queue"),
+                     names.count < count
+                         ? lq_format(printer->arena, ", %s %zu",
+                                     kind == LQ_STEP_BIND ? "unbind" : "bind",
+                                     count - names.count)
+                         : "",
+                     figures_text(printer->arena, messages, millis));
 }
 
 /* "     12  " or "    5-8  " */
-static void write_numbers(struct steps_printer *printer, size_t first,
-                          size_t count)
+static const char *numbers_text(struct lq_arena *arena, size_t first,
+                                size_t count)
 {
-    const char *const numbers =
-        count > 1
-            ? lq_format(printer->arena, "%zu-%zu", first + 1, first + count)
-            : lq_format(printer->arena, "%zu", first + 1);
+    return lq_format(arena, "%7s  ",
+                     count > 1
+                         ? lq_format(arena, "%zu-%zu", first + 1, first + count)
+                         : lq_format(arena, "%zu", first + 1));
+}
 
-    lq_write_text(&printer->writer,
-                  lq_format(printer->arena, "%7s  ", numbers));
+static void write_item(struct steps_printer *printer, const char *label,
+                       const char *text)
+{
+    lq_write_text(&printer->writer, label);
+    lq_write_prose(&printer->writer, text, strlen(label), COLUMNS);
 }
 
 static void write_steps(struct steps_printer *printer)
@@ -252,13 +286,10 @@ static void write_steps(struct steps_printer *printer)
     for (size_t i = 0; i < total; i += count) {
         count = count_alike(printer->steps, i);
         count = printer->whole || count < LEAST_TOGETHER ? 1 : count;
-        write_numbers(printer, i, count);
-        if (count > 1) {
-            write_together(printer, i, count);
-        } else {
-            write_alone(printer, lq_step_at(printer->steps, i));
-        }
-        lq_write_text(&printer->writer, "\n");
+        write_item(printer, numbers_text(printer->arena, i, count),
+                   count > 1 ? together_text(printer, i, count)
+                             : alone_text(lq_step_at(printer->steps, i),
+                                          printer->arena));
     }
 }
 
@@ -271,8 +302,8 @@ static void write_risks(struct steps_printer *printer)
             risk_text(&risks[i], printer->about, printer->arena);
 
         if (text) {
-            lq_write_texts(&printer->writer, first ? "\nWhat to know\n" : "",
-                           "  ! ", text, "\n", NULL);
+            lq_write_text(&printer->writer, first ? "\nWhat to know\n" : "");
+            write_item(printer, "  ! ", text);
             first = false;
         }
     }
@@ -340,6 +371,13 @@ static void write_step(struct lq_json *json, const struct lq_step *step,
         lq_json_count(json, "messages", step->messages);
         lq_json_count(json, "least_millis", step->least_millis);
     }
+    if (step->policy) {
+        lq_json_object_begin(json, "policy");
+        lq_json_own_policy(json, step->policy);
+        lq_json_object_end(json);
+    }
+    lq_json_text(json, "precondition", lq_step_precondition(step));
+    lq_json_text(json, "on_failure", lq_step_rollback(step));
     lq_json_object_end(json);
 }
 
@@ -389,6 +427,9 @@ enum lq_status lq_steps_json_render(const struct lq_steps_document *about,
     write_name(&json, "vhost", about->vhost, arena);
     lq_json_text_or_null(&json, "broker_version", about->version);
     write_report(&json, &about->report);
+    if (about->rollback) {
+        lq_json_text(&json, "rollback", about->rollback);
+    }
     lq_json_count(&json, "least_millis", lq_steps_least_millis(steps));
     lq_json_array_begin(&json, "risks");
     for (size_t i = 0; i < RISK_COUNT; ++i) {

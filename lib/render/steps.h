@@ -15,7 +15,13 @@ struct lq_steps_document {
     const char *version; /* of the broker; NULL: not known */
     struct lq_steps steps;
     struct lilyq_steps_report report; /* what became of them */
+    const char *rollback;             /* LILYQ_INFO_ROLLBACK */
 };
+
+/* Gives the `notice` hook the risks that nobody should miss without a dry run.
+ */
+void lq_steps_announce(const struct lq_steps_document *about,
+                       const struct lilyq_hooks *hooks, struct lq_arena *arena);
 
 /*
  * For people: the steps with their numbers, how long they take at least, and

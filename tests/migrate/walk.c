@@ -10,7 +10,7 @@
  * and how many messages were moved and may be doubled. The exit status is the
  * enum lq_status.
  */
-#include "migrate/walk.h"
+#include "migrate/execute.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -70,17 +70,15 @@ static bool read_step(char *text, struct lq_steps *steps,
 static enum lq_status take(struct lq_session *session,
                            const struct lq_steps *steps, uint64_t wait_millis)
 {
-    struct lq_walk walk = {
+    struct lq_execution walk = {
         .session = session, .steps = steps, .wait_millis = wait_millis};
     enum lq_status status = lq_session_open(session);
 
     if (status == LQ_OK) {
-        status = lq_walk(&walk);
+        status = lq_execute(&walk);
     }
-    printf("did %zu of %zu, moved %" PRIu64 ", doubled %" PRIu64
-           ", abandoned %" PRIu64 "\n",
-           walk.done, steps->items.count, walk.moved, walk.doubled,
-           walk.abandoned);
+    printf("did %zu of %zu, moved %" PRIu64 ", duplicates %" PRIu64 "\n",
+           walk.done, steps->items.count, walk.moved, walk.duplicates);
     lq_session_close(session);
     return status;
 }

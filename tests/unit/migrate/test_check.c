@@ -1,5 +1,6 @@
 #include "migrate/check.h"
 
+#include "migrate/capacity.h"
 #include "plan/plan.h"
 
 #include "../policy/policy_fixture.h"
@@ -12,6 +13,8 @@ struct scene {
     const struct lq_topology *plan;
     struct world world;
     struct lq_live live;
+    size_t free_queues;      /* 0: no limit */
+    uint64_t property_bytes; /* of each queue */
 };
 
 static void open_scene(struct scene *scene, struct fixture *fixture)
@@ -36,14 +39,32 @@ static enum lq_status check(struct scene *scene)
 {
     struct fixture *const fixture = scene->fixture;
     const struct lq_matcher matcher = fake_matcher(&fixture->arena);
-    struct lq_renew_case about = {.live = &scene->live};
-    struct lq_renewal renewal;
+    const size_t errors = fixture->diags.error_count;
+    struct lq_policies policies;
+    struct lq_flows flows;
+    struct lq_migration_input about = {.live = &scene->live,
+                                       .policies = &policies,
+                                       .limited = scene->free_queues > 0,
+                                       .free_queues = scene->free_queues};
+    struct lq_migration migration;
 
+    assert_int_equal(
+        lq_policies_init(&policies, &scene->live, &matcher, &fixture->arena),
+        LQ_OK);
     assert_int_equal(
         lq_plan_build(&scene->entries[1], 1, &fixture->diags, &about.plan),
         LQ_OK);
-    assert_int_equal(lq_renew(&about, &fixture->arena, &renewal), LQ_OK);
-    return lq_renewal_check(&about, &renewal, &matcher, &fixture->diags);
+    assert_int_equal(lq_migration_plan(&about, &fixture->arena, &migration),
+                     LQ_OK);
+    assert_int_equal(lq_flows_find(&about, &migration, &fixture->arena, &flows),
+                     LQ_OK);
+    for (size_t i = 0; i < flows.backlogs.count; ++i) {
+        ((struct lq_backlog **)flows.backlogs.items)[i]->property_bytes =
+            scene->property_bytes;
+    }
+    lq_migration_check(&about, &migration, &fixture->diags);
+    lq_capacity_check(&flows, &fixture->diags);
+    return fixture->diags.error_count > errors ? LQ_REFUSED : LQ_OK;
 }
 
 /* Fails unless this alone is in the way. */
@@ -53,7 +74,7 @@ static void assert_refused(struct scene *scene, const char *line)
     assert_one_reported(scene->fixture, line);
 }
 
-static void lets_a_renewal_begin(void **state)
+static void lets_a_migration_begin(void **state)
 {
     struct scene scene;
 
@@ -181,7 +202,7 @@ static void needs_to_see_bindings(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(lets_a_renewal_begin),
+        TEST(lets_a_migration_begin),
         TEST(refuses_to_replace_an_exchange),
         TEST(refuses_to_lose_a_binding),
         TEST(refuses_queues_that_cannot_be_emptied),

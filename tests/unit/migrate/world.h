@@ -202,6 +202,8 @@ static inline void world_do(struct world *world, const struct lq_step *step)
     case LQ_STEP_DELETE_QUEUE:
         world_delete(world, step->name);
         return;
+    case LQ_STEP_SET_POLICY:
+        return;
     case LQ_STEP_DELETE_EXCHANGE:
         world_drop(world, step->name);
         return;

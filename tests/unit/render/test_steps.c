@@ -1,7 +1,7 @@
 #include "render/steps.h"
 
 #include "base/buffer.h"
-#include "migrate/renew.h"
+#include "migrate/plan.h"
 #include "plan/plan.h"
 
 #include "../migrate/world.h"
@@ -14,11 +14,11 @@ static int keep(void *data, const char *bytes, size_t length)
 
 /* The steps from the first entry to the second, with 3 messages a queue. */
 static void derive(struct fixture *fixture, const struct lq_entry *entries,
-                   struct lq_renewal *out)
+                   struct lq_migration *out)
 {
     struct world world = {.arena = &fixture->arena};
     const struct lq_topology *before = NULL;
-    struct lq_renew_case about = {.plan = NULL};
+    struct lq_migration_input about = {.plan = NULL};
     struct lq_live live;
 
     assert_int_equal(lq_plan_build(&entries[0], 1, &fixture->diags, &before),
@@ -31,19 +31,19 @@ static void derive(struct fixture *fixture, const struct lq_entry *entries,
     }
     world_show(&world, &live);
     about.live = &live;
-    assert_int_equal(lq_renew(&about, &fixture->arena, out), LQ_OK);
+    assert_int_equal(lq_migration_plan(&about, &fixture->arena, out), LQ_OK);
 }
 
 enum form { TEXT, WHOLE, JSON };
 
 static const char *render(struct fixture *fixture,
-                          const struct lq_renewal *renewal, enum form form)
+                          const struct lq_migration *migration, enum form form)
 {
     const struct lq_steps_document document = {.command = "migrate",
                                                .source = "http://host:15672",
                                                .vhost = "/",
                                                .version = "3.10.8",
-                                               .steps = renewal->steps};
+                                               .steps = migration->steps};
     struct lq_arena *const arena = &fixture->arena;
     struct lq_buffer buffer;
     const struct lilyq_sink sink = {keep, &buffer};
@@ -71,12 +71,12 @@ static void assert_lines(const char *text, const char *const *lines,
 static void numbers_the_steps_and_tells_what_to_know(void **state)
 {
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
-    struct lq_renewal renewal;
+    struct lq_migration migration;
 
     entries[0].main_max_messages = 7;
-    derive(*state, entries, &renewal);
+    derive(*state, entries, &migration);
     assert_string_equal(
-        render(*state, &renewal, TEXT),
+        render(*state, &migration, TEXT),
         "      1  declare queue 'q.lilyq-migrate'; queue 'q' cannot change in "
         "place: x-max-length is 7 there, plan says 100000\n"
         "      2  move the messages of queue 'q' to queue 'q.lilyq-migrate' (3 "
@@ -109,12 +109,12 @@ static void tells_what_a_quorum_queue_may_lose(void **state)
         "\n  ! a message may be lost if it is published to a queue by name, "
         "without an exchange, right before the queue is deleted: queue 'q'\n";
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
-    struct lq_renewal renewal;
+    struct lq_migration migration;
 
     entries[0].queue_type = entries[1].queue_type = LQ_QUORUM;
     entries[0].main_max_messages = 7;
-    derive(*state, entries, &renewal);
-    assert_lines(render(*state, &renewal, TEXT), &line, 1);
+    derive(*state, entries, &migration);
+    assert_lines(render(*state, &migration, TEXT), &line, 1);
 }
 
 static void joins_neighbours_that_are_alike(void **state)
@@ -131,15 +131,15 @@ static void joins_neighbours_that_are_alike(void **state)
         "queues, 'q.retry.v2.1000ms', 'q.retry.v2.2000ms' and 2 more\n"};
     struct fixture *const fixture = *state;
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
-    struct lq_renewal renewal;
+    struct lq_migration migration;
 
     entries[0].retry_attempts = entries[1].retry_attempts = 4;
     entries[0].retry_bucket_max_messages = 7;
-    derive(fixture, entries, &renewal);
+    derive(fixture, entries, &migration);
     assert_lines(
-        lq_format(&fixture->arena, "\n%s", render(fixture, &renewal, TEXT)),
+        lq_format(&fixture->arena, "\n%s", render(fixture, &migration, TEXT)),
         lines, COUNT(lines));
-    assert_non_null(strstr(render(fixture, &renewal, WHOLE),
+    assert_non_null(strstr(render(fixture, &migration, WHOLE),
                            "     16  wait until queue 'q.retry.v2.8000ms' is "
                            "empty (3 messages, at least 8 s)\n"));
 }
@@ -161,22 +161,23 @@ static void gives_programs_every_detail(void **state)
         ": \"q\", \"x-message-ttl\": 1000}}",
         "{\"code\": \"retries-doubled\", \"text\": \"a retry may"};
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
-    struct lq_renewal renewal;
+    struct lq_migration migration;
 
     entries[0].retry_attempts = entries[1].retry_attempts = 4;
     entries[0].retry_bucket_max_messages = 7;
-    derive(*state, entries, &renewal);
-    assert_lines(render(*state, &renewal, JSON), lines, COUNT(lines));
+    derive(*state, entries, &migration);
+    assert_lines(render(*state, &migration, JSON), lines, COUNT(lines));
 }
 
 /* Compares the steps with a text that was saved earlier. */
 static enum lq_status match(struct fixture *fixture,
-                            const struct lq_renewal *renewal, const char *saved)
+                            const struct lq_migration *migration,
+                            const char *saved)
 {
     const struct lq_steps_document document = {.command = "migrate",
                                                .source = "http://host:15672",
                                                .vhost = "/",
-                                               .steps = renewal->steps};
+                                               .steps = migration->steps};
     const struct lq_json_source source = {"saved.json", saved, strlen(saved)};
 
     return lq_steps_match(&document, &source, &fixture->diags);
@@ -185,14 +186,14 @@ static enum lq_status match(struct fixture *fixture,
 static void accepts_saved_steps_while_they_fit(void **state)
 {
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
-    struct lq_renewal renewal;
+    struct lq_migration migration;
     const char *saved = NULL;
 
     entries[0].main_max_messages = 7;
-    derive(*state, entries, &renewal);
-    saved = render(*state, &renewal, JSON);
-    ((struct lq_step *)renewal.steps.items.items)[1].messages = 99;
-    assert_int_equal(match(*state, &renewal, saved), LQ_OK);
+    derive(*state, entries, &migration);
+    saved = render(*state, &migration, JSON);
+    ((struct lq_step *)migration.steps.items.items)[1].messages = 99;
+    assert_int_equal(match(*state, &migration, saved), LQ_OK);
     assert_reported(*state, NULL, 0);
 }
 
@@ -205,19 +206,19 @@ static void says_which_saved_step_no_longer_fits(void **state)
         "declare queue 'q.lilyq-migrate', and now is to declare exchange "
         "'orders'"};
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
-    struct lq_renewal renewal;
+    struct lq_migration migration;
     struct lq_step *first = NULL;
     const char *saved = NULL;
 
     entries[0].main_max_messages = 7;
-    derive(*state, entries, &renewal);
-    saved = render(*state, &renewal, JSON);
-    --renewal.steps.items.count;
-    assert_int_equal(match(*state, &renewal, saved), LQ_REFUSED);
-    first = renewal.steps.items.items;
+    derive(*state, entries, &migration);
+    saved = render(*state, &migration, JSON);
+    --migration.steps.items.count;
+    assert_int_equal(match(*state, &migration, saved), LQ_REFUSED);
+    first = migration.steps.items.items;
     *first =
         (struct lq_step){.kind = LQ_STEP_DECLARE_EXCHANGE, .name = "orders"};
-    assert_int_equal(match(*state, &renewal, saved), LQ_REFUSED);
+    assert_int_equal(match(*state, &migration, saved), LQ_REFUSED);
     assert_reported(*state, lines, COUNT(lines));
 }
 
@@ -226,8 +227,8 @@ static void refuses_what_is_no_list_of_such_steps(void **state)
     static const char *const lines[] = {
         "saved.json: document must have 'format'",
         "saved.json: command: must be 'migrate', not 'prune'"};
-    const struct lq_renewal nothing = {.steps.items.item_size =
-                                           sizeof(struct lq_step)};
+    const struct lq_migration nothing = {.steps.items.item_size =
+                                             sizeof(struct lq_step)};
 
     assert_int_equal(match(*state, &nothing, "{}"), LQ_INVALID);
     assert_int_equal(match(*state, &nothing,

@@ -1,4 +1,4 @@
-#include "migrate/renew.h"
+#include "migrate/plan.h"
 
 #include "compare/compare.h"
 #include "plan/plan.h"
@@ -13,7 +13,7 @@ struct scene {
     const struct lq_topology *plan;
     struct world world;
     struct lq_live live;
-    struct lq_renewal renewal;
+    struct lq_migration migration;
 };
 
 /* Both entries are alike, with buckets of 1000 and 2000 ms. */
@@ -41,12 +41,13 @@ static void build(struct scene *scene)
 
 static void derive(struct scene *scene)
 {
-    const struct lq_renew_case about = {.plan = scene->plan,
-                                        .live = &scene->live};
+    const struct lq_migration_input about = {.plan = scene->plan,
+                                             .live = &scene->live};
 
     world_show(&scene->world, &scene->live);
-    assert_int_equal(lq_renew(&about, &scene->fixture->arena, &scene->renewal),
-                     LQ_OK);
+    assert_int_equal(
+        lq_migration_plan(&about, &scene->fixture->arena, &scene->migration),
+        LQ_OK);
 }
 
 /* "bind orders q -> q", "move q -> q.lilyq-migrate 3" */
@@ -84,7 +85,7 @@ static const char *line_of(const struct scene *scene,
 static void assert_steps(struct scene *scene, const char *const *lines,
                          size_t count)
 {
-    const struct lq_steps *const steps = &scene->renewal.steps;
+    const struct lq_steps *const steps = &scene->migration.steps;
 
     derive(scene);
     for (size_t i = 0; i < steps->items.count; ++i) {
@@ -101,7 +102,7 @@ static void finds_nothing_to_do_where_all_is_as_planned(void **state)
     open_scene(&scene, *state);
     build(&scene);
     assert_steps(&scene, NULL, 0);
-    assert_int_equal(scene.renewal.replaced.count, 0);
+    assert_int_equal(scene.migration.replaced.count, 0);
 }
 
 static void declares_what_is_missing(void **state)
@@ -144,7 +145,7 @@ static void moves_messages_away_and_back_to_replace_a_queue(void **state)
     build(&scene);
     world_queue(&scene.world, "q")->messages = 3;
     assert_steps(&scene, lines, COUNT(lines));
-    assert_string_equal(lq_step_at(&scene.renewal.steps, 0)->why,
+    assert_string_equal(lq_step_at(&scene.migration.steps, 0)->why,
                         "queue 'q' cannot change in place: x-max-length is 7 "
                         "there, plan says 100000");
 }
@@ -214,8 +215,9 @@ static void replaces_sixteen_queues_at_a_time(void **state)
         lq_plan_build(entries, COUNT(entries), &fixture->diags, &scene.plan),
         LQ_OK);
     derive(&scene);
-    for (size_t i = 0; i < scene.renewal.steps.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&scene.renewal.steps, i);
+    for (size_t i = 0; i < scene.migration.steps.items.count; ++i) {
+        const struct lq_step *const step =
+            lq_step_at(&scene.migration.steps, i);
 
         if (strstr(step->name, LQ_TEMPORARY_SUFFIX)) {
             declared += step->kind == LQ_STEP_DECLARE_QUEUE;
@@ -293,15 +295,15 @@ stands_in_without_bounds_but_with_the_delay_of_a_bucket(void **state)
     build(&scene);
     derive(&scene);
     assert_string_equal(
-        arguments_of(&scene, lq_step_at(&scene.renewal.steps, 0)->queue),
+        arguments_of(&scene, lq_step_at(&scene.migration.steps, 0)->queue),
         " x-queue-type=quorum x-overflow=reject-publish"
         " x-dead-letter-exchange=orders.dlx.v2"
         " x-dead-letter-routing-key=q");
-    assert_int_equal(scene.renewal.replaced.count, 4);
+    assert_int_equal(scene.migration.replaced.count, 4);
     assert_string_equal(
         arguments_of(&scene,
-                     ((struct lq_replaced **)scene.renewal.replaced.items)[2]
-                         ->planned[LQ_STAND_IN]),
+                     ((struct lq_replaced **)scene.migration.replaced.items)[2]
+                         ->planned[LQ_TEMPORARY]),
         " x-queue-type=quorum x-overflow=reject-publish"
         " x-dead-letter-exchange=orders"
         " x-dead-letter-routing-key=q x-message-ttl=1000");
@@ -353,7 +355,7 @@ static uint64_t count_messages(const struct world *world)
 /* Does up to `most` steps; returns whether that was all. */
 static bool walk(struct scene *scene, const struct world *before, size_t most)
 {
-    const struct lq_steps *const steps = &scene->renewal.steps;
+    const struct lq_steps *const steps = &scene->migration.steps;
 
     derive(scene);
     for (size_t i = 0; i < steps->items.count && i < most; ++i) {
@@ -451,8 +453,8 @@ static void tells_of_bindings_that_would_be_lost(void **state)
     build(&scene);
     scene.world.bindings[scene.world.binding_count++] = topic;
     derive(&scene);
-    assert_int_equal(scene.renewal.others.count, 1);
-    other = ((const struct lq_live_binding **)scene.renewal.others.items)[0];
+    assert_int_equal(scene.migration.others.count, 1);
+    other = ((const struct lq_live_binding **)scene.migration.others.items)[0];
     assert_string_equal(other->source, "events");
 }
 
@@ -475,9 +477,10 @@ static void does_without_the_ways_of_a_move_that_was_killed(void **state)
         scene.world.bindings[scene.world.binding_count++] = roads[i];
     }
     derive(&scene);
-    assert_int_equal(scene.renewal.others.count, 0);
-    for (size_t i = 0; i < scene.renewal.steps.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&scene.renewal.steps, i);
+    assert_int_equal(scene.migration.others.count, 0);
+    for (size_t i = 0; i < scene.migration.steps.items.count; ++i) {
+        const struct lq_step *const step =
+            lq_step_at(&scene.migration.steps, i);
 
         assert_false(step->binding && lq_name_is_road(step->binding->source));
     }
@@ -494,7 +497,7 @@ static void leaves_bindings_of_queues_that_stay_alone(void **state)
     build(&scene);
     scene.world.bindings[scene.world.binding_count++] = topic;
     derive(&scene);
-    assert_int_equal(scene.renewal.others.count, 0);
+    assert_int_equal(scene.migration.others.count, 0);
 }
 
 static void leaves_alone_what_is_not_chosen(void **state)
@@ -507,12 +510,13 @@ static void leaves_alone_what_is_not_chosen(void **state)
     scene.before.main_max_messages = 7;
     build(&scene);
     world_show(&scene.world, &scene.live);
-    assert_int_equal(lq_renew(&(struct lq_renew_case){.plan = scene.plan,
-                                                      .chosen = none,
-                                                      .live = &scene.live},
-                              &scene.fixture->arena, &scene.renewal),
-                     LQ_OK);
-    assert_int_equal(scene.renewal.steps.items.count, 0);
+    assert_int_equal(
+        lq_migration_plan(&(struct lq_migration_input){.plan = scene.plan,
+                                                       .chosen = none,
+                                                       .live = &scene.live},
+                          &scene.fixture->arena, &scene.migration),
+        LQ_OK);
+    assert_int_equal(scene.migration.steps.items.count, 0);
 }
 
 static void survives_any_failed_allocation(void **state)
@@ -521,7 +525,7 @@ static void survives_any_failed_allocation(void **state)
     enum lq_status status = LQ_NOMEM;
 
     for (size_t limit = 0; status == LQ_NOMEM; ++limit) {
-        struct lq_renew_case about = {.plan = NULL};
+        struct lq_migration_input about = {.plan = NULL};
         struct lq_arena arena;
         struct scene scene;
 
@@ -534,7 +538,7 @@ static void survives_any_failed_allocation(void **state)
         about.live = &scene.live;
         lq_arena_init(&arena);
         limit_memory(&arena, limit);
-        status = lq_renew(&about, &arena, &scene.renewal);
+        status = lq_migration_plan(&about, &arena, &scene.migration);
         lq_arena_free(&arena);
     }
     assert_int_equal(status, LQ_OK);

@@ -1,0 +1,40 @@
+/* Whether queues can take their messages, and all that will flow in. */
+#ifndef LQ_MIGRATE_CAPACITY_H
+#define LQ_MIGRATE_CAPACITY_H
+
+#include "migrate/plan.h"
+
+/* What a queue holds. The message count is that of `queue`. */
+struct lq_backlog {
+    struct lq_live_queue *queue;
+    bool is_own;     /* of a migrated entry, so that the user may read it */
+    bool is_deleted; /* by the migration */
+    bool is_moved;   /* lilyq publishes its messages again */
+    bool needs_size; /* its bytes count towards a replaced queue */
+    uint64_t held;   /* at-least-once dead letters among the messages */
+    uint64_t property_bytes; /* 0: unknown */
+};
+
+/* The queues that a migration involves, and where their messages end up. */
+struct lq_flows {
+    const struct lq_migration_input *input;
+    struct lq_arena *arena;
+    struct lq_array
+        backlogs; /* struct lq_backlog *, for the caller to update */
+    /* private */
+    struct lq_array targets;
+    struct lq_map backlog_index; /* by queue */
+    struct lq_map replaced;      /* struct lq_replaced by queue */
+    struct lq_map sources;       /* of dead letters, by route */
+};
+
+/* LQ_OK or LQ_NOMEM. */
+enum lq_status lq_flows_find(const struct lq_migration_input *input,
+                             const struct lq_migration *migration,
+                             struct lq_arena *arena,
+                             struct lq_flows *out) LQ_CHECK;
+
+/* Adds an error for each queue that would lack room. */
+void lq_capacity_check(const struct lq_flows *flows, struct lq_diags *diags);
+
+#endif

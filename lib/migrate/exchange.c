@@ -1,0 +1,94 @@
+#include "migrate/exchange.h"
+
+#include "base/sha256.h"
+#include "base/text.h"
+#include "migrate/demand.h"
+#include "model/names.h"
+
+static enum lq_status send_request(struct lq_session *session,
+                                   struct lq_request request)
+{
+    return lq_demand(session,
+                     &(struct lq_demand){.requests = &request, .count = 1});
+}
+
+const char *lq_transfer_exchange_name(const char *queue, struct lq_arena *arena)
+{
+    const struct lq_bytes name = lq_bytes_of(queue);
+    char digest[LQ_SHA256_TEXT];
+
+    /* with the queue's name itself, it could be too long for a consumer */
+    lq_sha256(&name, 1, digest);
+    return lq_format(arena, LQ_ROAD_PREFIX "%.16s", digest);
+}
+
+void lq_transfer_exchange_init(struct lq_transfer_exchange *exchange,
+                               struct lq_session *session, const char *queue)
+{
+    struct lq_arena *const arena = session->diags->arena;
+
+    *exchange = (struct lq_transfer_exchange){
+        .session = session,
+        .queue = queue,
+        .exchange.name = lq_transfer_exchange_name(queue, arena)};
+    lq_map_init(&exchange->keys, arena);
+}
+
+enum lq_status lq_transfer_exchange_bind(struct lq_transfer_exchange *exchange,
+                                         struct lq_bytes routing_key)
+{
+    struct lq_arena *const arena = exchange->session->diags->arena;
+    const struct lq_arena_mark mark = lq_arena_mark(arena);
+    const char *const key =
+        lq_strndup(arena, routing_key.at ? (const char *)routing_key.at : "",
+                   routing_key.length);
+    const struct lq_binding binding = {.source = exchange->exchange.name,
+                                       .destination = exchange->queue,
+                                       .routing_key = key};
+    enum lq_status status = LQ_OK;
+
+    if (lq_map_get(&exchange->keys, key)) {
+        lq_arena_release(arena, &mark);
+        return LQ_OK;
+    }
+    if (exchange->keys.count == 0) {
+        status = send_request(
+            exchange->session,
+            (struct lq_request){LQ_DECLARE_EXCHANGE,
+                                {.exchange = &exchange->exchange}});
+    }
+    (void)lq_map_keep(&exchange->keys, key, exchange);
+    return status == LQ_OK
+               ? send_request(
+                     exchange->session,
+                     (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}})
+               : status;
+}
+
+enum lq_status lq_transfer_exchange_rebind(struct lq_session *session,
+                                           const char *queue)
+{
+    const struct lq_live_binding *at =
+        lq_live_bindings_to(&session->live, queue);
+    struct lq_transfer_exchange exchange;
+    enum lq_status status = LQ_OK;
+
+    lq_transfer_exchange_init(&exchange, session, queue);
+    for (; at && status == LQ_OK; at = at->next) {
+        if (lq_str_equal(at->source, exchange.exchange.name)) {
+            status = lq_transfer_exchange_bind(&exchange,
+                                               lq_bytes_of(at->routing_key));
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_transfer_exchange_delete(struct lq_session *session,
+                                           const char *queue)
+{
+    const struct lq_exchange exchange = {
+        .name = lq_transfer_exchange_name(queue, session->diags->arena)};
+
+    return send_request(session, (struct lq_request){LQ_DELETE_EXCHANGE,
+                                                     {.exchange = &exchange}});
+}

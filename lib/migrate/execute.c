@@ -1,0 +1,327 @@
+#include "migrate/execute.h"
+
+#include "apply/apply.h"
+#include "migrate/demand.h"
+#include "migrate/exchange.h"
+#include "migrate/leader.h"
+#include "migrate/stage.h"
+#include "transfer/delete.h"
+
+/* For a quorum queue to count what it was sent. */
+#define COMMIT_MILLIS 50
+
+/* Queues that are deleted on one reading of the bindings. */
+#define DELETIONS_PER_GUARD 64
+
+static bool has_quorum_queue(const struct lq_stage *stage)
+{
+    for (size_t i = 0; i < stage->count; ++i) {
+        const struct lq_logical *const logical = stage->steps[i].logical;
+
+        if (logical && logical->entry->queue_type == LQ_QUORUM) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `deleted` holds the exchange of a deletion. */
+static struct lq_request request_of(const struct lq_step *step,
+                                    struct lq_exchange *deleted)
+{
+    if (step->binding) {
+        return (struct lq_request){step->kind == LQ_STEP_BIND ? LQ_BIND_QUEUE
+                                                              : LQ_UNBIND_QUEUE,
+                                   {.binding = step->binding}};
+    }
+    if (step->queue) {
+        return (struct lq_request){LQ_DECLARE_QUEUE, {.queue = step->queue}};
+    }
+    if (step->exchange) {
+        return (struct lq_request){LQ_DECLARE_EXCHANGE,
+                                   {.exchange = step->exchange}};
+    }
+    deleted->name = step->name;
+    return (struct lq_request){LQ_DELETE_EXCHANGE, {.exchange = deleted}};
+}
+
+static enum lq_status send_requests(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    struct lq_request *const requests =
+        lq_alloc_array(session->diags->arena, stage->count, sizeof(*requests));
+    struct lq_exchange *const exchanges =
+        lq_alloc_array(session->diags->arena, stage->count, sizeof(*exchanges));
+
+    if (!requests || !exchanges) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < stage->count; ++i) {
+        requests[i] = request_of(&stage->steps[i], &exchanges[i]);
+    }
+    return lq_demand(session,
+                     &(struct lq_demand){.requests = requests,
+                                         .count = stage->count,
+                                         .in_order = stage->steps->kind ==
+                                                     LQ_STEP_DELETE_EXCHANGE,
+                                         .at_rest = true});
+}
+
+/* Nothing leads to a new queue before it would survive a broker crash. */
+static enum lq_status declare_queues(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    enum lq_status status = send_requests(stage);
+
+    if (status == LQ_OK && has_quorum_queue(stage)) {
+        status = lq_leader_settle(session);
+    }
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        status = lq_transfer_exchange_rebind(session, stage->steps[i].name);
+    }
+    return status;
+}
+
+static enum lq_status bind_queues(const struct lq_stage *stage)
+{
+    const enum lq_status status = send_requests(stage);
+
+    for (size_t i = 0; i < stage->count; ++i) {
+        lq_queue_run_of(stage->execution, stage->steps[i].name)->bind_failed |=
+            status != LQ_OK;
+    }
+    return status;
+}
+
+/* What the newly bound buckets have got may have reached the old ones too. */
+static enum lq_status count_duplicate_retries(const struct lq_stage *stage)
+{
+    struct lq_execution *const execution = stage->execution;
+    enum lq_status status =
+        has_quorum_queue(stage)
+            ? lq_session_sleep(execution->session, COMMIT_MILLIS)
+            : LQ_OK;
+
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        struct lq_queue_stats stats = {.ready = 0};
+
+        status = lq_queue_stats_read(execution->session,
+                                     stage->steps[i].partner, &stats);
+        execution->duplicates += stats.ready;
+    }
+    return status;
+}
+
+static enum lq_status unbind_queues(const struct lq_stage *stage)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < stage->count; ++i) {
+        const char *const partner = stage->steps[i].partner;
+
+        if (partner &&
+            lq_queue_run_of(stage->execution, partner)->bind_failed) {
+            return LQ_REFUSED; /* the bind has said why */
+        }
+    }
+    status = send_requests(stage);
+    for (size_t i = 0; i < stage->count; ++i) {
+        lq_observe_again(stage->execution, stage->steps[i].name);
+    }
+    return status == LQ_OK && stage->steps->partner &&
+                   stage->steps->role == LQ_ROLE_RETRY
+               ? count_duplicate_retries(stage)
+               : status;
+}
+
+/* It goes before its queue, by which alone a later run would find it. */
+static enum lq_status delete_transfer_exchange(struct lq_session *session,
+                                               const struct lq_step *step,
+                                               const struct lq_queue_run *run)
+{
+    const bool exists =
+        run->has_exchange ||
+        lq_live_exchange(
+            &session->live,
+            lq_transfer_exchange_name(step->name, session->diags->arena));
+
+    return exists && !step->replacement
+               ? lq_transfer_exchange_delete(session, step->name)
+               : LQ_OK;
+}
+
+/* At most DELETIONS_PER_GUARD queues. */
+static enum lq_status delete_guarded(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    struct lq_deletion deletions[DELETIONS_PER_GUARD];
+    enum lq_status status = lq_guard_bindings(stage);
+
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        const struct lq_step *const step = &stage->steps[i];
+        struct lq_queue_run *const run =
+            lq_queue_run_of(stage->execution, step->name);
+
+        deletions[i] = (struct lq_deletion){.depth = &run->depth,
+                                            .replacement = step->replacement};
+        status = delete_transfer_exchange(session, step, run);
+    }
+    return status == LQ_OK ? lq_delete_queues(session, deletions, stage->count)
+                           : status;
+}
+
+static enum lq_status delete_queues(const struct lq_stage *stage)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        if (stage->steps[i].type == LQ_QUORUM) {
+            status = lq_leader_check(stage->execution->session,
+                                     stage->steps[i].name);
+        }
+    }
+    if (status == LQ_OK) {
+        status = lq_wait_until_empty(stage);
+    }
+    for (size_t i = 0; i < stage->count && status == LQ_OK;
+         i += DELETIONS_PER_GUARD) {
+        const size_t left = stage->count - i;
+
+        status = delete_guarded(&(struct lq_stage){
+            stage->execution, stage->steps + i,
+            left < DELETIONS_PER_GUARD ? left : DELETIONS_PER_GUARD});
+    }
+    return status;
+}
+
+static enum lq_status delete_exchanges(const struct lq_stage *stage)
+{
+    const enum lq_status status = lq_guard_bindings(stage);
+
+    return status == LQ_OK ? send_requests(stage) : status;
+}
+
+static enum lq_status run_stage(const struct lq_stage *stage)
+{
+    switch (stage->steps->kind) {
+    case LQ_STEP_SET_POLICY:
+        return lq_policy_job_set(stage->execution->policies);
+    case LQ_STEP_DECLARE_EXCHANGE:
+        return send_requests(stage);
+    case LQ_STEP_DECLARE_QUEUE:
+        return declare_queues(stage);
+    case LQ_STEP_BIND:
+        return bind_queues(stage);
+    case LQ_STEP_UNBIND:
+        return unbind_queues(stage);
+    case LQ_STEP_MOVE:
+        return lq_move_step(stage->execution, stage->steps);
+    case LQ_STEP_DRAIN:
+        return stage->execution->rollback ? LQ_OK : lq_wait_until_empty(stage);
+    case LQ_STEP_DELETE_QUEUE:
+        return delete_queues(stage);
+    case LQ_STEP_DELETE_EXCHANGE:
+        break;
+    }
+    return delete_exchanges(stage);
+}
+
+/* Whether a step may run at the same time as an earlier one. */
+static bool joins(const struct lq_execution *execution,
+                  const struct lq_step *first, const struct lq_step *step)
+{
+    if (step->kind != first->kind || step->kind == LQ_STEP_MOVE) {
+        return false;
+    }
+    /* a dead-letter target is bound before its source */
+    return !step->binding ||
+           (step->role == first->role && !execution->rollback);
+}
+
+static struct lq_stage stage_at(struct lq_execution *execution, size_t first)
+{
+    struct lq_stage stage = {execution, lq_step_at(execution->steps, first), 1};
+
+    while (first + stage.count < execution->steps->items.count &&
+           joins(execution, stage.steps, &stage.steps[stage.count])) {
+        ++stage.count;
+    }
+    return stage;
+}
+
+static void track_queue(struct lq_execution *execution, const char *name)
+{
+    struct lq_queue_run *const run =
+        name && !lq_queue_run_of(execution, name)
+            ? lq_alloc(execution->queues.arena, sizeof(*run))
+            : NULL;
+
+    if (run) {
+        (void)lq_map_keep(&execution->queues, name, run);
+    }
+}
+
+static enum lq_status track_queues(struct lq_execution *execution)
+{
+    struct lq_arena *const arena = execution->session->diags->arena;
+
+    lq_map_init(&execution->queues, arena);
+    for (size_t i = 0; i < execution->steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(execution->steps, i);
+
+        track_queue(execution, step->name);
+        track_queue(execution, step->to);
+        track_queue(execution, step->partner);
+    }
+    return lq_arena_status(arena, LQ_OK);
+}
+
+static void report_progress(const struct lq_execution *execution)
+{
+    const struct lilyq_hooks *const hooks = execution->session->hooks;
+
+    if (hooks->progress) {
+        hooks->progress(hooks->data, execution->done,
+                        execution->steps->items.count);
+    }
+}
+
+/* After a refusal, a rollback still restores other queues, but deletes none. */
+static bool may_run(const struct lq_stage *stage, enum lq_status status)
+{
+    return status == LQ_OK ||
+           (status == LQ_REFUSED && stage->execution->rollback &&
+            stage->steps->kind != LQ_STEP_DELETE_QUEUE);
+}
+
+static bool is_in_service(const struct lq_execution *execution)
+{
+    for (size_t i = execution->done; i < execution->steps->items.count; ++i) {
+        const enum lq_step_kind kind = lq_step_at(execution->steps, i)->kind;
+
+        if (kind != LQ_STEP_DRAIN && kind != LQ_STEP_DELETE_QUEUE) {
+            return false;
+        }
+    }
+    return true;
+}
+
+enum lq_status lq_execute(struct lq_execution *execution)
+{
+    enum lq_status status = track_queues(execution);
+
+    report_progress(execution);
+    for (size_t next = 0; next < execution->steps->items.count;) {
+        const struct lq_stage stage = stage_at(execution, next);
+
+        if (!may_run(&stage, status)) {
+            break;
+        }
+        status = lq_worse(status, run_stage(&stage));
+        next += stage.count;
+        execution->done = status == LQ_OK ? next : execution->done;
+        report_progress(execution);
+    }
+    execution->in_service = is_in_service(execution);
+    return status;
+}

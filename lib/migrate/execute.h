@@ -1,0 +1,35 @@
+/*
+ * Runs the steps of a migration, a rollback or a prune. Consecutive steps of
+ * one kind form a stage, and share its requests and waits.
+ */
+#ifndef LQ_MIGRATE_EXECUTE_H
+#define LQ_MIGRATE_EXECUTE_H
+
+#include "migrate/seen.h"
+#include "migrate/step.h"
+#include "transfer/session.h"
+
+struct lq_policy_job;
+
+struct lq_execution {
+    /* Set by the caller, who zeroes the rest. */
+    struct lq_session *session; /* its `live` is what the steps came from */
+    const struct lq_steps *steps;
+    struct lq_policy_job *policies; /* for LQ_STEP_SET_POLICY */
+    uint64_t wait_millis; /* for a queue to empty itself; 0: the default */
+    /* A refused step stops no other queue, and buckets are not waited for. */
+    bool rollback;
+    /* Results, valid whatever the status. */
+    size_t done;    /* steps, from the first on */
+    uint64_t moved; /* messages that reached a queue that is not temporary */
+    uint64_t duplicates; /* upper bound */
+    bool in_service;     /* all steps but waits and deletions are done */
+    /* Private. */
+    struct lq_map queues; /* struct lq_queue_run by name */
+    struct lq_seen seen;
+};
+
+/* LQ_OK once all steps are done, or a status of transfer/session.h. */
+enum lq_status lq_execute(struct lq_execution *execution) LQ_CHECK;
+
+#endif

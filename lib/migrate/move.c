@@ -1,0 +1,250 @@
+#include "migrate/stage.h"
+
+#include "base/text.h"
+#include "letter/digest.h"
+#include "letter/letter.h"
+#include "migrate/exchange.h"
+#include "migrate/headroom.h"
+#include "migrate/temporary.h"
+#include "transfer/drain.h"
+#include "transfer/republish.h"
+
+#include <string.h>
+
+/* Attempts in a row that move nothing, each with more headroom. */
+#define MAX_STALLS 4
+#define GROWTH_BITS 4
+
+struct move {
+    struct lq_execution *execution;
+    const struct lq_step *step;
+    struct lq_queue_run *source;
+    struct lq_queue_run *target;
+    struct lq_queue_stats source_before;
+    struct lq_queue_stats target_before;
+    struct lq_transfer_exchange exchange;
+    struct lq_headroom headroom;
+    bool resumes; /* an earlier run left the temporary queue */
+    bool deduplicates;
+    bool reordered;
+    uint64_t moved;
+    uint64_t dropped;
+    uint64_t doubtful;
+};
+
+static uint64_t lesser(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* Whether the same message, with the same event id, was moved before. */
+static bool is_duplicate(struct lq_seen *seen, const struct lq_message *message,
+                         struct lq_arena *scratch)
+{
+    struct lq_letter letter;
+    char digest[LQ_SHA256_TEXT];
+
+    lq_letter_read(message, "", &letter);
+    return letter.event_id.length > 0 &&
+           lq_digest(message, scratch, digest) == LQ_OK &&
+           lq_seen_before(seen, digest);
+}
+
+static enum lq_status prepare(void *data, struct lq_message *message,
+                              struct lq_arena *scratch, bool *drop)
+{
+    struct move *const move = data;
+    const struct lq_republish how = {
+        .user = move->execution->session->connection.username,
+        .drop_expiration = move->step->role == LQ_ROLE_DEAD_LETTER,
+        .keep_cc = true};
+    const enum lq_status status = lq_headroom_poll(&move->headroom);
+
+    move->source->by_name += message->exchange.length == 0;
+    move->target->has_exchange = true;
+    message->exchange = lq_bytes_of(move->exchange.exchange.name);
+    (void)lq_republish(&how, message, scratch);
+    *drop = move->deduplicates &&
+            is_duplicate(&move->execution->seen, message, scratch);
+    return status == LQ_OK ? lq_transfer_exchange_bind(&move->exchange,
+                                                       message->routing_key)
+                           : status;
+}
+
+static enum lq_status poll_headroom(void *data)
+{
+    const struct move *const move = data;
+
+    return lq_headroom_poll(&move->headroom);
+}
+
+static enum lq_status attempt(struct move *move, struct lq_drain *drain)
+{
+    struct lq_session *const session = move->execution->session;
+    enum lq_status status = LQ_OK;
+
+    *drain = (struct lq_drain){.session = session,
+                               .from = move->step->name,
+                               .to = move->step->to,
+                               .prepare = prepare,
+                               .tick = poll_headroom,
+                               .data = move,
+                               .may_fill = true,
+                               .is_fed = move->step->is_fed};
+    /* a message that was nacked comes again, and is no duplicate of itself */
+    if (move->deduplicates) {
+        status = lq_seen_begin(&move->execution->seen, session->diags->arena);
+    }
+    if (status == LQ_OK) {
+        status = lq_drain_run(drain);
+    }
+    move->moved += drain->moved;
+    move->dropped += drain->dropped;
+    move->doubtful += drain->doubtful;
+    move->reordered |= drain->reordered;
+    move->target->excess += move->headroom.count > 0 ? drain->moved : 0;
+    return status;
+}
+
+/* Consuming an auto-delete queue would delete it; prune respects limits. */
+static bool may_overfill(const struct move *move)
+{
+    const struct lq_step *const step = move->step;
+    const struct lq_live_queue *const live =
+        lq_live_queue(&move->execution->session->live, step->to);
+
+    return step->partner && move->headroom.count < LQ_HEADROOM_CONSUMERS &&
+           !(live && live->auto_delete == LQ_LIVE_YES) &&
+           (lq_is_temporary(step->to) || step->role != LQ_ROLE_MAIN ||
+            !step->logical->entry->auto_delete);
+}
+
+static enum lq_status make_room(struct move *move, unsigned stalls)
+{
+    struct lq_session *const session = move->execution->session;
+    struct lq_queue_stats source;
+    enum lq_status status = LQ_OK;
+
+    if (stalls > MAX_STALLS || !may_overfill(move)) {
+        return lq_session_refuse(session,
+                                 "queue '%s' is full: raise its limits, or "
+                                 "consume some messages",
+                                 move->step->to);
+    }
+    status = lq_queue_stats_read(session, move->step->name, &source);
+    if (status != LQ_OK) {
+        return status;
+    }
+    return lq_headroom_add(
+        &move->headroom, (move->target->excess + source.ready + LQ_DRAIN_WINDOW)
+                             << (stalls * GROWTH_BITS));
+}
+
+static enum lq_status move_all(struct move *move)
+{
+    struct lq_drain drain;
+    enum lq_status status = attempt(move, &drain);
+    unsigned stalls = 0;
+
+    while (status == LQ_REFUSED && drain.end == LQ_DRAIN_FULL) {
+        status = make_room(move, stalls);
+        if (status != LQ_OK) {
+            break;
+        }
+        status = attempt(move, &drain);
+        stalls = drain.moved > 0 ? 0 : stalls + 1;
+    }
+    /* consumers take turns, and a quorum queue requeues for one at a time */
+    move->reordered |= move->headroom.count > 1 &&
+                       move->step->logical->entry->queue_type == LQ_QUORUM;
+    return lq_worse(status, lq_headroom_release(&move->headroom));
+}
+
+/* How many of the moved messages the target may have had already. */
+static uint64_t count_duplicates(const struct move *move)
+{
+    const struct lq_queue_stats *const target = &move->target_before;
+    const uint64_t had = target->consumers > 0 ? move->moved : target->ready;
+    const uint64_t arrived =
+        move->moved - lesser(move->moved, move->source_before.ready);
+
+    if (move->step->overlaps) {
+        return move->moved;
+    }
+    if (move->step->both_bound) {
+        return lesser(move->moved, had + arrived);
+    }
+    return move->resumes && !move->execution->rollback
+               ? lesser(lesser(move->moved, had), LQ_DRAIN_WINDOW)
+               : 0;
+}
+
+static void account(const struct move *move)
+{
+    struct lq_execution *const execution = move->execution;
+    const uint64_t added = count_duplicates(move) + move->doubtful;
+    const uint64_t removed = lesser(move->dropped, move->source->duplicates);
+
+    move->target->duplicates += added;
+    move->source->duplicates -= removed;
+    execution->duplicates = execution->duplicates + added - removed;
+    execution->moved += lq_is_temporary(move->step->to) ? 0 : move->moved;
+}
+
+static void warn_of_changes(const struct move *move, bool was_over_limit)
+{
+    const struct lq_step *const step = move->step;
+    struct lq_diags *const diags = move->execution->session->diags;
+    const bool is_final = !lq_is_temporary(step->to);
+    const char *const queue = is_final ? step->to : step->name;
+    const char *const name = lq_printable(diags->arena, queue, strlen(queue));
+    const bool reordered =
+        move->reordered ||
+        (step->reorders && move->moved > 0 && move->target_before.ready > 0);
+
+    if (reordered && !move->source->reordered && !move->target->reordered) {
+        lq_warning(diags, NULL,
+                   "the messages of queue '%s' may be in another order", name);
+        move->target->reordered = true;
+    }
+    if (is_final && move->target->excess > 0 && !was_over_limit) {
+        lq_warning(diags, NULL,
+                   "queue '%s' is over its limit, and rejects new messages "
+                   "until some are consumed",
+                   name);
+    }
+}
+
+enum lq_status lq_move_step(struct lq_execution *execution,
+                            const struct lq_step *step)
+{
+    struct lq_session *const session = execution->session;
+    const bool moves_back = lq_is_temporary(step->name);
+    struct move move = {
+        .execution = execution,
+        .step = step,
+        .source = lq_queue_run_of(execution, step->name),
+        .target = lq_queue_run_of(execution, step->to),
+        .headroom = {.session = session, .queue = step->to},
+        .resumes =
+            step->partner &&
+            lq_live_queue(&session->live, moves_back ? step->name : step->to)};
+    const bool was_over_limit = move.target->excess > 0;
+    enum lq_status status =
+        lq_queue_stats_read(session, step->name, &move.source_before);
+
+    if (status == LQ_OK &&
+        move.source_before.ready + move.source_before.consumers > 0) {
+        move.deduplicates =
+            moves_back && (move.resumes || move.source->duplicates > 0);
+        lq_transfer_exchange_init(&move.exchange, session, step->to);
+        status = lq_queue_stats_read(session, step->to, &move.target_before);
+        if (status == LQ_OK) {
+            status = move_all(&move);
+        }
+        account(&move);
+        warn_of_changes(&move, was_over_limit);
+    }
+    lq_observe_again(execution, step->name);
+    return status;
+}

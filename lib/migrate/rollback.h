@@ -1,0 +1,28 @@
+/* Puts queues back in service after a migration that could not finish. */
+#ifndef LQ_MIGRATE_ROLLBACK_H
+#define LQ_MIGRATE_ROLLBACK_H
+
+#include "migrate/plan.h"
+#include "transfer/session.h"
+
+struct lq_rollback {
+    /* Set by the caller, who zeroes the rest. */
+    struct lq_session *failed; /* the migration's; the rollback closes it */
+    const struct lq_topology *plan;
+    const struct lq_migration *migration;
+    const char *lock_holder; /* NULL: take no locks */
+    /* Results. */
+    bool in_service; /* every queue is bound and has its messages */
+    bool complete;   /* and no temporary queue is left */
+    uint64_t moved;
+    uint64_t duplicates;
+};
+
+/*
+ * Connects again, since the failure may have been the connection's, and takes
+ * the way back from what is then live. The `stop` hook does not end it. What
+ * goes wrong is an error in the failed session's diags.
+ */
+void lq_roll_back(struct lq_rollback *rollback);
+
+#endif

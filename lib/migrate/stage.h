@@ -1,0 +1,61 @@
+/* Shared by the files of the executor. Statuses are those of lq_execute(). */
+#ifndef LQ_MIGRATE_STAGE_H
+#define LQ_MIGRATE_STAGE_H
+
+#include "migrate/execute.h"
+#include "transfer/depth.h"
+
+/* What a run knows about a queue since the queue was declared. */
+struct lq_queue_run {
+    struct lq_depth depth; /* since it last lost a route or messages */
+    bool observed;         /* `depth` is set */
+    bool bind_failed;
+    bool has_exchange;   /* its transfer exchange was declared */
+    bool reordered;      /* the user was told so */
+    uint64_t duplicates; /* that this run may have put in it */
+    uint64_t excess;     /* messages moved in after it was full */
+    uint64_t by_name;    /* moved out; published to the default exchange */
+    unsigned late_moves; /* of what arrived after it was unbound */
+};
+
+/* Consecutive steps that run together. */
+struct lq_stage {
+    struct lq_execution *execution;
+    const struct lq_step *steps; /* within those of the execution */
+    size_t count;
+};
+
+/* The state of a queue that some step names. */
+static inline struct lq_queue_run *
+lq_queue_run_of(const struct lq_execution *execution, const char *queue)
+{
+    return lq_map_get(&execution->queues, queue);
+}
+
+/* Discards the evidence so far that a queue is empty. */
+static inline void lq_observe_again(const struct lq_execution *execution,
+                                    const char *queue)
+{
+    struct lq_queue_run *const run = lq_queue_run_of(execution, queue);
+
+    run->depth = lq_depth_of(queue);
+    run->observed = true;
+}
+
+/* move.c: runs a move, and counts its messages and duplicates. */
+enum lq_status lq_move_step(struct lq_execution *execution,
+                            const struct lq_step *step) LQ_CHECK;
+
+/*
+ * wait.c: waits until the queues of a stage are proven empty. What still
+ * reaches a queue whose messages were moved is moved too.
+ */
+enum lq_status lq_wait_until_empty(const struct lq_stage *stage) LQ_CHECK;
+
+/*
+ * guard.c: reads the bindings again, and refuses if a queue or exchange of the
+ * stage has one that the steps did not foresee.
+ */
+enum lq_status lq_guard_bindings(const struct lq_stage *stage) LQ_CHECK;
+
+#endif

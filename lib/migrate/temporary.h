@@ -1,0 +1,20 @@
+/* The temporary queue that takes a queue's messages while it is replaced. */
+#ifndef LQ_MIGRATE_TEMPORARY_H
+#define LQ_MIGRATE_TEMPORARY_H
+
+#include "policy/in_force.h"
+
+bool lq_is_temporary(const char *queue);
+
+/*
+ * Returns the temporary queue for a planned queue, or NULL if out of memory. It
+ * has the planned type, limits and dead-letter route. Policies match by name,
+ * so what they give to the planned queue, or to `live` (may be NULL), becomes
+ * its arguments.
+ */
+const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
+                                          const struct lq_live_queue *live,
+                                          const struct lq_policies *policies,
+                                          struct lq_arena *arena);
+
+#endif
