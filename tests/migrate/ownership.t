@@ -36,7 +36,7 @@ on_shop() {
 
 keeps_keys_of_a_main_queue() {
     new_vhost
-    former
+    former 'retry_attempts = 0'
     sed 's/^routing_key = orders/&.new/' before.ini >lilyq.ini
     apply -q
     add_binding orders orders team-b
