@@ -1,10 +1,10 @@
-#include "config/load.h"
+#include "config/json.h"
 
 #include "base/text.h"
 #include "config/value.h"
 #include "model/entry.h"
 #include "model/schema.h"
-#include "json/read.h"
+#include "json/check.h"
 
 #include <string.h>
 
@@ -18,62 +18,26 @@ struct entry_reader {
     struct lq_keys retention; /* by their names in the object `retention` */
 };
 
-static const char nul[] = "\xc0\x80"; /* U+0000 in the texts of a tree */
-
-/* Undoes what a tree does to texts with NUL bytes in them. */
-static void restore_nul(struct lq_value *value, struct lq_arena *arena)
+static struct lq_value value_of(const json_t *node, struct lq_arena *arena)
 {
-    char *const copy = lq_copy(arena, value->text, value->length);
-    char *to = copy;
+    const char *text = lq_json_as_text(node);
 
-    for (const char *at = value->text; copy && *at; ++at) {
-        const bool is_nul = at[0] == nul[0] && at[1] == nul[1];
-
-        *to++ = (char)(is_nul ? '\0' : *at);
-        at += is_nul;
+    if (text) {
+        return (struct lq_value){LQ_VALUE_STRING, text,
+                                 json_string_length(node)};
     }
-    value->text = copy ? copy : "";
-    value->length = (size_t)(to - copy);
-}
-
-static struct lq_value text_value(const struct lq_node *node,
-                                  enum lq_value_kind kind,
-                                  struct lq_arena *arena)
-{
-    const char *const text = lq_node_text(node);
-    struct lq_value value = {kind, text, strlen(text)};
-
-    if (strstr(text, nul)) {
-        restore_nul(&value, arena);
+    text = lq_json_as_digits(node, arena);
+    if (text) {
+        return (struct lq_value){LQ_VALUE_NUMBER, text, strlen(text)};
     }
-    return value;
-}
-
-static struct lq_value value_of(const struct lq_node *node,
-                                struct lq_arena *arena)
-{
-    switch (node->kind) {
-    case LQ_NODE_STRING:
-        return text_value(node, LQ_VALUE_STRING, arena);
-    case LQ_NODE_NUMBER:
-        return text_value(node, LQ_VALUE_NUMBER, arena);
-    case LQ_NODE_FALSE:
-        return (struct lq_value){LQ_VALUE_BOOL, "false", 5};
-    case LQ_NODE_TRUE:
-        return (struct lq_value){LQ_VALUE_BOOL, "true", 4};
-    case LQ_NODE_LIST:
-        return (struct lq_value){LQ_VALUE_OTHER, "an array", 8};
-    case LQ_NODE_TABLE:
-        return (struct lq_value){LQ_VALUE_OTHER, "an object", 9};
-    case LQ_NODE_NULL:
-        break;
-    }
-    return (struct lq_value){LQ_VALUE_OTHER, "null", 4};
+    text = lq_json_describe(node, arena);
+    return (struct lq_value){json_is_boolean(node) ? LQ_VALUE_BOOL
+                                                   : LQ_VALUE_OTHER,
+                             text, strlen(text)};
 }
 
 /* What was found instead of what is wanted. */
-static const char *found(const struct entry_reader *reader,
-                         const struct lq_node *node)
+static const char *found(const struct entry_reader *reader, json_t *node)
 {
     const struct lq_value value = value_of(node, reader->diags->arena);
 
@@ -82,7 +46,7 @@ static const char *found(const struct entry_reader *reader,
 
 /* Adds "must be WANTED, not FOUND" at a path; NULL is the document. */
 static void report_at(const struct entry_reader *reader, const char *path,
-                      const char *wanted, const struct lq_node *node)
+                      const char *wanted, json_t *node)
 {
     const struct lq_place place = {.file = reader->file, .path = path};
 
@@ -106,7 +70,7 @@ static void report(const struct entry_reader *reader,
 
 static void report_type(const struct entry_reader *reader,
                         const struct lq_entry *entry, const char *member,
-                        const struct lq_node *node)
+                        json_t *node)
 {
     report(reader, entry, member,
            lq_format(reader->diags->arena, "'%s' must be an object, not %s",
@@ -177,80 +141,80 @@ static void report_unknown(const struct entry_reader *reader,
     report(reader, entry, member, unknown_text(reader, keys, name, meant));
 }
 
-/* Sets the field that a member names. */
+/* Sets the field that a member names; null leaves an optional one unset. */
 static void set(const struct entry_reader *reader, struct lq_entry *entry,
-                const struct lq_keys *keys, const struct lq_node *node)
+                const struct lq_keys *keys, const char *name, json_t *node)
 {
     struct lq_arena *const arena = reader->diags->arena;
-    const char *const name = lq_node_key(node);
     const struct lq_key *const key =
         strchr(name, '.') ? NULL : lq_keys_get(keys, name);
     const struct lq_value value = value_of(node, arena);
 
     if (!key) {
         report_unknown(reader, entry, keys, name);
-    } else if (!lq_fill_set(entry, key, &value, arena)) {
+    } else if ((key->required || !json_is_null(node)) &&
+               !lq_fill_set(entry, key, &value, arena)) {
         report(reader, entry, key->name, lq_value_fault(key, &value, arena));
     }
 }
 
 static void read_retention(const struct entry_reader *reader,
-                           struct lq_entry *entry, const struct lq_node *node)
+                           struct lq_entry *entry, json_t *node)
 {
-    if (node->kind != LQ_NODE_TABLE) {
+    if (!json_is_object(node)) {
         lq_fill_spoil_retention(entry);
         report_type(reader, entry, "retention", node);
         return;
     }
-    for (const struct lq_node *at = lq_node_first(node); at;
-         at = lq_node_next(at)) {
+    for (void *at = json_object_iter(node); at;
+         at = json_object_iter_next(node, at)) {
         const struct lq_trial trial = lq_trial_begin(reader->diags);
 
-        set(reader, entry, &reader->retention, at);
+        set(reader, entry, &reader->retention, json_object_iter_key(at),
+            json_object_iter_value(at));
         lq_trial_end(&trial, reader->diags);
     }
 }
 
 static void read_field(const struct entry_reader *reader,
-                       struct lq_entry *entry, const struct lq_node *node)
+                       struct lq_entry *entry, const char *name, json_t *node)
 {
-    const char *const name = lq_node_key(node);
-
     if (lq_str_equal(name, "retention")) {
         read_retention(reader, entry, node);
     } else if (!lq_str_equal(name, "transactional_inbox")) {
-        set(reader, entry, &reader->fields, node);
-    } else if (node->kind != LQ_NODE_TABLE) {
+        set(reader, entry, &reader->fields, name, node);
+    } else if (!json_is_object(node) && !json_is_null(node)) {
         report_type(reader, entry, name, node);
     }
 }
 
 /* The name comes first: the messages about the others begin with it. */
 static void read_fields(const struct entry_reader *reader,
-                        struct lq_entry *entry, const struct lq_node *node)
+                        struct lq_entry *entry, json_t *node)
 {
-    const struct lq_node *const name = lq_node_member(node, "name");
+    json_t *const name = json_object_get(node, "name");
 
     if (name) {
-        set(reader, entry, &reader->fields, name);
+        set(reader, entry, &reader->fields, "name", name);
     }
-    for (const struct lq_node *at = lq_node_first(node); at;
-         at = lq_node_next(at)) {
+    for (void *at = json_object_iter(node); at;
+         at = json_object_iter_next(node, at)) {
         const struct lq_trial trial = lq_trial_begin(reader->diags);
+        const char *const key = json_object_iter_key(at);
 
-        if (at != name) {
-            read_field(reader, entry, at);
+        if (!lq_str_equal(key, "name")) {
+            read_field(reader, entry, key, json_object_iter_value(at));
             lq_trial_end(&trial, reader->diags);
         }
     }
 }
 
 static void read_entry(const struct entry_reader *reader, const char *path,
-                       const struct lq_node *node)
+                       json_t *node)
 {
     struct lq_entry *entry = NULL;
 
-    if (node->kind != LQ_NODE_TABLE) {
+    if (!json_is_object(node)) {
         report_at(reader, path, "an object", node);
         return;
     }
@@ -265,28 +229,27 @@ static void read_entry(const struct entry_reader *reader, const char *path,
 }
 
 static void read_queues(const struct entry_reader *reader, const char *path,
-                        const struct lq_node *node)
+                        json_t *node)
 {
     const struct lq_place place = {.file = reader->file, .path = path};
     const struct lq_array *const entries = &reader->config->entries;
     struct lq_arena *const arena = reader->diags->arena;
-    size_t i = 0;
 
-    if (node->kind != LQ_NODE_LIST) {
+    if (!json_is_array(node)) {
         report_at(reader, path, "an array of objects", node);
         return;
     }
-    if (lq_node_count(node) > LQ_ENTRIES_MAX - entries->count) {
+    if (json_array_size(node) > LQ_ENTRIES_MAX - entries->count) {
         lq_error(reader->diags, &place, "queues must be at most %zu in all",
                  LQ_ENTRIES_MAX);
         return;
     }
-    for (const struct lq_node *at = lq_node_first(node); at && !arena->failed;
-         at = lq_node_next(at)) {
+    for (size_t i = 0; i < json_array_size(node) && !arena->failed; ++i) {
         const struct lq_trial trial = lq_trial_begin(reader->diags);
         const size_t count = entries->count;
 
-        read_entry(reader, lq_format(arena, "%s[%zu]", path, i++), at);
+        read_entry(reader, lq_format(arena, "%s[%zu]", path, i),
+                   json_array_get(node, i));
         if (entries->count == count) {
             lq_trial_end(&trial, reader->diags);
         }
@@ -294,21 +257,20 @@ static void read_queues(const struct entry_reader *reader, const char *path,
 }
 
 /* Nothing but `queues` may stand in rabbitmq.topology. */
-static void check_topology(const struct entry_reader *reader,
-                           const struct lq_node *topology)
+static void check_topology(const struct entry_reader *reader, json_t *topology)
 {
     static const char *const words[] = {"queues"};
     const struct lq_place place = {.file = reader->file,
                                    .path = "rabbitmq.topology"};
 
-    if (topology->kind != LQ_NODE_TABLE) {
+    if (!json_is_object(topology)) {
         report_at(reader, place.path, "an object", topology);
         return;
     }
-    for (const struct lq_node *at = lq_node_first(topology); at;
-         at = lq_node_next(at)) {
+    for (void *at = json_object_iter(topology); at;
+         at = json_object_iter_next(topology, at)) {
         const struct lq_trial trial = lq_trial_begin(reader->diags);
-        const char *const name = lq_node_key(at);
+        const char *const name = json_object_iter_key(at);
 
         if (!lq_str_equal(name, "queues")) {
             lq_error(reader->diags, &place, "unknown field '%s'; %s", name,
@@ -321,24 +283,22 @@ static void check_topology(const struct entry_reader *reader,
 }
 
 /* Whether the first queue is one that a broker has: no entry has arguments. */
-static bool has_declared_queues(const struct lq_node *document)
+static bool has_declared_queues(json_t *document)
 {
-    const struct lq_node *const queues = lq_node_member(document, "queues");
-    const struct lq_node *const first =
-        queues && queues->kind == LQ_NODE_LIST ? lq_node_first(queues) : NULL;
+    json_t *const queues = json_object_get(document, "queues");
+    json_t *const first = json_array_get(queues, 0);
 
-    return first && first->kind == LQ_NODE_TABLE &&
-           lq_node_member(first, "arguments") &&
-           !lq_node_member(first, "exchange_name");
+    return json_is_object(first) && json_object_get(first, "arguments") &&
+           !json_object_get(first, "exchange_name");
 }
 
 /* What a document is whose queues are no entries, or NULL. */
-static const char *find_other_kind(const struct lq_node *document)
+static const char *find_other_kind(json_t *document)
 {
-    const struct lq_node *const format = lq_node_member(document, "format");
+    json_t *const format = json_object_get(document, "format");
 
-    if (format && format->kind == LQ_NODE_STRING &&
-        lq_str_equal(lq_node_text(format), "lilyq-plan")) {
+    if (lq_json_as_text(format) &&
+        lq_str_equal(lq_json_as_text(format), "lilyq-plan")) {
         return "is a saved plan, not queue entries: use the file that it was "
                "made from; 'lilyq diff --against' takes saved plans";
     }
@@ -349,17 +309,14 @@ static const char *find_other_kind(const struct lq_node *document)
 }
 
 /* Finds the queues in one of their two places, and reads them. */
-static void read_document(const struct entry_reader *reader,
-                          const struct lq_node *document)
+static void read_document(const struct entry_reader *reader, json_t *document)
 {
     struct lq_diags *const diags = reader->diags;
     const struct lq_place place = {.file = reader->file};
-    const struct lq_node *const outer = lq_node_member(document, "rabbitmq");
-    const struct lq_node *const topology =
-        outer ? lq_node_member(outer, "topology") : NULL;
-    const struct lq_node *const top = lq_node_member(document, "queues");
-    const struct lq_node *const nested =
-        topology ? lq_node_member(topology, "queues") : NULL;
+    json_t *const outer = json_object_get(document, "rabbitmq");
+    json_t *const topology = lq_json_optional(outer, "topology");
+    json_t *const top = lq_json_optional(document, "queues");
+    json_t *const nested = lq_json_optional(topology, "queues");
     const size_t errors = diags->error_count;
 
     if (topology) {
@@ -380,26 +337,19 @@ static void read_document(const struct entry_reader *reader,
     }
 }
 
-void lq_json_load(struct lq_config *config, const char *file, const char *text,
-                  size_t length, struct lq_diags *diags)
+void lq_json_load_tree(struct lq_config *config, const char *file,
+                       json_t *document, struct lq_diags *diags)
 {
-    static const char *const keys[] = {"format", "queues", "rabbitmq", NULL};
-    static const struct lq_json_wanted wanted = {.outer = keys};
-    const struct lq_json_source source = {file, text, length};
     struct entry_reader reader = {
         .config = config, .diags = diags, .file = file};
     const struct lq_place place = {.file = file};
-    const struct lq_node *document = NULL;
     const char *other = NULL;
 
-    if (lq_json_read(&source, &wanted, diags, &document) != LQ_OK) {
-        return;
-    }
     lq_fill_defaults(&reader.blank, diags->arena);
     lq_keys_init(&reader.fields, LQ_SECTION_QUEUE, "", diags->arena);
     lq_keys_init(&reader.retention, LQ_SECTION_QUEUE, "retention.",
                  diags->arena);
-    if (document->kind != LQ_NODE_TABLE) {
+    if (!json_is_object(document)) {
         report_at(&reader, NULL,
                   "an object with 'queues' or 'rabbitmq.topology.queues'",
                   document);
@@ -408,4 +358,70 @@ void lq_json_load(struct lq_config *config, const char *file, const char *text,
     } else {
         read_document(&reader, document);
     }
+}
+
+/* The elements of `queues`, collected while a document is streamed. */
+struct queue_list {
+    struct lq_diags *diags;
+    const char *file;
+    json_t *items;
+    size_t values; /* in all items */
+};
+
+/* NOLINTNEXTLINE(misc-no-recursion): jansson limits the depth */
+static size_t count_values(json_t *value)
+{
+    size_t count = 1;
+
+    for (size_t i = 0; i < json_array_size(value); ++i) {
+        count += count_values(json_array_get(value, i));
+    }
+    for (void *at = json_object_iter(value); at;
+         at = json_object_iter_next(value, at)) {
+        count += count_values(json_object_iter_value(at));
+    }
+    return count;
+}
+
+/* Keeps one queue beyond the limit, for read_queues() to report. */
+static enum lq_status collect_queue(void *data,
+                                    const struct lq_json_element *element)
+{
+    struct queue_list *const list = data;
+    const struct lq_place place = {.file = list->file};
+
+    if (!element->key || !lq_str_equal(element->key, "queues") ||
+        element->index > LQ_ENTRIES_MAX) {
+        return LQ_OK;
+    }
+    list->values += count_values(element->value);
+    if (list->values > LQ_JSON_MAX_VALUES) {
+        return lq_error(list->diags, &place,
+                        "document must have at most %zu values",
+                        LQ_JSON_MAX_VALUES);
+    }
+    return json_array_append(list->items, element->value) ? LQ_NOMEM : LQ_OK;
+}
+
+void lq_json_load(struct lq_config *config, const char *file, const char *text,
+                  size_t length, struct lq_diags *diags)
+{
+    struct queue_list list = {diags, file, json_array(), 0};
+    struct lq_json_stream *const stream = lq_json_stream_open(
+        file, LQ_JSON_EXACT | LQ_JSON_BINARY,
+        (struct lq_json_handler){collect_queue, &list}, diags);
+    json_t *document = NULL;
+
+    if (stream) {
+        lq_json_stream_feed(stream, text, length);
+    }
+    if (stream && lq_json_stream_close(stream, &document) == LQ_OK) {
+        if (list.values > 0 &&
+            json_object_set(document, "queues", list.items)) {
+            lq_arena_note(diags->arena, LQ_NOMEM);
+        }
+        lq_json_load_tree(config, file, document, diags);
+        (void)json_object_clear(document); /* frees it before the arena would */
+    }
+    json_decref(list.items);
 }

@@ -1,7 +1,7 @@
 #include "dlq/audit.h"
 
 #include "base/clock.h"
-#include "json/write.h"
+#include "json/dump.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,51 +25,44 @@ struct note {
     int64_t unix_millis;
 };
 
-static void add_member(struct lq_buffer *buffer, const char *key,
-                       const char *text)
+/* Like lq_json_with(), for a text; an empty or missing one is null. */
+static json_t *with_text(json_t *object, const char *key, const char *text)
 {
-    lq_buffer_add(buffer, ",\"");
-    lq_buffer_add(buffer, key);
-    lq_buffer_add(buffer, "\":");
-    if (text && *text) {
-        lq_json_quote(buffer, text);
-    } else {
-        lq_buffer_add(buffer, "null");
-    }
+    return lq_json_with(object, key,
+                        lq_json_string(text && *text ? text : NULL));
 }
 
 /* Who acts, according to the system: sudo changes the user, not the login. */
-static void add_person(struct lq_buffer *buffer)
+static json_t *with_person(json_t *who, struct lq_arena *arena)
 {
     const struct passwd *const user = getpwuid(getuid());
     char login[256] = "";
     struct utsname host;
 
-    add_member(buffer, "user",
-               user ? user->pw_name
-                    : lq_format(buffer->arena, "%ld", (long)getuid()));
-    add_member(buffer, "login",
-               getlogin_r(login, sizeof(login)) ? NULL : login);
-    add_member(buffer, "host", uname(&host) < 0 ? NULL : host.nodename);
+    who = with_text(who, "user",
+                    user ? user->pw_name
+                         : lq_format(arena, "%ld", (long)getuid()));
+    who = with_text(who, "login",
+                    getlogin_r(login, sizeof(login)) ? NULL : login);
+    return with_text(who, "host", uname(&host) < 0 ? NULL : host.nodename);
 }
 
 /* The members that all lines of a run have. */
-static const char *describe(const struct lq_run *run, struct lq_arena *arena)
+static json_t *describe(const struct lq_run *run, struct lq_arena *arena)
 {
-    struct lq_buffer buffer;
+    json_t *who = json_object();
 
-    lq_buffer_init(&buffer, arena);
-    add_member(&buffer, "run", run->id);
-    add_member(&buffer, "verb", run->verb);
-    add_member(&buffer, "queue", run->queue);
-    add_member(&buffer, "dead_letter_queue", run->dead_letter_queue);
-    add_member(&buffer, "exchange", run->exchange);
-    add_member(&buffer, "routing_key", run->routing_key);
-    add_person(&buffer);
-    add_member(&buffer, "broker", run->broker);
-    add_member(&buffer, "vhost", run->vhost);
-    add_member(&buffer, "broker_user", run->broker_user);
-    return lq_buffer_text(&buffer);
+    who = with_text(who, "run", run->id);
+    who = with_text(who, "verb", run->verb);
+    who = with_text(who, "queue", run->queue);
+    who = with_text(who, "dead_letter_queue", run->dead_letter_queue);
+    who = with_text(who, "exchange", run->exchange);
+    who = with_text(who, "routing_key", run->routing_key);
+    who = with_person(who, arena);
+    who = with_text(who, "broker", run->broker);
+    who = with_text(who, "vhost", run->vhost);
+    who = with_text(who, "broker_user", run->broker_user);
+    return lq_json_keep(who, arena);
 }
 
 /* Checks that the file is a regular one, and an audit or empty. */
@@ -178,13 +171,26 @@ static enum lq_status find_last(struct lq_audit *audit, bool *torn)
     return lq_arena_status(&audit->arena, LQ_OK);
 }
 
-static void add_count(struct lq_buffer *buffer, const char *key, size_t number)
+/* Returns a new line. verify.c relies on "previous" being its last member. */
+static json_t *pack_line(const struct lq_audit *audit, const struct note *note,
+                         const struct lq_brief *brief)
 {
-    char digits[24];
+    const json_int_t first = (json_int_t)note->first;
+    char time[LQ_TIME_TEXT] = "";
+    json_t *line = NULL;
 
-    (void)snprintf(digits, sizeof(digits), "%zu", number);
-    lq_buffer_add(buffer, key);
-    lq_buffer_add(buffer, digits);
+    (void)lq_time_text(note->unix_millis, time);
+    line = json_pack("{s:s, s:s, s:I, s:I}", "time", time, "result",
+                     lq_fate_word(note->fate), "first", first + 1, "last",
+                     first + (json_int_t)note->count);
+    if (brief) {
+        line = lq_line_with_brief(line, brief);
+    }
+    if (json_object_update(line, audit->who)) {
+        json_decref(line);
+        return NULL;
+    }
+    return with_text(line, "previous", audit->last);
 }
 
 /*
@@ -194,29 +200,14 @@ static void add_line(struct lq_audit *audit, struct lq_buffer *lines,
                      const struct note *note, const struct lq_brief *brief)
 {
     const size_t start = lines->length;
-    char time[LQ_TIME_TEXT] = "";
     struct lq_bytes line;
 
-    (void)lq_time_text(note->unix_millis, time);
-    lq_buffer_add(lines, BEGIN);
-    lq_buffer_add(lines, time);
-    lq_buffer_add(lines, "\",\"result\":\"");
-    lq_buffer_add(lines, lq_fate_word(note->fate));
-    add_count(lines, "\",\"first\":", note->first + 1);
-    add_count(lines, ",\"last\":", note->first + note->count);
-    if (brief) {
-        lq_buffer_add(lines, ",");
-        lq_line_add_brief(lines, brief);
-    }
-    lq_buffer_add(lines, audit->who);
-    add_member(lines, "previous", audit->last);
-    lq_buffer_add(lines, "}");
+    lq_json_dump_line(lines, pack_line(audit, note, brief));
     if (!lines->failed) {
         line = (struct lq_bytes){(const uint8_t *)lines->bytes + start,
-                                 lines->length - start};
+                                 lines->length - start - 1};
         lq_sha256(&line, 1, audit->last);
     }
-    lq_buffer_add(lines, "\n");
 }
 
 static void add_lines(struct lq_audit *audit, struct lq_buffer *lines,

@@ -13,7 +13,7 @@
 /* An audit that is being written, perhaps by other runs as well. */
 struct lq_audit {
     struct lq_log log;
-    const char *who;           /* members that all lines of the run have */
+    json_t *who;               /* members that all lines of the run have */
     struct lq_array notes;     /* what is not in the file yet */
     struct lq_arena arena;     /* of the notes, and their lines */
     char last[LQ_SHA256_TEXT]; /* hash of the last line; "": there is none */

@@ -3,15 +3,15 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "letter/line.h"
-#include "json/read.h"
-#include "json/write.h"
+#include "json/dump.h"
+#include "json/parse.h"
 
 #include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
 #define FORMAT "lilyq-journal"
-#define FORMAT_VERSION "1"
+#define FORMAT_VERSION 1
 
 /* More than this is not kept in memory. */
 #define FRESH_MOST ((size_t)256 * 1024)
@@ -73,46 +73,36 @@ static enum lq_status flush(struct lq_journal *journal)
     return status;
 }
 
-/* Ends a line. */
-static enum lq_status end_line(struct lq_journal *journal)
+/* Adds a line, and takes the reference. */
+static enum lq_status add_line(struct lq_journal *journal, json_t *line)
 {
-    lq_buffer_add(&journal->fresh, "}\n");
+    lq_json_dump_line(&journal->fresh, line);
     return journal->fresh.failed                ? LQ_NOMEM
            : journal->fresh.length > FRESH_MOST ? flush(journal)
                                                 : LQ_OK;
 }
 
-static void add_time(struct lq_buffer *buffer, const char *key)
+static json_t *pack_now(void)
 {
     char time[LQ_TIME_TEXT] = "";
 
     (void)lq_time_text(lq_unix_millis(), time);
-    lq_buffer_add(buffer, key);
-    lq_json_quote(buffer, time);
+    return json_string(time);
 }
 
 static enum lq_status add_run(struct lq_journal *journal,
                               const struct lq_run *run)
 {
-    struct lq_buffer *const fresh = &journal->fresh;
     struct lq_run copy = *run;
+    json_t *line =
+        json_pack("{s:s, s:i, s:o}", "format", FORMAT, "format_version",
+                  FORMAT_VERSION, "started", pack_now());
 
-    lq_buffer_add(fresh, "{\"format\":\"" FORMAT
-                         "\",\"format_version\":" FORMAT_VERSION);
-    add_time(fresh, ",\"started\":");
     for (size_t i = 0; i < MEMBER_COUNT; ++i) {
-        const char *const text = *member_of(&copy, i);
-
-        lq_buffer_add(fresh, ",\"");
-        lq_buffer_add(fresh, members[i].key);
-        lq_buffer_add(fresh, "\":");
-        if (text) {
-            lq_json_quote(fresh, text);
-        } else {
-            lq_buffer_add(fresh, "null");
-        }
+        line = lq_json_with(line, members[i].key,
+                            lq_json_string(*member_of(&copy, i)));
     }
-    return end_line(journal);
+    return add_line(journal, line);
 }
 
 static enum lq_status start(struct lq_journal *journal, const char *path,
@@ -142,42 +132,28 @@ void lq_journal_close(struct lq_journal *journal)
     lq_arena_free(&journal->arena);
 }
 
-static void add_number(struct lq_buffer *buffer, const char *key, size_t number)
-{
-    char digits[24];
-
-    (void)snprintf(digits, sizeof(digits), "%zu", number);
-    lq_buffer_add(buffer, key);
-    lq_buffer_add(buffer, digits);
-}
-
 enum lq_status lq_journal_add(struct lq_journal *journal,
                               const struct lq_brief *brief,
                               const struct lq_message *whole)
 {
-    struct lq_buffer *const fresh = &journal->fresh;
+    json_t *line = json_pack("{s:I}", "letter", (json_int_t)++journal->letters);
 
-    add_number(fresh, "{\"letter\":", ++journal->letters);
-    lq_buffer_add(fresh, ",");
-    lq_line_add_brief(fresh, brief);
+    line = lq_line_with_brief(line, brief);
     if (whole) {
-        lq_buffer_add(fresh, ",\"message\":");
-        lq_line_add_message(fresh, whole);
+        line = lq_json_with(line, "message", lq_line_message(whole));
     }
-    return end_line(journal);
+    return add_line(journal, line);
 }
 
 enum lq_status lq_journal_note(struct lq_journal *journal, enum lq_fate fate,
                                size_t first, size_t count)
 {
-    struct lq_buffer *const fresh = &journal->fresh;
+    const size_t last = first + count;
+    json_t *const line = json_pack("{s:s, s:I, s:I, s:o}", "fate", words[fate],
+                                   "first", (json_int_t)first + 1, "last",
+                                   (json_int_t)last, "time", pack_now());
 
-    lq_buffer_add(fresh, "{\"fate\":\"");
-    lq_buffer_add(fresh, words[fate]);
-    add_number(fresh, "\",\"first\":", first + 1);
-    add_number(fresh, ",\"last\":", first + count);
-    add_time(fresh, ",\"time\":");
-    return end_line(journal);
+    return add_line(journal, line);
 }
 
 enum lq_status lq_journal_sync(struct lq_journal *journal)
@@ -196,38 +172,30 @@ struct journal_reading {
 };
 
 /* The text of a member; "" when it is null, NULL when there is none. */
-static const char *text_of(const struct lq_node *line, const char *key)
+static const char *text_of(const json_t *line, const char *key)
 {
-    const struct lq_node *const node = lq_node_member(line, key);
+    const json_t *const node = json_object_get(line, key);
 
-    if (!node) {
-        return NULL;
-    }
-    return node->kind == LQ_NODE_STRING ? lq_node_text(node)
-           : node->kind == LQ_NODE_NULL ? ""
-                                        : NULL;
+    return json_is_null(node) ? "" : lq_json_as_text(node);
 }
 
 /* A count from 1; 0: there is none. */
-static size_t count_of(const struct lq_node *line, const char *key)
+static size_t count_of(const json_t *line, const char *key)
 {
-    const struct lq_node *const node = lq_node_member(line, key);
+    const json_t *const node = json_object_get(line, key);
     uint64_t number = 0;
 
-    return node && node->kind == LQ_NODE_NUMBER &&
-                   lq_parse_u64(lq_node_text(node), &number) == LQ_NUMBER_OK &&
-                   number <= SIZE_MAX
+    return lq_json_as_count(node, &number) && number <= SIZE_MAX
                ? (size_t)number
                : 0;
 }
 
-static bool take_run(struct journal_reading *reading,
-                     const struct lq_node *line)
+static bool take_run(struct journal_reading *reading, const json_t *line)
 {
     const char *const format = text_of(line, "format");
 
     if (!format || !lq_str_equal(format, FORMAT) ||
-        count_of(line, "format_version") != 1) {
+        count_of(line, "format_version") != FORMAT_VERSION) {
         return false;
     }
     for (size_t i = 0; i < MEMBER_COUNT; ++i) {
@@ -242,8 +210,7 @@ static bool take_run(struct journal_reading *reading,
     return true;
 }
 
-static bool take_letter(struct journal_reading *reading,
-                        const struct lq_node *line)
+static bool take_letter(struct journal_reading *reading, const json_t *line)
 {
     struct lq_arena *const arena = reading->diags->arena;
     struct lq_array *const letters = &reading->past->letters;
@@ -266,8 +233,7 @@ static bool take_letter(struct journal_reading *reading,
     return true;
 }
 
-static bool take_fate(struct journal_reading *reading,
-                      const struct lq_node *line)
+static bool take_fate(struct journal_reading *reading, const json_t *line)
 {
     const char *const word = text_of(line, "fate");
     const size_t first = count_of(line, "first");
@@ -291,36 +257,21 @@ static bool take_fate(struct journal_reading *reading,
     return true;
 }
 
-static bool take_line(struct journal_reading *reading,
-                      const struct lq_node *line)
+static bool take_line(struct journal_reading *reading, const json_t *line)
 {
-    return reading->lines.number == 1     ? take_run(reading, line)
-           : lq_node_member(line, "fate") ? take_fate(reading, line)
-                                          : take_letter(reading, line);
+    return reading->lines.number == 1      ? take_run(reading, line)
+           : json_object_get(line, "fate") ? take_fate(reading, line)
+                                           : take_letter(reading, line);
 }
 
 static enum lq_status read_line(struct journal_reading *reading)
 {
-    static const char *const keys[] = {
-        "format",   "format_version", "run",
-        "verb",     "queue",          "dead_letter_queue",
-        "exchange", "routing_key",    "broker",
-        "vhost",    "broker_user",    "letter",
-        "event_id", "reason",         "digest",
-        "fate",     "first",          "last",
-        NULL};
-    static const struct lq_json_wanted wanted = {.outer = keys};
-    const struct lq_json_source source = {.text = reading->lines.text,
-                                          .length = reading->lines.length};
     const struct lq_arena_mark mark = lq_arena_mark(&reading->scratch);
-    const struct lq_node *line = NULL;
-    struct lq_diags unheard;
-    enum lq_status status = LQ_OK;
+    const json_t *const line = lq_json_try(
+        reading->lines.text, reading->lines.length, 0, &reading->scratch);
+    enum lq_status status = lq_arena_status(&reading->scratch, LQ_OK);
 
-    lq_diags_init(&unheard, &reading->scratch);
-    status = lq_json_read(&source, &wanted, &unheard, &line);
-    if (status == LQ_INVALID ||
-        (status == LQ_OK && !take_line(reading, line))) {
+    if (status == LQ_OK && !take_line(reading, line)) {
         status = lq_error(reading->diags, NULL,
                           reading->lines.number == 1
                               ? "'%s' is no journal of a run"

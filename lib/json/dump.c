@@ -157,7 +157,10 @@ void lq_json_dump(struct lq_buffer *buffer, const json_t *value, size_t flags)
     } else if (!dump_copy(buffer, value, flags, &text)) {
         lq_arena_note(buffer->arena, LQ_NOMEM);
     }
-    buffer->failed |= buffer->arena->failed;
+    if (buffer->arena->failed) {
+        buffer->failed = true;
+        buffer->length = 0;
+    }
     free_text(&text);
 }
 

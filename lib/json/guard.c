@@ -67,7 +67,7 @@ enum lq_status lq_json_load_guarded(const struct lq_json_input *input,
                                             {NULL, padding},
                                             {"\",", 2},
                                             {input->text, input->length},
-                                            {"]", 1}}};
+                                            {"]", !input->unclosed}}};
     json_t *pair = NULL;
 
     errno = 0;

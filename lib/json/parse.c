@@ -19,6 +19,7 @@ struct json_parser {
     size_t longest;    /* bytes of the longest token */
     size_t values;     /* at most */
     size_t placeholders;
+    bool unclosed;
 };
 
 /* Returns the first byte after an added prefix or a byte order mark. */
@@ -120,6 +121,8 @@ static enum lq_status report_syntax(const struct json_parser *parser,
                       "document must be UTF-8");
     }
     if (near) {
+        position =
+            lq_str_equal(near, " near end of file") ? SIZE_MAX : position;
         *near = '\0';
     }
     if (lq_str_equal(error->text, "premature end of input")) {
@@ -157,6 +160,7 @@ static void measure(struct json_parser *parser)
         at = next;
     } while (at < end && depth > 0);
     parser->stop = at;
+    parser->unclosed = depth > 0;
 }
 
 /* Returns a new string with C0 80 for each NUL. */
@@ -200,8 +204,9 @@ static enum lq_status load(struct json_parser *parser, json_t **out)
     const size_t flags =
         JSON_ALLOW_NUL |
         (parser->flags & LQ_JSON_DUPLICATES ? 0 : JSON_REJECT_DUPLICATES);
-    struct lq_json_input input = {
-        parser->start, (size_t)(parser->stop - parser->start), parser->longest};
+    struct lq_json_input input = {parser->start,
+                                  (size_t)(parser->stop - parser->start),
+                                  parser->longest, parser->unclosed};
     struct lq_buffer copy = {.arena = &parser->scratch, .unmarked = true};
     enum lq_status status = LQ_OK;
     json_error_t error;

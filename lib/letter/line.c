@@ -4,8 +4,6 @@
 #include "base/text.h"
 #include "letter/digest.h"
 #include "letter/line_kind.h"
-#include "json/read.h"
-#include "json/write.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -43,40 +41,40 @@ enum lq_status lq_brief_of(const struct lq_letter *letter,
     return lq_digest(&letter->message, arena, digest);
 }
 
-static void add_or_null(struct lq_buffer *buffer, const char *text)
+static json_t *string_or_null(const char *text)
 {
-    if (*text) {
-        lq_json_quote(buffer, text);
-    } else {
-        lq_buffer_add(buffer, "null");
-    }
+    return lq_json_string(*text ? text : NULL);
 }
 
-void lq_line_add_brief(struct lq_buffer *buffer, const struct lq_brief *brief)
+json_t *lq_line_with_brief(json_t *object, const struct lq_brief *brief)
 {
-    lq_buffer_add(buffer, "\"event_id\":");
-    add_or_null(buffer, brief->event_id);
-    lq_buffer_add(buffer, ",\"reason\":");
-    add_or_null(buffer, brief->reason);
-    lq_buffer_add(buffer, ",\"digest\":");
-    add_or_null(buffer, brief->digest);
+    object = lq_json_with(object, "event_id", string_or_null(brief->event_id));
+    object = lq_json_with(object, "reason", string_or_null(brief->reason));
+    return lq_json_with(object, "digest", string_or_null(brief->digest));
 }
 
-static void add_base64(struct lq_buffer *buffer, struct lq_bytes bytes)
+static json_t *pack_base64(struct lq_bytes bytes)
 {
-    lq_buffer_add(buffer, "{\"base64\":\"");
-    lq_buffer_add(buffer, lq_base64(bytes, buffer->arena));
-    lq_buffer_add(buffer, "\"}");
+    struct lq_arena scratch;
+    const char *text = NULL;
+    json_t *value = NULL;
+
+    lq_arena_init(&scratch);
+    text = lq_base64(bytes, &scratch);
+    value = scratch.failed
+                ? NULL
+                : json_pack("{s:o}", "base64", json_string_nocheck(text));
+    lq_arena_free(&scratch);
+    return value;
 }
 
-static void add_text(struct lq_buffer *buffer, struct lq_bytes bytes)
+static json_t *pack_text(struct lq_bytes bytes)
 {
-    if (bytes.length == 0 ||
-        lq_utf8_valid((const char *)bytes.at, bytes.length)) {
-        lq_json_quote_bytes(buffer, bytes);
-    } else {
-        add_base64(buffer, bytes);
-    }
+    const char *const text = bytes.length > 0 ? (const char *)bytes.at : "";
+
+    return lq_utf8_valid(text, bytes.length)
+               ? json_stringn_nocheck(text, bytes.length)
+               : pack_base64(bytes);
 }
 
 /* The number that a few bytes are, the first with the sign if there is one. */
@@ -106,15 +104,14 @@ static double real_of(struct lq_bytes bytes)
 }
 
 /* Writes enough digits to read the same number back, whatever the locale. */
-static void add_real(struct lq_buffer *buffer, struct lq_bytes bytes)
+static json_t *pack_real(struct lq_bytes bytes)
 {
     const double value = real_of(bytes);
     char text[40];
     char *to = text;
 
     if (!isfinite(value)) {
-        add_base64(buffer, bytes);
-        return;
+        return pack_base64(bytes);
     }
     (void)snprintf(text, sizeof(text), "%.*g", bytes.length == 4 ? 9 : 17,
                    value);
@@ -126,179 +123,128 @@ static void add_real(struct lq_buffer *buffer, struct lq_bytes bytes)
         }
     }
     *to = '\0';
-    lq_buffer_add(buffer, text);
+    return lq_json_literal(text, strlen(text));
 }
 
-static void add_decimal(struct lq_buffer *buffer, struct lq_bytes bytes)
+static json_t *pack_decimal(struct lq_bytes bytes)
 {
     const struct lq_bytes digits = {bytes.at + 1, 4};
     char text[24];
 
     (void)snprintf(text, sizeof(text), "%" PRIu64 "e-%u",
                    number_of(digits, false), (unsigned)bytes.at[0]);
-    lq_buffer_add(buffer, text);
+    return lq_json_literal(text, strlen(text));
 }
 
-static void add_integer(struct lq_buffer *buffer, struct lq_bytes bytes,
-                        bool is_signed)
-{
-    const uint64_t number = number_of(bytes, is_signed);
-    char text[24];
-
-    (void)snprintf(text, sizeof(text), is_signed ? "%" PRId64 : "%" PRIu64,
-                   number);
-    lq_buffer_add(buffer, text);
-}
-
-/* Adds a value that nothing is nested in. */
-static void add_value(struct lq_buffer *buffer, enum lq_kind kind,
-                      struct lq_bytes bytes)
+static json_t *pack_value(enum lq_kind kind, struct lq_bytes bytes)
 {
     switch (kind) {
     case LQ_KIND_NOTHING:
+        break;
     case LQ_KIND_LIST:
-        break;
+        return json_array(); /* pack_table() fills it */
     case LQ_KIND_TRUTH:
-        if (bytes.at[0] > 1) {
-            add_base64(buffer, bytes);
-        } else {
-            lq_buffer_add(buffer, bytes.at[0] ? "true" : "false");
-        }
-        break;
+        return bytes.at[0] > 1 ? pack_base64(bytes) : json_boolean(bytes.at[0]);
     case LQ_KIND_SIGNED:
+        return json_integer((json_int_t)number_of(bytes, true));
     case LQ_KIND_UNSIGNED:
-        add_integer(buffer, bytes, kind == LQ_KIND_SIGNED);
-        break;
+        return lq_json_unsigned(number_of(bytes, false));
     case LQ_KIND_REAL:
-        add_real(buffer, bytes);
-        break;
+        return pack_real(bytes);
     case LQ_KIND_DECIMAL:
-        add_decimal(buffer, bytes);
-        break;
+        return pack_decimal(bytes);
     case LQ_KIND_TEXT:
-        add_text(buffer, (struct lq_bytes){bytes.at + 4, bytes.length - 4});
-        break;
+        return pack_text((struct lq_bytes){bytes.at + 4, bytes.length - 4});
     }
+    return json_null();
 }
 
-/* Adds a field; what is nested in it follows, and its end. */
-static void add_field(struct lq_buffer *buffer, const struct lq_field *field,
-                      bool named)
+static json_t *pack_field(const struct lq_field *field, bool named)
 {
     const struct lq_field_row *const row = lq_field_row(field->type);
+    json_t *object = json_object();
 
     if (named) {
-        lq_buffer_add(buffer, "{\"name\":");
-        add_text(buffer, field->name);
-        lq_buffer_add(buffer, ",\"type\":\"");
-    } else {
-        lq_buffer_add(buffer, "{\"type\":\"");
+        object = lq_json_with(object, "name", pack_text(field->name));
     }
-    lq_buffer_add(buffer, row->word);
-    lq_buffer_add(buffer,
-                  row->kind == LQ_KIND_NOTHING ? "\"" : "\",\"value\":");
-    add_value(buffer, row->kind, field->value);
-    lq_buffer_add(buffer, row->kind == LQ_KIND_LIST ? "[" : "}");
+    object = lq_json_with(object, "type", json_string(row->word));
+    return row->kind == LQ_KIND_NOTHING
+               ? object
+               : lq_json_with(object, "value",
+                              pack_value(row->kind, field->value));
 }
 
-/* Adds a table that is sound. */
-static void add_table(struct lq_buffer *buffer, struct lq_bytes table)
+/* The table must be well-formed. */
+static json_t *pack_table(struct lq_bytes table)
 {
+    json_t *lists[LQ_DEPTH_MAX + 1] = {json_array()}; /* by level */
     struct lq_nest nest;
     struct lq_field field;
-    bool first = true;
 
     lq_nest_begin(&nest, table);
-    lq_buffer_add(buffer, "[");
     for (;;) {
-        const bool named = nest.levels[nest.depth - 1].named;
+        const size_t level = nest.depth - 1;
+        const bool named = nest.levels[level].named;
         const enum lq_nest_step step = lq_nest_next(&nest, &field);
+        json_t *item = NULL;
 
         if (step == LQ_NEST_OVER) {
-            break;
+            return lists[0];
         }
         if (step == LQ_NEST_END) {
-            lq_buffer_add(buffer, "]}");
-            first = false;
             continue;
         }
-        lq_buffer_add(buffer, first ? "" : ",");
-        add_field(buffer, &field, named);
-        first = lq_field_row(field.type)->kind == LQ_KIND_LIST;
-    }
-    lq_buffer_add(buffer, "]");
-}
-
-static void add_headers(struct lq_buffer *buffer, struct lq_bytes table)
-{
-    struct lq_extent extent;
-
-    if (lq_table_measure(table, &extent)) {
-        add_table(buffer, table);
-    } else {
-        add_base64(buffer, table);
+        item = pack_field(&field, named);
+        if (json_array_append_new(lists[level], item)) {
+            json_decref(lists[0]);
+            return NULL;
+        }
+        lists[level + 1] = json_object_get(item, "value");
     }
 }
 
-static void add_property(struct lq_buffer *buffer, size_t property,
-                         struct lq_bytes part)
+static json_t *pack_property(size_t property, struct lq_bytes part)
 {
     const enum lq_kind kind = lq_property_kind(property);
+    struct lq_extent extent;
 
     if (kind == LQ_KIND_LIST) {
-        add_headers(buffer, part);
-    } else if (kind == LQ_KIND_UNSIGNED) {
-        add_integer(buffer, part, false);
-    } else {
-        add_text(buffer, (struct lq_bytes){part.at + 1, part.length - 1});
+        return lq_table_measure(part, &extent) ? pack_table(part)
+                                               : pack_base64(part);
     }
+    return kind == LQ_KIND_UNSIGNED
+               ? pack_value(kind, part)
+               : pack_text((struct lq_bytes){part.at + 1, part.length - 1});
 }
 
-static void add_properties(struct lq_buffer *buffer, struct lq_bytes from)
+static json_t *pack_properties(struct lq_bytes from)
 {
     struct lq_properties properties;
-    const char *before = "{\"";
+    json_t *object = NULL;
 
     if (!lq_properties_read(from, &properties)) {
-        add_base64(buffer, from);
-        return;
+        return pack_base64(from);
     }
+    object = json_object();
     for (size_t i = 0; i < LQ_PROPERTY_COUNT; ++i) {
         if (properties.parts[i].length > 0) {
-            lq_buffer_add(buffer, before);
-            lq_buffer_add(buffer, lq_property_name((enum lq_property)i));
-            lq_buffer_add(buffer, "\":");
-            add_property(buffer, i, properties.parts[i]);
-            before = ",\"";
+            object = lq_json_with(object, lq_property_name((enum lq_property)i),
+                                  pack_property(i, properties.parts[i]));
         }
     }
-    lq_buffer_add(buffer, *before == '{' ? "{}" : "}");
+    return object;
 }
 
-/* All but the body, and the end. */
-static void begin_message(struct lq_buffer *buffer,
-                          const struct lq_message *message)
+json_t *lq_line_envelope(const struct lq_message *message)
 {
-    lq_buffer_add(buffer, "{\"exchange\":");
-    add_text(buffer, message->exchange);
-    lq_buffer_add(buffer, ",\"routing_key\":");
-    add_text(buffer, message->routing_key);
-    lq_buffer_add(buffer, ",\"properties\":");
-    add_properties(buffer, message->properties);
+    return json_pack("{s:o, s:o, s:o}", "exchange",
+                     pack_text(message->exchange), "routing_key",
+                     pack_text(message->routing_key), "properties",
+                     pack_properties(message->properties));
 }
 
-void lq_line_add_envelope(struct lq_buffer *buffer,
-                          const struct lq_message *message)
+json_t *lq_line_message(const struct lq_message *message)
 {
-    begin_message(buffer, message);
-    lq_buffer_add(buffer, "}");
-}
-
-void lq_line_add_message(struct lq_buffer *buffer,
-                         const struct lq_message *message)
-{
-    begin_message(buffer, message);
-    lq_buffer_add(buffer, ",\"body\":");
-    add_text(buffer, message->body);
-    lq_buffer_add(buffer, "}");
+    return lq_json_with(lq_line_envelope(message), "body",
+                        pack_text(message->body));
 }

@@ -2,9 +2,9 @@
 #ifndef LQ_LETTER_LINE_H
 #define LQ_LETTER_LINE_H
 
-#include "base/buffer.h"
 #include "base/diag.h"
 #include "letter/letter.h"
+#include "json/dump.h"
 
 #include <stdbool.h>
 
@@ -24,23 +24,21 @@ enum lq_status lq_brief_of(const struct lq_letter *letter,
                            struct lq_brief *out) LQ_CHECK;
 
 /*
- * Adds `"event_id":...,"reason":...,"digest":...`: members of an object that
- * the caller writes. What is not known is null.
+ * Sets "event_id", "reason" and "digest", as lq_json_with() sets one member.
+ * What is not known is null.
  */
-void lq_line_add_brief(struct lq_buffer *buffer, const struct lq_brief *brief);
+json_t *lq_line_with_brief(json_t *object, const struct lq_brief *brief);
 
 /*
- * Adds a message as an object: exchange, routing key, properties by their
+ * Returns a message as a new object: exchange, routing key, properties by their
  * names, headers in their order with their types, and the body. What should be
  * a text and is not UTF-8, or has a value that JSON does not have, is
- * {"base64": "..."}.
+ * {"base64": "..."}. NULL when out of memory.
  */
-void lq_line_add_message(struct lq_buffer *buffer,
-                         const struct lq_message *message);
+json_t *lq_line_message(const struct lq_message *message);
 
 /* The same without the body. */
-void lq_line_add_envelope(struct lq_buffer *buffer,
-                          const struct lq_message *message);
+json_t *lq_line_envelope(const struct lq_message *message);
 
 /* What a line says. */
 struct lq_letter_line {

@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "letter/digest.h"
 #include "letter/line_kind.h"
-#include "json/read.h"
+#include "json/check.h"
 
 #include <string.h>
 
@@ -13,55 +13,51 @@ struct building {
     struct lq_arena *arena;
     struct lq_buffer bytes; /* of the table under way */
     struct {
-        const struct lq_node *next;
+        json_t *list;
+        size_t next;  /* index in it */
         size_t start; /* of its content */
         bool named;
     } levels[LQ_DEPTH_MAX];
     size_t depth;
-    const struct lq_node *fault; /* what is not as it was written; NULL: none */
+    struct lq_json_check check; /* for paths */
+    const char *fault; /* the path of the first wrong value; NULL: none */
 };
 
-static bool fail(struct building *building, const struct lq_node *node)
+/* Notes a wrong value, named as for lq_check_path(). Returns false. */
+static bool fail(struct building *building, const json_t *value,
+                 const char *key)
 {
     if (!building->fault) {
-        building->fault = node;
+        building->fault = lq_check_path(&building->check, value, key);
     }
     return false;
 }
 
-/* Turns C0 80, which stands for U+0000, into a NUL. */
-static struct lq_bytes plain_text(const char *text, struct lq_arena *arena)
-{
-    size_t length = strlen(text);
-    const char *const first = strstr(text, "\xc0\x80");
-    char *const copy = first ? lq_copy(arena, text, length) : NULL;
-    char *to = copy ? copy + (first - text) : NULL;
-
-    for (const char *from = first; to && *from; ++from) {
-        *to = *from;
-        if ((unsigned char)*from == 0xc0) {
-            *to = '\0';
-            ++from;
-        }
-        ++to;
-    }
-    length = to ? (size_t)(to - copy) : length;
-    return (struct lq_bytes){(const uint8_t *)(copy ? copy : text), length};
-}
-
 /* The bytes of a text, or of {"base64": "..."}. */
-static bool take_bytes(struct building *building, const struct lq_node *node,
+static bool take_bytes(struct building *building, const json_t *node,
                        struct lq_bytes *out)
 {
-    const struct lq_node *const coded = lq_node_member(node, "base64");
+    const json_t *const coded = json_object_get(node, "base64");
+    const char *text = lq_json_as_text(node);
 
-    if (node->kind == LQ_NODE_STRING) {
-        *out = plain_text(lq_node_text(node), building->arena);
+    if (text) {
+        *out =
+            (struct lq_bytes){(const uint8_t *)text, json_string_length(node)};
         return true;
     }
-    return (coded && coded->kind == LQ_NODE_STRING &&
-            lq_base64_read(lq_node_text(coded), building->arena, out)) ||
-           fail(building, node);
+    text = lq_json_as_text(coded);
+    return text && strlen(text) == json_string_length(coded) &&
+           lq_base64_read(text, building->arena, out);
+}
+
+/* The same for a member; a missing one is the fault of its object. */
+static bool take_member(struct building *building, const json_t *object,
+                        const char *key, struct lq_bytes *out)
+{
+    const json_t *const value = json_object_get(object, key);
+
+    return take_bytes(building, value, out) ||
+           fail(building, object, value ? key : NULL);
 }
 
 static struct lq_bytes built(const struct building *building)
@@ -163,14 +159,14 @@ static bool put_figure(struct building *building,
 }
 
 /* Opens an array or table, whose length is filled in at its end. */
-static bool begin_list(struct building *building, const struct lq_node *node,
-                       bool named)
+static bool begin_list(struct building *building, json_t *node, bool named)
 {
-    if (node->kind != LQ_NODE_LIST || building->depth == LQ_DEPTH_MAX) {
-        return fail(building, node);
+    if (!json_is_array(node) || building->depth == LQ_DEPTH_MAX) {
+        return false;
     }
     put_number(building, 0, 4);
-    building->levels[building->depth].next = lq_node_first(node);
+    building->levels[building->depth].list = node;
+    building->levels[building->depth].next = 0;
     building->levels[building->depth].start = building->bytes.length;
     building->levels[building->depth++].named = named;
     return true;
@@ -187,22 +183,20 @@ static void end_list(struct building *building)
 }
 
 static bool put_value(struct building *building, const struct lq_field_row *row,
-                      const struct lq_node *value)
+                      json_t *value)
 {
     const enum lq_kind kind = row->kind;
+    const char *const digits = lq_json_as_digits(value, building->arena);
     struct lq_bytes bytes;
 
     if (kind == LQ_KIND_LIST) {
         return begin_list(building, value, row->type == LQ_FIELD_TABLE);
     }
-    if (value->kind == LQ_NODE_NUMBER && kind >= LQ_KIND_SIGNED &&
-        kind <= LQ_KIND_DECIMAL) {
-        return put_figure(building, row, lq_node_text(value)) ||
-               fail(building, value);
+    if (digits && kind >= LQ_KIND_SIGNED && kind <= LQ_KIND_DECIMAL) {
+        return put_figure(building, row, digits);
     }
-    if ((value->kind == LQ_NODE_TRUE || value->kind == LQ_NODE_FALSE) &&
-        kind == LQ_KIND_TRUTH) {
-        put_number(building, value->kind == LQ_NODE_TRUE, 1);
+    if (json_is_boolean(value) && kind == LQ_KIND_TRUTH) {
+        put_number(building, json_is_true(value), 1);
         return true;
     }
     if (!take_bytes(building, value, &bytes)) {
@@ -211,50 +205,48 @@ static bool put_value(struct building *building, const struct lq_field_row *row,
     if (kind == LQ_KIND_TEXT) {
         put_number(building, bytes.length, 4);
     } else if (bytes.length != row->width) {
-        return fail(building, value);
+        return false;
     }
     put(building, bytes);
     return true;
 }
 
-static bool put_name(struct building *building, const struct lq_node *field)
+static bool put_name(struct building *building, json_t *field)
 {
-    const struct lq_node *const name = lq_node_member(field, "name");
     struct lq_bytes bytes;
 
-    if (!name || !take_bytes(building, name, &bytes) ||
+    if (!take_member(building, field, "name", &bytes) ||
         bytes.length > UINT8_MAX) {
-        return fail(building, field);
+        return false;
     }
     put_number(building, bytes.length, 1);
     put(building, bytes);
     return true;
 }
 
-static bool put_field(struct building *building, const struct lq_node *field,
-                      bool named)
+static bool put_field(struct building *building, json_t *field, bool named)
 {
-    const struct lq_node *const type = lq_node_member(field, "type");
-    const struct lq_node *const value = lq_node_member(field, "value");
+    json_t *const type = json_object_get(field, "type");
+    json_t *const value = json_object_get(field, "value");
     const struct lq_field_row *row = NULL;
 
-    if (!type || type->kind != LQ_NODE_STRING ||
-        (named && !put_name(building, field))) {
-        return fail(building, field);
+    if (!lq_json_as_text(type) || (named && !put_name(building, field))) {
+        return false;
     }
-    row = lq_field_row_named(lq_node_text(type));
+    row = lq_field_row_named(lq_json_as_text(type));
     if (!row || (!value && row->kind != LQ_KIND_NOTHING)) {
-        return fail(building, field);
+        return false;
     }
     put_number(building, (uint8_t)row->type, 1);
-    return row->kind == LQ_KIND_NOTHING || put_value(building, row, value);
+    return row->kind == LQ_KIND_NOTHING || put_value(building, row, value) ||
+           fail(building, field, "value");
 }
 
 /* Puts a table together; one that was not sound is in base64. */
-static bool take_table(struct building *building, const struct lq_node *node,
+static bool take_table(struct building *building, json_t *node,
                        struct lq_bytes *out)
 {
-    if (node->kind == LQ_NODE_TABLE) {
+    if (json_is_object(node)) {
         return take_bytes(building, node, out);
     }
     if (!begin_list(building, node, true)) {
@@ -262,15 +254,17 @@ static bool take_table(struct building *building, const struct lq_node *node,
     }
     while (building->depth > 0) {
         const size_t level = building->depth - 1;
-        const struct lq_node *const field = building->levels[level].next;
+        const json_t *const list = building->levels[level].list;
+        const size_t index = building->levels[level].next++;
+        json_t *const field = json_array_get(list, index);
 
         if (!field) {
             end_list(building);
             continue;
         }
-        building->levels[level].next = lq_node_next(field);
         if (!put_field(building, field, building->levels[level].named)) {
-            return false;
+            return fail(building, list,
+                        lq_format(building->arena, "%zu", index));
         }
     }
     *out = built(building);
@@ -279,7 +273,7 @@ static bool take_table(struct building *building, const struct lq_node *node,
 
 /* A property as it is on the wire. */
 static bool take_property(struct building *building, size_t property,
-                          const struct lq_node *node, struct lq_bytes *out)
+                          json_t *node, struct lq_bytes *out)
 {
     const enum lq_kind kind = lq_property_kind(property);
     const size_t width = property == LQ_TIMESTAMP ? 8 : 1;
@@ -291,14 +285,14 @@ static bool take_property(struct building *building, size_t property,
         return take_table(building, node, out);
     }
     if (kind == LQ_KIND_UNSIGNED) {
-        if (node->kind != LQ_NODE_NUMBER ||
-            !read_integer(lq_node_text(node), false, width, &number)) {
-            return fail(building, node);
+        if (!lq_json_as_count(node, &number) ||
+            (width == 1 && number > UINT8_MAX)) {
+            return false;
         }
         put_number(building, number, width);
     } else {
         if (!take_bytes(building, node, &text) || text.length > UINT8_MAX) {
-            return fail(building, node);
+            return false;
         }
         put_number(building, text.length, 1);
         put(building, text);
@@ -318,55 +312,59 @@ static size_t property_named(const char *name)
     return property;
 }
 
-static bool take_properties(struct building *building,
-                            const struct lq_node *node, struct lq_bytes *out)
+static bool take_properties(struct building *building, json_t *node,
+                            struct lq_bytes *out)
 {
     struct lq_properties properties = {.parts = {{NULL, 0}}};
 
-    if (node->kind != LQ_NODE_TABLE) {
-        return fail(building, node);
+    if (!json_is_object(node)) {
+        return false;
     }
-    if (lq_node_member(node, "base64")) {
+    if (json_object_get(node, "base64")) {
         return take_bytes(building, node, out);
     }
-    for (const struct lq_node *member = lq_node_first(node); member;
-         member = lq_node_next(member)) {
-        const size_t property = property_named(lq_node_key(member));
+    for (void *at = json_object_iter(node); at;
+         at = json_object_iter_next(node, at)) {
+        const char *const key = json_object_iter_key(at);
+        json_t *const value = json_object_iter_value(at);
+        const size_t property = property_named(key);
 
         if (property == LQ_PROPERTY_COUNT ||
-            !take_property(building, property, member,
-                           &properties.parts[property])) {
-            return fail(building, member);
+            (!json_is_null(value) &&
+             !take_property(building, property, value,
+                            &properties.parts[property]))) {
+            return fail(building, node, key);
         }
     }
     *out = lq_properties_write(&properties, building->arena);
     return true;
 }
 
-static bool take_message(struct building *building, const struct lq_node *node,
+static bool take_message(struct building *building, json_t *node,
                          struct lq_message *out)
 {
-    const struct lq_node *const exchange = lq_node_member(node, "exchange");
-    const struct lq_node *const key = lq_node_member(node, "routing_key");
-    const struct lq_node *const properties = lq_node_member(node, "properties");
-    const struct lq_node *const body = lq_node_member(node, "body");
+    json_t *const properties = json_object_get(node, "properties");
 
-    if (!exchange || !key || !properties || !body) {
-        return fail(building, node);
-    }
-    return take_bytes(building, exchange, &out->exchange) &&
-           take_bytes(building, key, &out->routing_key) &&
-           take_properties(building, properties, &out->properties) &&
-           take_bytes(building, body, &out->body);
+    return properties &&
+           take_member(building, node, "exchange", &out->exchange) &&
+           take_member(building, node, "routing_key", &out->routing_key) &&
+           (take_properties(building, properties, &out->properties) ||
+            fail(building, node, "properties")) &&
+           take_member(building, node, "body", &out->body);
 }
 
-static const char *text_of(const struct lq_node *line, const char *key)
+/* The text of a member, or "". One with a NUL must not pass for its start. */
+static const char *text_of(const json_t *line, const char *key,
+                           struct lq_arena *arena)
 {
-    const struct lq_node *const node = lq_node_member(line, key);
-    const char *const text =
-        node && node->kind == LQ_NODE_STRING ? lq_node_text(node) : NULL;
+    const json_t *const value = json_object_get(line, key);
+    const char *const text = lq_json_as_text(value);
+    const size_t length = json_string_length(value);
 
-    return text ? text : "";
+    if (!text) {
+        return "";
+    }
+    return strlen(text) == length ? text : lq_printable(arena, text, length);
 }
 
 /* Whether the message is still the one that the digest was made of. */
@@ -387,18 +385,19 @@ static enum lq_status check_digest(const struct lq_letter_line *line,
                     "remove the 'digest' if the change is intended");
 }
 
-static enum lq_status read_message(const struct lq_node *node,
-                                   const struct lq_place *place,
+static enum lq_status read_message(json_t *line, const struct lq_place *place,
                                    struct lq_diags *diags,
                                    struct lq_letter_line *out)
 {
-    struct building building = {.arena = diags->arena};
+    struct building building = {.arena = diags->arena,
+                                .check = {.diags = diags, .document = line}};
 
-    if (!take_message(&building, node, &out->message)) {
+    if (!take_message(&building, json_object_get(line, "message"),
+                      &out->message)) {
         return lq_arena_status(
             diags->arena,
             lq_error(diags, place, "'%s' is not as lilyq writes it",
-                     lq_node_path(building.fault, diags->arena)));
+                     building.fault ? building.fault : "message"));
     }
     return lq_arena_status(diags->arena, check_digest(out, place, diags));
 }
@@ -406,28 +405,20 @@ static enum lq_status read_message(const struct lq_node *node,
 enum lq_status lq_line_read(struct lq_bytes text, const struct lq_place *place,
                             struct lq_diags *diags, struct lq_letter_line *out)
 {
-    const struct lq_json_source source = {.text = (const char *)text.at,
-                                          .length = text.length};
-    const struct lq_node *line = NULL;
-    const struct lq_node *message = NULL;
-    struct lq_diags unheard;
-    enum lq_status status = LQ_OK;
+    json_t *const line =
+        lq_json_try((const char *)text.at, text.length,
+                    LQ_JSON_EXACT | LQ_JSON_BINARY, diags->arena);
 
     *out = (struct lq_letter_line){.has_message = false};
-    lq_diags_init(&unheard, diags->arena);
-    status = lq_json_read(&source, NULL, &unheard, &line);
-    if (status == LQ_INVALID ||
-        (status == LQ_OK && line->kind != LQ_NODE_TABLE)) {
-        return lq_error(diags, place, "the line is not a JSON object");
+    if (!json_is_object(line)) {
+        return lq_arena_status(
+            diags->arena,
+            lq_error(diags, place, "the line is not a JSON object"));
     }
-    if (status != LQ_OK) {
-        return status;
-    }
-    out->queue = text_of(line, "queue");
-    out->brief =
-        (struct lq_brief){text_of(line, "event_id"), text_of(line, "reason"),
-                          text_of(line, "digest")};
-    message = lq_node_member(line, "message");
-    out->has_message = message != NULL;
-    return message ? read_message(message, place, diags, out) : LQ_OK;
+    out->queue = text_of(line, "queue", diags->arena);
+    out->brief = (struct lq_brief){text_of(line, "event_id", diags->arena),
+                                   text_of(line, "reason", diags->arena),
+                                   text_of(line, "digest", diags->arena)};
+    out->has_message = json_object_get(line, "message") != NULL;
+    return out->has_message ? read_message(line, place, diags, out) : LQ_OK;
 }

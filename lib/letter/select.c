@@ -3,8 +3,8 @@
 #include "base/clock.h"
 #include "base/quantity.h"
 #include "base/text.h"
-#include "json/read.h"
-#include "json/write.h"
+#include "json/dump.h"
+#include "json/parse.h"
 
 #include <string.h>
 
@@ -212,31 +212,25 @@ static const char *take_key(const char **at, struct lq_arena *arena)
 }
 
 /* The element that a key without sign or leading zeros counts to. */
-static const struct lq_node *element(const struct lq_node *list,
-                                     const char *key)
+static json_t *element(json_t *list, const char *key)
 {
-    const struct lq_node *node = lq_node_first(list);
     uint64_t index = 0;
 
     if ((key[0] == '0' && key[1]) ||
         lq_parse_u64(key, &index) != LQ_NUMBER_OK) {
         return NULL;
     }
-    while (node && index > 0) {
-        node = lq_node_next(node);
-        --index;
-    }
-    return node;
+    return index < json_array_size(list) ? json_array_get(list, (size_t)index)
+                                         : NULL;
 }
 
-static const struct lq_node *follow(const struct lq_node *node,
-                                    const char *pointer, struct lq_arena *arena)
+static json_t *follow(json_t *node, const char *pointer, struct lq_arena *arena)
 {
     while (node && *pointer) {
         const char *const key = take_key(&pointer, arena);
 
-        node = node->kind == LQ_NODE_LIST ? element(node, key)
-                                          : lq_node_member(node, key);
+        node = json_is_array(node) ? element(node, key)
+                                   : json_object_get(node, key);
     }
     return node;
 }
@@ -244,21 +238,14 @@ static const struct lq_node *follow(const struct lq_node *node,
 static bool has_value(const struct lq_select *select, struct lq_bytes body,
                       struct lq_arena *arena)
 {
-    const struct lq_json_source source = {.text = (const char *)body.at,
-                                          .length = body.length};
-    const struct lq_node *node = NULL;
-    struct lq_diags unheard;
+    json_t *node =
+        lq_json_try((const char *)body.at, body.length, LQ_JSON_EXACT, arena);
 
-    lq_diags_init(&unheard, arena);
-    if (body.length == 0 ||
-        lq_json_read(&source, NULL, &unheard, &node) != LQ_OK) {
-        return false;
-    }
     node = follow(node, select->pointer, arena);
-    return node && lq_str_equal(node->kind == LQ_NODE_STRING
-                                    ? lq_node_text(node)
-                                    : lq_node_compact(node, arena),
-                                select->value);
+    return node &&
+           lq_str_equal(lq_json_as_text(node) ? lq_json_as_text(node)
+                                              : lq_json_canonical(node, arena),
+                        select->value);
 }
 
 static bool has_match(const struct lq_select *select, struct lq_bytes body,

@@ -1,94 +1,102 @@
 #include "live/object.h"
 
 #include "base/text.h"
-#include "json/write.h"
+#include "json/dump.h"
 
 #include <string.h>
 
 /* The text of a member that must be there, for as long as `live`. */
-static const char *take_name(struct lq_intake *intake,
-                             const struct lq_node *object, const char *key)
+static const char *take_name(struct lq_intake *intake, const json_t *object,
+                             const char *key)
 {
-    const char *const text = lq_take_text(&intake->taker, object, key);
+    const char *const text = lq_check_text(&intake->check, object, key);
 
     return text ? lq_strdup(intake->live->arena, text) : NULL;
 }
 
 /* A truth value that a broker may leave out. */
 static enum lq_live_flag take_flag(struct lq_intake *intake,
-                                   const struct lq_node *object,
-                                   const char *key, enum lq_live_flag missing)
+                                   const json_t *object, const char *key,
+                                   enum lq_live_flag missing)
 {
-    const struct lq_node *const node = lq_node_member(object, key);
+    const json_t *const node = lq_json_optional(object, key);
 
     if (!node) {
         return missing;
     }
-    lq_take_expect(&intake->taker,
-                   node->kind == LQ_NODE_TRUE || node->kind == LQ_NODE_FALSE,
-                   node, "true or false");
-    return node->kind == LQ_NODE_TRUE ? LQ_LIVE_YES : LQ_LIVE_NO;
+    lq_check_expect(&intake->check, json_is_boolean(node), object, key,
+                    "true or false");
+    return json_is_true(node) ? LQ_LIVE_YES : LQ_LIVE_NO;
 }
 
-static struct lq_live_argument
-argument_of(const char *key, const struct lq_node *node, struct lq_arena *arena)
+static struct lq_live_argument argument_of(const char *key, const json_t *value,
+                                           struct lq_arena *arena)
 {
     static const enum lq_live_type types[] = {
-        [LQ_NODE_NULL] = LQ_LIVE_NULL,     [LQ_NODE_FALSE] = LQ_LIVE_BOOL,
-        [LQ_NODE_TRUE] = LQ_LIVE_BOOL,     [LQ_NODE_NUMBER] = LQ_LIVE_NUMBER,
-        [LQ_NODE_STRING] = LQ_LIVE_STRING, [LQ_NODE_LIST] = LQ_LIVE_LIST,
-        [LQ_NODE_TABLE] = LQ_LIVE_TABLE,
+        [JSON_NULL] = LQ_LIVE_NULL,   [JSON_FALSE] = LQ_LIVE_BOOL,
+        [JSON_TRUE] = LQ_LIVE_BOOL,   [JSON_INTEGER] = LQ_LIVE_INTEGER,
+        [JSON_REAL] = LQ_LIVE_NUMBER, [JSON_STRING] = LQ_LIVE_STRING,
+        [JSON_ARRAY] = LQ_LIVE_LIST,  [JSON_OBJECT] = LQ_LIVE_TABLE,
     };
-    const char *const text = lq_node_text(node);
     struct lq_live_argument argument = {
         .key = lq_strdup(arena, key),
-        .type = types[node->kind],
-        .text = text ? lq_strdup(arena, text) : lq_node_compact(node, arena),
-        .number = node->kind == LQ_NODE_TRUE};
+        .type = types[lq_json_type(value)],
+        .number = json_is_true(value) ? 1 : json_integer_value(value)};
 
-    if (lq_node_integer(node, &argument.number)) {
-        argument.type = LQ_LIVE_INTEGER;
+    if (argument.type == LQ_LIVE_STRING) {
+        argument.text = lq_strdup(arena, json_string_value(value));
+    } else if (argument.type == LQ_LIVE_INTEGER) {
+        argument.text = lq_json_as_digits(value, arena);
+    } else {
+        argument.text = lq_json_canonical(value, arena);
+        if (lq_str_equal(argument.text, "-0")) {
+            argument.type = LQ_LIVE_INTEGER;
+        }
     }
     return argument;
 }
 
 /* ["key", value] */
-static bool is_pair(const struct lq_node *node)
+static bool is_pair(const json_t *node)
 {
-    return node->kind == LQ_NODE_LIST && lq_node_count(node) == 2 &&
-           lq_node_first(node)->kind == LQ_NODE_STRING;
+    return json_array_size(node) == 2 &&
+           lq_json_as_text(json_array_get(node, 0));
 }
 
 /*
  * A table, or a list of pairs, which rabbitmqctl up to 4.0 makes of the
  * definitions of operator policies, and some writers of an empty table.
  */
-static bool is_table(const struct lq_node *node)
+static bool is_table(const json_t *node)
 {
-    bool pairs = node->kind == LQ_NODE_LIST;
+    bool pairs = json_is_array(node);
 
-    for (const struct lq_node *at = lq_node_first(node); at && pairs;
-         at = lq_node_next(at)) {
-        pairs = is_pair(at);
+    for (size_t i = 0; i < json_array_size(node) && pairs; ++i) {
+        pairs = is_pair(json_array_get(node, i));
     }
-    return pairs || node->kind == LQ_NODE_TABLE;
+    return pairs || json_is_object(node);
 }
 
 /* The values of a table, or of a list of pairs. */
-static struct lq_live_arguments arguments_of(const struct lq_node *table,
+static struct lq_live_arguments arguments_of(json_t *table,
                                              struct lq_arena *arena)
 {
     struct lq_live_arguments out = {.known = true};
 
-    out.items = lq_alloc_array(arena, lq_node_count(table), sizeof(*out.items));
-    for (const struct lq_node *at = lq_node_first(table); at && out.items;
-         at = lq_node_next(at)) {
-        const struct lq_node *const pair = lq_node_first(at);
+    out.items =
+        lq_alloc_array(arena, json_object_size(table) + json_array_size(table),
+                       sizeof(*out.items));
+    for (void *at = json_object_iter(table); at && out.items;
+         at = json_object_iter_next(table, at)) {
+        out.items[out.count++] = argument_of(json_object_iter_key(at),
+                                             json_object_iter_value(at), arena);
+    }
+    for (size_t i = 0; i < json_array_size(table) && out.items; ++i) {
+        const json_t *const pair = json_array_get(table, i);
 
         out.items[out.count++] =
-            lq_node_key(at)
-                ? argument_of(lq_node_key(at), at, arena)
-                : argument_of(lq_node_text(pair), lq_node_next(pair), arena);
+            argument_of(json_string_value(json_array_get(pair, 0)),
+                        json_array_get(pair, 1), arena);
     }
     lq_live_order(&out);
     return out;
@@ -98,17 +106,16 @@ static struct lq_live_arguments arguments_of(const struct lq_node *table,
  * A table of values, such as "arguments", that a broker may leave out. Objects
  * that follow each other often have the same: these share them.
  */
-static struct lq_live_arguments take_arguments(struct lq_intake *intake,
-                                               const struct lq_node *object,
-                                               const char *key)
+static struct lq_live_arguments
+take_arguments(struct lq_intake *intake, const json_t *object, const char *key)
 {
     struct lq_arena *const arena = intake->live->arena;
-    const struct lq_node *const table = lq_node_member(object, key);
+    json_t *const table = lq_json_optional(object, key);
     struct lq_live_arguments out = {.known = table != NULL};
     struct lq_arena_mark mark;
 
-    if (!table ||
-        !lq_take_expect(&intake->taker, is_table(table), table, "an object")) {
+    if (!table || !lq_check_expect(&intake->check, is_table(table), object, key,
+                                   "an object")) {
         return out;
     }
     mark = lq_arena_mark(arena);
@@ -122,17 +129,17 @@ static struct lq_live_arguments take_arguments(struct lq_intake *intake,
 }
 
 /* Fails when an object could not be added: its name must be new. */
-static void expect_added(struct lq_intake *intake, const struct lq_node *object,
+static void expect_added(struct lq_intake *intake, const json_t *object,
                          enum lq_status status)
 {
     if (status == LQ_INVALID) {
-        lq_take_fail_twice(&intake->taker, object);
+        lq_check_fail_duplicate(&intake->check, object);
     }
 }
 
-void lq_take_exchange(struct lq_intake *intake, const struct lq_node *object)
+void lq_take_exchange(struct lq_intake *intake, const json_t *object)
 {
-    struct lq_taker *const taker = &intake->taker;
+    struct lq_json_check *const check = &intake->check;
     struct lq_live_exchange *const item =
         lq_alloc(intake->live->arena, sizeof(*item));
 
@@ -146,7 +153,7 @@ void lq_take_exchange(struct lq_intake *intake, const struct lq_node *object)
         take_flag(intake, object, "auto_delete", LQ_LIVE_UNKNOWN);
     item->internal = take_flag(intake, object, "internal", LQ_LIVE_UNKNOWN);
     item->arguments = take_arguments(intake, object, "arguments");
-    if (lq_taker_ok(taker)) {
+    if (lq_check_ok(check)) {
         expect_added(intake, object, lq_live_add_exchange(intake->live, item));
     }
 }
@@ -178,9 +185,9 @@ void lq_find_types(const struct lq_live *live)
     }
 }
 
-void lq_take_queue(struct lq_intake *intake, const struct lq_node *object)
+void lq_take_queue(struct lq_intake *intake, const json_t *object)
 {
-    struct lq_taker *const taker = &intake->taker;
+    struct lq_json_check *const check = &intake->check;
     struct lq_live_queue *const item =
         lq_alloc(intake->live->arena, sizeof(*item));
 
@@ -193,18 +200,18 @@ void lq_take_queue(struct lq_intake *intake, const struct lq_node *object)
         take_flag(intake, object, "auto_delete", LQ_LIVE_UNKNOWN);
     /* documents that cannot have exclusive queues leave this out */
     item->exclusive = take_flag(intake, object, "exclusive", LQ_LIVE_NO);
-    item->type = lq_node_member(object, "type")
+    item->type = lq_json_optional(object, "type")
                      ? take_name(intake, object, "type")
                      : NULL;
     item->arguments = take_arguments(intake, object, "arguments");
-    if (lq_taker_ok(taker)) {
+    if (lq_check_ok(check)) {
         expect_added(intake, object, lq_live_add_queue(intake->live, item));
     }
 }
 
-void lq_take_binding(struct lq_intake *intake, const struct lq_node *object)
+void lq_take_binding(struct lq_intake *intake, const json_t *object)
 {
-    struct lq_taker *const taker = &intake->taker;
+    struct lq_json_check *const check = &intake->check;
     struct lq_live_binding *const item =
         lq_alloc(intake->live->arena, sizeof(*item));
     const char *kind = NULL;
@@ -214,48 +221,47 @@ void lq_take_binding(struct lq_intake *intake, const struct lq_node *object)
     }
     item->source = take_name(intake, object, "source");
     item->destination = take_name(intake, object, "destination");
-    kind = lq_take_text(taker, object, "destination_type");
+    kind = lq_check_text(check, object, "destination_type");
     item->routing_key = take_name(intake, object, "routing_key");
     item->arguments = take_arguments(intake, object, "arguments");
-    if (lq_taker_ok(taker)) {
+    if (lq_check_ok(check)) {
         item->to_exchange = lq_str_equal(kind, "exchange");
-        lq_take_expect(taker, item->to_exchange || lq_str_equal(kind, "queue"),
-                       lq_node_member(object, "destination_type"),
-                       "'queue' or 'exchange'");
+        lq_check_expect(check, item->to_exchange || lq_str_equal(kind, "queue"),
+                        object, "destination_type", "'queue' or 'exchange'");
         expect_added(intake, object, lq_live_add_binding(intake->live, item));
     }
 }
 
-static uint64_t take_count(struct lq_intake *intake, const struct lq_node *node)
+static uint64_t take_count(struct lq_intake *intake, const json_t *object,
+                           const char *key)
 {
     uint64_t count = 0;
 
-    lq_take_expect(&intake->taker,
-                   node->kind == LQ_NODE_NUMBER &&
-                       lq_parse_u64(lq_node_text(node), &count) == LQ_NUMBER_OK,
-                   node, "a count");
+    lq_check_expect(&intake->check,
+                    lq_json_as_count(json_object_get(object, key), &count),
+                    object, key, "a count");
     return count;
 }
 
 /* Whether a queue's state or its members show that it cannot work. */
-static bool is_down(const struct lq_node *object)
+static bool is_down(const json_t *object)
 {
-    const struct lq_node *const state = lq_node_member(object, "state");
-    const struct lq_node *const members = lq_node_member(object, "members");
-    const struct lq_node *const online = lq_node_member(object, "online");
+    const json_t *const state = lq_json_optional(object, "state");
+    const json_t *const members = lq_json_optional(object, "members");
+    const json_t *const online = lq_json_optional(object, "online");
 
-    return (state && state->kind == LQ_NODE_STRING &&
-            lq_str_equal(lq_node_text(state), "down")) ||
-           (members && online && lq_node_count(members) > 0 &&
-            lq_node_count(online) <= lq_node_count(members) / 2);
+    return (lq_json_as_text(state) &&
+            lq_str_equal(lq_json_as_text(state), "down")) ||
+           (members && online && json_array_size(members) > 0 &&
+            json_array_size(online) <= json_array_size(members) / 2);
 }
 
-void lq_take_figures(struct lq_intake *intake, const struct lq_node *object)
+void lq_take_figures(struct lq_intake *intake, const json_t *object)
 {
-    const char *const name = lq_take_text(&intake->taker, object, "name");
-    const struct lq_node *const messages = lq_node_member(object, "messages");
-    const struct lq_node *const consumers = lq_node_member(object, "consumers");
-    const struct lq_node *const bytes = lq_node_member(object, "message_bytes");
+    const char *const name = lq_check_text(&intake->check, object, "name");
+    const json_t *const messages = lq_json_optional(object, "messages");
+    const json_t *const consumers = lq_json_optional(object, "consumers");
+    const json_t *const bytes = lq_json_optional(object, "message_bytes");
     struct lq_live_queue *const queue =
         name ? lq_live_queue(intake->live, name) : NULL;
 
@@ -265,9 +271,9 @@ void lq_take_figures(struct lq_intake *intake, const struct lq_node *object)
     }
     queue->down = queue->down || is_down(object);
     if (messages && consumers) {
-        queue->messages = take_count(intake, messages);
-        queue->consumers = take_count(intake, consumers);
-        queue->bytes = bytes ? take_count(intake, bytes) : 0;
+        queue->messages = take_count(intake, object, "messages");
+        queue->consumers = take_count(intake, object, "consumers");
+        queue->bytes = bytes ? take_count(intake, object, "message_bytes") : 0;
         queue->counted = true;
     }
 }
@@ -283,27 +289,26 @@ static enum lq_live_scope scope_of(const char *text)
     return (enum lq_live_scope)scope;
 }
 
-static double take_priority(struct lq_intake *intake,
-                            const struct lq_node *object)
+static double take_priority(struct lq_intake *intake, const json_t *object)
 {
-    const struct lq_node *const node = lq_node_member(object, "priority");
+    const json_t *const value = lq_json_optional(object, "priority");
+    const char *const digits = lq_json_as_digits(value, intake->live->arena);
     double priority = 0;
 
-    if (node) {
-        lq_take_expect(&intake->taker,
-                       node->kind == LQ_NODE_NUMBER &&
-                           lq_parse_double(lq_node_text(node), &priority) ==
-                               LQ_NUMBER_OK,
-                       node, "a number");
+    if (value) {
+        lq_check_expect(&intake->check,
+                        digits &&
+                            lq_parse_double(digits, &priority) == LQ_NUMBER_OK,
+                        object, "priority", "a number");
     }
     return priority;
 }
 
 /* `object` has the name, `value` all else; they may be the same. */
-static void add_policy(struct lq_intake *intake, const struct lq_node *object,
-                       const struct lq_node *value, struct lq_array *policies)
+static void add_policy(struct lq_intake *intake, const json_t *object,
+                       const json_t *value, struct lq_array *policies)
 {
-    struct lq_taker *const taker = &intake->taker;
+    struct lq_json_check *const check = &intake->check;
     struct lq_live_policy *const item =
         lq_alloc(intake->live->arena, sizeof(*item));
 
@@ -312,45 +317,44 @@ static void add_policy(struct lq_intake *intake, const struct lq_node *object,
     }
     item->name = take_name(intake, object, "name");
     item->pattern = take_name(intake, value, "pattern");
-    item->scope = scope_of(lq_take_text_or(taker, value, "apply-to", "all"));
+    item->scope = scope_of(lq_check_text_or(check, value, "apply-to", "all"));
     item->priority = take_priority(intake, value);
     item->definition = take_arguments(intake, value, "definition");
     expect_added(intake, object,
                  lq_live_add_policy(intake->live, policies, item));
 }
 
-void lq_take_policy(struct lq_intake *intake, const struct lq_node *object)
+void lq_take_policy(struct lq_intake *intake, const json_t *object)
 {
     add_policy(intake, object, object, &intake->live->policies);
 }
 
-void lq_take_operator_policy(struct lq_intake *intake,
-                             const struct lq_node *object)
+void lq_take_operator_policy(struct lq_intake *intake, const json_t *object)
 {
     add_policy(intake, object, object, &intake->live->operator_policies);
 }
 
 /* Definitions have operator policies among the parameters of plugins. */
-void lq_take_parameter(struct lq_intake *intake, const struct lq_node *object)
+void lq_take_parameter(struct lq_intake *intake, const json_t *object)
 {
-    struct lq_taker *const taker = &intake->taker;
-    const struct lq_node *value = NULL;
+    struct lq_json_check *const check = &intake->check;
+    const json_t *value = NULL;
 
-    if (lq_str_equal(lq_take_text_or(taker, object, "component", ""),
+    if (lq_str_equal(lq_check_text_or(check, object, "component", ""),
                      "operator_policy")) {
-        value = lq_take_member(taker, object, "value");
-        if (value && lq_take_kind(taker, value, LQ_NODE_TABLE)) {
+        value = lq_check_typed(check, object, "value", JSON_OBJECT);
+        if (value) {
             add_policy(intake, object, value, &intake->live->operator_policies);
         }
     }
 }
 
-void lq_take_consumer(struct lq_intake *intake, const struct lq_node *object)
+void lq_take_consumer(struct lq_intake *intake, const json_t *object)
 {
-    const struct lq_node *const of =
-        lq_take_held(&intake->taker, object, "queue", LQ_NODE_TABLE);
+    const json_t *const of =
+        lq_check_typed(&intake->check, object, "queue", JSON_OBJECT);
     const char *const name =
-        of ? lq_take_text(&intake->taker, of, "name") : NULL;
+        of ? lq_check_text(&intake->check, of, "name") : NULL;
     struct lq_live_queue *const queue =
         name ? lq_live_queue(intake->live, name) : NULL;
 
@@ -360,21 +364,17 @@ void lq_take_consumer(struct lq_intake *intake, const struct lq_node *object)
 }
 
 /* Whether a document has such a count. One below 0 is the API's own fault. */
-static bool has_count(const struct lq_node *document, const char *key,
-                      uint64_t *out)
+static bool has_count(const json_t *document, const char *key, uint64_t *out)
 {
-    const struct lq_node *const node = lq_node_member(document, key);
-
-    return node && node->kind == LQ_NODE_NUMBER &&
-           lq_parse_u64(lq_node_text(node), out) == LQ_NUMBER_OK;
+    return lq_json_as_count(json_object_get(document, key), out);
 }
 
-void lq_take_sums(struct lq_intake *intake, const struct lq_node *document)
+void lq_take_sums(struct lq_intake *intake, const json_t *document)
 {
     struct lq_live *const live = intake->live;
     uint64_t queues = 0;
 
-    lq_take_kind(&intake->taker, document, LQ_NODE_TABLE);
+    lq_check_type(&intake->check, document, JSON_OBJECT);
     if (has_count(document, "messages", &live->messages)) {
         live->parts |= LQ_LIVE_HAS_SUMS;
     }

@@ -3,33 +3,32 @@
 #define LQ_LIVE_OBJECT_H
 
 #include "live/live.h"
-#include "json/take.h"
+#include "json/check.h"
 
 /* Takes objects over, with copies of their texts. */
 struct lq_intake {
-    struct lq_taker taker;
+    struct lq_json_check check;
     struct lq_live *live;
     struct lq_live_arguments last; /* those of the last object */
 };
 
-void lq_take_exchange(struct lq_intake *intake, const struct lq_node *object);
-void lq_take_queue(struct lq_intake *intake, const struct lq_node *object);
-void lq_take_binding(struct lq_intake *intake, const struct lq_node *object);
-void lq_take_policy(struct lq_intake *intake, const struct lq_node *object);
-void lq_take_operator_policy(struct lq_intake *intake,
-                             const struct lq_node *object);
+void lq_take_exchange(struct lq_intake *intake, const json_t *object);
+void lq_take_queue(struct lq_intake *intake, const json_t *object);
+void lq_take_binding(struct lq_intake *intake, const json_t *object);
+void lq_take_policy(struct lq_intake *intake, const json_t *object);
+void lq_take_operator_policy(struct lq_intake *intake, const json_t *object);
 
 /* Definitions have operator policies among the parameters of plugins. */
-void lq_take_parameter(struct lq_intake *intake, const struct lq_node *object);
+void lq_take_parameter(struct lq_intake *intake, const json_t *object);
 
 /* Notes the figures of a queue, or that it is not there. */
-void lq_take_figures(struct lq_intake *intake, const struct lq_node *object);
+void lq_take_figures(struct lq_intake *intake, const json_t *object);
 
 /* Notes that the queue of a consumer has one. */
-void lq_take_consumer(struct lq_intake *intake, const struct lq_node *object);
+void lq_take_consumer(struct lq_intake *intake, const json_t *object);
 
 /* Notes how many messages there are, and whether there are more queues. */
-void lq_take_sums(struct lq_intake *intake, const struct lq_node *document);
+void lq_take_sums(struct lq_intake *intake, const json_t *document);
 
 /* Finds the types of queues, once the default of the virtual host is known. */
 void lq_find_types(const struct lq_live *live);

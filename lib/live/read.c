@@ -9,12 +9,11 @@
 struct lq_live_reader {
     struct lq_intake intake;
     enum lq_live_document what;
-    struct lq_json_wanted wanted;
-    struct lq_json_items items;
-    struct lq_json_reader *json;
+    struct lq_json_stream *json;
     unsigned seen;     /* parts that `live` had before */
     bool has_ours;     /* there is an object of our virtual host */
     bool lists_ours;   /* and an entry for the virtual host itself */
+    bool lists_any;    /* there is an entry for some virtual host */
     bool finds_vhost;  /* ours is the first one */
     const char *other; /* another virtual host, or NULL */
 };
@@ -23,8 +22,7 @@ struct lq_live_reader {
  * Whether a virtual host is ours. If none was chosen, the first one of the
  * document is, which must be the only one.
  */
-static bool is_ours(struct lq_live_reader *reader, const struct lq_node *object,
-                    const char *vhost)
+static bool is_ours(struct lq_live_reader *reader, const char *vhost)
 {
     struct lq_live *const live = reader->intake.live;
     struct lq_arena *const arena = live->arena;
@@ -39,8 +37,8 @@ static bool is_ours(struct lq_live_reader *reader, const struct lq_node *object,
         reader->other = lq_strdup(arena, vhost);
     }
     if (reader->finds_vhost) {
-        lq_take_fail(
-            &reader->intake.taker, lq_node_parent(lq_node_parent(object)),
+        lq_check_fail(
+            &reader->intake.check, NULL, NULL,
             lq_format(arena,
                       "has several virtual hosts, such as '%s' and '%s': "
                       "choose one with '--vhost'",
@@ -51,29 +49,29 @@ static bool is_ours(struct lq_live_reader *reader, const struct lq_node *object,
 }
 
 /* "default_queue_type" of an object, or of its "metadata". */
-static void note_default_type(struct lq_live *live,
-                              const struct lq_node *object)
+static void note_default_type(struct lq_live *live, const json_t *object)
 {
-    const struct lq_node *const metadata = lq_node_member(object, "metadata");
-    const struct lq_node *node = lq_node_member(object, "default_queue_type");
+    const json_t *const metadata = lq_json_optional(object, "metadata");
+    const json_t *node = lq_json_optional(object, "default_queue_type");
 
     if (!node && metadata) {
-        node = lq_node_member(metadata, "default_queue_type");
+        node = lq_json_optional(metadata, "default_queue_type");
     }
-    if (node && node->kind == LQ_NODE_STRING &&
-        !lq_str_equal(lq_node_text(node), "undefined")) {
-        live->default_queue_type = lq_strdup(live->arena, lq_node_text(node));
+    if (lq_json_as_text(node) &&
+        !lq_str_equal(lq_json_as_text(node), "undefined")) {
+        live->default_queue_type =
+            lq_strdup(live->arena, lq_json_as_text(node));
     }
 }
 
 /* An entry for a virtual host itself. */
-static void take_vhost(struct lq_live_reader *reader,
-                       const struct lq_node *object)
+static void take_vhost(struct lq_live_reader *reader, const json_t *object)
 {
     const char *const name =
-        lq_take_text(&reader->intake.taker, object, "name");
+        lq_check_text(&reader->intake.check, object, "name");
 
-    if (name && is_ours(reader, object, name)) {
+    reader->lists_any = true;
+    if (name && is_ours(reader, name)) {
         reader->lists_ours = true;
         note_default_type(reader->intake.live, object);
     }
@@ -84,7 +82,7 @@ static const struct part {
     const char *key; /* in definitions, or NULL */
     unsigned bit;    /* enum lq_live_part, or 0 */
     /* NULL: the virtual hosts that the export of a cluster lists */
-    void (*take)(struct lq_intake *intake, const struct lq_node *object);
+    void (*take)(struct lq_intake *intake, const json_t *object);
 } parts[] = {
     [LQ_DOCUMENT_EXCHANGES] = {"exchanges", LQ_LIVE_HAS_EXCHANGES,
                                lq_take_exchange},
@@ -103,55 +101,10 @@ static const struct part {
 
 #define PART_COUNT (sizeof(parts) / sizeof(parts[0]))
 
-/* The members that are read of definitions, and of the objects in lists. */
-static const char *const document_keys[] = {"exchanges",
-                                            "queues",
-                                            "bindings",
-                                            "policies",
-                                            "parameters",
-                                            "vhosts",
-                                            "metadata",
-                                            "default_queue_type",
-                                            "original_vhost_name",
-                                            "rabbit_version",
-                                            "rabbitmq_version",
-                                            "format",
-                                            NULL};
-/* the most frequent ones first */
-static const char *const object_keys[] = {"name",
-                                          "vhost",
-                                          "arguments",
-                                          "durable",
-                                          "auto_delete",
-                                          "type",
-                                          "messages",
-                                          "consumers",
-                                          "message_bytes",
-                                          "source",
-                                          "destination",
-                                          "destination_type",
-                                          "routing_key",
-                                          "exclusive",
-                                          "internal",
-                                          "pattern",
-                                          "apply-to",
-                                          "priority",
-                                          "definition",
-                                          "component",
-                                          "value",
-                                          "metadata",
-                                          "default_queue_type",
-                                          "state",
-                                          "members",
-                                          "online",
-                                          NULL};
-
 /* The list that an object is in; NULL: it is not read. */
 static const struct part *part_of(const struct lq_live_reader *reader,
-                                  const struct lq_node *list)
+                                  const char *key)
 {
-    const char *const key = lq_node_key(list);
-
     if (reader->what != LQ_DOCUMENT_DEFINITIONS) {
         return key || reader->what == LQ_DOCUMENT_OVERVIEW
                    ? NULL
@@ -165,17 +118,20 @@ static const struct part *part_of(const struct lq_live_reader *reader,
     return NULL;
 }
 
-static enum lq_status take_object(void *data, const struct lq_node *object)
+static enum lq_status take_object(void *data,
+                                  const struct lq_json_element *element)
 {
+    const json_t *const object = element->value;
     struct lq_live_reader *const reader = data;
-    struct lq_taker *const taker = &reader->intake.taker;
-    const struct part *const part = part_of(reader, lq_node_parent(object));
+    struct lq_json_check *const check = &reader->intake.check;
+    const struct part *const part = part_of(reader, element->key);
 
-    if (part && lq_take_kind(taker, object, LQ_NODE_TABLE)) {
-        const char *const vhost =
-            lq_take_text_or(taker, object, "vhost", reader->intake.live->vhost);
+    check->element = element;
+    if (part && lq_check_type(check, object, JSON_OBJECT)) {
+        const char *const vhost = lq_check_text_or(check, object, "vhost",
+                                                   reader->intake.live->vhost);
 
-        if (lq_taker_ok(taker) && (!vhost || is_ours(reader, object, vhost))) {
+        if (lq_check_ok(check) && (!vhost || is_ours(reader, vhost))) {
             reader->has_ours = true;
             if (part->take) {
                 part->take(&reader->intake, object);
@@ -184,11 +140,12 @@ static enum lq_status take_object(void *data, const struct lq_node *object)
             }
         }
     }
-    return lq_taker_status(taker);
+    check->element = NULL;
+    return lq_check_status(check);
 }
 
 static void fail_without_vhost(struct lq_live_reader *reader,
-                               const struct lq_node *document)
+                               const json_t *document)
 {
     struct lq_arena *const arena = reader->intake.live->arena;
     const char *const vhost = reader->intake.live->vhost;
@@ -200,54 +157,53 @@ static void fail_without_vhost(struct lq_live_reader *reader,
                           lq_printable(arena, other, strlen(other)))
               : "has none";
 
-    lq_take_fail(&reader->intake.taker, document,
-                 lq_format(arena, "must have the virtual host '%s', but %s",
-                           lq_printable(arena, vhost, strlen(vhost)), instead));
+    lq_check_fail(&reader->intake.check, document, NULL,
+                  lq_format(arena, "must have the virtual host '%s', but %s",
+                            lq_printable(arena, vhost, strlen(vhost)),
+                            instead));
 }
 
 /* The version of the broker, if the document has it. */
-static void read_version(struct lq_live_reader *reader,
-                         const struct lq_node *document)
+static void read_version(struct lq_live_reader *reader, const json_t *document)
 {
     const char **const version = &reader->intake.live->version;
 
-    *version = lq_take_text_or(&reader->intake.taker, document,
-                               "rabbit_version", *version);
-    *version = lq_take_text_or(&reader->intake.taker, document,
-                               "rabbitmq_version", *version);
+    *version = lq_check_text_or(&reader->intake.check, document,
+                                "rabbit_version", *version);
+    *version = lq_check_text_or(&reader->intake.check, document,
+                                "rabbitmq_version", *version);
 }
 
 /* Fails unless a document is a table with something of a broker in it. */
 static void expect_definitions(struct lq_live_reader *reader,
-                               const struct lq_node *document)
+                               const json_t *document)
 {
-    struct lq_taker *const taker = &reader->intake.taker;
-    const struct lq_node *const format = lq_node_member(document, "format");
+    struct lq_json_check *const check = &reader->intake.check;
+    const json_t *const format = lq_json_optional(document, "format");
     bool any = false;
 
-    if (format && format->kind == LQ_NODE_STRING) {
+    if (lq_json_as_text(format)) {
         /* a plan has parts of the same names, and would pass for a broker */
-        lq_take_expect(taker, strncmp(lq_node_text(format), "lilyq-", 6) != 0,
-                       format, "missing from a broker's definitions");
+        lq_check_expect(
+            check, strncmp(lq_json_as_text(format), "lilyq-", 6) != 0, document,
+            "format", "missing from a broker's definitions");
     }
     for (size_t i = 0; i < PART_COUNT; ++i) {
         any = any || (parts[i].key && parts[i].bit &&
-                      lq_node_member(document, parts[i].key));
+                      lq_json_optional(document, parts[i].key));
     }
-    if (lq_take_kind(taker, document, LQ_NODE_TABLE) && !any) {
-        lq_take_fail(taker, document,
-                     "must be a broker's definitions, with 'exchanges', "
-                     "'queues' and 'bindings'");
+    if (lq_check_type(check, document, JSON_OBJECT) && !any) {
+        lq_check_fail(check, document, NULL,
+                      "must be a broker's definitions, with 'exchanges', "
+                      "'queues' and 'bindings'");
     }
 }
 
-/* Notes that a list was read; anything else in its place is an error. */
-static void end_list(struct lq_live_reader *reader, const struct lq_node *list,
-                     const struct part *part)
+/* Notes that a list was read. */
+static void end_list(struct lq_live_reader *reader, const struct part *part)
 {
     struct lq_live *const live = reader->intake.live;
 
-    lq_take_kind(&reader->intake.taker, list, LQ_NODE_LIST);
     live->parts |= part->bit;
     if (part->bit == LQ_LIVE_HAS_QUEUES) {
         lq_find_types(live);
@@ -255,22 +211,18 @@ static void end_list(struct lq_live_reader *reader, const struct lq_node *list,
 }
 
 /* The virtual host of definitions that name none. */
-static const char *origin_of(const struct lq_node *document)
+static const char *origin_of(const json_t *document)
 {
-    const struct lq_node *const origin =
-        lq_node_member(document, "original_vhost_name");
-
-    return origin && origin->kind == LQ_NODE_STRING ? lq_node_text(origin)
-                                                    : "/";
+    return lq_json_get_text(document, "original_vhost_name", "/");
 }
 
 static void end_definitions(struct lq_live_reader *reader,
-                            const struct lq_node *document)
+                            const json_t *document)
 {
     struct lq_live *const live = reader->intake.live;
-    const struct lq_node *const vhosts = lq_node_member(document, "vhosts");
+    const json_t *const vhosts = lq_json_optional(document, "vhosts");
     /* some exports list none, and have what is in one all the same */
-    const bool listed = vhosts && lq_node_count(vhosts) > 0;
+    const bool listed = reader->lists_any;
 
     expect_definitions(reader, document);
     live->vhost = live->vhost ? live->vhost : origin_of(document);
@@ -279,11 +231,13 @@ static void end_definitions(struct lq_live_reader *reader,
     }
     read_version(reader, document);
     for (size_t i = 0; i < PART_COUNT; ++i) {
-        const struct lq_node *const list =
-            parts[i].key ? lq_node_member(document, parts[i].key) : NULL;
+        const json_t *const list =
+            parts[i].key ? lq_json_optional(document, parts[i].key) : NULL;
 
         if (list && !(reader->seen & parts[i].bit)) {
-            end_list(reader, list, &parts[i]);
+            (void)lq_check_typed(&reader->intake.check, document, parts[i].key,
+                                 JSON_ARRAY);
+            end_list(reader, &parts[i]);
         }
     }
     if (live->parts & ~reader->seen & LQ_LIVE_HAS_EXCHANGES) {
@@ -299,7 +253,6 @@ struct lq_live_reader *lq_live_open(struct lq_live *live,
                                     enum lq_live_document what,
                                     const char *file, struct lq_diags *diags)
 {
-    const bool is_list = what < LQ_DOCUMENT_DEFINITIONS;
     const bool is_all = what == LQ_DOCUMENT_DEFINITIONS;
     struct lq_live_reader *const reader =
         lq_alloc(diags->arena, sizeof(*reader));
@@ -308,57 +261,49 @@ struct lq_live_reader *lq_live_open(struct lq_live *live,
         return NULL;
     }
     *reader = (struct lq_live_reader){
-        .intake = {.taker = {diags, file, LQ_OK}, .live = live},
+        .intake = {.check = {.diags = diags, .file = file}, .live = live},
         .what = what,
-        .wanted = {.outer = is_list  ? object_keys
-                            : is_all ? document_keys
-                                     : NULL,
-                   .inner = is_all ? object_keys : NULL},
-        .items = {take_object, reader},
         .seen = live->parts,
         .finds_vhost = is_all && !live->vhost,
     };
-    reader->json = lq_json_open(file, &reader->wanted, &reader->items, diags);
+    /* RabbitMQ 4.1 repeats a key when it lists queues */
+    reader->json = lq_json_stream_open(
+        file, LQ_JSON_EXACT | (is_all ? 0 : LQ_JSON_DUPLICATES),
+        (struct lq_json_handler){take_object, reader}, diags);
     return reader->json ? reader : NULL;
-}
-
-static int feed(void *data, const char *text, size_t length)
-{
-    const struct lq_live_reader *const reader = data;
-
-    lq_json_feed(reader->json, text, length);
-    return 0;
 }
 
 struct lilyq_sink lq_live_sink(struct lq_live_reader *reader)
 {
-    return (struct lilyq_sink){feed, reader};
+    return lq_json_stream_sink(reader->json);
 }
 
 enum lq_status lq_live_close(struct lq_live_reader *reader)
 {
     struct lq_live *const live = reader->intake.live;
-    const struct lq_node *document = NULL;
+    json_t *document = NULL;
 
-    reader->intake.taker.status = lq_json_close(reader->json, &document);
-    if (!lq_taker_ok(&reader->intake.taker)) {
-        return lq_taker_status(&reader->intake.taker);
+    reader->intake.check.status = lq_json_stream_close(reader->json, &document);
+    reader->intake.check.document = document;
+    if (!lq_check_ok(&reader->intake.check)) {
+        return lq_check_status(&reader->intake.check);
     }
     if (reader->what == LQ_DOCUMENT_DEFINITIONS) {
         end_definitions(reader, document);
     } else if (reader->what < LQ_DOCUMENT_DEFINITIONS) {
-        end_list(reader, document, &parts[reader->what]);
+        lq_check_type(&reader->intake.check, document, JSON_ARRAY);
+        end_list(reader, &parts[reader->what]);
     } else if (reader->what == LQ_DOCUMENT_SUMS) {
-        if (document->kind != LQ_NODE_LIST) {
+        if (!json_is_array(document)) {
             lq_take_sums(&reader->intake, document);
         }
-    } else if (lq_take_kind(&reader->intake.taker, document, LQ_NODE_TABLE)) {
+    } else if (lq_check_type(&reader->intake.check, document, JSON_OBJECT)) {
         read_version(reader, document);
     }
     if (reader->what == LQ_DOCUMENT_EXCHANGES) {
         live->parts |= LQ_LIVE_HAS_RESERVED;
     }
-    return lq_taker_status(&reader->intake.taker);
+    return lq_check_status(&reader->intake.check);
 }
 
 enum lq_status lq_live_read(struct lq_live *live, enum lq_live_document what,
@@ -371,6 +316,6 @@ enum lq_status lq_live_read(struct lq_live *live, enum lq_live_document what,
     if (!reader) {
         return LQ_NOMEM;
     }
-    lq_json_feed(reader->json, source->text, source->length);
+    lq_json_stream_feed(reader->json, source->text, source->length);
     return lq_live_close(reader);
 }

@@ -4,7 +4,7 @@
 
 #include "lilyq.h"
 #include "live/live.h"
-#include "json/read.h"
+#include "json/parse.h"
 
 /* The documents that a broker writes, by where its API has them. */
 enum lq_live_document {

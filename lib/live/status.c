@@ -2,10 +2,10 @@
 
 #include "base/text.h"
 #include "broker/url.h"
-#include "json/take.h"
+#include "json/value.h"
 
 /* Takes one element of a list that the API returned. */
-typedef void visit_fn(const struct lq_node *element, void *data);
+typedef void visit_fn(const json_t *element, void *data);
 
 /* Visits the elements of the list at a path; none for any other answer. */
 static enum lq_status visit_list(struct lq_management *management,
@@ -14,7 +14,7 @@ static enum lq_status visit_list(struct lq_management *management,
     struct lq_response response;
     struct lq_arena scratch;
     struct lq_diags ignored;
-    const struct lq_node *list = NULL;
+    json_t *list = NULL;
     enum lq_status status = lq_management_get(management, path, &response);
 
     if (status != LQ_OK || response.status != 200) {
@@ -22,43 +22,33 @@ static enum lq_status visit_list(struct lq_management *management,
     }
     lq_arena_init(&scratch);
     lq_diags_init(&ignored, &scratch);
-    status = lq_response_read(&response, &ignored, &list);
-    if (status == LQ_OK && list->kind == LQ_NODE_LIST) {
-        for (const struct lq_node *at = lq_node_first(list); at;
-             at = lq_node_next(at)) {
-            visit(at, data);
-        }
+    status = lq_response_json(&response, &ignored, &list);
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        visit(json_array_get(list, i), data);
     }
     lq_arena_free(&scratch);
     return status == LQ_NOMEM ? LQ_NOMEM : LQ_OK;
 }
 
-static bool member_is(const struct lq_node *object, const char *key,
-                      const char *text)
+static bool member_is(const json_t *object, const char *key, const char *text)
 {
-    const struct lq_node *const member = lq_node_member(object, key);
-
-    return member && member->kind == LQ_NODE_STRING &&
-           lq_str_equal(lq_node_text(member), text);
+    return lq_str_equal(lq_json_get_text(object, key, ""), text);
 }
 
 /* A negative limit means that there is none. */
-static void visit_limits(const struct lq_node *element, void *data)
+static void visit_limits(const json_t *element, void *data)
 {
     struct lq_live *const live = data;
-    const struct lq_node *const value = lq_node_member(element, "value");
-    const struct lq_node *const limit =
-        value ? lq_node_member(value, "max-queues") : NULL;
-    int64_t number = 0;
+    const json_t *const value = json_object_get(element, "value");
 
-    if (limit && lq_node_integer(limit, &number) && number >= 0) {
+    if (lq_json_as_count(json_object_get(value, "max-queues"),
+                         &live->max_queues)) {
         live->has_max_queues = true;
-        live->max_queues = (uint64_t)number;
     }
 }
 
 /* RabbitMQ 4.0 has no "state", and its configuration can override the phase. */
-static void visit_feature(const struct lq_node *element, void *data)
+static void visit_feature(const json_t *element, void *data)
 {
     struct lq_live *const live = data;
 
@@ -112,11 +102,11 @@ bool lq_live_has_quorum(const struct lq_live *live,
     return false;
 }
 
-static void visit_member(const struct lq_node *element, void *data)
+static void visit_member(const json_t *element, void *data)
 {
     enum lq_live_flag *const has_leader = data;
 
-    if (*has_leader != LQ_LIVE_YES && lq_node_member(element, "Raft State")) {
+    if (*has_leader != LQ_LIVE_YES && json_object_get(element, "Raft State")) {
         *has_leader = member_is(element, "Raft State", "leader") ? LQ_LIVE_YES
                                                                  : LQ_LIVE_NO;
     }

@@ -240,20 +240,15 @@ static enum lq_status write_message(struct lq_json *json,
                                     struct lq_arena *arena)
 {
     struct lq_brief brief;
-    struct lq_buffer buffer;
     const enum lq_status status = lq_brief_of(letter, arena, &brief);
 
     if (status != LQ_OK) {
         return status;
     }
-    lq_buffer_init(&buffer, arena);
-    if (letters->bodies) {
-        lq_line_add_message(&buffer, &letter->message);
-    } else {
-        lq_line_add_envelope(&buffer, &letter->message);
-    }
     lq_json_text(json, "digest", brief.digest);
-    lq_json_raw(json, "message", lq_buffer_text(&buffer));
+    lq_json_value(json, "message",
+                  letters->bodies ? lq_line_message(&letter->message)
+                                  : lq_line_envelope(&letter->message));
     return LQ_OK;
 }
 
@@ -316,6 +311,7 @@ static enum lq_status write_line(struct letter_lines *lines,
 {
     struct lq_brief brief;
     struct lq_buffer buffer;
+    json_t *line = NULL;
     const enum lq_status status = lq_brief_of(letter, lines->arena, &brief);
 
     if (status != LQ_OK) {
@@ -326,15 +322,12 @@ static enum lq_status write_line(struct letter_lines *lines,
         return LQ_OK;
     }
     lq_buffer_init(&buffer, lines->arena);
-    lq_buffer_add(&buffer, "{\"queue\":");
-    lq_json_quote(&buffer, lines->queue);
-    lq_buffer_add(&buffer, ",");
-    lq_line_add_brief(&buffer, &brief);
-    lq_buffer_add(&buffer, ",\"message\":");
-    lq_line_add_message(&buffer, &letter->message);
-    lq_buffer_add(&buffer, "}\n");
+    line = json_pack("{s:o}", "queue", lq_json_string(lines->queue));
+    line = lq_line_with_brief(line, &brief);
+    line = lq_json_with(line, "message", lq_line_message(&letter->message));
+    lq_json_dump_line(&buffer, line);
     lq_write_bytes(&lines->writer, lq_buffer_text(&buffer), buffer.length);
-    return LQ_OK;
+    return lq_arena_status(lines->arena, LQ_OK);
 }
 
 enum lq_status lq_letters_lines_render(const struct lq_letters *letters,

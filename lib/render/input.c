@@ -35,12 +35,22 @@ static void write_reference(struct lq_json *json, const char *key,
     lq_json_object_end(json);
 }
 
+/* An optional field may be null. */
+static void write_type_name(struct lq_json *json, const struct lq_key *key,
+                            const char *name)
+{
+    lq_json_value(json, "type",
+                  key->required ? json_string(name)
+                                : json_pack("[s, s]", name, "null"));
+}
+
 static void write_identity(struct lq_json *json, const struct lq_key *key)
 {
-    lq_json_text(json, "type", "string");
+    write_type_name(json, key, "string");
     lq_json_count(json, "minLength", 1);
     lq_json_count(json, "maxLength", key->max);
     lq_json_object_begin(json, "not");
+    lq_json_text(json, "type", "string");
     lq_json_text(json, "pattern", NO_IDENTITY);
     lq_json_object_end(json);
 }
@@ -50,6 +60,9 @@ static void write_choices(struct lq_json *json, const struct lq_key *key)
     lq_json_array_begin(json, "enum");
     for (size_t i = 0; key->choices[i]; ++i) {
         lq_json_text(json, NULL, key->choices[i]);
+    }
+    if (!key->required) {
+        lq_json_null(json, NULL);
     }
     lq_json_array_end(json);
 }
@@ -61,23 +74,23 @@ static void write_type(struct lq_json *json, const struct lq_key *key)
         write_identity(json, key);
         break;
     case LQ_KEY_INTEGER:
-        lq_json_text(json, "type", "integer");
+        write_type_name(json, key, "integer");
         lq_json_count(json, "minimum", key->min);
         lq_json_count(json, "maximum", key->max);
         break;
     case LQ_KEY_RATIO:
-        lq_json_text(json, "type", "number");
+        write_type_name(json, key, "number");
         lq_json_count(json, "minimum", 0);
-        lq_json_raw(json, "maximum", "0.5");
+        lq_json_number(json, "maximum", "0.5");
         break;
     case LQ_KEY_BOOL:
-        lq_json_text(json, "type", "boolean");
+        write_type_name(json, key, "boolean");
         break;
     case LQ_KEY_CHOICE:
         write_choices(json, key);
         break;
     case LQ_KEY_TEXT:
-        lq_json_text(json, "type", "string");
+        write_type_name(json, key, "string");
         break;
     }
 }
@@ -103,8 +116,10 @@ static void write_value(struct lq_json *json, const char *member,
         write_integer(json, member, key, text);
         break;
     case LQ_KEY_RATIO:
+        lq_json_number(json, member, text);
+        break;
     case LQ_KEY_BOOL:
-        lq_json_raw(json, member, text);
+        lq_json_bool(json, member, lq_str_equal(text, "true"));
         break;
     case LQ_KEY_IDENTITY:
     case LQ_KEY_CHOICE:
@@ -202,9 +217,9 @@ static void write_queue(struct lq_json *json)
 static void write_definitions(struct lq_json *json)
 {
     lq_json_members_begin(json, "definitions");
-    lq_json_raw(json, "queues",
-                "{\"type\": \"array\", \"items\": {\"$ref\": "
-                "\"#/definitions/queue\"}}");
+    lq_json_value(json, "queues",
+                  json_pack("{s:[s, s], s:{s:s}}", "type", "array", "null",
+                            "items", "$ref", "#/definitions/queue"));
     write_queue(json);
     for (size_t i = 0; i < lq_key_count; ++i) {
         if (lq_keys[i].section == LQ_SECTION_QUEUE) {
@@ -212,10 +227,24 @@ static void write_definitions(struct lq_json *json)
         }
     }
     write_retention(json);
-    lq_json_raw(json, "transactional_inbox",
-                "{\"description\": \"storage policy of the framework; no part "
-                "of the topology\", \"type\": \"object\"}");
+    lq_json_value(
+        json, "transactional_inbox",
+        json_pack("{s:s, s:[s, s]}", "description",
+                  "storage policy of the framework; no part of the topology",
+                  "type", "object", "null"));
     lq_json_members_end(json);
+}
+
+/* Returns the schema of an object that must have a member; takes its schema. */
+static json_t *having(const char *key, json_t *schema)
+{
+    return json_pack("{s:s, s:[s], s:{s:o}}", "type", "object", "required", key,
+                     "properties", key, schema);
+}
+
+static json_t *having_queues(void)
+{
+    return having("queues", json_pack("{s:s}", "type", "array"));
 }
 
 /* The queues are in one of two places; other members are not lilyq's. */
@@ -223,19 +252,17 @@ static void write_places(struct lq_json *json)
 {
     lq_json_members_begin(json, "properties");
     write_reference(json, "queues", "queues");
-    lq_json_raw(json, "rabbitmq",
-                "{\"properties\": {\"topology\": {\"type\": \"object\", "
-                "\"properties\": {\"queues\": {\"$ref\": "
-                "\"#/definitions/queues\"}}, \"additionalProperties\": "
-                "false}}}");
+    lq_json_value(json, "rabbitmq",
+                  json_pack("{s:{s:{s:[s, s], s:{s:{s:s}}, s:b}}}",
+                            "properties", "topology", "type", "object", "null",
+                            "properties", "queues", "$ref",
+                            "#/definitions/queues", "additionalProperties",
+                            false));
     lq_json_members_end(json);
     lq_json_lines_begin(json, "oneOf");
-    lq_json_raw(json, NULL, "{\"required\": [\"queues\"]}");
-    lq_json_raw(json, NULL,
-                "{\"required\": [\"rabbitmq\"], \"properties\": {\"rabbitmq\": "
-                "{\"type\": \"object\", \"required\": [\"topology\"], "
-                "\"properties\": {\"topology\": {\"required\": "
-                "[\"queues\"]}}}}}");
+    lq_json_value(json, NULL, having_queues());
+    lq_json_value(json, NULL,
+                  having("rabbitmq", having("topology", having_queues())));
     lq_json_lines_end(json);
 }
 

@@ -108,11 +108,9 @@ static bool save(const struct lq_rescue *rescue,
     lq_letter_read(message, "", &letter);
     if (rescue->file && lq_brief_of(&letter, &scratch, &brief) == LQ_OK) {
         lq_buffer_init(&line, &scratch);
-        lq_buffer_add(&line, "{");
-        lq_line_add_brief(&line, &brief);
-        lq_buffer_add(&line, ",\"message\":");
-        lq_line_add_message(&line, message);
-        lq_buffer_add(&line, "}\n");
+        lq_json_dump_line(
+            &line, lq_json_with(lq_line_with_brief(json_object(), &brief),
+                                "message", lq_line_message(message)));
         saved = fputs(lq_buffer_text(&line), rescue->file) != EOF &&
                 fflush(rescue->file) == 0;
     }

@@ -91,11 +91,9 @@ static enum lq_status put(struct job *job, char **to)
 static enum lq_status print(struct job *job, const struct lq_delivery *delivery)
 {
     const struct lq_arena_mark mark = lq_arena_mark(&job->arena);
-    struct lq_buffer buffer;
 
-    lq_buffer_init(&buffer, &job->arena);
-    lq_line_add_message(&buffer, &delivery->message);
-    printf("%s\n", lq_buffer_text(&buffer));
+    puts(lq_json_print(lq_line_message(&delivery->message), JSON_COMPACT,
+                       &job->arena));
     lq_arena_release(&job->arena, &mark);
     return lq_consumer_ack(job->consumer, delivery->tag, false);
 }

@@ -22,15 +22,15 @@ static struct lq_bytes write_line(const struct lq_message *message,
     struct lq_letter letter;
     struct lq_brief brief;
     struct lq_buffer buffer;
+    json_t *line = NULL;
 
     lq_letter_read(message, "orders", &letter);
     expect(lq_brief_of(&letter, arena, &brief) == LQ_OK);
     lq_buffer_init(&buffer, arena);
-    lq_buffer_add(&buffer, "{");
-    lq_line_add_brief(&buffer, &brief);
-    lq_buffer_add(&buffer, ",\"message\":");
-    lq_line_add_message(&buffer, message);
-    lq_buffer_add(&buffer, "}");
+    line = lq_line_with_brief(json_object(), &brief);
+    line = lq_json_with(line, "message", lq_line_message(message));
+    lq_json_dump(&buffer, line, JSON_COMPACT);
+    json_decref(line);
     expect(!buffer.failed && !strchr(buffer.bytes, '\n') &&
            strlen(buffer.bytes) == buffer.length);
     return lq_bytes_of(buffer.bytes);

@@ -17,9 +17,9 @@ static void takes_no_float_or_string_for_an_integer(void **state)
         {WITH("\"retry_attempts\":\"3\""),
          AT("retry_attempts") "'retry_attempts' must be an integer from 0 to "
                               "100, not the string '3'\n"},
-        {WITH("\"retry_attempts\":null"),
+        {WITH("\"retry_attempts\":[null]"),
          AT("retry_attempts") "'retry_attempts' must be an integer from 0 to "
-                              "100, not null\n"},
+                              "100, not an array\n"},
         {WITH("\"concurrency\":[1]"),
          AT("concurrency") "'concurrency' must be an integer from 1 to 1024, "
                            "not an array\n"},

@@ -4,6 +4,20 @@
 
 #include <locale.h>
 
+static void takes_null_as_an_optional_field_left_out(void **state)
+{
+    const struct lq_entry *const entry = only_entry(
+        *state, "f.json",
+        WITH("\"durable\":null,\"queue_type\":null,\"max_priority\":null,"
+             "\"dead_letter_exchange\":null,\"retry_jitter_ratio\":null,"
+             "\"transactional_inbox\":null"));
+
+    assert_true(entry->durable);
+    assert_int_equal(entry->queue_type, LQ_CLASSIC);
+    assert_int_equal(entry->max_priority, 0);
+    assert_null(entry->dead_letter_exchange);
+}
+
 static void reads_every_field_of_a_queue(void **state)
 {
     const struct lq_entry *const entry =
@@ -134,6 +148,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(reads_every_field_of_a_queue),
+        TEST(takes_null_as_an_optional_field_left_out),
         TEST(names_entries_by_their_path),
         TEST(finds_queues_deep_in_a_document_that_is_not_ours),
         TEST(leaves_the_rest_of_the_document_alone),

@@ -20,15 +20,15 @@ static const char *line_of(struct fixture *fixture,
     struct lq_letter letter;
     struct lq_brief brief;
     struct lq_buffer buffer;
+    json_t *line = NULL;
 
     lq_letter_read(message, "orders", &letter);
     lq_buffer_init(&buffer, &fixture->arena);
     assert_int_equal(lq_brief_of(&letter, &fixture->arena, &brief), LQ_OK);
-    lq_buffer_add(&buffer, "{");
-    lq_line_add_brief(&buffer, &brief);
-    lq_buffer_add(&buffer, ",\"message\":");
-    lq_line_add_message(&buffer, message);
-    lq_buffer_add(&buffer, "}");
+    line = lq_line_with_brief(json_object(), &brief);
+    line = lq_json_with(line, "message", lq_line_message(message));
+    lq_json_dump(&buffer, line, JSON_COMPACT);
+    json_decref(line);
     assert_null(strchr(lq_buffer_text(&buffer), '\n'));
     return lq_buffer_text(&buffer);
 }

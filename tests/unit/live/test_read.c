@@ -455,7 +455,9 @@ static void refuses_documents_that_are_no_definitions(void **state)
          "doc: document must be a broker's definitions, with 'exchanges', "
          "'queues' and 'bindings'"},
         {"{\"queues\":{}}", "doc: queues: must be an array, not an object"},
-        {"{\"queues\":null}", "doc: queues: must be an array, not null"},
+        {"{\"queues\":true}", "doc: queues: must be an array, not true"},
+        {"{\"queues\":[{\"a\":1,\"a\":2}]}",
+         "doc:1:19: duplicate object key near '\"a\"'"},
         {"{\"exchanges\":[7]}", "doc: exchanges[0]: must be an object, not 7"},
         {"{\"queues\":[],\"rabbit_version\":3}",
          "doc: rabbit_version: must be a string, not 3"},
@@ -593,6 +595,20 @@ static void refuses_to_choose_among_virtual_hosts(void **state)
     }
 }
 
+static void accepts_repeated_keys_and_nulls_from_the_api(void **state)
+{
+    struct fixture *const fixture = *state;
+    struct lq_live live;
+
+    lq_live_init(&live, "/", &fixture->arena);
+    read_well(fixture, &live, LQ_DOCUMENT_QUEUES,
+              "[{\"type\":\"quorum\",\"name\":\"q\",\"type\":\"quorum\","
+              "\"durable\":null,\"arguments\":null}]");
+    assert_string_equal(lq_live_queue(&live, "q")->type, "quorum");
+    assert_int_equal(lq_live_queue(&live, "q")->durable, LQ_LIVE_UNKNOWN);
+    assert_false(lq_live_queue(&live, "q")->arguments.known);
+}
+
 static void refuses_other_shapes_of_queues(void **state)
 {
     static const struct refusal refusals[] = {
@@ -611,8 +627,6 @@ static void refuses_other_shapes_of_queues(void **state)
          "doc: [0].type: must be a string, not false"},
         {"[{\"name\":\"q\",\"arguments\":[1]}]",
          "doc: [0].arguments: must be an object, not an array"},
-        {"[{\"name\":\"q\",\"arguments\":{\"a\":1,\"a\":2}}]",
-         "doc:1:33: duplicate object key near '\"a\"'"},
     };
 
     assert_refused(*state, LQ_DOCUMENT_QUEUES, refusals, COUNT(refusals));
@@ -747,6 +761,7 @@ int main(void)
         TEST(reads_a_cluster_in_which_the_virtual_host_is_empty),
         TEST(finds_the_only_virtual_host_of_a_document),
         TEST(refuses_to_choose_among_virtual_hosts),
+        TEST(accepts_repeated_keys_and_nulls_from_the_api),
         TEST(refuses_other_shapes_of_queues),
         TEST(refuses_other_shapes_of_exchanges),
         TEST(refuses_other_shapes_of_bindings),
