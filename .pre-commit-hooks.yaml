@@ -1,9 +1,9 @@
-# Entries are judged together, so the hook reads lilyq.ini, or the files that
-# `args` names, and not only those that a commit changes.
+# Entries are judged together, so the hook reads lilyq.ini or lily.toml, or the
+# files that `args` names, and not only those that a commit changes.
 - id: lilyq-lint
   name: lilyq lint
   description: finds queue entries that are wrong, lose messages or stall
   entry: lilyq lint
   language: system
-  files: \.ini$
+  files: (?i)\.(ini|json|toml)$
   pass_filenames: false

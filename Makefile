@@ -64,7 +64,7 @@ PRODUCTS = $(addprefix $(BUILD)/,lilyq liblilyq.a $(LINK_NAME) lilyq.pc)
 all: $(PRODUCTS) ## build the program and both libraries
 
 help: ## list the targets
-	@echo 'Targets (V=1 shows the commands; BUILD, PREFIX, DESTDIR, CC, CFLAGS work):'
+	@echo 'Targets (V=1 shows the commands; BUILD, PREFIX, DESTDIR, CC, CFLAGS, TOML=no work):'
 	@sed -n 's/^\([a-z-]*\):.* ## \(.*\)/  \1\t\2/p' Makefile .mk/*.mk | \
 		expand -t 18
 
@@ -91,8 +91,10 @@ $(BUILD)/$(LINK_NAME): $(BUILD)/$(SHARED)
 	@ln -sf $(SHARED) $(BUILD)/$(SONAME)
 	@ln -sf $(SONAME) $@
 
+include .mk/toml.mk
+
 $(BUILD)/lilyq: $(CLI_OBJECTS) $(BUILD)/liblilyq.a
-	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ $(DEP_LIBS) -lm
+	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ $(DEP_LIBS) $(TOML_LIBS) -lm
 
 clean: ## remove the build directory
 	rm -rf $(BUILD)

@@ -1,7 +1,8 @@
 # The packages of Debian 12 and 13 that each task needs. .mk/packages installs the
 # missing ones of a list.
 
-BUILD_PACKAGES := gcc libc6-dev make pkgconf libinih-dev librabbitmq-dev \
+TOML_PACKAGES := $(if $(filter no,$(TOML)),,g++ libtomlplusplus-dev)
+BUILD_PACKAGES := $(TOML_PACKAGES) gcc libc6-dev make pkgconf libinih-dev librabbitmq-dev \
 	libjansson-dev libssl-dev libcurl4-openssl-dev libpcre2-dev
 DEMO_PACKAGES := $(BUILD_PACKAGES) rabbitmq-server curl openssl
 TEST_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev rabbitmq-server amqp-tools \

@@ -1,6 +1,7 @@
 #include "connection.h"
 
 #include "base/text.h"
+#include "consumer.h"
 #include "input.h"
 #include "secret.h"
 
@@ -135,7 +136,9 @@ struct search {
     const char *environment;       /* named by '--env' or LILYQ_ENV, or NULL */
     struct lilyq_setting file_url; /* of that environment, or of [broker] */
     struct lilyq_setting file_vhost;
-    bool only_looks; /* the run needs no AMQP if there is a management API */
+    const char *url;  /* as written; NULL: the default one */
+    bool of_consumer; /* the URL is that of [rabbitmq.consumer] */
+    bool only_looks;  /* the run needs no AMQP if there is a management API */
 };
 
 /* Whether [broker] may name the vhost, the user and the password. */
@@ -409,14 +412,17 @@ static void note_problems(struct invocation *invocation)
 static enum exit_code find_url(struct search *search)
 {
     struct invocation *const invocation = search->invocation;
-    const char *url = NULL;
-    const enum exit_code code = find_url_text(search, &url);
+    enum exit_code code = find_url_text(search, &search->url);
     enum lilyq_status status = LILYQ_OK;
 
+    if (code == EXIT_DONE && !search->url) {
+        code = consumer_url(invocation, &search->url, &search->source);
+        search->of_consumer = search->url != NULL;
+    }
     if (code != EXIT_DONE) {
         return code;
     }
-    status = lilyq_read_url(invocation->run, url, search->source,
+    status = lilyq_read_url(invocation->run, search->url, search->source,
                             &search->found->read_url);
     if (status != LILYQ_OK) {
         return input_conclude(invocation, status);
@@ -653,6 +659,20 @@ static enum exit_code find_tls(struct search *search)
     return code;
 }
 
+/* Takes from [rabbitmq.consumer] what nothing else has set. */
+static enum exit_code find_in_consumer(struct search *search)
+{
+    struct lilyq_connection *const found = search->found;
+    const enum exit_code code =
+        found->vhost
+            ? EXIT_DONE
+            : consumer_vhost(search->invocation, search->url, &found->vhost);
+
+    return code == EXIT_DONE && search->of_consumer
+               ? consumer_login(search->invocation, found)
+               : code;
+}
+
 static void warn_insecure(const struct search *search)
 {
     struct reporter loud = search->invocation->reporter;
@@ -765,6 +785,7 @@ static enum exit_code settle(const struct search *search, struct target *out)
     out->addresses = target.addresses;
     out->login = name_login(search->invocation->arena, &target);
     warn_no_vhost(search, &target);
+    consumer_compare_vhost(search->invocation, target.vhost);
     if (target.username && !target.has_password && needs_password(search)) {
         search->found->password = ask_password(search, out);
         if (!search->found->password) {
@@ -785,7 +806,7 @@ static enum exit_code find(struct invocation *invocation, bool only_looks,
 {
     static enum exit_code (*const steps[])(struct search *) = {
         find_in_files, find_url,      find_vhost,  find_user, find_management,
-        find_proxy,    find_password, note_unused, find_tls};
+        find_proxy,    find_password, note_unused, find_tls,  find_in_consumer};
     struct search search = {.invocation = invocation,
                             .found = &out->connection,
                             .only_looks = only_looks};
@@ -827,22 +848,27 @@ static enum exit_code vhost_of_url(const struct search *search, const char *url,
                                    const char **out)
 {
     struct lilyq_target target;
-    const enum exit_code code = input_conclude(
+    enum exit_code code = input_conclude(
         search->invocation, locate(search, url, search->source, &target));
 
-    *out = target.vhost;
-    if (code == EXIT_DONE && search->origin != FROM_DEFAULT) {
-        note_vhost(search, *out, search->source);
+    *out = NULL;
+    if (code == EXIT_DONE) {
+        code = consumer_vhost(search->invocation, url, out);
+    }
+    if (code == EXIT_DONE && !*out) {
+        *out = target.vhost;
+        if (search->origin != FROM_DEFAULT) {
+            note_vhost(search, *out, search->source);
+        }
     }
     return code;
 }
 
 /*
- * The vhost of the first application's variable that has a valid URL, or NULL.
+ * The URL of the first application's variable that has a valid one, or NULL.
  * Sets `*assumed` if it skips one that has not.
  */
-static const char *vhost_of_application(const struct search *search,
-                                        bool *assumed)
+static const char *find_application_url(struct search *search, bool *assumed)
 {
     for (const char *const *name = application_variables; *name; ++name) {
         const char *const url = application_url(search, *name);
@@ -854,8 +880,8 @@ static const char *vhost_of_application(const struct search *search,
                 "%s does not apply to environment '%s'", *name,
                 words_shown(search->invocation->arena, search->environment));
         } else if (url && locate(search, url, *name, &target) == LILYQ_OK) {
-            note_vhost(search, target.vhost, *name);
-            return target.vhost;
+            search->source = *name;
+            return url;
         } else if (url) {
             note_problems(search->invocation);
             *assumed = true;
@@ -911,6 +937,7 @@ enum exit_code connection_vhost(struct invocation *invocation,
 
     *out = option_text(invocation, option);
     if (*out) {
+        consumer_compare_vhost(invocation, *out);
         return EXIT_DONE;
     }
     code = find_in_files(&search);
@@ -918,12 +945,13 @@ enum exit_code connection_vhost(struct invocation *invocation,
         return code;
     }
     url = find_own_url(&search);
-    if (url) {
-        return vhost_of_url(&search, url, out);
+    if (!url) {
+        url = find_application_url(&search, &assumed);
     }
-    *out = vhost_of_application(&search, &assumed);
-    if (!*out) {
-        code = vhost_of_files(&search, &assumed, out);
+    code = url ? vhost_of_url(&search, url, out)
+               : vhost_of_files(&search, &assumed, out);
+    if (code == EXIT_DONE) {
+        consumer_compare_vhost(invocation, *out);
     }
     if (code == EXIT_DONE && assumed) {
         report_warning(&invocation->reporter,

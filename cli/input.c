@@ -5,19 +5,23 @@
 #include "base/map.h"
 #include "base/text.h"
 #include "connection.h"
+#include "consumer.h"
+#include "toml.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define DEFAULT_FILE "lilyq.ini"
+#define FRAMEWORK_FILE "lily.toml"
 #define ENVIRONMENT_VARIABLE "LILYQ_ENV"
 #define FIRST_CAPACITY ((size_t)64 * 1024)
 
 /* From LILYQ_INPUT_INI on. */
-static const char *const input_forms[] = {"ini", "json", NULL};
+static const char *const input_forms[] = {"ini", "json", "toml", NULL};
 
 const struct option_row option_input = {.name = "input",
                                         .letter = 'i',
@@ -198,7 +202,9 @@ enum exit_code input_definitions(const struct invocation *invocation,
 
     *out = (struct lilyq_definitions){file.name, file.text, file.length,
                                       option_text(invocation, &option_vhost)};
-    return code;
+    return code == EXIT_DONE && !out->vhost && invocation->run
+               ? consumer_vhost(invocation, NULL, &out->vhost)
+               : code;
 }
 
 const char *input_queue(struct invocation *invocation, const char *does)
@@ -264,9 +270,25 @@ static bool stdin_is_named_once(const struct invocation *invocation)
     return times < 2;
 }
 
+/* A file that cannot be reached counts, so that reading it names the cause. */
+static bool exists(const char *path)
+{
+    struct stat info;
+
+    return lstat(path, &info) == 0 || errno != ENOENT;
+}
+
+static char *default_file(void)
+{
+    static char own[] = DEFAULT_FILE;
+    static char framework[] = FRAMEWORK_FILE;
+
+    return !exists(own) && exists(framework) ? framework : own;
+}
+
 static bool default_exists(const struct invocation *invocation)
 {
-    if (access(DEFAULT_FILE, F_OK) == 0 || errno != ENOENT) {
+    if (access(default_file(), F_OK) == 0 || errno != ENOENT) {
         return true;
     }
     if (invocation->saved_plan) {
@@ -394,12 +416,11 @@ static void take_saved_plan(struct invocation *invocation)
     }
 }
 
-/* Loads the files that are named, or lilyq.ini. */
+/* Loads the files that are named, or the default one. */
 static enum exit_code load_named(struct invocation *invocation,
                                  struct loading *out)
 {
-    static char default_file[] = DEFAULT_FILE;
-    char *const defaults[] = {default_file};
+    char *const defaults[] = {default_file()};
     const struct options *const options = &invocation->options;
     const bool named = options->operand_count > 0;
 
@@ -411,11 +432,20 @@ static enum exit_code load_named(struct invocation *invocation,
     return EXIT_DONE;
 }
 
-bool input_load_default(struct invocation *invocation)
+static bool begin_run(struct invocation *invocation)
 {
     invocation->run = lilyq_new();
-    return invocation->run && lilyq_load_file(invocation->run, DEFAULT_FILE,
-                                              LILYQ_INPUT_AUTO) != LILYQ_NOMEM;
+    if (invocation->run) {
+        toml_enable(invocation->run);
+    }
+    return invocation->run != NULL;
+}
+
+bool input_load_default(struct invocation *invocation)
+{
+    return begin_run(invocation) &&
+           lilyq_load_file(invocation->run, default_file(), LILYQ_INPUT_AUTO) !=
+               LILYQ_NOMEM;
 }
 
 /* Warns about suspect names where a command declares or compares them. */
@@ -443,8 +473,7 @@ enum exit_code input_plan(struct invocation *invocation)
     if (!stdin_is_named_once(invocation)) {
         return EXIT_INVALID;
     }
-    invocation->run = lilyq_new();
-    if (!invocation->run) {
+    if (!begin_run(invocation)) {
         return command_out_of_memory(invocation);
     }
     take_saved_plan(invocation);

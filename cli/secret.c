@@ -1,5 +1,7 @@
 #include "secret.h"
 
+#include "base/encoding.h"
+
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -11,6 +13,7 @@
 #include <unistd.h>
 
 #define SECRET_MAX_BYTES ((size_t)64 * 1024)
+#define FILE_MAX_BYTES (SECRET_MAX_BYTES + 8) /* with a mark and CR LF */
 #define TYPED_MAX_BYTES 4096 /* more than a terminal takes in a line */
 
 /* Reads up to `size` bytes; false and errno when reading fails. */
@@ -44,11 +47,6 @@ static const char *fault_of(const char *bytes, size_t length)
 /* What an editor may have added to a secret without showing it, or NULL. */
 static const char *find_addition(const char *secret)
 {
-    static const char mark[] = "\xef\xbb\xbf";
-
-    if (strncmp(secret, mark, sizeof(mark) - 1) == 0) {
-        return "begins with a byte order mark";
-    }
     if (strchr(secret, '\n')) {
         return "has more than one line";
     }
@@ -70,32 +68,52 @@ static void warn_addition(const struct invocation *invocation,
     }
 }
 
+/* The text of a file without its byte order mark and its last LF or CR LF. */
+static const char *decode(struct lq_arena *arena, const char *bytes,
+                          size_t *length)
+{
+    const char *text = bytes;
+
+    if (*length == FILE_MAX_BYTES) {
+        return text; /* too large, and perhaps not read to its end */
+    }
+    text = lq_decode_text(arena, bytes, length);
+    if (*length > 0 && text[*length - 1] == '\n') {
+        *length -= *length > 1 && text[*length - 2] == '\r' ? 2 : 1;
+    }
+    return text;
+}
+
 enum exit_code secret_read(const struct invocation *invocation,
                            const char *source, const char *path,
                            const char **out)
 {
-    char *const bytes = lq_alloc(invocation->arena, SECRET_MAX_BYTES + 2);
+    char *const bytes = lq_alloc(invocation->arena, FILE_MAX_BYTES);
     size_t length = 0;
+    const char *text = NULL;
     const char *fault = NULL;
 
     if (!bytes) {
         return command_out_of_memory(invocation);
     }
-    if (!slurp(path, bytes, SECRET_MAX_BYTES + 2, &length)) {
+    if (!slurp(path, bytes, FILE_MAX_BYTES, &length)) {
         report_error(&invocation->reporter, "%s: cannot read '%s': %s", source,
                      words_shown(invocation->arena, path), strerror(errno));
         return EXIT_FAILED;
     }
-    length -= length > 0 && bytes[length - 1] == '\n';
-    fault = fault_of(bytes, length);
+    text = decode(invocation->arena, bytes, &length);
+    text = lq_copy(invocation->arena, text, length);
+    if (invocation->arena->failed) {
+        return command_out_of_memory(invocation);
+    }
+    fault = fault_of(text, length);
     if (fault) {
         report_error(&invocation->reporter, "%s: '%s' %s", source,
                      words_shown(invocation->arena, path), fault);
         return EXIT_INVALID;
     }
-    bytes[length] = '\0';
-    warn_addition(invocation, source, path, bytes);
-    *out = bytes;
+    warn_addition(invocation, source, path, text);
+    *out = text;
     return EXIT_DONE;
 }
 

@@ -39,9 +39,10 @@ enum lilyq_status {
 };
 
 enum lilyq_input {
-    LILYQ_INPUT_AUTO, /* JSON when the name ends in ".json", else INI */
+    LILYQ_INPUT_AUTO, /* by the name: ".json", ".toml", else INI */
     LILYQ_INPUT_INI,
-    LILYQ_INPUT_JSON
+    LILYQ_INPUT_JSON,
+    LILYQ_INPUT_TOML /* needs lilyq_set_toml_parser() */
 };
 
 enum lilyq_format {
@@ -148,6 +149,26 @@ LILYQ_API enum lilyq_status lilyq_load_file(struct lilyq *run, const char *path,
 LILYQ_API enum lilyq_status lilyq_load_text(struct lilyq *run, const char *name,
                                             const char *text, size_t length,
                                             enum lilyq_input input);
+
+/* Takes what a TOML parser finds. Lines count from 1. */
+struct lilyq_toml_handler {
+    /* the document as JSON, in pieces; returns 0, or -1 when out of memory */
+    int (*json)(void *data, const char *bytes, size_t length);
+    /* each value, as "rabbitmq.topology.queues[0].name" */
+    void (*place)(void *data, unsigned line, const char *path);
+    /* each comment from its '#' on, in the order of the lines */
+    void (*comment)(void *data, unsigned line, const char *text);
+    void (*error)(void *data, unsigned line, const char *text);
+    void *data;
+};
+
+/* Parses UTF-8 text. Returns false only when out of memory. */
+typedef bool (*lilyq_toml_parser)(const char *text, size_t length,
+                                  const struct lilyq_toml_handler *handler);
+
+/* Lets the run read TOML, for which the library has no parser of its own. */
+LILYQ_API void lilyq_set_toml_parser(struct lilyq *run,
+                                     lilyq_toml_parser parser);
 
 enum lilyq_name_kind { LILYQ_NAME_QUEUE, LILYQ_NAME_ENVIRONMENT };
 
@@ -256,6 +277,16 @@ lilyq_set_environment(struct lilyq *run, const char *name, const char *source);
 LILYQ_API enum lilyq_status lilyq_broker_setting(struct lilyq *run,
                                                  const char *key,
                                                  struct lilyq_setting *out);
+
+/*
+ * Finds a key of [rabbitmq.consumer], such as "vhost" or
+ * "tls.client_private_key", in the document with that index among those that
+ * have the table; false past the last one. For JSON, whose connection is not
+ * meant to be used, `withheld` is the name of the document.
+ */
+LILYQ_API bool lilyq_consumer_setting(struct lilyq *run, size_t index,
+                                      const char *key,
+                                      struct lilyq_setting *out);
 
 /* Who uses a topology, and what for. */
 enum lilyq_role {

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "broker/route.h"
+#include "config/consumer.h"
 #include "config/value.h"
 
 #include <errno.h>
@@ -121,6 +122,8 @@ static const char *shown(struct lilyq *run,
                         strlen(broker->environment));
 }
 
+#define LISTED_MAX_BYTES 400
+
 /* "there is only 'staging'", "there are 'staging' and 'production'" */
 static const char *name_environments(struct lilyq *run)
 {
@@ -134,6 +137,9 @@ static const char *name_environments(struct lilyq *run)
                      first->next ? "are" : "is only", shown(run, first));
     for (const struct lq_broker_settings *broker = first->next; broker;
          broker = broker->next) {
+        if (strlen(text) > LISTED_MAX_BYTES) {
+            return lq_format(&run->arena, "%s and more", text);
+        }
         text = lq_format(&run->arena, "%s%s '%s'", text,
                          broker->next ? "," : " and", shown(run, broker));
     }
@@ -169,6 +175,29 @@ enum lilyq_status lilyq_broker_setting(struct lilyq *run, const char *key,
 
     *out = (struct lilyq_setting){.kind = LILYQ_SETTING_ABSENT};
     return lq_session_end(run, first, find_setting(run, key, out));
+}
+
+bool lilyq_consumer_setting(struct lilyq *run, size_t index, const char *key,
+                            struct lilyq_setting *out)
+{
+    const struct lq_consumer *const consumers = run->config.consumers.items;
+    const struct lq_consumer_value *given = NULL;
+
+    *out = (struct lilyq_setting){.kind = LILYQ_SETTING_ABSENT};
+    if (index >= run->config.consumers.count) {
+        return false;
+    }
+    given = lq_consumer_get(&consumers[index], key);
+    out->withheld = consumers[index].is_default ? NULL : consumers[index].file;
+    if (given) {
+        out->text = refer(given->value.text, &run->arena, &out->kind);
+        out->place = lq_place_text(&run->arena, &given->place);
+    }
+    if (given && !given->place.path) {
+        out->place = lq_format(&run->arena, "%s: [rabbitmq.consumer] '%s'",
+                               out->place, key);
+    }
+    return true;
 }
 
 enum lilyq_status lilyq_read_url(struct lilyq *run, const char *url,

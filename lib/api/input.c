@@ -3,6 +3,11 @@
 
 #include "lint/literal.h"
 
+void lilyq_set_toml_parser(struct lilyq *run, lilyq_toml_parser parser)
+{
+    run->config.toml_parser = parser;
+}
+
 static const char *queue_name_at(const struct lq_config *config, size_t index)
 {
     const struct lq_entry *const entries = config->entries.items;

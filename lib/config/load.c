@@ -4,6 +4,7 @@
 #include "base/encoding.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "config/consumer.h"
 #include "config/directory.h"
 #include "config/ini_lines.h"
 
@@ -14,6 +15,7 @@ void lq_config_init(struct lq_config *config)
     memset(config, 0, sizeof(*config));
     lq_array_init(&config->entries, sizeof(struct lq_entry));
     lq_array_init(&config->remarks, sizeof(struct lq_remark));
+    lq_array_init(&config->consumers, sizeof(struct lq_consumer));
 }
 
 const char *lq_broker_label(struct lq_arena *arena,
@@ -82,6 +84,7 @@ static bool is_json(const struct lq_document *document)
 {
     switch (document->input) {
     case LILYQ_INPUT_INI:
+    case LILYQ_INPUT_TOML:
         return false;
     case LILYQ_INPUT_JSON:
         return true;
@@ -103,59 +106,75 @@ bool lq_looks_like_json(const char *text, size_t length)
     return text < end && *text == '{';
 }
 
-static bool begins(const char *line, size_t count, const char *mark)
+static bool begins(const struct lq_line *line, const char *mark)
 {
     const size_t length = strlen(mark);
 
-    return count >= length && memcmp(line, mark, length) == 0;
+    return line->length >= length && memcmp(line->text, mark, length) == 0;
+}
+
+enum language { LANGUAGE_INI, LANGUAGE_TOML, LANGUAGE_YAML };
+
+static bool is_ini_header(const struct lq_line *line)
+{
+    struct lq_header header = {.kind = LQ_HEADER_UNKNOWN};
+
+    if (begins(line, "[")) {
+        lq_header_read(line, &header);
+    }
+    return header.kind != LQ_HEADER_UNKNOWN;
 }
 
 /*
- * The language of a text that has a line which no INI has, or NULL. The marks
- * are those of the two places that queues may have in a document.
+ * The language of a document that is not JSON. The content counts before the
+ * name: standard input has none, and INI may have any.
  */
-static const char *find_language(const char *text, size_t length)
+static enum language find_language(const struct lq_document *document)
 {
-    static const struct {
-        const char *mark;
-        const char *language;
-    } marks[] = {{"[[", "TOML"},
-                 {"[rabbitmq", "TOML"},
-                 {"---", "YAML"},
-                 {"queues:", "YAML"},
-                 {"rabbitmq:", "YAML"}};
-    const char *const end = text + length;
+    bool is_toml = lq_ascii_has_suffix(document->name, ".toml");
+    struct lq_lines lines;
+    struct lq_line line;
 
-    for (const char *line = text; line && line < end;) {
-        const size_t rest = (size_t)(end - line);
-        const char *const newline = memchr(line, '\n', rest);
-
-        for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); ++i) {
-            if (begins(line, rest, marks[i].mark)) {
-                return marks[i].language;
-            }
-        }
-        line = newline ? newline + 1 : NULL;
+    if (document->input != LILYQ_INPUT_AUTO) {
+        return document->input == LILYQ_INPUT_TOML ? LANGUAGE_TOML
+                                                   : LANGUAGE_INI;
     }
-    return NULL;
+    lq_lines_init(&lines, document->text, document->length);
+    while (lq_lines_next(&lines, &line)) {
+        if (begins(&line, "[[") || begins(&line, "[rabbitmq") ||
+            begins(&line, "rabbitmq.")) {
+            return LANGUAGE_TOML;
+        }
+        if (!is_toml && (begins(&line, "---") || begins(&line, "queues:") ||
+                         begins(&line, "rabbitmq:"))) {
+            return LANGUAGE_YAML;
+        }
+        if (begins(&line, "[queue:")) {
+            return LANGUAGE_INI;
+        }
+        is_toml = is_toml && !is_ini_header(&line);
+    }
+    return is_toml ? LANGUAGE_TOML : LANGUAGE_INI;
 }
 
-static void load_ini(struct lq_config *config, const char *file,
-                     const struct lq_document *document, struct lq_diags *diags)
+static void load_sections(struct lq_config *config, const char *file,
+                          const struct lq_document *document,
+                          struct lq_diags *diags)
 {
     const struct lq_place place = {.file = file};
-    const char *const language =
-        document->input == LILYQ_INPUT_AUTO
-            ? find_language(document->text, document->length)
-            : NULL;
 
-    if (language) {
-        lq_error(diags, &place,
-                 "looks like %s, which lilyq does not read: convert it to "
-                 "JSON, as an example in lilyq(1) does",
-                 language);
-    } else {
+    switch (find_language(document)) {
+    case LANGUAGE_INI:
         lq_ini_load(config, file, document->text, document->length, diags);
+        break;
+    case LANGUAGE_TOML:
+        lq_toml_load(config, file, document->text, document->length, diags);
+        break;
+    case LANGUAGE_YAML:
+        lq_error(diags, &place,
+                 "looks like YAML, which lilyq does not read: convert it to "
+                 "JSON, for example with yq");
+        break;
     }
 }
 
@@ -174,7 +193,7 @@ static void load(struct lq_config *config, const char *file,
                  "looks like JSON, but is read as INI; use '-i json' or a name "
                  "that ends in .json");
     } else {
-        load_ini(config, file, document, diags);
+        load_sections(config, file, document, diags);
     }
 }
 

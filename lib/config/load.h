@@ -16,6 +16,8 @@ struct lq_config {
     struct lq_array remarks;          /* struct lq_remark, likewise */
     struct lq_broker_settings broker; /* [broker], then the environments */
     size_t environment_count;
+    struct lq_array consumers;     /* struct lq_consumer, in input order */
+    lilyq_toml_parser toml_parser; /* NULL: TOML is refused */
 };
 
 /* More is refused: of one document, and of entries of a run. */
@@ -67,7 +69,7 @@ struct lq_document {
 bool lq_looks_like_json(const char *text, size_t length);
 
 /*
- * Adds one document. AUTO means JSON when the name ends in ".json", else INI.
+ * Adds one document. AUTO goes by its name, and knows TOML by its headers.
  * [defaults] reaches the queues of its own document only. Reports every
  * problem in `diags`, whose arena keeps all that is loaded; LQ_INVALID leaves
  * the entries that could be read, so that the planner's checks can run on them
@@ -97,6 +99,10 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
  * document, at `rabbitmq.topology.queues`. The text may go afterwards.
  */
 void lq_json_load(struct lq_config *config, const char *file, const char *text,
+                  size_t length, struct lq_diags *diags);
+
+/* The same for TOML, with lines in place of paths. */
+void lq_toml_load(struct lq_config *config, const char *file, const char *text,
                   size_t length, struct lq_diags *diags);
 
 #endif

@@ -126,8 +126,8 @@ for complete in bash_way zsh_way fish_way; do
     completes 'roles' 'lilyq permissions --role ' \
         'consumer deployer operator publisher viewer'
     completes 'after an option before the command' 'lilyq -q plan -i ' \
-        'ini json'
-    completes 'after an option of the command' 'lilyq plan -q -i ' 'ini json'
+        'ini json toml'
+    completes 'after an option of the command' 'lilyq plan -q -i ' 'ini json toml'
     completes 'options by their start' 'lilyq apply --tls-c' \
         '--tls-ca-cert-file --tls-cert-file'
     completes 'options of this command only' 'lilyq plan --manag' \
@@ -146,7 +146,7 @@ for complete in bash_way zsh_way fish_way; do
         '--fail-above --fail-older'
     completes 'files after them' 'lilyq dlq list files/o' files/one.ini
     completes 'after an option within a group' 'lilyq dlq -q list -i ' \
-        'ini json'
+        'ini json toml'
     completes 'no file where none is accepted' 'lilyq keys files/o' \
         "$([[ $complete == zsh_way ]] && echo files/o)"
 done

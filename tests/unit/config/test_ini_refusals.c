@@ -321,8 +321,8 @@ static void notices_a_JSON_document(void **state)
 static void notices_other_languages(void **state)
 {
     static const char toml[] =
-        "f.ini: looks like TOML, which lilyq does not read: convert it to "
-        "JSON, as an example in lilyq(1) does\n";
+        "f.ini: looks like TOML, which this build does not read: convert it to "
+        "JSON, as with 'tomlq . lily.toml > lily.json'\n";
     const struct refusal rows[] = {
         {"title = \"x\"\n[[queues]]\nname = \"a\"\n", toml},
         {"[rabbitmq.topology]\nqueues = [{name = \"a\"}]\n", toml},

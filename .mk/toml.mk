@@ -1,0 +1,26 @@
+# The program reads lily.toml through toml++, the only C++ in the project.
+# TOML=no builds without it.
+
+TOML ?= yes
+CXXFLAGS ?= -O1
+TOML_SHIM := $(BUILD)/obj/cli/toml_shim.o
+
+ifneq ($(TOML),no)
+CLI_OBJECTS += $(TOML_SHIM)
+CXX_RUNTIME ?= $(if $(filter Linux,$(SYSTEM)),-lstdc++,-lc++)
+TOML_LIBS := $(shell $(PKG_CONFIG) --libs tomlplusplus 2>/dev/null) $(CXX_RUNTIME)
+$(BUILD)/obj/cli/toml.o: override CPPFLAGS += -DWITH_TOML
+endif
+
+$(TOML_SHIM): cli/toml_shim.cpp cli/toml_shim.h
+	@mkdir -p $(@D)
+	@$(PKG_CONFIG) --exists tomlplusplus || { \
+		echo "toml++ is missing: run 'make deps', or 'make TOML=no'" >&2; exit 1; }
+	$(call say,CXX,$<)$(CXX) $(CPPFLAGS) -std=c++17 -fPIC -Wall -Wextra $(STRICT) \
+		$(shell $(PKG_CONFIG) --cflags tomlplusplus jansson 2>/dev/null) \
+		$(CXXFLAGS) -c -o $@ $<
+
+# Builds again when the setting changes.
+$(BUILD)/obj/cli/toml.o: $(BUILD)/obj/toml-$(TOML)
+$(BUILD)/obj/toml-$(TOML):
+	@mkdir -p $(@D) && rm -f $(@D)/toml-* && touch $@

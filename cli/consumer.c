@@ -1,0 +1,309 @@
+#include "consumer.h"
+
+#include "base/text.h"
+#include "secret.h"
+
+#include <string.h>
+#include <strings.h>
+
+#define URL_OPTIONS "'--url' or LILYQ_URL"
+#define PASSWORD_OPTIONS "'--password-file' or LILYQ_PASSWORD"
+
+/* Whether only the application knows the value, as of ${secret:NAME}. */
+static bool is_secret(const struct lilyq_setting *setting)
+{
+    return setting->kind == LILYQ_SETTING_TEXT &&
+           strstr(setting->text, "${secret:");
+}
+
+static bool is_same(const char *a, const char *b)
+{
+    return a && b ? lq_str_equal(a, b) : a == b;
+}
+
+static enum exit_code report_conflict(const struct invocation *invocation,
+                                      const char *place, const char *other,
+                                      const char *options)
+{
+    report_error(&invocation->reporter, "%s differs from %s: use %s",
+                 place ? place : other,
+                 place && other ? other : "another file, which has none",
+                 options);
+    return EXIT_INVALID;
+}
+
+/* Finds a key, on which all TOML files must agree; `options` override it. */
+static enum exit_code find_setting(const struct invocation *invocation,
+                                   const char *key, const char *options,
+                                   struct lilyq_setting *out)
+{
+    struct lilyq_setting setting;
+    bool found = false;
+
+    *out = (struct lilyq_setting){.kind = LILYQ_SETTING_ABSENT};
+    for (size_t i = 0;
+         lilyq_consumer_setting(invocation->run, i, key, &setting); ++i) {
+        if (setting.withheld) {
+            continue;
+        }
+        if (found && !is_same(setting.text, out->text)) {
+            return report_conflict(invocation, setting.place, out->place,
+                                   options);
+        }
+        *out = setting;
+        found = true;
+    }
+    return EXIT_DONE;
+}
+
+/* The same, with the value that a reference stands for as its text. */
+static enum exit_code find_value(const struct invocation *invocation,
+                                 const char *key, const char *options,
+                                 struct lilyq_setting *out)
+{
+    const enum exit_code code = find_setting(invocation, key, options, out);
+
+    if (code == EXIT_DONE && is_secret(out)) {
+        report_error(&invocation->reporter,
+                     "%s is a ${secret:...} of the application: use %s",
+                     out->place, options);
+        return EXIT_INVALID;
+    }
+    return code == EXIT_DONE ? secret_resolve(invocation, out, &out->text)
+                             : code;
+}
+
+static enum exit_code compose_url(const struct invocation *invocation,
+                                  const struct lilyq_setting *tls,
+                                  const char **url, const char **source)
+{
+    struct lilyq_setting host;
+    struct lilyq_setting port;
+    enum exit_code code =
+        find_value(invocation, "hostname", URL_OPTIONS, &host);
+
+    if (code == EXIT_DONE) {
+        code = find_value(invocation, "port", URL_OPTIONS, &port);
+    }
+    if (code != EXIT_DONE || (!host.text && !port.text && !tls->text)) {
+        return code;
+    }
+    if (!host.text || !*host.text || strpbrk(host.text, "/@?#, ")) {
+        report_error(
+            &invocation->reporter,
+            "%s must be a host name or an address; or use " URL_OPTIONS,
+            host.place ? host.place : "[rabbitmq.consumer] 'hostname'");
+        return EXIT_INVALID;
+    }
+    if (*host.text != '[' &&
+        strchr(host.text, ':') != strrchr(host.text, ':')) {
+        host.text = lq_format(invocation->arena, "[%s]", host.text);
+    }
+    *url = lq_format(invocation->arena, "%s://%s%s%s",
+                     is_same(tls->text, "true") ? "amqps" : "amqp", host.text,
+                     port.text ? ":" : "", port.text ? port.text : "");
+    *source = host.place;
+    return EXIT_DONE;
+}
+
+enum exit_code consumer_url(const struct invocation *invocation,
+                            const char **url, const char **source)
+{
+    static const char secure[] = "amqps://";
+    struct lilyq_setting whole;
+    struct lilyq_setting tls;
+    enum exit_code code = find_value(invocation, "use_tls", URL_OPTIONS, &tls);
+
+    if (code == EXIT_DONE) {
+        code = find_value(invocation, "connection_string", URL_OPTIONS, &whole);
+    }
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    if (!whole.text) {
+        return compose_url(invocation, &tls, url, source);
+    }
+    if (is_same(tls.text, "true") &&
+        strncasecmp(whole.text, secure, strlen(secure)) != 0) {
+        report_error(&invocation->reporter,
+                     "%s must begin with %s, since 'use_tls' is true",
+                     whole.place, secure);
+        return EXIT_INVALID;
+    }
+    *url = whole.text;
+    *source = whole.place;
+    return EXIT_DONE;
+}
+
+/* A password that is not available is left to be asked for. */
+static enum exit_code find_password(const struct invocation *invocation,
+                                    struct lilyq_connection *connection)
+{
+    struct lilyq_setting password;
+    const enum exit_code code =
+        find_setting(invocation, "password", PASSWORD_OPTIONS, &password);
+
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    if (is_secret(&password) || secret_is_missing(&password)) {
+        report_note(&invocation->reporter, "%s %s: use " PASSWORD_OPTIONS,
+                    password.place,
+                    is_secret(&password)
+                        ? "is a ${secret:...} of the application"
+                        : "refers to a missing file or variable");
+        return EXIT_DONE;
+    }
+    return secret_resolve(invocation, &password, &connection->password);
+}
+
+static enum exit_code fill(const struct invocation *invocation, const char *key,
+                           const char *options, const char **out)
+{
+    struct lilyq_setting setting = {.text = *out};
+    const enum exit_code code =
+        *out ? EXIT_DONE : find_value(invocation, key, options, &setting);
+
+    *out = setting.text;
+    return code;
+}
+
+/* A password goes with its own user only, and a key with its certificate. */
+enum exit_code consumer_login(const struct invocation *invocation,
+                              struct lilyq_connection *connection)
+{
+    const bool needs_password = !connection->username && !connection->password;
+    enum exit_code code =
+        fill(invocation, "username", "'--username'", &connection->username);
+
+    if (code == EXIT_DONE && needs_password) {
+        code = find_password(invocation, connection);
+    }
+    if (code == EXIT_DONE) {
+        code = fill(invocation, "tls.additional_ca_bundle", "'--tls-ca-file'",
+                    &connection->tls_ca_file);
+    }
+    if (code == EXIT_DONE && !connection->tls_cert_file) {
+        code = fill(invocation, "tls.client_private_key", "'--tls-key-file'",
+                    &connection->tls_key_file);
+    }
+    return code == EXIT_DONE
+               ? fill(invocation, "tls.client_certificate_chain",
+                      "'--tls-cert-file'", &connection->tls_cert_file)
+               : code;
+}
+
+/* Whether the first URL of a list has a path. */
+static bool names_vhost(const char *url)
+{
+    const char *const scheme_end = url ? strstr(url, "://") : NULL;
+    const char *const rest = scheme_end ? scheme_end + strlen("://") : "";
+    const char *const end = rest + strcspn(rest, "/?");
+
+    return *end == '/' && strncmp(end - 1, "://", strlen("://")) != 0;
+}
+
+/* NULL for an invalid URL, whose errors stay out of the invocation's run. */
+static const char *vhost_in(const char *url, struct lq_arena *arena)
+{
+    const struct lilyq_connection connection = {
+        .url = url, .username = "", .password = ""};
+    struct lilyq *const run = lilyq_new();
+    struct lilyq_target target;
+    const enum lilyq_status status =
+        run ? lilyq_resolve(run, &connection, &target) : LILYQ_NOMEM;
+    const char *const vhost =
+        status == LILYQ_OK ? lq_strdup(arena, target.vhost) : NULL;
+
+    arena->failed |= status == LILYQ_NOMEM;
+    lilyq_free(run);
+    return vhost;
+}
+
+/*
+ * The virtual host of one file, as the text of `out`: NULL if it is unknown.
+ * False past the last file. The references of JSON files are not followed.
+ */
+static bool vhost_at(const struct invocation *invocation, size_t index,
+                     struct lilyq_setting *out)
+{
+    const char *text = NULL;
+    bool in_url = false;
+
+    if (!lilyq_consumer_setting(invocation->run, index, "vhost", out)) {
+        return false;
+    }
+    in_url = !out->text && lilyq_consumer_setting(invocation->run, index,
+                                                  "connection_string", out);
+    if (!is_secret(out) && (out->kind == LILYQ_SETTING_TEXT ||
+                            (!out->withheld && !secret_is_missing(out)))) {
+        (void)secret_resolve(invocation, out, &text);
+    }
+    out->text = text && in_url ? vhost_in(text, invocation->arena) : text;
+    return true;
+}
+
+static enum exit_code adopt_vhost(const struct invocation *invocation,
+                                  const struct lilyq_setting *vhost,
+                                  const char **out)
+{
+    if (invocation->arena->failed) {
+        return command_out_of_memory(invocation);
+    }
+    if (!vhost->text) {
+        report_error(&invocation->reporter,
+                     "%s is a secret, unavailable or invalid, so the virtual "
+                     "host is unknown: use '--vhost'",
+                     vhost->place);
+        return EXIT_INVALID;
+    }
+    report_note(&invocation->reporter, "vhost '%s', from %s",
+                words_shown(invocation->arena, vhost->text), vhost->place);
+    *out = vhost->text;
+    return EXIT_DONE;
+}
+
+enum exit_code consumer_vhost(const struct invocation *invocation,
+                              const char *url, const char **out)
+{
+    struct lilyq_setting found = {.place = NULL};
+    struct lilyq_setting vhost;
+
+    for (size_t i = 0; !names_vhost(url) && vhost_at(invocation, i, &vhost);
+         ++i) {
+        if (vhost.withheld || !vhost.place) {
+            continue;
+        }
+        if (found.place && !is_same(vhost.text, found.text)) {
+            return report_conflict(invocation, vhost.place, found.place,
+                                   "'--vhost'");
+        }
+        found = vhost;
+    }
+    return found.place ? adopt_vhost(invocation, &found, out) : EXIT_DONE;
+}
+
+void consumer_compare_vhost(const struct invocation *invocation,
+                            const char *used)
+{
+    struct lq_arena *const arena = invocation->arena;
+    struct lilyq_setting vhost;
+
+    for (size_t i = 0; vhost_at(invocation, i, &vhost); ++i) {
+        if (!vhost.text || lq_str_equal(vhost.text, used)) {
+            continue;
+        }
+        if (vhost.withheld) {
+            report_warning(&invocation->reporter,
+                           "%s names vhost '%s', but this run uses '%s'; for "
+                           "JSON, only '--vhost' or the URL chooses it",
+                           vhost.place, words_shown(arena, vhost.text),
+                           words_shown(arena, used));
+        } else {
+            report_note(&invocation->reporter,
+                        "vhost '%s' overrides '%s' of %s",
+                        words_shown(arena, used),
+                        words_shown(arena, vhost.text), vhost.place);
+        }
+    }
+}
