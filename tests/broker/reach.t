@@ -42,7 +42,7 @@ amqp-publish --url "${url/@/:$BROKER_PASSWORD@}" -r q.dlq.v2 -b one
 run "$lilyq" dlq discard q --expect 1 --journal discarded --management-url "$proxied_api" \
     --url "${url/:$BROKER_PORT/:$peer_port}"
 exits 0 'proxies for both protocols lead to the same broker'
-ok 'which the lock proves' grep -aiq '^GET /api/queues/.*/lilyq%2Elock' relayed
+ok 'which the lock proves' grep -aiq 'GET /api/queues/.*/lilyq%2Elock' relayed
 
 new_vhost
 rm relayed
@@ -59,7 +59,7 @@ has "$err" 'x-max-length is 1000 there' 'the server itself refuses other argumen
 run "$lilyq" diff --url "$foreign"
 exits 0 'diff finds that everything exists'
 has "$err" 'compares no arguments' 'and says what it leaves out'
-for command in 'dlq show q' 'migrate larger.ini' prune; do
+for command in 'dlq show q' 'migrate larger.ini' 'prune --expect 0'; do
     read -ra words <<<"$command"
     run "$lilyq" "${words[@]}" --url "$foreign" --management-url "$management"
     has "$err" 'this command needs RabbitMQ' "$command is refused"

@@ -177,7 +177,7 @@ def good(path, mode):
         return answer(b"200 OK", text)
     if mode == "failing" and kind == b"definitions":
         return ANSWERS["silent500"]
-    return answer(b"200 OK", GOOD[kind])
+    return answer(b"200 OK", GOOD[kind]) if kind in GOOD else ANSWERS["json404"]
 
 
 puts = []

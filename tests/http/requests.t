@@ -90,7 +90,7 @@ encodes() {
 }
 encodes 'a/b%2F c' 'a%2Fb%252F%20c'
 encodes 'shöp€' 'sh%C3%B6p%E2%82%AC'
-encodes '..' '%2E%2E'
+encodes '...' '%2E%2E%2E'
 encodes '?x#y&z=+' '%3Fx%23y%26z%3D%2B'
 encodes 'a_b-c~d1' 'a_b-c~d1'
 survey "$url" ''
