@@ -28,6 +28,10 @@ static enum lq_status open_session(struct lq_steps_job *job)
     session->diags = &job->run->diags;
     session->figures = true;
     status = lq_session_open(session);
+    if (status == LQ_OK && job->run->chosen->logical_count > 0) {
+        status = lq_session_identify(
+            session, job->run->chosen->logicals[0].dead_letter_queue);
+    }
     if (status == LQ_OK) {
         job->report->broker = session->address;
         job->report->vhost =

@@ -104,18 +104,16 @@ enum lq_status lq_leader_check(struct lq_session *session, const char *queue)
 /* Whether all members of a queue are up, from what the API says about it. */
 static bool is_whole(const struct lq_response *response, struct lq_diags *diags)
 {
-    const struct lq_node *about = NULL;
-    const struct lq_node *members = NULL;
-    const struct lq_node *online = NULL;
+    json_t *about = NULL;
+    size_t members = 0;
 
     if (response->status != 200 ||
-        lq_response_read(response, diags, &about) != LQ_OK) {
+        lq_response_json(response, diags, &about) != LQ_OK) {
         return false;
     }
-    members = lq_node_member(about, "members");
-    online = lq_node_member(about, "online");
-    return members && online && lq_node_count(members) > 0 &&
-           lq_node_count(members) == lq_node_count(online);
+    members = json_array_size(json_object_get(about, "members"));
+    return members > 0 &&
+           members == json_array_size(json_object_get(about, "online"));
 }
 
 static enum lq_status ask_members(const struct lq_session *session,

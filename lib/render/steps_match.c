@@ -2,8 +2,8 @@
 
 #include "base/buffer.h"
 #include "base/text.h"
-#include "json/take.h"
-#include "json/write.h"
+#include "json/check.h"
+#include "json/dump.h"
 
 #include <string.h>
 
@@ -15,8 +15,7 @@ static int keep(void *data, const char *bytes, size_t length)
 
 /* The steps as a document of its own. */
 static enum lq_status read_present(const struct lq_steps_document *about,
-                                   struct lq_diags *diags,
-                                   const struct lq_node **out)
+                                   struct lq_diags *diags, json_t **out)
 {
     struct lq_json_source source = {NULL, NULL, 0};
     struct lq_buffer buffer;
@@ -27,74 +26,97 @@ static enum lq_status read_present(const struct lq_steps_document *about,
     status = lq_steps_json_render(about, diags->arena, &sink);
     source.text = buffer.bytes;
     source.length = buffer.length;
-    return status == LQ_OK ? lq_json_read(&source, NULL, diags, out) : status;
+    return status == LQ_OK ? lq_json_parse(&source, 0, diags, out) : status;
 }
 
 /* Members that may change without changing what a step does. */
 static bool is_remark(const char *key)
 {
     return lq_str_equal(key, "messages") || lq_str_equal(key, "least_millis") ||
-           lq_str_equal(key, "why");
+           lq_str_equal(key, "why") || lq_str_equal(key, "precondition") ||
+           lq_str_equal(key, "on_failure");
 }
 
-static bool is_same(const struct lq_node *then, const struct lq_node *now,
-                    struct lq_arena *arena)
+/* The first member of `now` that `then` has otherwise; NULL: none. */
+static const char *first_difference(const json_t *then, json_t *now)
 {
-    bool same = true;
+    for (void *at = json_object_iter(now); at;
+         at = json_object_iter_next(now, at)) {
+        const char *const key = json_object_iter_key(at);
 
-    for (const struct lq_node *at = lq_node_first(now); at && same;
-         at = lq_node_next(at)) {
-        const struct lq_node *const found =
-            lq_node_member(then, lq_node_key(at));
-
-        same = is_remark(lq_node_key(at)) ||
-               (found && lq_str_equal(lq_node_compact(found, arena),
-                                      lq_node_compact(at, arena)));
+        if (!is_remark(key) && !json_equal(json_object_get(then, key),
+                                           json_object_iter_value(at))) {
+            return key;
+        }
     }
-    return same;
+    return NULL;
 }
 
-/* What a step does, after "to"; NULL: there is none. */
-static const char *text_of(struct lq_taker *taker, const struct lq_node *step)
+static const char *value_text(json_t *value, struct lq_arena *arena)
 {
-    const char *const text = step ? lq_take_text(taker, step, "text") : NULL;
-
-    return text ? lq_printable(taker->diags->arena, text, strlen(text)) : NULL;
+    return value ? lq_json_print(json_incref(value),
+                                 JSON_COMPACT | JSON_ENCODE_ANY, arena)
+                 : "not set";
 }
 
-static enum lq_status refuse(struct lq_taker *taker, size_t number,
-                             const struct lq_node *then,
-                             const struct lq_node *now)
+/* "x-max-length was 1, and now is 2", of two steps that differ */
+static const char *member_change(json_t *then, json_t *now,
+                                 struct lq_arena *arena)
 {
-    const char *const was = text_of(taker, then);
-    const char *const is = text_of(taker, now);
+    const char *key = first_difference(then, now);
+    const char *inner = key;
 
-    if (!lq_taker_ok(taker)) {
-        return lq_taker_status(taker);
+    while (inner) {
+        key = inner;
+        then = json_object_get(then, key);
+        now = json_object_get(now, key);
+        inner = first_difference(then, now);
+        inner = inner ? inner : first_difference(now, then);
     }
-    (void)lq_error(taker->diags, NULL,
-                   "something has changed since '%s' was saved: step %zu %s%s, "
-                   "and now %s%s",
-                   taker->file, number, was ? "was to " : "did not exist",
-                   was ? was : "", is ? "is to " : "is not needed",
-                   is ? is : "");
-    return lq_arena_status(taker->diags->arena, LQ_REFUSED);
+    return lq_format(arena, "%s was %s, and now is %s", key,
+                     value_text(then, arena), value_text(now, arena));
 }
 
-static enum lq_status compare(struct lq_taker *taker,
-                              const struct lq_node *then,
-                              const struct lq_node *now)
+/* Either step may be NULL: there is none of that number. */
+static enum lq_status refuse(struct lq_json_check *check, size_t number,
+                             json_t *then, json_t *now)
 {
-    size_t number = 1;
+    struct lq_arena *const arena = check->diags->arena;
+    const char *const was = then ? lq_check_text(check, then, "text") : NULL;
+    const char *const is = lq_json_get_text(now, "text", NULL);
+    const char *change = NULL;
 
-    then = lq_node_first(then);
-    now = lq_node_first(now);
-    while (then && now && is_same(then, now, taker->diags->arena)) {
-        then = lq_node_next(then);
-        now = lq_node_next(now);
-        ++number;
+    if (!lq_check_ok(check)) {
+        return lq_check_status(check);
     }
-    return then || now ? refuse(taker, number, then, now) : LQ_OK;
+    if (was && is && lq_str_equal(was, is)) {
+        change = lq_format(arena, "is to %s, but %s", is,
+                           member_change(then, now, arena));
+    } else {
+        change = lq_format(arena, "%s%s, and now %s%s",
+                           was ? "was to " : "did not exist", was ? was : "",
+                           is ? "is to " : "is not needed", is ? is : "");
+    }
+    (void)lq_error(check->diags, NULL,
+                   "something has changed since '%s' was saved: step %zu %s",
+                   check->file, number,
+                   lq_printable(arena, change, strlen(change)));
+    return lq_arena_status(arena, LQ_REFUSED);
+}
+
+static enum lq_status compare(struct lq_json_check *check, const json_t *saved,
+                              const json_t *present)
+{
+    for (size_t i = 0;
+         i < json_array_size(saved) || i < json_array_size(present); ++i) {
+        json_t *const then = json_array_get(saved, i);
+        json_t *const now = json_array_get(present, i);
+
+        if (!then || !now || first_difference(then, now)) {
+            return refuse(check, i + 1, then, now);
+        }
+    }
+    return LQ_OK;
 }
 
 enum lq_status lq_steps_match(const struct lq_steps_document *about,
@@ -103,30 +125,27 @@ enum lq_status lq_steps_match(const struct lq_steps_document *about,
 {
     static const char *const members[] = {"format", "format_version", "command",
                                           "vhost"};
-    struct lq_taker taker = {diags, earlier->file, LQ_OK};
-    const struct lq_node *present = NULL;
-    const struct lq_node *document = NULL;
-    const struct lq_node *steps = NULL;
+    struct lq_json_check check = {.diags = diags, .file = earlier->file};
+    json_t *present = NULL;
+    const json_t *steps = NULL;
 
-    taker.status = lq_json_read(earlier, NULL, diags, &document);
-    if (taker.status == LQ_OK) {
-        taker.status = read_present(about, diags, &present);
+    check.status = lq_json_parse(earlier, 0, diags, &check.document);
+    if (check.status == LQ_OK) {
+        check.status = read_present(about, diags, &present);
+    }
+    if (!lq_check_ok(&check) ||
+        !lq_check_type(&check, check.document, JSON_OBJECT)) {
+        return lq_check_status(&check);
     }
     for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); ++i) {
-        const struct lq_node *const found =
-            lq_take_member(&taker, document, members[i]);
-        const struct lq_node *const wanted =
-            found ? lq_node_member(present, members[i]) : NULL;
+        const json_t *const wanted = json_object_get(present, members[i]);
 
-        if (wanted) {
-            (void)lq_take_expect(
-                &taker,
-                found->kind == wanted->kind &&
-                    lq_str_equal(lq_node_text(found), lq_node_text(wanted)),
-                found, lq_node_words(wanted, diags->arena));
-        }
+        (void)lq_check_expect(
+            &check,
+            json_equal(json_object_get(check.document, members[i]), wanted),
+            check.document, members[i], lq_json_describe(wanted, diags->arena));
     }
-    steps = lq_take_held(&taker, document, "steps", LQ_NODE_LIST);
-    return steps ? compare(&taker, steps, lq_node_member(present, "steps"))
-                 : lq_taker_status(&taker);
+    steps = lq_check_typed(&check, check.document, "steps", JSON_ARRAY);
+    return steps ? compare(&check, steps, json_object_get(present, "steps"))
+                 : lq_check_status(&check);
 }

@@ -110,10 +110,10 @@ static void refuses_to_lose_a_binding(void **state)
 static void refuses_queues_that_cannot_be_emptied(void **state)
 {
     static const char *const lines[] = {
-        "queue 'q' is auto-delete, so reading it deletes it: stop its "
-        "publishers, let its consumers empty it, and stop them",
         "queue 'q.dlq.v2' is of type 'stream', which reading does not empty: "
         "delete it once nobody needs it",
+        "queue 'q' is auto-delete, so reading it deletes it: stop its "
+        "publishers, let its consumers empty it, and stop them",
         "queue 'q.retry.v2.1000ms' has no x-message-ttl, so the 3 messages "
         "that it holds would stay: move or remove them first"};
     struct scene scene;
@@ -129,10 +129,10 @@ static void refuses_queues_that_cannot_be_emptied(void **state)
 static void refuses_more_than_the_plan_has_room_for(void **state)
 {
     static const char *const lines[] = {
-        "queue 'q' holds 51 bytes, and the plan lets it hold 50: plan more, or "
-        "remove some first",
-        "queue 'q.dlq.v2' holds 3 messages, and the plan lets it hold 2: plan "
-        "more, or remove some first"};
+        "queue 'q' holds 51 bytes with headers, but its limit would be 50: "
+        "raise the limit, or consume some messages first",
+        "queue 'q.dlq.v2' holds 3 messages, but its limit would be 2: raise "
+        "the limit, or consume some messages first"};
     struct scene scene;
 
     open_scene(&scene, *state);
@@ -154,9 +154,8 @@ static void refuses_a_policy_that_bites_a_stand_in(void **state)
     assert_int_equal(scene.fixture->diags.items.count, 2);
     assert_string_equal(
         lq_diags_at(&scene.fixture->diags, 0)->text,
-        "policy 'short' would set message-ttl = 500 for queue "
-        "'q.lilyq-migrate', which is to hold messages for a while: give it a "
-        "pattern that leaves that queue out");
+        "policy 'short' would set message-ttl = 500 for temporary queue "
+        "'q.dlq.v2.lilyq-migrate': exclude that queue from the pattern");
 }
 
 static void accepts_a_bound_that_is_high_enough(void **state)
@@ -167,10 +166,9 @@ static void accepts_a_bound_that_is_high_enough(void **state)
     add_policy(&scene.live, "a migrate", 0, "max-length=4");
     assert_int_equal(check(&scene), LQ_OK);
     add_policy(&scene.live, "b q.lilyq-migrate", 1, "max-length=3");
-    assert_refused(&scene, "policy 'b' would set max-length = 3 for queue "
-                           "'q.lilyq-migrate', which is to hold messages for a "
-                           "while: give it a pattern that leaves that queue "
-                           "out");
+    assert_refused(&scene,
+                   "policy 'b' would set max-length = 3 for temporary queue "
+                   "'q.lilyq-migrate': exclude that queue from the pattern");
     add_policy(&scene.live, "c q.lilyq-migrate", 2, "max-length-bytes=90");
     assert_int_equal(check(&scene), LQ_OK);
     lq_live_queue(&scene.live, "q")->bytes = 90;
@@ -199,6 +197,79 @@ static void needs_to_see_bindings(void **state)
     assert_int_equal(check(&scene), LQ_REFUSED);
 }
 
+static void counts_retries_that_will_return(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state);
+    scene.entries[1].main_max_messages = 6;
+    assert_int_equal(check(&scene), LQ_OK);
+    scene.entries[1].main_max_messages = 5;
+    assert_refused(
+        &scene,
+        "queue 'q' holds 3 messages and gets 3 more by dead-lettering, but its "
+        "limit would be 5: raise the limit, or consume some messages first");
+}
+
+static void counts_headers_where_the_broker_does(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state);
+    scene.property_bytes = scene.entries[1].main_max_bytes;
+    scene.live.version = "4.0.5";
+    assert_int_equal(check(&scene), LQ_OK);
+    scene.live.version = "4.3.6";
+    assert_int_equal(check(&scene), LQ_REFUSED);
+}
+
+static void accepts_a_queue_that_is_over_an_unchanged_limit(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state);
+    lq_live_queue(&scene.live, "q")->messages =
+        scene.entries[0].main_max_messages + 1;
+    assert_int_equal(check(&scene), LQ_OK);
+}
+
+static void accepts_an_expiry_that_outlasts_the_run(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state);
+    add_policy(&scene.live, "month q", 0, "expires=2419200000");
+    assert_int_equal(check(&scene), LQ_OK);
+    add_policy(&scene.live, "minute q", 1, "expires=60000");
+    assert_int_equal(check(&scene), LQ_REFUSED);
+}
+
+static void accepts_drop_head_only_far_from_the_limit(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state);
+    scene.property_bytes = 100;
+    add_policy(&scene.live, "lossy q", 0, "overflow=drop-head");
+    assert_int_equal(check(&scene), LQ_OK);
+    scene.entries[1].main_max_messages = 7;
+    assert_int_equal(check(&scene), LQ_REFUSED);
+}
+
+static void needs_a_lock_and_one_temporary_queue(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state);
+    scene.free_queues = 2;
+    assert_int_equal(check(&scene), LQ_OK);
+    scene.free_queues = 1;
+    assert_refused(
+        &scene,
+        "max-queues of the virtual host leaves room for 1 queue, too few for "
+        "missing queues, locks and a temporary queue: raise max-queues by 1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +282,12 @@ int main(void)
         TEST(accepts_a_bound_that_is_high_enough),
         TEST(warns_of_policies_that_it_does_not_see),
         TEST(needs_to_see_bindings),
+        TEST(counts_retries_that_will_return),
+        TEST(counts_headers_where_the_broker_does),
+        TEST(accepts_a_queue_that_is_over_an_unchanged_limit),
+        TEST(accepts_an_expiry_that_outlasts_the_run),
+        TEST(accepts_drop_head_only_far_from_the_limit),
+        TEST(needs_a_lock_and_one_temporary_queue),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,6 +14,8 @@ struct scene {
     struct world world;
     struct lq_live live;
     struct lq_migration migration;
+    bool rollback;
+    size_t max_queues; /* 0: no limit */
 };
 
 /* Both entries are alike, with buckets of 1000 and 2000 ms. */
@@ -41,8 +43,13 @@ static void build(struct scene *scene)
 
 static void derive(struct scene *scene)
 {
-    const struct lq_migration_input about = {.plan = scene->plan,
-                                             .live = &scene->live};
+    const struct lq_migration_input about = {
+        .plan = scene->plan,
+        .live = &scene->live,
+        .rollback = scene->rollback,
+        .limited = scene->max_queues > 0,
+        .no_lock = true,
+        .free_queues = scene->max_queues - scene->world.queue_count};
 
     world_show(&scene->world, &scene->live);
     assert_int_equal(
@@ -150,34 +157,33 @@ static void moves_messages_away_and_back_to_replace_a_queue(void **state)
                         "there, plan says 100000");
 }
 
-/* What is looked at before a deletion takes long on a large broker. */
-static void deletes_queues_together(void **state)
+static void replaces_a_target_before_its_source(void **state)
 {
     static const char *const lines[] = {
-        "declare q.lilyq-migrate",
         "declare q.dlq.v2.lilyq-migrate",
-        "move q -> q.lilyq-migrate 3",
-        "bind orders q -> q.lilyq-migrate",
-        "unbind orders q -> q",
-        "move q -> q.lilyq-migrate 0 and what came",
+        "declare q.lilyq-migrate",
         "move q.dlq.v2 -> q.dlq.v2.lilyq-migrate 2",
         "bind orders.dlx.v2 q -> q.dlq.v2.lilyq-migrate",
         "unbind orders.dlx.v2 q -> q.dlq.v2",
         "move q.dlq.v2 -> q.dlq.v2.lilyq-migrate 0 and what came",
-        "delete q",
+        "move q -> q.lilyq-migrate 3",
+        "bind orders q -> q.lilyq-migrate",
+        "unbind orders q -> q",
+        "move q -> q.lilyq-migrate 0 and what came",
         "delete q.dlq.v2",
-        "declare q",
+        "delete q",
         "declare q.dlq.v2",
-        "move q.lilyq-migrate -> q 3",
-        "bind orders q -> q",
-        "unbind orders q -> q.lilyq-migrate",
-        "move q.lilyq-migrate -> q 0 and what came",
+        "declare q",
         "move q.dlq.v2.lilyq-migrate -> q.dlq.v2 2",
         "bind orders.dlx.v2 q -> q.dlq.v2",
         "unbind orders.dlx.v2 q -> q.dlq.v2.lilyq-migrate",
         "move q.dlq.v2.lilyq-migrate -> q.dlq.v2 0 and what came",
-        "delete q.lilyq-migrate",
+        "move q.lilyq-migrate -> q 3",
+        "bind orders q -> q",
+        "unbind orders q -> q.lilyq-migrate",
+        "move q.lilyq-migrate -> q 0 and what came",
         "delete q.dlq.v2.lilyq-migrate",
+        "delete q.lilyq-migrate",
     };
     struct scene scene;
 
@@ -190,8 +196,7 @@ static void deletes_queues_together(void **state)
     assert_steps(&scene, lines, COUNT(lines));
 }
 
-/* If it is stopped, messages are left in no more stand-ins than that. */
-static void replaces_sixteen_queues_at_a_time(void **state)
+static void replaces_as_many_queues_together_as_the_vhost_takes(void **state)
 {
     struct fixture *const fixture = *state;
     struct scene scene = {.fixture = fixture, .world.arena = &fixture->arena};
@@ -214,6 +219,7 @@ static void replaces_sixteen_queues_at_a_time(void **state)
     assert_int_equal(
         lq_plan_build(entries, COUNT(entries), &fixture->diags, &scene.plan),
         LQ_OK);
+    scene.max_queues = scene.world.queue_count + 16;
     derive(&scene);
     for (size_t i = 0; i < scene.migration.steps.items.count; ++i) {
         const struct lq_step *const step =
@@ -236,9 +242,9 @@ static void drains_all_buckets_at_once(void **state)
         "declare q.retry.v2.2000ms.lilyq-migrate",
         "bind orders.retry.v2 q.retry.1000ms -> "
         "q.retry.v2.1000ms.lilyq-migrate",
-        "unbind orders.retry.v2 q.retry.1000ms -> q.retry.v2.1000ms",
         "bind orders.retry.v2 q.retry.2000ms -> "
         "q.retry.v2.2000ms.lilyq-migrate",
+        "unbind orders.retry.v2 q.retry.1000ms -> q.retry.v2.1000ms",
         "unbind orders.retry.v2 q.retry.2000ms -> q.retry.v2.2000ms",
         "drain q.retry.v2.1000ms 0 ms",
         "drain q.retry.v2.2000ms 2000 ms",
@@ -247,9 +253,9 @@ static void drains_all_buckets_at_once(void **state)
         "declare q.retry.v2.1000ms",
         "declare q.retry.v2.2000ms",
         "bind orders.retry.v2 q.retry.1000ms -> q.retry.v2.1000ms",
+        "bind orders.retry.v2 q.retry.2000ms -> q.retry.v2.2000ms",
         "unbind orders.retry.v2 q.retry.1000ms -> "
         "q.retry.v2.1000ms.lilyq-migrate",
-        "bind orders.retry.v2 q.retry.2000ms -> q.retry.v2.2000ms",
         "unbind orders.retry.v2 q.retry.2000ms -> "
         "q.retry.v2.2000ms.lilyq-migrate",
         "drain q.retry.v2.1000ms.lilyq-migrate 0 ms",
@@ -284,21 +290,25 @@ static const char *arguments_of(const struct scene *scene,
     return text;
 }
 
-static void
-stands_in_without_bounds_but_with_the_delay_of_a_bucket(void **state)
+static void gives_temporary_queues_the_limits_and_a_buckets_delay(void **state)
 {
     struct scene scene;
 
     open_scene(&scene, *state);
     scene.after.queue_type = LQ_QUORUM;
     scene.after.message_ttl_ms = 5000;
+    scene.after.main_max_messages = 1;
+    scene.after.main_max_bytes = 2;
+    scene.after.retry_bucket_max_messages = 3;
+    scene.after.retry_bucket_max_bytes = 4;
     build(&scene);
     derive(&scene);
     assert_string_equal(
-        arguments_of(&scene, lq_step_at(&scene.migration.steps, 0)->queue),
+        arguments_of(&scene, lq_step_at(&scene.migration.steps, 1)->queue),
         " x-queue-type=quorum x-overflow=reject-publish"
         " x-dead-letter-exchange=orders.dlx.v2"
-        " x-dead-letter-routing-key=q");
+        " x-dead-letter-routing-key=q x-max-length=1 x-max-length-bytes=2"
+        " x-delivery-limit=1000000");
     assert_int_equal(scene.migration.replaced.count, 4);
     assert_string_equal(
         arguments_of(&scene,
@@ -306,7 +316,8 @@ stands_in_without_bounds_but_with_the_delay_of_a_bucket(void **state)
                          ->planned[LQ_TEMPORARY]),
         " x-queue-type=quorum x-overflow=reject-publish"
         " x-dead-letter-exchange=orders"
-        " x-dead-letter-routing-key=q x-message-ttl=1000");
+        " x-dead-letter-routing-key=q x-message-ttl=1000"
+        " x-max-length=3 x-max-length-bytes=4 x-delivery-limit=1000000");
 }
 
 /* Whether the broker is as planned, but for what former plans left. */
@@ -352,6 +363,27 @@ static uint64_t count_messages(const struct world *world)
     return sum;
 }
 
+/* Each queue is within its limit, and what it dead-letters is routed. */
+static void assert_safe(const struct scene *scene, const struct world_queue *at)
+{
+    const struct lq_argument *const exchange =
+        lq_argument_of_key(at->queue, "dead-letter-exchange");
+    const struct lq_argument *const key =
+        lq_argument_of_key(at->queue, "dead-letter-routing-key");
+    bool in_use = at->messages > 0;
+
+    assert_true(at->messages <=
+                (uint64_t)lq_argument_of_key(at->queue, "max-length")->number);
+    for (size_t i = 0; i < scene->world.binding_count; ++i) {
+        in_use |=
+            strcmp(scene->world.bindings[i].destination, at->queue->name) == 0;
+    }
+    if (in_use && exchange) {
+        assert_reached(scene, &(struct lq_binding){.source = exchange->text,
+                                                   .routing_key = key->text});
+    }
+}
+
 /* Does up to `most` steps; returns whether that was all. */
 static bool walk(struct scene *scene, const struct world *before, size_t most)
 {
@@ -363,12 +395,40 @@ static bool walk(struct scene *scene, const struct world *before, size_t most)
         for (size_t j = 0; j < before->binding_count; ++j) {
             assert_reached(scene, &before->bindings[j]);
         }
+        for (size_t j = 0; j < scene->world.queue_count; ++j) {
+            assert_safe(scene, &scene->world.queues[j]);
+        }
+        assert_true(!scene->max_queues ||
+                    scene->world.queue_count <= scene->max_queues);
         assert_int_equal(count_messages(&scene->world), count_messages(before));
     }
     return steps->items.count <= most;
 }
 
-/* Stops after each number of steps, and once more soon after, and goes on. */
+/* From here, a rollback gives each queue its bindings and messages back. */
+static void assert_rolls_back(struct scene scene, const struct world *before)
+{
+    size_t index = 0;
+
+    scene.rollback = true;
+    assert_true(walk(&scene, before, SIZE_MAX));
+    for (size_t i = 0; i < before->binding_count; ++i) {
+        assert_true(world_is_bound(&scene.world, &before->bindings[i], &index));
+    }
+    for (size_t i = 0; i < before->queue_count; ++i) {
+        const struct world_queue *const was = &before->queues[i];
+
+        assert_true(was->queue->role == LQ_ROLE_RETRY ||
+                    world_queue(&scene.world, was->queue->name)->messages ==
+                        was->messages);
+    }
+    for (size_t i = 0; i < scene.world.queue_count; ++i) {
+        assert_null(
+            strstr(scene.world.queues[i].queue->name, LQ_TEMPORARY_SUFFIX));
+    }
+}
+
+/* After every prefix of the steps, both a rollback and a new run succeed. */
 static void assert_resumes(struct scene *scene)
 {
     struct world before;
@@ -382,6 +442,7 @@ static void assert_resumes(struct scene *scene)
     for (size_t most = 0; !done; ++most) {
         scene->world = before;
         done = walk(scene, &before, most);
+        assert_rolls_back(*scene, &before);
         (void)walk(scene, &before, most % 5);
         assert_true(walk(scene, &before, SIZE_MAX));
         assert_in_sync(scene);
@@ -414,6 +475,23 @@ static void keeps_what_former_plans_bound(void **state)
     open_scene(&scene, *state);
     scene.after.exchange_name = "sales";
     assert_resumes(&scene);
+}
+
+static void is_safe_after_every_prefix_of_any_change(void **state)
+{
+    for (unsigned changes = 0; changes < 64; ++changes) {
+        struct scene scene;
+
+        restart(*state, SIZE_MAX);
+        open_scene(&scene, *state);
+        scene.after.queue_type = changes & 1U ? LQ_QUORUM : LQ_CLASSIC;
+        scene.after.dead_letter_routing_key = changes & 2U ? "dead" : NULL;
+        scene.after.dead_letter_exchange = changes & 4U ? "failures" : NULL;
+        scene.after.routing_key = changes & 8U ? "other" : "q";
+        scene.after.retry_attempts = changes & 16U ? 3 : 1;
+        scene.max_queues = changes & 32U ? 6 : 0;
+        assert_resumes(&scene);
+    }
 }
 
 static void goes_back_to_the_former_plan_half_way(void **state)
@@ -550,13 +628,14 @@ int main(void)
         TEST(finds_nothing_to_do_where_all_is_as_planned),
         TEST(declares_what_is_missing),
         TEST(moves_messages_away_and_back_to_replace_a_queue),
-        TEST(deletes_queues_together),
-        TEST(replaces_sixteen_queues_at_a_time),
+        TEST(replaces_a_target_before_its_source),
+        TEST(replaces_as_many_queues_together_as_the_vhost_takes),
         TEST(drains_all_buckets_at_once),
-        TEST(stands_in_without_bounds_but_with_the_delay_of_a_bucket),
+        TEST(gives_temporary_queues_the_limits_and_a_buckets_delay),
         TEST(goes_on_wherever_it_was_stopped),
         TEST(goes_on_where_queues_go_together),
         TEST(keeps_what_former_plans_bound),
+        TEST(is_safe_after_every_prefix_of_any_change),
         TEST(goes_back_to_the_former_plan_half_way),
         TEST(tells_of_bindings_that_would_be_lost),
         TEST(does_without_the_ways_of_a_move_that_was_killed),

@@ -57,6 +57,30 @@ static const char *render(struct fixture *fixture,
     return lq_buffer_text(&buffer);
 }
 
+/* The text form, whose lines must fit 80 columns, with wrapping undone. */
+static const char *unwrapped(struct fixture *fixture,
+                             const struct lq_migration *migration,
+                             enum form form)
+{
+    const char *line = render(fixture, migration, form);
+    const char *text = "";
+
+    for (; *line; line += strcspn(line, "\n") + 1) {
+        const size_t length = strcspn(line, "\n");
+        const size_t indent = strspn(line, " ");
+        const size_t skip =
+            indent == 9 || (indent == 4 && strstr(text, "What to know"))
+                ? indent - 1
+                : 0;
+
+        assert_true(length <= 80);
+        text = lq_format(&fixture->arena, "%s%s%.*s", text,
+                         skip || !*text ? "" : "\n", (int)(length - skip),
+                         line + skip);
+    }
+    return lq_format(&fixture->arena, "%s\n", text);
+}
+
 /* Fails unless the text has each of these lines. */
 static void assert_lines(const char *text, const char *const *lines,
                          size_t count)
@@ -76,7 +100,7 @@ static void numbers_the_steps_and_tells_what_to_know(void **state)
     entries[0].main_max_messages = 7;
     derive(*state, entries, &migration);
     assert_string_equal(
-        render(*state, &migration, TEXT),
+        unwrapped(*state, &migration, TEXT),
         "      1  declare queue 'q.lilyq-migrate'; queue 'q' cannot change in "
         "place: x-max-length is 7 there, plan says 100000\n"
         "      2  move the messages of queue 'q' to queue 'q.lilyq-migrate' (3 "
@@ -99,22 +123,31 @@ static void numbers_the_steps_and_tells_what_to_know(void **state)
         "\n"
         "What to know\n"
         "  ! there must be no consumers until everything is done: queue 'q'\n"
-        "  ! a message may be there twice if it arrives in one of the moments "
-        "when both a queue and its stand-in are bound: queue 'q'\n");
+        "  ! applications that declare a queue themselves need the new "
+        "arguments, or fail with 406 PRECONDITION_FAILED: queue 'q'\n"
+        "  ! a message is duplicated if it arrives while both a queue and its "
+        "temporary queue are bound: queue 'q'\n"
+        "  ! stop publishers that use the default exchange; what they send to "
+        "a queue by name is lost while the queue is deleted: queue 'q'\n"
+        "  ! moved messages are delivered from an exchange 'lilyq.migrate.*', "
+        "which stays; consumers that publish to it need the write permission: "
+        "queue 'q'\n"
+        "  ! messages that were published over AMQP 1.0 change; a copy lacks "
+        "the fields that AMQP 0-9-1 cannot carry, such as subject and "
+        "group-sequence: queue 'q'\n");
 }
 
 static void tells_what_a_quorum_queue_may_lose(void **state)
 {
     static const char *const line =
-        "\n  ! a message may be lost if it is published to a queue by name, "
-        "without an exchange, right before the queue is deleted: queue 'q'\n";
+        "by name is lost while the queue is deleted: queue 'q'\n";
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
     struct lq_migration migration;
 
     entries[0].queue_type = entries[1].queue_type = LQ_QUORUM;
     entries[0].main_max_messages = 7;
     derive(*state, entries, &migration);
-    assert_lines(render(*state, &migration, TEXT), &line, 1);
+    assert_lines(unwrapped(*state, &migration, TEXT), &line, 1);
 }
 
 static void joins_neighbours_that_are_alike(void **state)
@@ -127,7 +160,8 @@ static void joins_neighbours_that_are_alike(void **state)
         "\n  13-16  wait until nothing is left in 4 queues, "
         "'q.retry.v2.1000ms', 'q.retry.v2.2000ms' and 2 more (12 messages, at "
         "least 8 s)\n",
-        "\n  ! a retry may happen twice if it is sent in such a moment: 4 "
+        "\n  ! a retry is duplicated if it arrives while both a bucket and its "
+        "temporary queue are bound: 4 "
         "queues, 'q.retry.v2.1000ms', 'q.retry.v2.2000ms' and 2 more\n"};
     struct fixture *const fixture = *state;
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
@@ -136,10 +170,10 @@ static void joins_neighbours_that_are_alike(void **state)
     entries[0].retry_attempts = entries[1].retry_attempts = 4;
     entries[0].retry_bucket_max_messages = 7;
     derive(fixture, entries, &migration);
-    assert_lines(
-        lq_format(&fixture->arena, "\n%s", render(fixture, &migration, TEXT)),
-        lines, COUNT(lines));
-    assert_non_null(strstr(render(fixture, &migration, WHOLE),
+    assert_lines(lq_format(&fixture->arena, "\n%s",
+                           unwrapped(fixture, &migration, TEXT)),
+                 lines, COUNT(lines));
+    assert_non_null(strstr(unwrapped(fixture, &migration, WHOLE),
                            "     16  wait until queue 'q.retry.v2.8000ms' is "
                            "empty (3 messages, at least 8 s)\n"));
 }
@@ -153,13 +187,15 @@ static void gives_programs_every_detail(void **state)
         "{\"kind\": \"bind\", \"name\": \"q.retry.v2.1000ms\", \"text\": "
         "\"bind queue 'q.retry.v2.1000ms' to exchange 'orders.retry.v2' with "
         "key 'q.retry.1000ms'\", \"logical_queue\": \"q\", \"source\": "
-        "\"orders.retry.v2\", \"routing_key\": \"q.retry.1000ms\"}",
-        "\"messages\": 3, \"least_millis\": 4000}",
+        "\"orders.retry.v2\", \"routing_key\": \"q.retry.1000ms\", "
+        "\"precondition\": \"the exchange and the queue exist\", "
+        "\"on_failure\": \"the new queue gets the bindings and messages\"}",
+        "\"messages\": 3, \"least_millis\": 4000, ",
         "\"arguments\": {\"x-queue-type\": \"classic\", \"x-overflow\": "
         "\"reject-publish\", "
         "\"x-dead-letter-exchange\": \"orders\", \"x-dead-letter-routing-key\""
-        ": \"q\", \"x-message-ttl\": 1000}}",
-        "{\"code\": \"retries-doubled\", \"text\": \"a retry may"};
+        ": \"q\", \"x-message-ttl\": 1000, \"x-max-length\": ",
+        "{\"code\": \"retries-doubled\", \"text\": \"a retry is"};
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
     struct lq_migration migration;
 
@@ -222,6 +258,24 @@ static void says_which_saved_step_no_longer_fits(void **state)
     assert_reported(*state, lines, COUNT(lines));
 }
 
+static void names_the_argument_that_differs(void **state)
+{
+    struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
+    struct lq_migration migration;
+    const char *saved = NULL;
+
+    entries[1].main_max_messages = 7;
+    derive(*state, entries, &migration);
+    saved = render(*state, &migration, JSON);
+    entries[1].main_max_messages = 8;
+    derive(*state, entries, &migration);
+    assert_int_equal(match(*state, &migration, saved), LQ_REFUSED);
+    assert_one_reported(*state,
+                        "something has changed since 'saved.json' was saved: "
+                        "step 1 is to declare queue 'q.lilyq-migrate', but "
+                        "x-max-length was 7, and now is 8");
+}
+
 static void refuses_what_is_no_list_of_such_steps(void **state)
 {
     static const char *const lines[] = {
@@ -248,6 +302,7 @@ int main(void)
         TEST(gives_programs_every_detail),
         TEST(accepts_saved_steps_while_they_fit),
         TEST(says_which_saved_step_no_longer_fits),
+        TEST(names_the_argument_that_differs),
         TEST(refuses_what_is_no_list_of_such_steps),
     };
 
