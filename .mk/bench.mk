@@ -9,6 +9,7 @@ BENCH_PROGRAMS := $(addprefix $(BUILD)/bench/,time_process phases sync take)
 bench: bench-plan ## measure planning and, where there is RabbitMQ, applying
 	$(MAKE) $(addprefix $(BUILD)/tests/broker/,carry letters)
 	tests/bench/broker $(BUILD) $(BENCH_BROKER_RUNS)
+	tests/bench/migrate $(BUILD)
 	tests/bench/replay $(BUILD) $(BENCH_BROKER_RUNS)
 
 bench-plan: ## measure planning: time, memory, the split in phases
@@ -21,6 +22,7 @@ bench-broker: ## measure applying, on BROKER_ROOT's RabbitMQ or Debian's
 	$(MAKE) -j$(JOBS) all $(BENCH_PROGRAMS) \
 		$(addprefix $(BUILD)/tests/broker/,carry letters)
 	tests/bench/broker $(BUILD) $(BENCH_BROKER_RUNS)
+	tests/bench/migrate $(BUILD)
 	tests/bench/replay $(BUILD) $(BENCH_BROKER_RUNS)
 
 $(BENCH_PROGRAMS): $(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o \

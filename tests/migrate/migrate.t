@@ -43,7 +43,7 @@ send orders.retry.v2 orders.retry.2000ms 30 2
 migrate -n new.ini
 exits 3 'a dry run finds something to do'
 has "$out" "declare queue 'orders.retry.v2.4000ms'" 'such as a bucket that is missing'
-has "$out" "declare queue 'orders.lilyq-migrate'; queue 'orders' cannot change in place: x-max-length is 1000 there, plan says 91000" \
+has "$(tr -s '\n ' ' ' <<<"$out")" "declare queue 'orders.lilyq-migrate'; queue 'orders' cannot change in place: x-max-length is 1000 there, plan says 91000" \
     'and a queue that differs'
 has "$out" "there must be no consumers until everything is done: queue 'orders'" \
     'and says what to know'

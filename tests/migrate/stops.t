@@ -29,11 +29,11 @@ apply -q old.ini
 
 policy policies 'migrate$' '{"message-ttl":1000}'
 stops 'a policy that removes messages from a stand-in' \
-    "policy 'bite' would set message-ttl = 1000 for queue 'orders.lilyq-migrate', which is to hold messages for a while: give it a pattern that leaves that queue out"
+    "policy 'bite' would set message-ttl = 1000 for temporary queue 'orders.lilyq-migrate': exclude that queue from the pattern"
 api DELETE "policies/$vhost/bite"
 policy operator-policies '^orders' '{"expires":60000}'
 stops 'an operator policy that deletes idle queues' \
-    "operator policy 'bite' would set expires = 60000 for queue 'orders.lilyq-migrate'"
+    "operator policy 'bite' would set expires = 60000 for temporary queue 'orders.lilyq-migrate'"
 api DELETE "operator-policies/$vhost/bite"
 
 at_exit 'node_ctl set_vm_memory_high_watermark 0.4 >ctl.out 2>&1'

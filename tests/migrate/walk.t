@@ -48,15 +48,15 @@ moves() {
     jq -c '{message: .}' before | send
     walk 'move old new' 'bind x k new' 'unbind x k old' 'rest old new' "delete $from old"
     exits 0 "$from to $to: a queue is replaced"
-    has "$out" 'did 5 of 5, moved 600, doubled 0, abandoned 0' 'and all of it is counted'
+    has "$out" 'did 5 of 5, moved 600, duplicates 0' 'and all of it is counted'
     take new >after
     is "$(jq -c 'del(.exchange)' after)" \
         "$(jq -c 'del(.exchange)' before)" \
         'messages keep their order, key, properties and bodies'
     like "$(jq -r .exchange after | sort -u)" '^lilyq\.migrate\.[0-9a-f]*$' \
         'and come from an exchange, as consumers want it'
-    is "$(api GET "exchanges/$vhost" | jq -r '.[].name | select(startswith("lilyq"))')" '' \
-        'which is gone'
+    is "$(api GET "queues/$vhost/new/bindings" | jq -r '.[].source | select(startswith("lilyq"))')" \
+        "$(jq -r .exchange after | sort -u)" 'which still leads to the queue'
     is "$(take spy)" '' 'no other queue gets them'
 }
 

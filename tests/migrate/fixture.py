@@ -1,0 +1,99 @@
+"""A virtual host with a plan and numbered messages, for tests of `lilyq migrate`."""
+
+import contextlib
+import pathlib
+import tempfile
+import threading
+
+import pika
+
+import broker
+import program
+
+
+def entry(name="jobs", limit=1000, **keys):
+    """Return an entry whose routing key is its name and whose main queue has that limit."""
+    keys = {"exchange_name": "shop", "routing_key": name, **keys}
+    for role, messages in (("main", limit), ("retry_bucket", 1000), ("dead_letter", 1000)):
+        keys[f"retention.{role}_max_messages"] = messages
+        keys[f"retention.{role}_max_bytes"] = "1GiB"
+    return f"[queue:{name}]\n" + "".join(f"{key} = {value}\n" for key, value in keys.items())
+
+
+def publish(channel, number, exchange="shop", key="jobs"):
+    """Publish one message with an event id, and wait for its confirm."""
+    headers = {"x-lily-event-id": f"5ac1e9a0-0000-4000-8000-{number:012}"}
+    properties = pika.BasicProperties(delivery_mode=2, headers=headers)
+    channel.basic_publish(exchange, key, str(number), properties, mandatory=True)
+
+
+class Fixture:
+    """Runs lilyq in one virtual host, and reads what its queues hold."""
+
+    def __init__(self, vhost, directory):
+        self.vhost = vhost
+        self.lilyq = program.Lilyq(vhost, directory)
+        self.file = pathlib.Path(directory, "lilyq.ini")
+
+    def run(self, plan, *arguments, status=0):
+        """Run a command on a plan, and check its exit status."""
+        self.file.write_text(plan)
+        result = self.lilyq.run(*arguments)
+        assert result.status == status, result
+        return result
+
+    def fill(self, numbers, exchange="shop", key="jobs"):
+        """Publish a message for each number."""
+        for number in numbers:
+            publish(self.vhost.channel, number, exchange, key)
+
+    def take(self, queue="jobs"):
+        """Empty a queue, and return the numbers of its messages in order."""
+        self.vhost.reconnect()
+        count = self.vhost.ready(queue)
+        deliveries = self.vhost.channel.consume(queue, auto_ack=True)
+        return [int(next(deliveries)[2]) for _ in range(count)]
+
+    def assert_in_service(self):
+        """Check that the main queue is bound, and that no temporary queue is left."""
+        topology = self.vhost.topology()
+        assert ("shop", "jobs", "jobs") in topology.bindings, topology
+        assert not any(name.endswith(".lilyq-migrate") for name in topology.queues), topology
+
+    @contextlib.contextmanager
+    def publishing(self, first, pause, exchange="shop"):
+        """Publish during a `with` block; yields the list of confirmed numbers."""
+        channel, confirmed, stop = self.vhost.connect(), [], threading.Event()
+
+        def loop():
+            number = first
+            while not stop.wait(pause):
+                with contextlib.suppress(pika.exceptions.NackError):
+                    publish(channel, number, exchange)
+                    confirmed.append(number)
+                number += 1
+
+        thread = threading.Thread(target=loop, daemon=True)
+        thread.start()
+        try:
+            yield confirmed
+        finally:
+            stop.set()
+            thread.join(broker.PATIENCE)
+
+    def once_unbound(self, action):
+        """Call `action` in the background once the main queue has lost its binding."""
+        def watch():
+            broker.wait_until(
+                lambda: ("shop", "jobs", "jobs") not in self.vhost.topology().bindings,
+                "the main queue is unbound")
+            action()
+
+        threading.Thread(target=watch, daemon=True).start()
+
+
+@contextlib.contextmanager
+def fixture():
+    """Yield a Fixture whose virtual host and directory are deleted afterwards."""
+    with broker.Vhost("migrate") as vhost, tempfile.TemporaryDirectory() as directory:
+        yield Fixture(vhost, directory)

@@ -1,0 +1,176 @@
+"""Migrations of full, busy and half-migrated queues, side by side. Prints TAP."""
+
+import concurrent.futures
+import json
+import signal
+import traceback
+
+import broker
+from fixture import entry, fixture
+
+TEMPORARY = "jobs.lilyq-migrate"
+
+
+def leave_temporary_queue(test, queue_type):
+    """Declare the temporary queue as lilyq 0.1.0 did: without limits."""
+    test.vhost.channel.queue_declare(TEMPORARY, durable=True, arguments={
+        "x-queue-type": queue_type, "x-overflow": "reject-publish"})
+
+
+def finishes_a_migration_that_outgrew_the_limit(test, queue_type, single="false"):
+    plan = entry(limit=20, queue_type=queue_type, single_active_consumer=single)
+    test.run(plan, "apply")
+    test.fill(range(20))
+    leave_temporary_queue(test, queue_type)
+    test.vhost.channel.queue_bind(TEMPORARY, "shop", "jobs")
+    test.vhost.channel.queue_unbind("jobs", "shop", "jobs")
+    test.fill(range(20, 400))
+    result = test.run(plan, "migrate")
+    assert "380 messages moved" in result.stderr and "over its limit" in result.stderr, result
+    test.assert_in_service()
+    numbers = test.take()
+    assert numbers == list(range(400)), (numbers, result)
+
+
+def migrates_a_full_queue_under_a_publisher(test, before, after):
+    test.run(entry(limit=100, queue_type=before), "apply")
+    test.fill(range(100))
+    with test.publishing(100, pause=0.02) as confirmed:
+        test.run(entry(limit=100, queue_type=after), "migrate")
+    test.assert_in_service()
+    assert set(test.take()) >= {*range(100), *confirmed}
+
+
+def reports_the_order_of_a_reverted_migration(test):
+    test.run(entry(), "apply")
+    leave_temporary_queue(test, "classic")
+    test.fill([0], "", TEMPORARY)
+    test.fill([1])
+    assert "may be in another order" in test.run(entry(), "migrate").stderr
+    assert test.take() == [1, 0]
+
+
+def rolls_back_for_a_publisher_by_name(test):
+    test.run(entry(), "apply")
+    test.fill(range(10), exchange="")
+    with test.publishing(10, pause=0.3, exchange="") as confirmed:
+        result = test.run(entry(limit=2000), "migrate", status=5)
+    assert "through the default exchange" in result.stderr, result
+    assert result.last_line.endswith("every queue is in service"), result
+    test.assert_in_service()
+    assert sorted(test.take()) == [*range(10), *confirmed]
+
+
+def assert_rolls_back(test, disturb):
+    test.run(entry(queue_type="quorum"), "apply")
+    test.fill(range(10))
+    test.once_unbound(disturb)
+    result = test.run(entry(limit=2000, queue_type="quorum"), "migrate", "-o", "json", status=5)
+    assert json.loads(result.stdout)["rollback"] == "complete", result
+    test.assert_in_service()
+    assert test.take() == list(range(10))
+
+
+def keeps_a_binding_that_appears_meanwhile(test):
+    assert_rolls_back(test, lambda: test.vhost.channel.queue_bind("jobs", "amq.topic", "#"))
+    assert ("amq.topic", "#", "jobs") in test.vhost.topology().bindings
+
+
+def rolls_back_when_interrupted(test):
+    assert_rolls_back(test, lambda: test.lilyq.process.send_signal(signal.SIGTERM))
+
+
+def keeps_the_route_of_a_delivery(test):
+    test.run(entry(), "apply")
+    test.fill([0])
+    assert "1 message moved" in test.run(entry(limit=2000), "migrate").stderr
+    delivery = test.vhost.channel.basic_get("jobs", auto_ack=True)[0]
+    test.run(entry(limit=3000), "migrate")
+    test.run(entry(limit=3000), "diff")
+    test.fill([1], delivery.exchange, delivery.routing_key)
+    assert test.take() == [1]
+
+
+def sets_policies_and_protects_temporary_queues(test):
+    plan = "[broker]\npolicies = yes\n" + entry(queue_type="quorum")
+    test.run(entry(), "apply")
+    steps = json.loads(test.run(plan, "migrate", "-n", "-o", "json", status=3).stdout)["steps"]
+    declared = {step["name"]: step["arguments"] for step in steps if "arguments" in step}
+    assert steps[0]["kind"] == "set-policy" and not test.vhost.topology().policies
+    assert declared[TEMPORARY]["x-dead-letter-strategy"] == "at-least-once"
+    test.run(plan, "migrate")
+    test.run(plan, "diff", "--policies")
+
+
+def stays_within_max_queues(test):
+    limit = f"vhost-limits/{test.vhost.name}/max-queues"
+    plan = entry(limit=2000) + entry("mail", limit=2000)
+    test.run(entry() + entry("mail"), "apply")
+    test.fill(range(3))
+    broker.api("PUT", limit, {"value": 6})
+    assert "raise max-queues by 1" in test.run(plan, "migrate", status=4).stderr
+    broker.api("PUT", limit, {"value": 7})
+    test.run(plan, "migrate")
+    assert test.take() == [0, 1, 2]
+
+
+def counts_retries_that_the_statistics_lack(test):
+    retries = {"retry_attempts": 1, "retry_backoff_millis": 300000,
+               "max_retry_backoff_millis": 300000}
+    test.run(entry(**retries), "apply")
+    test.fill(range(8))
+    test.fill(range(8, 12), "shop.retry.v2", "jobs.retry.300000ms")
+    result = test.run(entry(limit=10, **retries), "migrate", status=4)
+    assert "holds 8 messages and gets 4 more" in result.stderr, result
+
+
+def refuses_unacknowledged_messages(test):
+    test.run(entry(), "apply")
+    test.fill([0])
+    test.vhost.channel.basic_get("jobs")
+    result = test.run(entry(limit=2000), "migrate", status=4)
+    assert "1 unacknowledged message" in result.stderr, result
+
+
+CASES = [
+    (finishes_a_migration_that_outgrew_the_limit, "classic"),
+    (finishes_a_migration_that_outgrew_the_limit, "quorum"),
+    (finishes_a_migration_that_outgrew_the_limit, "quorum", "true"),
+    (migrates_a_full_queue_under_a_publisher, "classic", "quorum"),
+    (migrates_a_full_queue_under_a_publisher, "quorum", "classic"),
+    (reports_the_order_of_a_reverted_migration,),
+    (rolls_back_for_a_publisher_by_name,),
+    (keeps_a_binding_that_appears_meanwhile,),
+    (rolls_back_when_interrupted,),
+    (keeps_the_route_of_a_delivery,),
+    (sets_policies_and_protects_temporary_queues,),
+    (stays_within_max_queues,),
+    (counts_retries_that_the_statistics_lack,),
+    (refuses_unacknowledged_messages,),
+]
+
+
+def failure_of(case):
+    """Run a case, and return its traceback, or "" if it passes."""
+    try:
+        with fixture() as test:
+            case[0](test, *case[1:])
+    except Exception:
+        return traceback.format_exc()
+    return ""
+
+
+def main():
+    print(f"1..{len(CASES)}")
+    with concurrent.futures.ThreadPoolExecutor(len(CASES)) as pool:
+        failures = list(pool.map(failure_of, CASES))
+    for number, (case, failure) in enumerate(zip(CASES, failures), 1):
+        print("not ok" if failure else "ok", number, "-",
+              case[0].__name__.replace("_", " "), *case[1:])
+        for line in failure.splitlines():
+            print("#", line)
+    return any(failures)
+
+
+if __name__ == "__main__":
+    raise SystemExit(main())
