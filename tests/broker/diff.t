@@ -55,7 +55,7 @@ deploy() {
 new_vhost
 managed lilyq.ini
 exits 3 'all is missing in an empty virtual host: 3'
-is "$err" "lilyq: drift: 19 missing; compared with $management vhost '$vhost'; its policies were not compared ('--policies')
+is "$err" "lilyq: drift: 19 missing; compared with $management vhost '$vhost'; policies were not compared ('--policies')
 lilyq: to declare what is missing: lilyq apply --url $url --management-url $management lilyq.ini" \
     'and counted, and the summary ends with the command that declares it'
 run sh -c "\"$lilyq\" -q ${err##*: lilyq }"
@@ -67,7 +67,7 @@ has "$err" "lilyq apply --url $url,$url --vhost / lilyq.ini" \
 finds 'what apply declared'
 managed lilyq.ini
 is "$out" '' 'then there is nothing to print'
-is "$err" "lilyq: in sync: $management vhost '$vhost' holds what is planned; its policies were not compared ('--policies')" \
+is "$err" "lilyq: in sync: $management vhost '$vhost' holds what is planned; policies were not compared ('--policies')" \
     'and it says so'
 managed -o json lilyq.ini
 is "$(jq -c '.source | [.kind, .name, .vhost]' <<<"$out")" \
@@ -84,7 +84,7 @@ ok 'the document is as its schema says' /usr/bin/python3 -m jsonschema \
 } >whole.ini
 compare whole.ini
 exits 0 '[broker] says where to look'
-is "$err" "lilyq: in sync: $management vhost '$vhost' holds what is planned; its policies were not compared ('--policies')" \
+is "$err" "lilyq: in sync: $management vhost '$vhost' holds what is planned; policies were not compared ('--policies')" \
     'and it looks there'
 LILYQ_URL=$url compare --management-url "$management" -v lilyq.ini
 exits 0 'and so does the environment'

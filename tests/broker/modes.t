@@ -109,7 +109,7 @@ api DELETE "queues/$vhost/orders.paid"
 declare_queue orders.paid '{"durable":true,"arguments":{"x-max-length":7}}'
 apply --no-preflight lilyq.ini
 exits 5 'a conflict is then found in the middle: 5'
-has "$err" '; resolve the conflicts, then run it again' \
+has "$err" '; resolve the conflicts, then apply again' \
     'and it says what to do'
 
 # --- little at a time ---------------------------------------------------------------
@@ -178,7 +178,7 @@ apply_to "amqp://127.0.0.1:$peer_port" --no-preflight --max-in-flight 1 lilyq.in
 exits 0 'goes on after an alarm'
 is "$(head -n 2 <<<"$err")" \
     'lilyq: the broker is blocked by an alarm (low on memory): waiting for its end
-lilyq: the broker is no longer blocked: going on' 'and says what it waits for'
+lilyq: the broker is no longer blocked: resuming' 'and says what it waits for'
 
 peer alarm 9
 apply_to "amqp://127.0.0.1:$peer_port" --no-preflight --max-in-flight 1 \

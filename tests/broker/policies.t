@@ -123,7 +123,7 @@ is "$out" '' 'and has nothing to say of them'
 
 harden --dlq-retention 7d --priority 4 --dry-run "$input"
 exits 3 'another priority is to be set'
-has "$out" "+ policy 'lilyq-dlq': another priority is there" 'which a dry run tells'
+has "$out" "+ policy 'lilyq-dlq': differs in priority" 'which a dry run tells'
 is_as_before 'and does not set'
 harden --dlq-retention 7d --priority 4 "$input" -o json
 is "$(results)" '["applied","updated","updated","updated"]' 'what differs is updated'
@@ -164,7 +164,7 @@ sed 's/^\[queue:/&other./; /^\[queue:K/,$d' "$input" >other.ini
 before
 harden --priority 6 other.ini
 exits 4 'the policies of another topology are not taken over'
-has "$err" "too, which the plan does not have; give ours another name if that is of another topology" \
+has "$err" "which the plan does not have; use '--policy-name' if the queue belongs to another topology" \
     'which is told'
 is_as_before 'and nothing is written'
 harden --priority 6 --policy-name other other.ini

@@ -27,7 +27,7 @@ like "$err" "queue 'q': x-[a-z-]+ is [^;]* there, plan says [^;]*; a queue canno
     'names a queue with other arguments'
 has "$err" "queue 'q.dlq.v2': durable is false there, plan says true" \
     'names a queue with other flags'
-has "$err" "queue 'q.retry.v2.1000ms': x-message-ttl is 999 there, plan says 1000; a queue cannot be changed in place: plan what is there, or replace it with 'lilyq migrate', which keeps its messages" \
+has "$err" "queue 'q.retry.v2.1000ms': x-message-ttl is 999 there, plan says 1000; a queue cannot be changed in place: change the file to match, or replace the queue with 'lilyq migrate', which keeps its messages" \
     'gives both values'
 has "$err" 'nothing written' 'says that nothing was written'
 
@@ -113,7 +113,7 @@ is "$(jq -c '[.queues[], .exchanges[] | select(.result == "created") | .name] | 
     "$(jq -c '[.queues[], .exchanges[] | .name] | sort' got.json)" \
     'and counts as created exactly what is there'
 is "$(jq -c '.bindings' got.json)" '[]' 'no binding was made'
-has "$err" '; fix what the broker refused, then run it again' \
+has "$err" '; fix what the broker refused, then apply again' \
     'it does not promise that another run alone will do'
 
 allow "$user" '.*' '.*' '.*'
@@ -146,7 +146,7 @@ definitions got.json
 is "$(jq -c '[.queues[] | select(.result == "created") | .name] | sort' <<<"$out")" \
     "$(jq -c '[.queues[] | .name] | sort' got.json)" \
     'and counts as created exactly what is there'
-has "$err" '; fix what the broker refused, then run it again' \
+has "$err" '; fix what the broker refused, then apply again' \
     'it says what comes first'
 api DELETE "vhost-limits/$vhost/max-queues"
 apply lilyq.ini
@@ -217,7 +217,7 @@ has "$err" "queue 'baz': the broker refuses: INTERNAL_ERROR - Cannot declare quo
     'it is said which'
 has "$err" "a quorum queue of another virtual host may have the same name on disk, where '_' joins virtual host and queue" \
     'and why'
-has "$err" '; fix what the broker refused, then run it again' 'and what comes first'
+has "$err" '; fix what the broker refused, then apply again' 'and what comes first'
 hasnt "$err" 'completes it' 'no other run is said to complete it'
 is "$(jq -r '.ending, .cause' <<<"$out")" $'partly\nrefused' 'and reported'
 is "$(jq -c '[.queues[] | [.name, .result]] | map(select(.[0] == "baz"))' <<<"$out")" \

@@ -81,7 +81,7 @@ exits 5 'once something was written, no other is asked'
 has "$err" 'no answer within 1 s about' 'it is said why'
 has "$err" 'a node of the cluster may be down; --answer-timeout waits longer' \
     'and what may help'
-has "$err" '; running it again completes it' 'and that another run will do'
+has "$err" '; apply again to resume' 'and that another run will do'
 is "$(jq -r '.ending, .cause, .broker' <<<"$out")" \
     $'partly\nlost\n127.0.0.1:'"$peer_port" 'and reported'
 

@@ -101,7 +101,7 @@ What to do
   - 1: it stays, as apply never unbinds, until its queue is deleted" \
     'a bucket that is no longer planned is an orphan, and its messages are explained'
 is "$err" 'lilyq: a change: 2 left behind, compared with old.ini
-lilyq: to take away what former plans left: lilyq prune --against old.ini new.ini' \
+lilyq: to delete what former plans left: lilyq prune --against old.ini new.ini' \
     'and the summary counts it, and ends with the command that takes it away'
 old 's/retry_attempts = 2/retry_attempts = 1/'
 exits 3 'a new bucket is a change'

@@ -36,7 +36,7 @@ changed() {
 run "$lilyq" diff --definitions all.json
 exits 0 'what is declared as planned is in sync'
 is "$out" '' 'and there is nothing to print'
-is "$err" "lilyq: in sync: all.json vhost '/' holds what is planned; its policies were not compared ('--policies')" \
+is "$err" "lilyq: in sync: all.json vhost '/' holds what is planned; policies were not compared ('--policies')" \
     'and the summary says so'
 
 changed 'del(.queues[1, 2]) | .queues[0].arguments["x-max-length"] = "1000"
@@ -53,10 +53,10 @@ is "$out" "orders.created
   + binding from exchange 'orders.retry.v2' to queue 'orders.created.retry.v2.2000ms' with key 'orders.created.retry.2000ms'
 
 What to do
-  ~ 2: a queue cannot be changed in place: plan what is there, or replace it with 'lilyq migrate', which keeps its messages
+  ~ 2: a queue cannot be changed in place: change the file to match, or replace the queue with 'lilyq migrate', which keeps its messages
   + 5: apply declares it" 'the text has every difference, by logical queue'
-is "$err" "lilyq: drift: 5 missing, 2 different; compared with changed.json vhost '/'; its policies were not compared ('--policies')
-lilyq: to bring the broker to the plan: lilyq migrate" \
+is "$err" "lilyq: drift: 5 missing, 2 different; compared with changed.json vhost '/'; policies were not compared ('--policies')
+lilyq: to migrate the queues: lilyq migrate" \
     'and the summary counts them'
 
 changed '.exchanges = [] | .queues = [] | .bindings = []'
@@ -70,7 +70,7 @@ is "$(grep -c '^  + [eqb]' <<<"$out")" 19 '--verbose prints a line for each'
 changed 'del(.queues[0])' --fail-on different
 exits 0 'findings that --fail-on does not name are no drift'
 has "$out" "+ queue 'orders.created'" 'but it is printed'
-is "$err" "lilyq: no drift that counts: 1 missing; compared with changed.json vhost '/'; its policies were not compared ('--policies')" \
+is "$err" "lilyq: no drift that counts: 1 missing; compared with changed.json vhost '/'; policies were not compared ('--policies')" \
     'and counted'
 changed 'del(.queues[0])' --fail-on different,missing
 exits 3 '--fail-on takes several kinds'
@@ -78,7 +78,7 @@ changed 'del(.queues[0].durable)'
 exits 0 'what the source does not show is no drift'
 has "$out" "? queue 'orders.created': durable is not shown, plan says true" \
     'but is reported'
-is "$err" "lilyq: in sync as far as can be seen: 1 unverified; compared with changed.json vhost '/'; its policies were not compared ('--policies')" \
+is "$err" "lilyq: in sync as far as can be seen: 1 unverified; compared with changed.json vhost '/'; policies were not compared ('--policies')" \
     'and counted'
 changed 'del(.queues[0].durable)' --fail-on unverified
 exits 3 'unless --fail-on says that it is'
@@ -100,7 +100,7 @@ is "$(jq -c '[.summary, .drift, .source]' <<<"$out")" \
     'which the document counts'
 changed '.queues[0].arguments["x-max-length"] = 5 | del(.queues[5])' -o json
 is "$(jq -c '.findings[]' <<<"$out")" \
-    '{"kind":"different","code":"queue-argument-different","resource":"queue","name":"orders.created","logical_queue":"orders.created","role":"main","file":"lilyq.ini","line":9,"field":"x-max-length","planned":{"type":"integer","value":1000},"actual":{"type":"integer","value":5},"in_place":false,"advice":"a queue cannot be changed in place: plan what is there, or replace it with '\''lilyq migrate'\'', which keeps its messages"}
+    '{"kind":"different","code":"queue-argument-different","resource":"queue","name":"orders.created","logical_queue":"orders.created","role":"main","file":"lilyq.ini","line":9,"field":"x-max-length","planned":{"type":"integer","value":1000},"actual":{"type":"integer","value":5},"in_place":false,"advice":"a queue cannot be changed in place: change the file to match, or replace the queue with '\''lilyq migrate'\'', which keeps its messages"}
 {"kind":"missing","code":"queue-missing","resource":"queue","name":"billing","logical_queue":"billing","role":"main","file":"lilyq.ini","line":14,"in_place":true,"advice":"apply declares it"}' \
     'a finding has its place in the input'
 
@@ -117,7 +117,7 @@ sed '/^\[queue:orders/i ; lilyq:ignore LQ036 audit gets a copy' lilyq.ini >accep
 changed "$shared" accepting.ini
 exits 0 'unless a comment accepts it'
 is "$out" '' 'which is then not printed'
-is "$err" "lilyq: in sync: changed.json vhost '/' holds what is planned; 1 accepted; its policies were not compared ('--policies')" \
+is "$err" "lilyq: in sync: changed.json vhost '/' holds what is planned; 1 accepted; policies were not compared ('--policies')" \
     'but counted'
 changed "$shared" -o json accepting.ini
 is "$(jq -c '[.drift, .summary.unexpected, .findings, (.accepted[] | .code, .name // .destination, .reason)]' "$out_file")" \
@@ -169,7 +169,7 @@ exits 3 'an exchange that is left out, but bound to, is drift'
 has "$out" "~ exchange 'orders': internal is true, plan says false" \
     'since only internal ones are left out'
 changed 'del(.exchanges[].internal) | .rabbit_version = "4.3.6"'
-is "$err" "lilyq: in sync: changed.json vhost '/' holds what is planned; its policies were not compared ('--policies')" \
+is "$err" "lilyq: in sync: changed.json vhost '/' holds what is planned; policies were not compared ('--policies')" \
     'so that the others are not'
 changed "$internal | .rabbit_version = \"4.0.5\""
 has "$out" "+ exchange 'orders'" 'earlier versions export all of them'
@@ -197,7 +197,7 @@ is "$out" "testsuite 2 1 1
 orders.created lilyq.ini 9
 failure queue-argument-different queue argument different
 queue-argument-different: queue 'orders.created': x-max-length is '<&>\\x01\\xef\\xbf\\xbf\\x0a' (string), plan says 1000 (integer)
-a queue cannot be changed in place: plan what is there, or replace it with 'lilyq migrate', which keeps its messages
+a queue cannot be changed in place: change the file to match, or replace the queue with 'lilyq migrate', which keeps its messages
 billing lilyq.ini 14
 skipped None property unverified
 property-unverified: queue 'billing': durable is not shown, plan says true
@@ -214,7 +214,7 @@ billing lilyq.ini 14' 'has a test for each logical queue'
 changed '.queues[0].arguments["x-max-length"] = "100%\r\n::" | del(.queues[1:3])
     | del(.queues[3].durable)' -o github
 exits 3 'annotations have the same exit status'
-is "$out" "::error file=lilyq.ini,line=9,title=orders.created%3A queue argument different::queue 'orders.created': x-max-length is '100%25\\x0d\\x0a::' (string), plan says 1000 (integer)%0Aa queue cannot be changed in place: plan what is there, or replace it with 'lilyq migrate', which keeps its messages
+is "$out" "::error file=lilyq.ini,line=9,title=orders.created%3A queue argument different::queue 'orders.created': x-max-length is '100%25\\x0d\\x0a::' (string), plan says 1000 (integer)%0Aa queue cannot be changed in place: change the file to match, or replace the queue with 'lilyq migrate', which keeps its messages
 ::error file=lilyq.ini,line=9,title=orders.created%3A queue missing::queue 'orders.created.retry.v2.1000ms'%0Aqueue 'orders.created.retry.v2.2000ms'%0Aapply declares it
 ::notice file=lilyq.ini,line=14,title=billing%3A property unverified::queue 'billing': durable is not shown, plan says true%0Ause a source that shows it, such as the management API ('--management-url')" \
     'similar neighbours share a line'
@@ -307,15 +307,15 @@ billing
   ! queue 'billing.dlq.v2': expires is 60000 (1 min) by operator policy 'it's', plan does not set it
 
 What to do
-  ! 2: retries come back sooner than planned, and a classic bucket deletes those that the main queue has no room for: keep the policy off the queue
-  ! 2: the broker deletes the queue with its dead letters once nobody has read it for that long: keep the policy off the queue
-  ! 1: a full queue drops its oldest messages, which become dead letters untried, instead of refusing new ones, and at-least-once dead-lettering is off: keep the policy off the queue, or have it say reject-publish" \
+  ! 2: retries come back sooner than planned, and a classic bucket deletes those that the main queue has no room for: exclude the queue from the policy
+  ! 2: the broker deletes the queue with its dead letters once nobody has read it for that long: exclude the queue from the policy
+  ! 1: a full queue drops its oldest messages, which become dead letters untried, instead of refusing new ones, and at-least-once dead-lettering is off: exclude the queue from the policy, or set reject-publish" \
     'and each change is printed, with the policy that causes it'
-is "$err" "lilyq: drift: 5 shadowed; compared with changed.json vhost '/'; its policies were not compared ('--policies')" 'and counted'
+is "$err" "lilyq: drift: 5 shadowed; compared with changed.json vhost '/'; policies were not compared ('--policies')" 'and counted'
 changed "del(.exchanges, .queues, .bindings | .[].vhost)
     | .parameters += [$(operator_policy op '^billing$' '{"expires": 60000}') | .vhost = \"shop\"]"
 exits 3 'a virtual host that only an operator policy names is that of the file'
-is "$err" "lilyq: drift: 1 shadowed; compared with changed.json vhost 'shop'; its policies were not compared ('--policies')" \
+is "$err" "lilyq: drift: 1 shadowed; compared with changed.json vhost 'shop'; policies were not compared ('--policies')" \
     'and is reported'
 changed ".policies += [$(policy half '^billing$' '{"max-length": 1}' | jq -c '.priority = 1.5')]" -o json
 is "$(jq -c '.findings[] | [.code, .field, .planned, .actual, .policy, .in_place]' <<<"$out")" \
@@ -324,7 +324,7 @@ is "$(jq -c '.findings[] | [.code, .field, .planned, .actual, .policy, .in_place
 changed ".policies += [$(policy a '(' '{"max-length": 1}'), $(policy b '^billing$' '{"max-length": 1}' | jq -c '.priority = 2'),
     $(policy c 'billing' '{"max-length": 2, "x": 1}' | jq -c '.priority = 2'), $(policy d 'dlq' '{"federation-upstream-set": "all"}' | jq -c '.priority = 3')]"
 has "$out" "? queue 'orders.created': policy 'a' may be in force" 'an invalid pattern is reported'
-has "$out" "? queue 'billing': policy 'c' is as good as the one in force" 'and one of two equals'
+has "$out" "? queue 'billing': policy 'c' has the same priority as the one in force" 'and one of two equals'
 has "$out" "? queue 'orders.created.dlq.v2': federation-upstream-set is 'all' by policy 'd'" \
     'and an unknown key'
 changed 'del(.policies)'

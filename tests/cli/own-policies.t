@@ -55,7 +55,7 @@ exits 0 'policies that exist as planned are in sync'
 is "$err" "lilyq: in sync: changed.json vhost '/' holds what is planned" \
     'by the summary'
 run "$lilyq" diff --definitions changed.json
-is "$err" "lilyq: in sync: changed.json vhost '/' holds what is planned; its policies were not compared ('--policies')" \
+is "$err" "lilyq: in sync: changed.json vhost '/' holds what is planned; policies were not compared ('--policies')" \
     'which says when they were left out'
 run "$lilyq" diff --definitions changed.json -o json
 is "$(jq .policies "$out_file")" false 'and so does the document'
@@ -103,7 +103,7 @@ has "$out" "...', plan says '^([ab]\\.dlq\\.v2)\\z'" 'and says that it was'
 changed '.policies += [.policies[1] | .name = "lilyq-shop-dlq-2" | .pattern = "^z$"]'
 exits 3 'one that is no longer planned is drift'
 has "$out" "  - policy 'lilyq-shop-dlq-2': no longer planned" 'by its name'
-has "$out" 'give the options that it was set with, or delete it by hand' \
+has "$out" 'pass the options that it was set with, or delete it by hand' \
     'with what to do'
 changed '.policies += [.policies[1] | .name = "lilyq-other-dlq" | .pattern = "^z$"]'
 exits 0 'a policy with another name is not one of ours'
@@ -123,7 +123,7 @@ changed ".policies += [$other + {pattern: \"(\", definition: {\"message-ttl\": 9
 has "$out" "  ? policy 'lilyq-shop-dlq': policy 'strict' of priority 9 may be in force instead for queue 'a.dlq.v2' and 1 other" \
     'and so is one for which that is unclear'
 changed '.policies[1].pattern = "^c" | .queues += [.queues[0] | .name = "c.dlq.v2"]'
-has "$out" "  ~ policy 'lilyq-shop-dlq': it is not as planned, and in force for queue 'c.dlq.v2', which the plan does not have" \
+has "$out" "  ~ policy 'lilyq-shop-dlq': not as planned, and in force for queue 'c.dlq.v2', which the plan does not have" \
     'one that may belong to another topology is left alone'
 hasnt "$out" 'sets it as planned' 'as apply would not'
 
@@ -165,7 +165,7 @@ has "$out" "policies
 has "$out" "'lilyq apply --policies' sets it again, and queues that are no longer planned lose it" \
     'and what that means'
 run "$lilyq" diff --against old.ini
-has "$err" "; its policies were not compared ('--policies')" \
+has "$err" "; policies were not compared ('--policies')" \
     'the summary says when they were left out'
 run "$lilyq" diff --against classic.ini --policies -o json
 is "$(findings | grep own-policy)" 'missing own-policy-created lilyq-at-least-once - - -

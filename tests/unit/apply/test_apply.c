@@ -93,10 +93,10 @@ static void lists_every_conflict_and_writes_nothing(void **state)
     static const char *const lines[] = {
         "exchange 'orders': type is 'topic' there, plan says 'direct'; an "
         "exchange cannot be changed in place: plan another exchange_name, or "
-        "delete it while nothing publishes to it and apply",
+        "stop the publishers, delete the exchange and apply",
         "queue 'q': x-max-length is 1 there, plan says 100000; a queue "
-        "cannot be changed in place: plan what is there, or replace it "
-        "with 'lilyq migrate', which keeps its messages",
+        "cannot be changed in place: change the file to match, or replace the "
+        "queue with 'lilyq migrate', which keeps its messages",
         "queue 'q.dlq.v2': is exclusive to another connection there",
     };
     static const enum lq_result exchanges[] = {LQ_CONFLICT, LQ_NOT_DONE,

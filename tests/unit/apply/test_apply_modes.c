@@ -338,7 +338,7 @@ static void says_that_it_waits_for_an_alarm_to_end(void **state)
     assert_string_equal(told.text,
                         "the broker is blocked by an alarm (low on memory): "
                         "waiting for its end\n"
-                        "the broker is no longer blocked: going on\n");
+                        "the broker is no longer blocked: resuming\n");
 }
 
 static void waits_without_a_word_when_nobody_listens(void **state)

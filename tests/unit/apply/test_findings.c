@@ -127,15 +127,15 @@ static void a_dry_run_tells_what_is_missing(void **state)
 }
 
 #define QUEUE_ADVICE                                                           \
-    "a queue cannot be changed in place: plan what is there, or replace it "   \
-    "with 'lilyq migrate', which keeps its messages"
+    "a queue cannot be changed in place: change the file to match, or "        \
+    "replace the queue with 'lilyq migrate', which keeps its messages"
 
 static void lists_every_difference_of_every_conflict(void **state)
 {
     static const char *const lines[] = {
         "exchange 'orders': type is 'topic' there, plan says 'direct'; an "
         "exchange cannot be changed in place: plan another exchange_name, or "
-        "delete it while nothing publishes to it and apply",
+        "stop the publishers, delete the exchange and apply",
         "queue 'q': durable is false there, plan says true; x-max-length is "
         "7 there, plan says 100000; x-overflow is 1 (integer) there, plan "
         "says 'reject-publish' (string); " QUEUE_ADVICE,
@@ -183,7 +183,8 @@ static void leaves_what_the_broker_does_not_compare_with_a_warning(void **state)
     assert_one_reported(
         scene.fixture,
         "warning: queue 'q.retry.v2.1000ms': x-zone is 'a' there, plan does "
-        "not set it; the broker does not compare it: declarations succeed, so "
+        "not set it; the broker does not compare this argument: declarations "
+        "succeed, so "
         "it may stay until the queue is next created");
     assert_int_equal(scene.fixture->diags.error_count, 0);
 }
@@ -206,8 +207,8 @@ static void misses_what_is_external_and_only_warns_of_bindings(void **state)
     static const char *const lines[] = {
         "queue 'q.dlq.v2': is external, but does not exist",
         "warning: binding of queue 'q.dlq.v2' to exchange 'graveyard' with "
-        "key 'dead': is external, but does not exist; it is external: have "
-        "its owner bind the queue",
+        "key 'dead': is external, but does not exist; ask the owner to bind "
+        "the external queue",
     };
     const struct lq_entry entry = external("q");
     struct scene scene;
@@ -235,8 +236,8 @@ static void takes_nothing_for_granted_that_it_was_not_shown(void **state)
     assert_all(scene.report.bindings, 3, LQ_FAILED);
     assert_string_equal(
         lq_diags_at(&scene.fixture->diags, 0)->text,
-        "queue 'q': the management API does not show durable of it to this "
-        "user: leave the API out to ask over AMQP");
+        "queue 'q': the management API does not show durable to this user: "
+        "omit the management URL to check over AMQP");
     assert_int_equal(scene.fixture->diags.error_count, 4);
     assert_int_equal(scene.fake.log.count, 0);
 }

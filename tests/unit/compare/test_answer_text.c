@@ -128,11 +128,11 @@ static void says(struct fixture *fixture, const struct saying *wanted)
 }
 
 #define QUEUE_ADVICE                                                           \
-    "a queue cannot be changed in place: plan what is there, or replace it "   \
-    "with 'lilyq migrate', which keeps its messages"
+    "a queue cannot be changed in place: change the file to match, or "        \
+    "replace the queue with 'lilyq migrate', which keeps its messages"
 #define EXCHANGE_ADVICE                                                        \
     "an exchange cannot be changed in place: plan another exchange_name, or "  \
-    "delete it while nothing publishes to it and apply"
+    "stop the publishers, delete the exchange and apply"
 #define DIFFERS "PRECONDITION_FAILED - inequivalent arg "
 #define REFUSED " in vhost '/' refused for user 'u'"
 

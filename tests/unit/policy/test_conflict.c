@@ -126,11 +126,11 @@ static void updates_what_differs(void **state)
         const char *change;
     } cases[] = {
         {"lilyq-dlq ^(k)\\z", 5, LQ_LIVE_QUEUES, "delivery-limit=-1",
-         "another pattern is there"},
+         "differs in pattern"},
         {"lilyq-dlq " DLQ_PATTERN, 5, LQ_LIVE_ALL, "delivery-limit=-1",
          "another apply-to is there"},
         {"lilyq-dlq " DLQ_PATTERN, 4.5, LQ_LIVE_QUEUES, "delivery-limit=-1",
-         "another priority is there"},
+         "differs in priority"},
         {"lilyq-dlq " DLQ_PATTERN, 5, LQ_LIVE_QUEUES, "delivery-limit=7",
          "another definition is there"},
         {"lilyq-dlq " DLQ_PATTERN, 5, LQ_LIVE_QUEUES,
@@ -163,8 +163,8 @@ static void refuses_where_another_of_a_higher_priority_would_win(void **state)
     assert_string_equal(
         scene.steps[0].conflict,
         "the policy 'all' of priority 6 would be in force for queue 'k' and 1 "
-        "other, and not this one of priority 5; give ours a higher priority, "
-        "or the other a pattern that leaves them out");
+        "other, and not this one of priority 5; use a higher '--priority', or "
+        "exclude those queues from the other policy's pattern");
     assert_non_null(strstr(scene.steps[1].conflict, "for queue 'k.dlq.v2',"));
     assert_int_equal(scene.fixture->diags.error_count, 2);
 }
@@ -272,9 +272,9 @@ static void refuses_to_take_a_policy_from_another_topology(void **state)
     assert_needs(&scene, LQ_POLICY_UPDATE, LQ_POLICY_CREATE);
     assert_string_equal(
         scene.steps[0].conflict,
-        "it is in force for queue 'theirs' too, which the plan does not have; "
-        "give ours another name if that is of another topology, else delete "
-        "it first");
+        "also in force for queue 'theirs', which the plan does not have; use "
+        "'--policy-name' if the queue belongs to another topology, else delete "
+        "the queue first with 'lilyq prune --against'");
     assert_null(scene.steps[1].conflict);
 }
 
@@ -289,10 +289,10 @@ static void warns_of_buckets_that_the_plan_once_had(void **state)
                "dead-letter-strategy=at-least-once");
     assert_needs(&scene, LQ_POLICY_UPDATE, LQ_POLICY_CREATE);
     assert_no_conflicts(&scene);
-    assert_one_reported(*state,
-                        "warning: policy 'lilyq-at-least-once' is no longer in "
-                        "force for queue 'k.retry.v2.500ms', which the plan "
-                        "no longer has: empty it before its target is full");
+    assert_one_reported(
+        *state, "warning: policy 'lilyq-at-least-once' is no longer in "
+                "force for queue 'k.retry.v2.500ms', which the plan "
+                "no longer has: empty the queue before its target is full");
 }
 
 static void warns_of_policies_that_it_once_made(void **state)

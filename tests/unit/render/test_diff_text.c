@@ -172,8 +172,8 @@ static void policies_are_named_with_what_they_do(void **state)
                         "'p\\x0a', plan says 2\n"
                         "  ? queue 'orders.created': operator policy 'p\\x0a' "
                         "may be in force\n"
-                        "  ? queue 'orders.created': policy 'p\\x0a' is as "
-                        "good as the one in force\n");
+                        "  ? queue 'orders.created': policy 'p\\x0a' has the "
+                        "same priority as the one in force\n");
 }
 
 static void changes_show_the_old_and_the_new_value(void **state)
@@ -269,8 +269,8 @@ static void advice_that_findings_share_appears_once(void **state)
     assert_non_null(strstr(text(report),
                            "\n\033[1mWhat to do\033[0m\n"
                            "  \033[32m+\033[0m 2: apply declares it\n"
-                           "  \033[32m+\033[0m 1: it is external: have its "
-                           "owner declare it\n"));
+                           "  \033[32m+\033[0m 1: ask the owner to declare the "
+                           "external resource\n"));
 }
 
 static void cases_are_all_logical_queues_and_the_rest(void **state)
