@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/route.h"
+#include "compare/unfinished.h"
 #include "dlq/stock.h"
 #include "render/dlq.h"
 
@@ -69,7 +70,8 @@ static enum lq_status list_asked(struct listing *listing)
         run->stocks.source = lq_connection_address(&run->arena, used);
         status = lq_stock_ask(&stages, run->topology, run->stocks.rows);
     }
-    lq_amqp_close(stages.broker);
+    if (status == LQ_OK) { lq_probe_unfinished(run->topology, stages.broker, listing->hooks, &run->diags); }
+lq_amqp_close(stages.broker);
     return status;
 }
 
@@ -135,7 +137,7 @@ static void sum_up(struct lilyq *run, bool ready_only,
     };
     for (size_t i = 0; i < run->stocks.count; ++i) {
         const struct lq_stock *const row = &run->stocks.rows[i];
-        const uint64_t letters = row->ready.value + row->unacked.value;
+        const uint64_t letters = row->total;
 
         out->missing += row->missing;
         out->uncounted += !row->missing && !row->ready.known;

@@ -25,9 +25,9 @@ static void add(struct unfinished *found, const char *queue)
     ++found->count;
 }
 
-static void warn(const struct unfinished *found, struct lq_diags *diags)
+void lq_warn_temporary(const char *first, size_t count, struct lq_diags *diags)
 {
-    if (found->count == 0) {
+    if (count == 0) {
         return;
     }
     lq_warning(
@@ -35,9 +35,9 @@ static void warn(const struct unfinished *found, struct lq_diags *diags)
         "a migration is unfinished: temporary queue '%s'%s may hold "
         "messages that no consumer gets; unless 'lilyq migrate' is still "
         "running, run it with this file to move them back",
-        found->first,
-        found->count > 1
-            ? lq_format(diags->arena, " and %zu more", found->count - 1)
+        first,
+        count > 1
+            ? lq_format(diags->arena, " and %zu more", count - 1)
             : "");
 }
 
@@ -74,7 +74,7 @@ void lq_warn_unfinished(const struct lq_topology *plan,
             add(&found, name);
         }
     }
-    warn(&found, diags);
+    lq_warn_temporary(found.first, found.count, diags);
 }
 
 static void add_probe(struct lq_stages *stages, const struct lq_queue *planned,
@@ -121,5 +121,5 @@ void lq_probe_unfinished(const struct lq_topology *plan,
             add(&found, probes[i].queue.name);
         }
     }
-    warn(&found, diags);
+    lq_warn_temporary(found.first, found.count, diags);
 }

@@ -201,7 +201,8 @@ static enum lq_status look(struct lq_dlq_job *job)
         status = lq_session_open(session);
     }
     if (status == LQ_OK) {
-        status = lq_dlq_open(session, job->logical, &job->queue);
+        status = lq_dlq_check_migration(session, job->logical); }
+if (status == LQ_OK) { status = lq_dlq_open(session, job->logical, &job->queue);
     }
     if (status == LQ_OK) {
         status = options->no_lock

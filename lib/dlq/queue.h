@@ -12,4 +12,7 @@ enum lq_status lq_dlq_open(struct lq_session *session,
                            const struct lq_logical *logical,
                            struct lq_queue_info *out) LQ_CHECK;
 
+/* Warns if a migration has left a temporary queue of the entry. */
+enum lq_status lq_dlq_check_migration(struct lq_session *session, const struct lq_logical *logical) LQ_CHECK;
+
 #endif

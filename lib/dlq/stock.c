@@ -4,11 +4,11 @@
 #include "base/text.h"
 #include "broker/url.h"
 #include "model/names.h"
-#include "json/take.h"
+#include "compare/unfinished.h"
 
 #include <inttypes.h>
 
-#define NOT_FOUND 404
+
 
 /* A reading of the management API under way. */
 struct reading {
@@ -18,32 +18,23 @@ struct reading {
     struct lq_map rows; /* struct lq_stock by the name of its queue */
 };
 
-static bool take_integer(const struct lq_node *table, const char *key,
-                         int64_t *out)
+static bool take_integer(const json_t *object, const char *key, int64_t *out)
 {
-    const struct lq_node *const node = lq_node_member(table, key);
+    const json_t *const value = json_object_get(object, key);
 
-    return node && lq_node_integer(node, out);
-}
-
-static struct lq_figure figure(const struct lq_node *table, const char *key)
-{
-    int64_t number = -1;
-
-    return take_integer(table, key, &number) && number >= 0
-               ? (struct lq_figure){true, (uint64_t)number}
-               : (struct lq_figure){.known = false};
+    if (json_is_integer(value)) { *out = json_integer_value(value); }
+    return json_is_integer(value);
 }
 
 /*
  * Brokers from 4.0 on say which limit is in force. An older one has none of its
  * own, and says which policies apply once it has statistics.
  */
-static void take_limit(const struct lq_node *queue, struct lq_stock *out)
+static void take_limit(const json_t *queue, struct lq_stock *out)
 {
-    const struct lq_node *const policies =
-        lq_node_member(queue, "effective_policy_definition");
-    const struct lq_node *const arguments = lq_node_member(queue, "arguments");
+    const json_t *const policies =
+        json_object_get(queue, "effective_policy_definition");
+    const json_t *const arguments = json_object_get(queue, "arguments");
     int64_t given = 0;
 
     if (take_integer(queue, "delivery_limit", &out->delivery_limit)) {
@@ -61,130 +52,64 @@ static void take_limit(const struct lq_node *queue, struct lq_stock *out)
     }
 }
 
-/* The row of a queue that the API lists, or NULL: it is not of the plan. */
-static struct lq_stock *row_of(const struct reading *reading,
-                               const struct lq_node *queue)
+static void take_queue(const struct reading *reading, const json_t *queue)
 {
-    const struct lq_node *const name = lq_node_member(queue, "name");
+    struct lq_stock *const row = lq_map_get(&reading->rows, lq_json_get_text(queue, "name", ""));
 
-    return name && name->kind == LQ_NODE_STRING
-               ? lq_map_get(&reading->rows, lq_node_text(name))
-               : NULL;
-}
-
-static void take_queue(const struct reading *reading,
-                       const struct lq_node *queue)
-{
-    const struct lq_node *const type = lq_node_member(queue, "type");
-    struct lq_stock *const row = row_of(reading, queue);
-
-    if (!row) {
-        return;
-    }
+    if (!row) { return; }
     row->missing = false;
-    row->type =
-        type && type->kind == LQ_NODE_STRING ? lq_node_text(type) : NULL;
-    row->ready = figure(queue, "messages_ready");
-    row->unacked = figure(queue, "messages_unacknowledged");
-    row->bytes = figure(queue, "message_bytes");
-    row->consumers = figure(queue, "consumers");
+    row->type = lq_json_get_text(queue, "type", NULL);
+    row->bytes = lq_count_in(queue, "message_bytes");
+    row->consumers = lq_count_in(queue, "consumers");
     take_limit(queue, row);
 }
 
-/* The numbers of messages alone. */
-static void take_totals(const struct reading *reading,
-                        const struct lq_node *queue)
+/* Reads a page of statistics; `*pages` becomes how many pages there are. */
+static enum lq_status read_page(const struct reading *reading, uint64_t number, uint64_t *pages)
 {
-    struct lq_stock *const row = row_of(reading, queue);
-
-    if (row && !row->ready.known) {
-        row->ready = figure(queue, "messages_ready");
-        row->unacked = figure(queue, "messages_unacknowledged");
-    }
-}
-
-/* A list to read, page by page. */
-struct list {
-    const char *query; /* behind the numbers of page and size, and the name */
-    void (*take)(const struct reading *reading, const struct lq_node *queue);
-};
-
-static const struct list statistics = {
-    "&columns=name,type,arguments,effective_policy_definition,delivery_limit,"
-    "messages_ready,messages_unacknowledged,message_bytes,consumers",
-    take_queue};
-
-/* A queue has these before it has statistics. */
-static const struct list totals = {
-    "&disable_stats=true&enable_queue_totals=true"
-    "&columns=name,messages_ready,messages_unacknowledged",
-    take_totals};
-
-/* Takes the queues of one page; `*pages` becomes how many pages there are. */
-static enum lq_status take_page(const struct reading *reading,
-                                const struct list *list,
-                                const struct lq_response *response,
-                                uint64_t *pages)
-{
-    const struct lq_node *page = NULL;
-    struct lq_taker taker = {reading->diags, response->url,
-                             lq_response_read(response, reading->diags, &page)};
-    const struct lq_node *const items =
-        lq_take_held(&taker, page, "items", LQ_NODE_LIST);
-
-    (void)lq_take_member(&taker, page, "page_count");
-    if (!lq_taker_ok(&taker)) {
-        return lq_taker_status(&taker) == LQ_INVALID ? LQ_REFUSED
-                                                     : lq_taker_status(&taker);
-    }
-    for (const struct lq_node *item = lq_node_first(items); item;
-         item = lq_node_next(item)) {
-        list->take(reading, item);
-    }
-    *pages = figure(page, "page_count").value;
-    return LQ_OK;
-}
-
-static enum lq_status read_page(const struct reading *reading,
-                                const struct list *list, uint64_t page,
-                                uint64_t *pages)
-{
-    const char *const path = lq_format(
-        reading->diags->arena,
-        "queues/%s?page=%" PRIu64 "&page_size=500&name=%s%s", reading->vhost,
-        page, LQ_DEAD_LETTER_QUEUE_SUFFIX, list->query);
+    const char *const path = lq_format(reading->diags->arena, "queues/%s?page=%" PRIu64 "&page_size=500&name=%s&columns=name,type,"
+     "arguments,effective_policy_definition,delivery_limit,message_bytes,"
+     "consumers", reading->vhost, number, LQ_DEAD_LETTER_QUEUE_SUFFIX);
     struct lq_response response;
-    enum lq_status status =
-        lq_management_get(reading->management, path, &response);
+    json_t *page = NULL;
+    const json_t *items = NULL;
+    enum lq_status status = lq_management_get(reading->management, path, &response);
 
-    if (status == LQ_OK) {
-        status = lq_management_expect(reading->management, &response);
+    if (status == LQ_OK) { status = lq_management_expect(reading->management, &response); }
+    if (status == LQ_OK) { status = lq_response_json(&response, reading->diags, &page); }
+    items = json_object_get(page, "items");
+    if (status == LQ_OK && (!json_is_array(items) || !lq_json_as_count(json_object_get(page, "page_count"), pages))) {
+        status = lq_error(reading->diags, NULL, "%s: not a page of queues", response.url);
     }
-    return status == LQ_OK ? take_page(reading, list, &response, pages)
-                           : status;
+    for (size_t i = 0; status == LQ_OK && i < json_array_size(items); ++i) { take_queue(reading, json_array_get(items, i)); }
+    return status == LQ_INVALID ? LQ_REFUSED : status;
 }
 
-static enum lq_status read_list(const struct reading *reading,
-                                const struct list *list)
+static void take_totals(const struct lq_map *all, struct lq_stock *row)
 {
-    enum lq_status status = LQ_OK;
-    uint64_t pages = 1;
+    const char *const name = row->logical->dead_letter_queue;
+    const struct lq_queue_totals totals = lq_totals_of(all, name);
 
-    for (uint64_t page = 1; page <= pages && status == LQ_OK; ++page) {
-        status = read_page(reading, list, page, &pages);
+    row->ready = totals.ready;
+    row->unacked = totals.unacked;
+    row->temporary = lq_totals_of(all, lq_name_join(all->arena, name, LQ_TEMPORARY_SUFFIX)).messages.value;
+    row->total = totals.messages.value + row->temporary;
+    if (row->bytes.value == 0 && totals.messages.value > 0) {
+        row->bytes.known = false; /* the statistics are older than these */
     }
-    return status;
 }
 
-/* Whether a queue is there of which the API has no number yet. */
-static bool is_any_uncounted(const struct lq_stock *rows, size_t count)
+static void warn_of_migration(const struct lq_topology *plan, const struct lq_map *totals, struct lq_diags *diags)
 {
-    for (size_t i = 0; i < count; ++i) {
-        if (!rows[i].missing && !rows[i].ready.known) {
-            return true;
-        }
+    const char *first = NULL;
+    size_t count = 0;
+
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const char *const name = lq_name_join(diags->arena, plan->queues[i].name, LQ_TEMPORARY_SUFFIX);
+
+        if (lq_totals_of(totals, name).listed && count++ == 0) { first = name; }
     }
-    return false;
+    lq_warn_temporary(first, count, diags);
 }
 
 static enum lq_status index_rows(struct reading *reading,
@@ -213,13 +138,15 @@ enum lq_status lq_stock_manage(struct lq_management *management,
     struct reading reading = {
         management, diags, lq_url_encode(diags->arena, vhost), {.arena = NULL}};
     enum lq_status status = index_rows(&reading, plan, out);
+struct lq_map totals;
+uint64_t pages = 1;
 
-    if (status == LQ_OK) {
-        status = read_list(&reading, &statistics);
-    }
-    return status == LQ_OK && is_any_uncounted(out, plan->logical_count)
-               ? read_list(&reading, &totals)
-               : status;
+for (uint64_t page = 1; page <= pages && status == LQ_OK; ++page) { status = read_page(&reading, page, &pages); }
+if (status == LQ_OK) { status = lq_totals_read(management, vhost, diags, &totals); }
+if (status != LQ_OK) { return status; }
+for (size_t i = 0; i < plan->logical_count; ++i) { take_totals(&totals, &out[i]); }
+warn_of_migration(plan, &totals, diags);
+return LQ_OK;
 }
 
 static struct lq_queue *name_queues(const struct lq_topology *plan,
@@ -238,11 +165,12 @@ static void take_answer(const struct lq_answer *answer, struct lq_stock *out)
 {
     switch (answer->kind) {
     case LQ_DONE:
-        out->ready = (struct lq_figure){true, answer->messages};
-        out->consumers = (struct lq_figure){true, answer->consumers};
+        out->ready = (struct lq_count){true, answer->messages};
+out->total = answer->messages;
+        out->consumers = (struct lq_count){true, answer->consumers};
         break;
     case LQ_DENIED:
-        out->missing = answer->code == NOT_FOUND;
+        out->missing = lq_is_missing_queue(answer);
         out->refusal = out->missing    ? NULL
                        : answer->shown ? answer->shown
                                        : answer->text;

@@ -7,21 +7,17 @@
 #include "dlq/scan.h"
 #include "model/topology.h"
 
-/* A number that a source may leave out. */
-struct lq_figure {
-    bool known;
-    uint64_t value;
-};
-
 /* What a queue holds, as far as the source says. */
 struct lq_stock {
     const struct lq_logical *logical;
     bool missing;           /* the broker has no such queue */
     const char *type;       /* "classic", "quorum", ...; NULL: not known */
-    struct lq_figure ready; /* messages */
-    struct lq_figure unacked;
-    struct lq_figure bytes;
-    struct lq_figure consumers;
+    struct lq_count ready; /* messages */
+    struct lq_count unacked;
+    uint64_t total; /* known messages in any state, those in `temporary` too */
+uint64_t temporary; /* messages in the temporary queue of a migration */
+struct lq_count bytes;
+    struct lq_count consumers;
     bool limit_known;           /* the next is */
     int64_t delivery_limit;     /* in force; -1: none */
     const struct lq_scan *scan; /* of its letters; NULL: not looked into */
@@ -30,7 +26,7 @@ struct lq_stock {
 
 /*
  * Asks the management API, by as few requests as show the queues named like
- * dead-letter queues. Its figures are some seconds old. `out` has room for each
+ * dead-letter queues. Bytes and consumers are as old as the statistics. `out` has room for each
  * logical queue of the plan. LQ_OK, or as lq_management_get() and
  * lq_management_expect(); LQ_REFUSED for an answer of another shape.
  */

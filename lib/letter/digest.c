@@ -1,7 +1,7 @@
 #include "letter/digest.h"
 
 #include "letter/properties.h"
-#include "letter/table.h"
+#include "model/table.h"
 
 #include <stdlib.h>
 #include <string.h>

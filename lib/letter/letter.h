@@ -3,7 +3,7 @@
 #define LQ_LETTER_LETTER_H
 
 #include "letter/properties.h"
-#include "letter/table.h"
+#include "model/table.h"
 #include "model/message.h"
 
 /* The headers of the framework, and those that a replay sets. */

@@ -2,7 +2,7 @@
 
 #include "base/text.h"
 #include "letter/properties.h"
-#include "letter/table.h"
+#include "model/table.h"
 
 static const struct lq_field_row rows[] = {
     {LQ_FIELD_VOID, LQ_KIND_NOTHING, 0, "void"},

@@ -226,6 +226,7 @@ static void consume(struct lq_player *player, uint64_t until)
                        lq_consumer_next(player->consumer, until, &delivery));
         if (player->status == LQ_OK && delivery.kind == LQ_DELIVERY) {
             take_delivery(player, &delivery);
+lq_player_hear(player, 0);
         } else if (delivery.kind == LQ_CONSUMER_CLOSED) {
             (void)lq_error(player->play->diags, NULL,
                            "the broker delivers no more messages: %s",
@@ -367,7 +368,7 @@ static size_t count_coming(struct lq_player *player)
 static void begin_more(struct lq_player *player)
 {
     while (player->begun < player->play->count && player->status == LQ_OK &&
-           lq_publisher_in_flight(player->publisher) < FLIGHT_MOST &&
+           player->unconfirmed < FLIGHT_MOST &&
            count_coming(player) < FLIGHT_MOST) {
         begin(player, player->order[player->begun++]);
     }
@@ -376,7 +377,7 @@ static void begin_more(struct lq_player *player)
 /* Takes what has come, and waits a moment for more. */
 static void take_in(struct lq_player *player, uint64_t now)
 {
-    const bool waits = lq_publisher_in_flight(player->publisher) > 0;
+    const bool waits = player->unconfirmed > 0;
 
     player->pulse.resumed = now;
     if (player->consumer) {
@@ -411,7 +412,7 @@ static void calm_down(struct lq_player *player)
     const uint64_t until = lq_now_millis() + PATIENCE_MILLIS;
 
     while (player->status == LQ_OK && lq_now_millis() < until &&
-           lq_publisher_in_flight(player->publisher) > 0) {
+           player->unconfirmed > 0) {
         take_in(player, lq_now_millis());
     }
 }
@@ -566,7 +567,6 @@ enum lq_status lq_play(const struct lq_play *play)
 
     lq_arena_init(&player.scratch);
     lq_array_init(&player.sendings, sizeof(struct lq_sending));
-    lq_array_init(&player.events, sizeof(struct lq_publisher_event));
     lq_array_init(&player.sources, sizeof(struct source));
     if (status == LQ_OK) {
         status =
@@ -578,14 +578,14 @@ enum lq_status lq_play(const struct lq_play *play)
     }
     if (status == LQ_OK) {
         status =
-            lq_publisher_open(play->connection, play->diags, &player.publisher);
+            lq_player_connect(&player);
     }
     if (status == LQ_OK) {
         play_all(&player);
         status = player.status;
     }
     lq_consumer_close(player.consumer);
-    lq_publisher_close(player.publisher);
+    lq_player_disconnect(&player);
     lq_arena_free(&player.scratch);
     return lq_arena_status(play->diags->arena, status);
 }

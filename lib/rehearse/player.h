@@ -3,7 +3,7 @@
 #define LQ_REHEARSE_PLAYER_H
 
 #include "broker/amqp/consumer.h"
-#include "broker/amqp/publisher.h"
+#include "transfer/mover.h"
 #include "rehearse/part.h"
 #include "rehearse/play.h"
 
@@ -41,14 +41,16 @@ struct lq_player {
     const struct lq_play *play;
     struct lq_arena scratch; /* of one message */
     struct lq_consumer *consumer;
-    struct lq_publisher *publisher;
+    struct lq_mover mover;
+struct lq_arena outbox; /* of the next, until all are published */
+struct lq_array messages; /* struct lq_message, of the last sendings */
+size_t unconfirmed; /* sendings without an outcome */
     struct lq_part *parts;    /* parallel to the proofs */
     size_t open;              /* parts with something still to happen */
     struct lq_part **order;   /* in which they begin */
     size_t begun;             /* so far */
     size_t arrived;           /* of these, all before the first that has not */
-    struct lq_array sendings; /* struct lq_sending, by the publisher's number */
-    struct lq_array events;   /* struct lq_publisher_event, put off */
+    struct lq_array sendings; /* struct lq_sending, by the mover's index */
     struct lq_array sources;  /* queues that are consumed, by the consumer's
                                  tag */
     struct lq_pulse pulse;
@@ -76,7 +78,11 @@ struct lq_part *lq_letters_of(struct lq_part *part);
 struct lq_target lq_target_of(const struct lq_part *part);
 struct lq_target lq_main_target(const struct lq_part *part);
 
-/* Publishes a message; `sending` says why. */
+/* Starts the mover. The caller ends with lq_player_disconnect() in any case. */
+enum lq_status lq_player_connect(struct lq_player *player) LQ_CHECK;
+void lq_player_disconnect(struct lq_player *player);
+
+/* Queues a message for lq_player_hear() to publish; `sending` says why. */
 void lq_player_publish(struct lq_player *player,
                        const struct lq_message *message,
                        struct lq_sending sending);

@@ -2,7 +2,9 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "transfer/republish.h"
 
+#define WINDOW 4096
 #define PULSE_MILLIS 250
 #define PULSE_MEMORY_MILLIS 15000 /* then a shorter one counts, too */
 #define EXCESS_MOST 3 /* a quorum queue takes one or two more than it may */
@@ -78,49 +80,21 @@ struct lq_target lq_target_of(const struct lq_part *part)
     return lq_main_target(part);
 }
 
-/* Waits for an event while the publisher takes nothing; it is handled later. */
-static void put_off(struct lq_player *player)
-{
-    const struct lilyq_hooks *const hooks = player->play->hooks;
-    struct lq_publisher_event event;
-    struct lq_publisher_event *slot = NULL;
-
-    lq_player_fail(player, lq_publisher_next(player->publisher,
-                                             lq_now_millis() + LQ_SLICE_MILLIS,
-                                             &event));
-    if (event.kind != LQ_NO_EVENT) {
-        slot = lq_array_push(&player->events, player->play->diags->arena);
-    }
-    if (slot) {
-        *slot = event;
-    }
-    if (hooks->stop && hooks->stop(hooks->data)) {
-        lq_player_fail(player, LQ_REFUSED);
-    }
-}
-
 void lq_player_publish(struct lq_player *player,
                        const struct lq_message *message,
                        struct lq_sending sending)
 {
     struct lq_sending *const slot =
         lq_array_push(&player->sendings, player->play->diags->arena);
-    size_t taken = 0;
+struct lq_message *const copy = lq_array_push(&player->messages, &player->outbox);
 
-    if (!slot || player->scratch.failed) {
-        lq_player_fail(player, LQ_NOMEM);
-    }
-    while (player->status == LQ_OK && taken == 0) {
-        lq_player_fail(
-            player, lq_publisher_send(player->publisher, message, 1, &taken));
-        if (player->status == LQ_OK && taken == 0) {
-            put_off(player);
-        }
-    }
-    if (slot) {
-        sending.at = lq_now_millis();
-        *slot = sending;
-    }
+if (!slot || !copy || player->scratch.failed) { lq_player_fail(player, LQ_NOMEM); return; }
+*slot = sending;
+*copy = *message;
+lq_message_copy(copy, &player->outbox);
+lq_player_fail(player, lq_arena_status(&player->outbox, LQ_OK));
+++player->mover.count;
+++player->unconfirmed;
 }
 
 void lq_player_send(struct lq_player *player, struct lq_part *part,
@@ -213,11 +187,11 @@ static const char *queue_of(const struct lq_part *part)
 
 /* What the broker did with a message that a queue should have got. */
 static void blame(struct lq_player *player, const struct lq_sending *sending,
-                  const struct lq_publisher_event *event)
+                  enum lq_outcome outcome)
 {
     lq_part_fault(
         sending->part, player->play->diags->arena,
-        event->kind == LQ_NACKED
+        outcome == LQ_OUTCOME_NACKED
             ? "the broker refused a message to exchange '%s' with key "
               "'%s', though there is room"
             : "no queue got a message to exchange '%s' with key '%s'",
@@ -250,7 +224,7 @@ static void take_filled(struct lq_player *player, struct lq_part *part,
 
 static void take_filling(struct lq_player *player,
                          const struct lq_sending *sending,
-                         const struct lq_publisher_event *event)
+                         enum lq_outcome outcome)
 {
     struct lq_part *const part = sending->part;
     struct lq_filling *const filling = &part->filling;
@@ -258,12 +232,12 @@ static void take_filling(struct lq_player *player,
     if (!filling->open) {
         return;
     }
-    if (event->kind == LQ_CONFIRMED) {
+    if (outcome == LQ_OUTCOME_CONFIRMED) {
         take_filled(player, part, sending->at);
         return;
     }
-    if (event->kind != LQ_NACKED || filling->held < filling->room) {
-        blame(player, sending, event);
+    if (outcome != LQ_OUTCOME_NACKED || filling->held < filling->room) {
+        blame(player, sending, outcome);
     }
     filling->open = false;
     lq_player_take_filler(player, part);
@@ -272,10 +246,10 @@ static void take_filling(struct lq_player *player,
 /* A message that no queue wants must come back. */
 static void take_return(struct lq_player *player,
                         const struct lq_sending *sending,
-                        const struct lq_publisher_event *event)
+                        enum lq_outcome outcome)
 {
     lq_part_take(sending->part);
-    if (event->kind != LQ_RETURNED) {
+    if (outcome != LQ_OUTCOME_RETURNED) {
         lq_part_fault(sending->part, player->play->diags->arena,
                       "exchange '%s' does not return a message that no queue "
                       "wants, so its publisher takes it for delivered",
@@ -286,17 +260,17 @@ static void take_return(struct lq_player *player,
 /* What a consumer handed off is where it should be, or not. */
 static void take_hand_off(struct lq_player *player,
                           const struct lq_sending *sending,
-                          const struct lq_publisher_event *event)
+                          enum lq_outcome outcome)
 {
     struct lq_part *const part = sending->part;
 
-    if (event->kind != LQ_CONFIRMED) {
-        blame(player, sending, event);
+    if (outcome != LQ_OUTCOME_CONFIRMED) {
+        blame(player, sending, outcome);
     }
     if (sending->purpose == LQ_TO_DIE) {
         lq_part_take(part);
-        part->letters += event->kind == LQ_CONFIRMED;
-    } else if (event->kind != LQ_CONFIRMED) {
+        part->letters += outcome == LQ_OUTCOME_CONFIRMED;
+    } else if (outcome != LQ_OUTCOME_CONFIRMED) {
         lq_player_lose(player, part);
     } else if (sending->purpose == LQ_TO_RETRY) {
         lq_player_fill(player, part, LQ_SCENERY_BUCKET_ROOM, 1);
@@ -305,20 +279,20 @@ static void take_hand_off(struct lq_player *player,
 
 static void take_outcome(struct lq_player *player,
                          const struct lq_sending *sending,
-                         const struct lq_publisher_event *event)
+                         enum lq_outcome outcome)
 {
     switch (sending->purpose) {
     case LQ_TO_FILL:
-        take_filling(player, sending, event);
+        take_filling(player, sending, outcome);
         break;
     case LQ_TO_RETURN:
-        take_return(player, sending, event);
+        take_return(player, sending, outcome);
         break;
     case LQ_TO_BEGIN:
     case LQ_TO_RETRY:
     case LQ_TO_DIE:
     case LQ_TO_REPLAY:
-        take_hand_off(player, sending, event);
+        take_hand_off(player, sending, outcome);
         break;
     case LQ_TO_TELL:
         break;
@@ -326,83 +300,75 @@ static void take_outcome(struct lq_player *player,
     lq_player_settle(player, sending->part);
 }
 
-/* The consumer then lets go of what it has handed off. */
-static void take_outcomes(struct lq_player *player,
-                          const struct lq_publisher_event *event)
+static struct lq_sending *sending_at(const struct lq_player *player, size_t index)
+{ return (struct lq_sending *)player->sendings.items + index; }
+
+static enum lq_status prepare(void *data, size_t index, struct lq_arena *scratch, struct lq_message *out)
 {
-    for (uint64_t n = event->first; n <= event->last; ++n) {
-        const struct lq_sending sending =
-            ((const struct lq_sending *)player->sendings.items)[n - 1];
+    const struct lq_player *const player = data;
+    const struct lq_message *const messages = player->messages.items;
+
+    (void)scratch;
+    sending_at(player, index)->at = lq_now_millis();
+    *out = messages[index - (player->mover.count - player->messages.count)];
+    return LQ_OK;
+}
+
+/* A probe is acknowledged whatever its outcome: a refusal is a finding. */
+static enum lq_status record(void *data, enum lq_outcome outcome, size_t first, size_t count)
+{
+    struct lq_player *const player = data;
+
+    if (outcome == LQ_OUTCOME_PENDING || player->mover.stop != LILYQ_DLQ_NO_STOP) { return LQ_OK; }
+    for (size_t i = first; i < first + count && player->status == LQ_OK; ++i) {
+        const struct lq_sending sending = *sending_at(player, i);
 
         if (sending.tag > 0 && player->consumer) {
-            lq_player_fail(
-                player, lq_consumer_ack(player->consumer, sending.tag, false));
+            lq_player_fail(player, lq_consumer_ack(player->consumer, sending.tag, false));
         }
-        take_outcome(player, &sending, event);
+        --player->unconfirmed;
+        take_outcome(player, &sending, outcome);
     }
+    return player->status;
 }
 
-static void take_event(struct lq_player *player,
-                       const struct lq_publisher_event *event)
+enum lq_status lq_player_connect(struct lq_player *player)
 {
-    const struct lilyq_hooks *const hooks = player->play->hooks;
-    struct lq_diags *const diags = player->play->diags;
+    static const struct lq_mover_callbacks callbacks = {.prepare = prepare, .record = record};
+    const struct lq_play *const play = player->play;
+    enum lq_status status = LQ_OK;
 
-    switch (event->kind) {
-    case LQ_CONFIRMED:
-    case LQ_NACKED:
-    case LQ_RETURNED:
-    case LQ_DOUBTFUL:
-        take_outcomes(player, event);
-        break;
-    case LQ_BLOCKED:
-        if (hooks->notice) {
-            hooks->notice(hooks->data,
-                          lq_format(diags->arena,
-                                    "the broker takes no messages: %s",
-                                    event->shown));
-        }
-        break;
-    case LQ_PUBLISHER_CLOSED:
-        (void)lq_error(diags, NULL, "the broker takes no more messages: %s",
-                       event->shown);
-        lq_player_fail(player, LQ_REFUSED);
-        break;
-    case LQ_UNBLOCKED:
-    case LQ_NO_EVENT:
-        break;
-    }
+    lq_arena_init(&player->outbox);
+    lq_array_init(&player->messages, sizeof(struct lq_message));
+    player->mover = (struct lq_mover){.callbacks = &callbacks, .data = player, .hooks = play->hooks, .arena = play->diags->arena, .pace = {.window = WINDOW, .flight = WINDOW, .until = LQ_NEVER}, .keep_going = true};
+    status = lq_publisher_open(play->connection, play->diags, &player->mover.publisher);
+    return status == LQ_OK ? lq_mover_start(&player->mover) : status;
 }
 
-/* Takes what came while something was published. */
-static void take_put_off(struct lq_player *player)
+void lq_player_disconnect(struct lq_player *player)
 {
-    for (size_t i = 0; i < player->events.count; ++i) {
-        const struct lq_publisher_event event =
-            ((const struct lq_publisher_event *)player->events.items)[i];
-
-        if (player->status == LQ_OK) {
-            take_event(player, &event);
-        }
-    }
-    player->events.count = 0;
+    /* what is still unconfirmed has been judged by its deadline */
+    lq_arena_note(player->play->diags->arena, lq_mover_finish(&player->mover, LQ_REFUSED));
+    lq_publisher_close(player->mover.publisher);
+    lq_arena_free(&player->outbox);
 }
 
 void lq_player_hear(struct lq_player *player, uint64_t until)
 {
-    struct lq_publisher_event event = {.kind = LQ_NO_EVENT};
+    struct lq_mover *const mover = &player->mover;
 
-    do {
-        take_put_off(player);
-        if (player->status == LQ_OK) {
-            lq_player_fail(player,
-                           lq_publisher_next(player->publisher, until, &event));
-        }
-        if (player->status == LQ_OK) {
-            take_event(player, &event);
-        }
-        lq_arena_free(&player->scratch);
-        until = 0;
-    } while (player->status == LQ_OK &&
-             (event.kind != LQ_NO_EVENT || player->events.count > 0));
+    /* outcomes queue further messages, which must not wait */
+    for (size_t count = SIZE_MAX; count != mover->count && player->status == LQ_OK; until = 0) {
+        count = mover->count;
+        lq_player_fail(player, lq_mover_step(mover, until));
+    }
+    if (player->status == LQ_OK && mover->reason) {
+        (void)lq_error(player->play->diags, NULL, "the broker takes no more messages: %s", mover->reason);
+    }
+    if (mover->stop != LILYQ_DLQ_NO_STOP) { lq_player_fail(player, LQ_REFUSED); }
+    if (mover->counts.published == mover->count) {
+        lq_arena_free(&player->outbox);
+        lq_array_init(&player->messages, sizeof(struct lq_message));
+    }
+    lq_arena_free(&player->scratch);
 }

@@ -13,7 +13,7 @@
 /* More reasons than these are only in the document. */
 #define REASONS 3
 
-static const char *figure_text(struct lq_arena *arena, struct lq_figure figure)
+static const char *figure_text(struct lq_arena *arena, struct lq_count figure)
 {
     return figure.known ? lq_format(arena, "%" PRIu64, figure.value)
                         : LQ_CELL_UNKNOWN;
@@ -67,8 +67,8 @@ static const char *note_text(struct lq_arena *arena, const struct lq_stock *row)
 {
     const struct lq_entry *const entry = row->logical->entry;
 
-    if (row->missing) {
-        return "missing: run 'lilyq apply'";
+    if (row->temporary > 0) { return lq_format(arena, "%" PRIu64 " more in a temporary queue", row->temporary); }
+if (row->missing) { return "missing: run 'lilyq apply'";
     }
     if (row->refusal) {
         return row->refusal;
@@ -173,7 +173,7 @@ enum lq_status lq_stock_text_render(const struct lq_stock_list *list,
 }
 
 static void write_figure(struct lq_json *json, const char *key,
-                         struct lq_figure figure)
+                         struct lq_count figure)
 {
     if (figure.known) {
         lq_json_count(json, key, figure.value);
@@ -269,33 +269,33 @@ enum lq_status lq_stock_json_render(const struct lq_stock_list *list,
 struct metric {
     const char *name;
     const char *help;
-    struct lq_figure (*of)(const struct lq_stock *row);
+    struct lq_count (*of)(const struct lq_stock *row);
 };
 
-static struct lq_figure ready_of(const struct lq_stock *row)
+static struct lq_count ready_of(const struct lq_stock *row)
 {
     return row->ready;
 }
 
-static struct lq_figure unacked_of(const struct lq_stock *row)
+static struct lq_count unacked_of(const struct lq_stock *row)
 {
     return row->unacked;
 }
 
-static struct lq_figure bytes_of(const struct lq_stock *row)
+static struct lq_count bytes_of(const struct lq_stock *row)
 {
     return row->bytes;
 }
 
-static struct lq_figure bound_of(const struct lq_stock *row)
+static struct lq_count bound_of(const struct lq_stock *row)
 {
-    return (struct lq_figure){true,
+    return (struct lq_count){true,
                               row->logical->entry->dead_letter_max_messages};
 }
 
-static struct lq_figure missing_of(const struct lq_stock *row)
+static struct lq_count missing_of(const struct lq_stock *row)
 {
-    return (struct lq_figure){true, row->missing};
+    return (struct lq_count){true, row->missing};
 }
 
 static const struct metric metrics[] = {
@@ -331,7 +331,7 @@ static void write_label(struct lq_writer *writer, const char *name,
 
 static void write_sample(struct lq_writer *writer, const char *name,
                          const struct lq_stock_list *list,
-                         const struct lq_stock *row, struct lq_figure figure)
+                         const struct lq_stock *row, struct lq_count figure)
 {
     lq_write_texts(writer, name, "{", NULL);
     write_label(writer, "vhost", list->vhost);
@@ -354,7 +354,7 @@ enum lq_status lq_stock_prometheus_render(const struct lq_stock_list *list,
         bool begun = false;
 
         for (size_t i = 0; i < list->count; ++i) {
-            const struct lq_figure figure = metrics[m].of(&list->rows[i]);
+            const struct lq_count figure = metrics[m].of(&list->rows[i]);
 
             if (figure.known && !begun) {
                 lq_write_texts(&writer, "# HELP ", metrics[m].name, " ",

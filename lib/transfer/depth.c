@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/url.h"
-#include "json/take.h"
+#include "json/value.h"
 
 #include <inttypes.h>
 
@@ -27,19 +27,19 @@ static uint64_t excess(uint64_t a, uint64_t b)
     return a > b ? a - b : 0;
 }
 
+bool lq_is_missing_queue(const struct lq_answer *answer)
+{ return answer->code == NOT_FOUND && answer->text && strstr(answer->text, "- no queue "); }
+
 static enum lq_status stats_of(struct lq_session *session, const char *queue,
                                const struct lq_answer *answer,
                                struct lq_queue_stats *out)
 {
     const char *const reason = answer->shown ? answer->shown : answer->text;
-    /* a queue whose node is down is a 404 too, with another text */
-    const bool missing = answer->code == NOT_FOUND && answer->text &&
-                         strstr(answer->text, "- no queue ");
 
     *out = (struct lq_queue_stats){.exists = answer->kind == LQ_DONE,
                                    .ready = answer->messages,
                                    .consumers = answer->consumers};
-    return out->exists || missing
+    return out->exists || lq_is_missing_queue(answer)
                ? LQ_OK
                : lq_session_refuse(session,
                                    "the broker does not show queue '%s': %s",
@@ -62,36 +62,27 @@ enum lq_status lq_queue_stats_read(struct lq_session *session,
     return status == LQ_OK ? stats_of(session, queue, &answer, out) : status;
 }
 
-static struct lq_count count_in(const struct lq_node *queue, const char *key)
+struct lq_count lq_count_in(const json_t *object, const char *key)
 {
-    const struct lq_node *const node = lq_node_member(queue, key);
-    int64_t value = 0;
+    uint64_t value = 0;
+    const bool known = lq_json_as_count(json_object_get(object, key), &value);
 
-    return node && lq_node_integer(node, &value) && value >= 0
-               ? (struct lq_count){true, (uint64_t)value}
-               : (struct lq_count){.known = false};
-}
-
-static const char *text_in(const struct lq_node *queue, const char *key)
-{
-    const struct lq_node *const node = lq_node_member(queue, key);
-
-    return node && node->kind == LQ_NODE_STRING ? lq_node_text(node) : "";
+    return (struct lq_count){known, known ? value : 0};
 }
 
 /* A queue that is not available reports zeros, or its last counts. */
-static struct lq_queue_totals totals_in(const struct lq_node *queue)
+static struct lq_queue_totals totals_in(const json_t *queue)
 {
-    const char *const state = text_in(queue, "state");
+    const char *const state = lq_json_get_text(queue, "state", "");
     struct lq_queue_totals totals = {
         .listed = true,
-        .classic = lq_str_equal(text_in(queue, "type"), "classic")};
+        .classic = lq_str_equal(lq_json_get_text(queue, "type", ""), "classic")};
 
     if (!*state || lq_str_equal(state, "running") ||
         lq_str_equal(state, "idle") || lq_str_equal(state, "flow")) {
-        totals.messages = count_in(queue, "messages");
-        totals.ready = count_in(queue, "messages_ready");
-        totals.unacked = count_in(queue, "messages_unacknowledged");
+        totals.messages = lq_count_in(queue, "messages");
+        totals.ready = lq_count_in(queue, "messages_ready");
+        totals.unacked = lq_count_in(queue, "messages_unacknowledged");
     }
     return totals;
 }
@@ -101,7 +92,7 @@ enum lq_status lq_totals_read(struct lq_management *management,
                               struct lq_map *out)
 {
     struct lq_arena *const arena = diags->arena;
-    const struct lq_node *list = NULL;
+    json_t *list = NULL;
     struct lq_response response;
     enum lq_status status = lq_management_get(
         management,
@@ -113,22 +104,22 @@ enum lq_status lq_totals_read(struct lq_management *management,
         status = lq_management_expect(management, &response);
     }
     if (status == LQ_OK) {
-        status = lq_response_read(&response, diags, &list);
+        status = lq_response_json(&response, diags, &list);
     }
-    if (status == LQ_OK && list->kind != LQ_NODE_LIST) {
+    if (status == LQ_OK && !json_is_array(list)) {
         status =
             lq_error(diags, NULL, "%s: not a list of queues", response.url);
     }
     if (status != LQ_OK) {
         return status == LQ_INVALID ? LQ_REFUSED : status;
     }
-    for (const struct lq_node *queue = lq_node_first(list); queue;
-         queue = lq_node_next(queue)) {
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+const json_t *const queue = json_array_get(list, i);
         struct lq_queue_totals *const totals = lq_alloc(arena, sizeof(*totals));
 
         if (totals) {
             *totals = totals_in(queue);
-            (void)lq_map_keep(out, text_in(queue, "name"), totals);
+            (void)lq_map_keep(out, lq_json_get_text(queue, "name", ""), totals);
         }
     }
     return lq_arena_status(arena, LQ_OK);
@@ -140,6 +131,24 @@ struct lq_queue_totals lq_totals_of(const struct lq_map *totals,
     const struct lq_queue_totals *const found = lq_map_get(totals, queue);
 
     return found ? *found : (struct lq_queue_totals){.listed = false};
+}
+
+enum lq_status lq_totals_update_live(const struct lq_management_settings *settings, struct lq_diags *diags, struct lq_live *live)
+{
+    struct lq_live_queue *const *const queues = live->queues.items;
+    struct lq_management *management = NULL;
+    struct lq_map all;
+    enum lq_status status = lq_management_open(settings, diags, &management);
+
+    if (status == LQ_OK) { status = lq_totals_read(management, live->vhost, diags, &all); }
+    lq_management_close(management);
+    for (size_t i = 0; i < live->queues.count && status == LQ_OK; ++i) {
+        const struct lq_count total = lq_totals_of(&all, queues[i]->name).messages;
+
+        queues[i]->messages = total.value;
+        queues[i]->counted &= total.known;
+    }
+    return status;
 }
 
 struct lq_depth lq_depth_of(const char *queue)

@@ -10,6 +10,7 @@
 #ifndef LQ_TRANSFER_DEPTH_H
 #define LQ_TRANSFER_DEPTH_H
 
+#include "json/value.h"
 #include "transfer/session.h"
 
 /* A number that may be unknown. `value` is then a lower bound. */
@@ -18,12 +19,18 @@ struct lq_count {
     uint64_t value;
 };
 
+/* A member of an answer of the management API; unknown if it is absent. */
+struct lq_count lq_count_in(const json_t *object, const char *key);
+
 /* The answer to a passive declare. It never proves that a queue is empty. */
 struct lq_queue_stats {
     bool exists;
     uint64_t ready;
     uint64_t consumers;
 };
+
+/* A queue whose node is down gives a 404 too, but it is not missing. */
+bool lq_is_missing_queue(const struct lq_answer *answer);
 
 /* Returns the number of ready messages and consumers, in one round trip. */
 enum lq_status lq_queue_stats_read(struct lq_session *session,
@@ -50,6 +57,9 @@ enum lq_status lq_totals_read(struct lq_management *management,
 /* Looks a queue up in what lq_totals_read() returned. */
 struct lq_queue_totals lq_totals_of(const struct lq_map *totals,
                                     const char *queue);
+
+/* Replaces the message counts in `live`, which may be old, by the totals. */
+enum lq_status lq_totals_update_live(const struct lq_management_settings *settings, struct lq_diags *diags, struct lq_live *live) LQ_CHECK;
 
 /* All that a queue holds, as of the last lq_depth_read(). */
 struct lq_depth {

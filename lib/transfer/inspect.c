@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "letter/properties.h"
-#include "letter/table.h"
+#include "model/table.h"
 #include "transfer/browse.h"
 #include "transfer/republish.h"
 

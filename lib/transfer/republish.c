@@ -1,7 +1,7 @@
 #include "transfer/republish.h"
 
 #include "letter/properties.h"
-#include "letter/table.h"
+#include "model/table.h"
 
 static bool is_named(const struct lq_field *field, const char *name)
 {
@@ -12,8 +12,8 @@ static bool is_dropped(const struct lq_republish *how,
                        const struct lq_field *field)
 {
     return is_named(field, "BCC") || (!how->keep_cc && is_named(field, "CC")) ||
-           (!how->keep_counts && (is_named(field, "x-delivery-count") ||
-                                  is_named(field, "x-acquired-count")));
+           is_named(field, "x-delivery-count") ||
+                                  is_named(field, "x-acquired-count");
 }
 
 static bool rewrite_headers(const struct lq_republish *how,

@@ -11,7 +11,6 @@
 struct lq_republish {
     const char *user;     /* who publishes; NULL: unknown */
     bool drop_expiration; /* for a dead-letter queue, which would lose it */
-    bool keep_counts;     /* x-delivery-count and x-acquired-count stay */
     bool keep_cc; /* only if the exchange leads to the target queue alone */
 };
 

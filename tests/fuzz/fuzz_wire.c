@@ -18,9 +18,6 @@ static void check_inside(struct lq_bytes part, struct lq_bytes whole)
 static void read_arguments(struct lq_bytes arguments)
 {
     struct lq_greeting greeting;
-    struct lq_deliver deliver;
-    struct lq_return returned;
-    struct lq_settlement settlement;
     struct lq_bytes text;
 
     if (lq_greeting_read(arguments, &greeting)) {
@@ -31,16 +28,6 @@ static void read_arguments(struct lq_bytes arguments)
             check_inside(text, greeting.properties);
         }
     }
-    if (lq_deliver_read(arguments, &deliver)) {
-        check_inside(deliver.exchange, arguments);
-        check_inside(deliver.routing_key, arguments);
-    }
-    if (lq_return_read(arguments, &returned)) {
-        check_inside(returned.text, arguments);
-        check_inside(returned.exchange, arguments);
-        check_inside(returned.routing_key, arguments);
-    }
-    (void)lq_settlement_read(arguments, &settlement);
 }
 
 /* Publishes a message again as it came in, and expects whole frames. */

@@ -105,9 +105,6 @@ enum lq_carried_kind {
 struct lq_carried {
     enum lq_carried_kind kind;
     amqp_method_t method;
-    struct lq_bytes arguments; /* of the method */
-    struct lq_deliver deliver;
-    struct lq_return returned;
     struct lq_message message; /* delivered or returned */
 };
 

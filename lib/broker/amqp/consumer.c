@@ -233,10 +233,12 @@ enum lq_status lq_consumer_start_alone(struct lq_consumer *consumer,
 
 static void hand_out(struct lq_delivery *out, const struct lq_carried *in)
 {
-    *out = (struct lq_delivery){.kind = LQ_DELIVERY,
-                                .tag = in->deliver.tag,
-                                .consumer = in->deliver.consumer,
-                                .redelivered = in->deliver.redelivered,
+    const amqp_basic_deliver_t *const deliver = in->method.decoded;
+
+*out = (struct lq_delivery){.kind = LQ_DELIVERY,
+                                .tag = deliver->delivery_tag,
+                                .consumer = lq_amqp_bytes(deliver->consumer_tag),
+                                .redelivered = deliver->redelivered,
                                 .message = in->message};
 }
 

@@ -25,6 +25,9 @@
 #define LQ_CHANNELS 64           /* at most, on a connection */
 #define LQ_AMQP_FRAME_MAX 131072 /* bytes in a frame at most, overhead too */
 
+/* The same for messages, whose headers must fit in one frame. */
+#define LQ_MESSAGE_FRAME_MAX (16 * 1024 * 1024)
+
 enum lq_channel_state {
     LQ_CHANNEL_CLOSED,
     LQ_CHANNEL_OPENING, /* channel.open was sent */
@@ -157,13 +160,21 @@ int lq_amqp_tls_write(struct lq_link *link, struct lq_bytes bytes,
  */
 struct lq_incoming {
     struct lq_frame frame;
-    /* `decoded` is NULL for methods whose arguments wire.h reads */
+    /* `decoded` is NULL for connection.start and methods with content */
     amqp_method_t method;
 };
 
 /* Gets ready to read; false when out of memory. */
 bool lq_amqp_reader_init(struct lq_link *link) LQ_CHECK;
 void lq_amqp_reader_free(struct lq_link *link);
+
+/*
+ * Decodes the arguments of `method->id`. They point into `encoded`, and live
+ * until the next ones are decoded. Returns an AMQP_STATUS.
+ */
+int lq_amqp_decode(struct lq_link *link, amqp_bytes_t encoded, amqp_method_t *method) LQ_CHECK;
+
+static inline struct lq_bytes lq_amqp_bytes(amqp_bytes_t bytes) { return (struct lq_bytes){bytes.bytes, bytes.len}; }
 
 /* The bytes that are read, but not used yet. */
 struct lq_bytes lq_amqp_input(const struct lq_link *link);

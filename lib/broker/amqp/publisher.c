@@ -291,24 +291,24 @@ static void trace_return(struct lq_publisher *publisher, struct lq_print print)
 
 /* Notes why messages come back; a reason is kept only once in a row. */
 static enum lq_status note_reason(struct lq_publisher *publisher,
-                                  const struct lq_return *returned)
+                                  const amqp_basic_return_t *returned)
 {
     struct lq_diags *const diags = publisher->carrier.link->diags;
-    const char *const text = (const char *)returned->text.at;
+    const char *const text = returned->reply_text.bytes;
     const struct lq_answer *const last = publisher->reason;
     struct lq_answer *reason = NULL;
 
-    if (last && last->code == returned->code &&
-        lq_bytes_equal(lq_bytes_of(last->text), returned->text)) {
+    if (last && last->code == returned->reply_code &&
+        lq_bytes_equal(lq_bytes_of(last->text), lq_amqp_bytes(returned->reply_text))) {
         return LQ_OK;
     }
     reason = lq_alloc(diags->arena, sizeof(*reason));
     if (!reason) {
         return LQ_NOMEM;
     }
-    reason->code = returned->code;
-    reason->text = lq_strndup(diags->arena, text, returned->text.length);
-    reason->shown = lq_diags_shown(diags, text, returned->text.length);
+    reason->code = returned->reply_code;
+    reason->text = lq_strndup(diags->arena, text, returned->reply_text.len);
+    reason->shown = lq_diags_shown(diags, text, returned->reply_text.len);
     publisher->reason = reason;
     return LQ_OK;
 }
@@ -316,7 +316,7 @@ static enum lq_status note_reason(struct lq_publisher *publisher,
 static enum lq_status take_return(struct lq_publisher *publisher,
                                   const struct lq_carried *in)
 {
-    const enum lq_status status = note_reason(publisher, &in->returned);
+    const enum lq_status status = note_reason(publisher, in->method.decoded);
 
     trace_return(publisher, lq_print_of(&in->message));
     return status;
@@ -335,20 +335,19 @@ static void settle(struct lq_publisher *publisher, uint64_t number,
 
 /* Takes basic.ack or basic.nack: of one message, or of all up to it. */
 static enum lq_status take_settlement(struct lq_publisher *publisher,
-                                      struct lq_bytes arguments, enum fate fate)
+                                      uint64_t tag, bool multiple, enum fate fate)
 {
-    struct lq_settlement settlement = {0};
     uint64_t first = 0;
     uint64_t last = 0;
 
-    if (!lq_settlement_read(arguments, &settlement) ||
-        settlement.tag >= publisher->next ||
-        (settlement.tag == 0 && !settlement.multiple)) {
+    if (
+        tag >= publisher->next ||
+        (tag == 0 && !multiple)) {
         return lq_carrier_confused(&publisher->carrier);
     }
     publisher->active_at = publisher->carrier.link->heard;
-    last = settlement.tag > 0 ? settlement.tag : publisher->next - 1;
-    first = settlement.multiple ? publisher->oldest : last;
+    last = tag > 0 ? tag : publisher->next - 1;
+    first = multiple ? publisher->oldest : last;
     for (uint64_t n = first; n <= last; ++n) {
         if (n >= publisher->oldest) {
             settle(publisher, n, fate);
@@ -372,13 +371,16 @@ static void note_alarm(struct lq_publisher *publisher,
 static enum lq_status take(struct lq_publisher *publisher,
                            const struct lq_carried *in)
 {
-    switch (in->kind) {
+    const amqp_basic_ack_t *const ack = in->method.decoded;
+const amqp_basic_nack_t *const nack = in->method.decoded;
+
+switch (in->kind) {
     case LQ_CARRIED_METHOD:
         if (in->method.id == AMQP_BASIC_ACK_METHOD) {
-            return take_settlement(publisher, in->arguments, CONFIRMED);
+            return take_settlement(publisher, ack->delivery_tag, ack->multiple, CONFIRMED);
         }
         return in->method.id == AMQP_BASIC_NACK_METHOD
-                   ? take_settlement(publisher, in->arguments, NACKED)
+                   ? take_settlement(publisher, nack->delivery_tag, nack->multiple, NACKED)
                    : lq_carrier_confused(&publisher->carrier);
     case LQ_CARRIED_RETURN:
         return take_return(publisher, in);

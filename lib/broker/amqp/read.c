@@ -269,13 +269,15 @@ static bool is_carried(const struct lq_frame *frame)
     }
 }
 
-/* Whether the arguments are read by wire.c. */
+/*
+ * wire.c reads connection.start, whose table may nest without limit. A method
+ * with content is decoded once that is complete, as the input moves meanwhile.
+ */
 static bool is_read_elsewhere(uint32_t method)
 {
     return method == AMQP_CONNECTION_START_METHOD ||
            method == AMQP_BASIC_DELIVER_METHOD ||
-           method == AMQP_BASIC_RETURN_METHOD ||
-           method == AMQP_BASIC_ACK_METHOD || method == AMQP_BASIC_NACK_METHOD;
+           method == AMQP_BASIC_RETURN_METHOD ;
 }
 
 /* Whether a text is not ASCII, and has no character that is UTF-8 either. */
@@ -334,8 +336,7 @@ static amqp_bytes_t *reason_in(const amqp_method_t *method)
     }
 }
 
-/* Decodes the arguments, which live until the next ones. */
-static int read_arguments(struct lq_link *link, amqp_bytes_t encoded,
+int lq_amqp_decode(struct lq_link *link, amqp_bytes_t encoded,
                           amqp_method_t *method)
 {
     amqp_bytes_t *reason = NULL;
@@ -366,7 +367,7 @@ static int decode(struct lq_link *link, struct lq_incoming *out)
     if (is_read_elsewhere(out->method.id)) {
         return AMQP_STATUS_OK;
     }
-    return read_arguments(link, encoded, &out->method);
+    return lq_amqp_decode(link, encoded, &out->method);
 }
 
 static enum lq_cut cut(const struct lq_link *link, struct lq_frame *out,

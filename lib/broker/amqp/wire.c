@@ -1,5 +1,7 @@
 #include "broker/amqp/wire.h"
 
+#include "model/table.h"
+
 #include <string.h>
 
 /* type, channel and size; and the byte that ends a frame */
@@ -174,115 +176,15 @@ bool lq_greeting_offers(const struct lq_greeting *greeting, const char *name)
     return false;
 }
 
-/* The bytes of a field's value when its kind alone tells; else 0. */
-static size_t fixed_size(uint8_t kind)
-{
-    switch (kind) {
-    case 't':
-    case 'b':
-    case 'B':
-        return 1;
-    case 's':
-    case 'u':
-        return 2;
-    case 'I':
-    case 'i':
-    case 'f':
-        return 4;
-    case 'D':
-        return 5;
-    case 'l':
-    case 'L':
-    case 'd':
-    case 'T':
-        return 8;
-    default:
-        return 0;
-    }
-}
-
-struct field {
-    struct lq_bytes key;
-    uint8_t kind;
-    struct lq_bytes value; /* without its length */
-};
-
-/* Takes a field off a table; false at its end or when it is no field. */
-static bool take_field(struct lq_bytes *table, struct field *out)
-{
-    struct lq_bytes kind = {0};
-
-    if (!take_short(table, &out->key) || !take(table, 1, &kind)) {
-        return false;
-    }
-    out->kind = kind.at[0];
-    switch (out->kind) {
-    case 'S':
-    case 'A':
-    case 'F':
-    case 'x':
-        return take_long(table, &out->value);
-    case 'V':
-        return take(table, 0, &out->value);
-    default:
-        return fixed_size(out->kind) > 0 &&
-               take(table, fixed_size(out->kind), &out->value);
-    }
-}
-
 bool lq_table_text(struct lq_bytes table, const char *key, struct lq_bytes *out)
 {
-    struct field field;
+    struct lq_fields fields = {.rest = table, .named = true};
+    struct lq_field field;
 
-    while (take_field(&table, &field)) {
-        if (field.kind == 'S' && lq_bytes_equal(field.key, lq_bytes_of(key))) {
-            *out = field.value;
-            return true;
-        }
+    while (lq_fields_next(&fields, &field)) {
+        if (field.type == LQ_FIELD_LONG_STRING && lq_bytes_equal(field.name, lq_bytes_of(key))) { *out = lq_field_text(&field); return true; }
     }
     return false;
-}
-
-bool lq_deliver_read(struct lq_bytes arguments, struct lq_deliver *out)
-{
-    struct lq_bytes tag = {0};
-    struct lq_bytes bits = {0};
-
-    if (!take_short(&arguments, &out->consumer) || !take(&arguments, 8, &tag) ||
-        !take(&arguments, 1, &bits) ||
-        !take_short(&arguments, &out->exchange) ||
-        !take_short(&arguments, &out->routing_key)) {
-        return false;
-    }
-    out->tag = read_long(tag.at);
-    out->redelivered = bits.at[0] & 1;
-    return true;
-}
-
-bool lq_return_read(struct lq_bytes arguments, struct lq_return *out)
-{
-    struct lq_bytes code = {0};
-
-    if (!take(&arguments, 2, &code) || !take_short(&arguments, &out->text) ||
-        !take_short(&arguments, &out->exchange) ||
-        !take_short(&arguments, &out->routing_key)) {
-        return false;
-    }
-    out->code = (uint16_t)read_number(code.at, 2);
-    return true;
-}
-
-bool lq_settlement_read(struct lq_bytes arguments, struct lq_settlement *out)
-{
-    struct lq_bytes tag = {0};
-    struct lq_bytes bits = {0};
-
-    if (!take(&arguments, 8, &tag) || !take(&arguments, 1, &bits)) {
-        return false;
-    }
-    out->tag = read_long(tag.at);
-    out->multiple = bits.at[0] & 1;
-    return true;
 }
 
 bool lq_content_read(struct lq_bytes payload, struct lq_content *out)
@@ -426,13 +328,14 @@ static uint64_t mix(uint64_t number, struct lq_bytes bytes)
 /* The headers in any order; a broker may make a signed number of L. */
 static uint64_t mix_headers(struct lq_bytes table)
 {
-    struct field field;
+    struct lq_fields fields = {.rest = table, .named = true};
+struct lq_field field;
     uint64_t sum = 0;
 
-    while (take_field(&table, &field)) {
-        const uint8_t kind = field.kind == 'L' ? 'l' : field.kind;
+    while (lq_fields_next(&fields, &field)) {
+        const uint8_t kind = field.type == 'L' ? 'l' : field.type;
 
-        sum += mix(mix(kind, field.key), field.value);
+        sum += mix(mix(kind, field.name), field.value);
     }
     return sum;
 }

@@ -77,38 +77,6 @@ bool lq_greeting_offers(const struct lq_greeting *greeting, const char *name);
 bool lq_table_text(struct lq_bytes table, const char *key,
                    struct lq_bytes *out);
 
-/* The arguments of basic.deliver. */
-struct lq_deliver {
-    struct lq_bytes consumer; /* its tag */
-    uint64_t tag;
-    bool redelivered;
-    struct lq_bytes exchange;
-    struct lq_bytes routing_key;
-};
-
-/* Reads the arguments; false when they are cut short. */
-bool lq_deliver_read(struct lq_bytes arguments, struct lq_deliver *out);
-
-/* The arguments of basic.return. */
-struct lq_return {
-    uint16_t code;
-    struct lq_bytes text;
-    struct lq_bytes exchange;
-    struct lq_bytes routing_key;
-};
-
-/* Reads the arguments; false when they are cut short. */
-bool lq_return_read(struct lq_bytes arguments, struct lq_return *out);
-
-/* The arguments of basic.ack and basic.nack. */
-struct lq_settlement {
-    uint64_t tag;
-    bool multiple;
-};
-
-/* Reads the arguments; false when they are cut short. */
-bool lq_settlement_read(struct lq_bytes arguments, struct lq_settlement *out);
-
 #define LQ_BODY_MAX (512ULL * 1024 * 1024) /* bytes; no broker takes more */
 
 /* What stands before a message's body. */

@@ -269,35 +269,15 @@ static void reads_the_header_of_a_message(void **state)
     }
 }
 
-static void reads_the_methods_that_carry_messages(void **state)
+static void only_a_content_header_may_exceed_frame_max(void **state)
 {
-    static const char delivered[] = "\1t\1\2\3\4\5\6\7\x08\1\2ex\3key";
-    static const char returned[] = "\1\x38\2no\2ex\3key";
-    static const char settled[] = "\0\0\0\0\0\0\1\2\3";
-    struct lq_deliver deliver;
-    struct lq_return back;
-    struct lq_settlement settlement;
+    struct lq_frame frame;
+    size_t size = 0;
 
     (void)state;
-    assert_true(lq_deliver_read(bytes_of(delivered, 18), &deliver));
-    assert_true(deliver.tag == 0x0102030405060708);
-    assert_true(deliver.redelivered);
-    assert_true(lq_bytes_equal(deliver.exchange, bytes_of("ex", 2)));
-    assert_true(lq_bytes_equal(deliver.routing_key, bytes_of("key", 3)));
-    assert_true(lq_return_read(bytes_of(returned, 12), &back));
-    assert_int_equal(back.code, 312);
-    assert_true(lq_bytes_equal(back.text, bytes_of("no", 2)));
-    assert_true(lq_bytes_equal(back.exchange, bytes_of("ex", 2)));
-    assert_true(lq_bytes_equal(back.routing_key, bytes_of("key", 3)));
-    assert_true(lq_settlement_read(bytes_of(settled, 9), &settlement));
-    assert_int_equal(settlement.tag, 258);
-    assert_true(settlement.multiple);
-    for (size_t i = 0; i < 18; ++i) {
-        assert_false(lq_deliver_read(bytes_of(delivered, i), &deliver));
-        assert_false(i < 12 && lq_return_read(bytes_of(returned, i), &back));
-        assert_false(i < 9 &&
-                     lq_settlement_read(bytes_of(settled, i), &settlement));
-    }
+    assert_int_equal(lq_frame_cut_any(bytes_of("\2\0\1\1\0\0\0", 7), LQ_FRAME_MIN, &frame, &size), LQ_CUT_MORE);
+    assert_int_equal(lq_frame_cut_any(bytes_of("\3\0\1\1\0\0\0", 7), LQ_FRAME_MIN, &frame, &size), LQ_CUT_BAD);
+    assert_int_equal(lq_frame_cut_any(bytes_of("\2\0\1\x40\0\0\0", 7), LQ_FRAME_MIN, &frame, &size), LQ_CUT_BAD);
 }
 
 static void finds_a_text_among_fields_of_every_type(void **state)
@@ -400,7 +380,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(cuts_messages_only_where_they_may_come),
         cmocka_unit_test(reads_the_header_of_a_message),
-        cmocka_unit_test(reads_the_methods_that_carry_messages),
+        cmocka_unit_test(only_a_content_header_may_exceed_frame_max),
         cmocka_unit_test(finds_a_text_among_fields_of_every_type),
         cmocka_unit_test(writes_what_it_reads),
         cmocka_unit_test(tells_messages_apart),

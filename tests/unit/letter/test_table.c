@@ -1,4 +1,4 @@
-#include "letter/table.h"
+#include "model/table.h"
 
 #include "wire.h"
 

@@ -1,6 +1,6 @@
 /* Field tables of AMQP 0-9-1, as the bytes that they are on the wire. */
-#ifndef LQ_LETTER_TABLE_H
-#define LQ_LETTER_TABLE_H
+#ifndef LQ_MODEL_TABLE_H
+#define LQ_MODEL_TABLE_H
 
 #include "base/bytes.h"
 
