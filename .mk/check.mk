@@ -25,6 +25,7 @@ UNIT_BINARIES := $(PURE_BINARIES) $(LINKED_BINARIES)
 # Programs that scripts run, for parts of the library that no command uses.
 DRIVERS := $(addprefix $(BUILD)/tests/,http/survey broker/carry broker/hold broker/letters broker/look \
 	migrate/walk)
+DRIVERS += $(BUILD)/tests/broker/transfer
 
 CLI_SCRIPTS := $(wildcard tests/cli/*.t)
 HTTP_SCRIPTS := $(wildcard tests/http/*.t)

@@ -182,8 +182,5 @@ void letters_conclude(const struct invocation *invocation,
             ? lq_format(arena, "; %zu would be refused again", look->refused)
             : "");
     letters_report_undated(invocation, look->undated);
-    if (look->deleted > 0) {
-        report_warning(reporter, "the broker deletes %s at the delivery limit",
-                       words_count(arena, look->deleted, "letter"));
-    }
+
 }

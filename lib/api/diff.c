@@ -7,8 +7,8 @@
 #include "compare/neighbours.h"
 #include "compare/unfinished.h"
 #include "live/source.h"
-#include "transfer/depth.h"
 #include "render/diff.h"
+#include "transfer/depth.h"
 
 #include <string.h>
 
@@ -187,9 +187,11 @@ compare_management(struct comparison *job,
     if (status == LQ_OK &&
         lq_diff_needs_figures(job->run->ranked, &live, &job->drift.diff)) {
         status = lq_live_persist_counting(&source, diags, &live);
-management.stop = job->hooks->stop;
-management.data = job->hooks->data;
-if (status == LQ_OK && lq_live_has(&live, LQ_LIVE_HAS_FIGURES)) { status = lq_totals_update_live(&management, diags, &live); }
+        management.stop = job->hooks->stop;
+        management.data = job->hooks->data;
+        if (status == LQ_OK && lq_live_has(&live, LQ_LIVE_HAS_FIGURES)) {
+            status = lq_totals_update_live(&management, diags, &live);
+        }
         return status == LQ_OK ? compare(job, &live) : status;
     }
     return status;

@@ -70,8 +70,11 @@ static enum lq_status list_asked(struct listing *listing)
         run->stocks.source = lq_connection_address(&run->arena, used);
         status = lq_stock_ask(&stages, run->topology, run->stocks.rows);
     }
-    if (status == LQ_OK) { lq_probe_unfinished(run->topology, stages.broker, listing->hooks, &run->diags); }
-lq_amqp_close(stages.broker);
+    if (status == LQ_OK) {
+        lq_probe_unfinished(run->topology, stages.broker, listing->hooks,
+                            &run->diags);
+    }
+    lq_amqp_close(stages.broker);
     return status;
 }
 

@@ -36,9 +36,7 @@ void lq_warn_temporary(const char *first, size_t count, struct lq_diags *diags)
         "messages that no consumer gets; unless 'lilyq migrate' is still "
         "running, run it with this file to move them back",
         first,
-        count > 1
-            ? lq_format(diags->arena, " and %zu more", count - 1)
-            : "");
+        count > 1 ? lq_format(diags->arena, " and %zu more", count - 1) : "");
 }
 
 /* Whether a queue is planned, or a bucket that a planned entry could have. */

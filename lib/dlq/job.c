@@ -201,8 +201,10 @@ static enum lq_status look(struct lq_dlq_job *job)
         status = lq_session_open(session);
     }
     if (status == LQ_OK) {
-        status = lq_dlq_check_migration(session, job->logical); }
-if (status == LQ_OK) { status = lq_dlq_open(session, job->logical, &job->queue);
+        status = lq_dlq_check_migration(session, job->logical);
+    }
+    if (status == LQ_OK) {
+        status = lq_dlq_open(session, job->logical, &job->queue);
     }
     if (status == LQ_OK) {
         status = options->no_lock
@@ -338,7 +340,7 @@ static enum lq_status check(struct lq_dlq_job *job)
 }
 
 /* Keeps the letters while somebody makes up their mind. */
-static enum lq_status wait(struct lq_dlq_job *job)
+static enum lq_status wait_for_answer(struct lq_dlq_job *job)
 {
     const struct timespec pause = {.tv_nsec = ASK_MILLIS * 1000000L};
 
@@ -381,7 +383,7 @@ static enum lq_status ask(struct lq_dlq_job *job)
                       ? job->options->consent(hooks->data, &intent)
                       : LILYQ_DECLINED;
         if (consent == LILYQ_UNDECIDED) {
-            status = wait(job);
+            status = wait_for_answer(job);
         }
     }
     if (consent == LILYQ_DECLINED) {

@@ -104,8 +104,10 @@ enum lq_status lq_look_run(struct lq_look *look)
     enum lq_status status = lq_session_open(&look->session);
 
     if (status == LQ_OK) {
-        status = lq_dlq_check_migration(&look->session, look->logical); }
-if (status == LQ_OK) { status = lq_look_at(look);
+        status = lq_dlq_check_migration(&look->session, look->logical);
+    }
+    if (status == LQ_OK) {
+        status = lq_look_at(look);
     }
     lq_session_close(&look->session);
     return status;

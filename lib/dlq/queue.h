@@ -13,6 +13,8 @@ enum lq_status lq_dlq_open(struct lq_session *session,
                            struct lq_queue_info *out) LQ_CHECK;
 
 /* Warns if a migration has left a temporary queue of the entry. */
-enum lq_status lq_dlq_check_migration(struct lq_session *session, const struct lq_logical *logical) LQ_CHECK;
+enum lq_status
+lq_dlq_check_migration(struct lq_session *session,
+                       const struct lq_logical *logical) LQ_CHECK;
 
 #endif

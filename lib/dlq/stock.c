@@ -3,12 +3,11 @@
 #include "base/map.h"
 #include "base/text.h"
 #include "broker/url.h"
-#include "model/names.h"
 #include "compare/unfinished.h"
+#include "json/check.h"
+#include "model/names.h"
 
 #include <inttypes.h>
-
-
 
 /* A reading of the management API under way. */
 struct reading {
@@ -22,7 +21,9 @@ static bool take_integer(const json_t *object, const char *key, int64_t *out)
 {
     const json_t *const value = json_object_get(object, key);
 
-    if (json_is_integer(value)) { *out = json_integer_value(value); }
+    if (json_is_integer(value)) {
+        *out = json_integer_value(value);
+    }
     return json_is_integer(value);
 }
 
@@ -54,9 +55,12 @@ static void take_limit(const json_t *queue, struct lq_stock *out)
 
 static void take_queue(const struct reading *reading, const json_t *queue)
 {
-    struct lq_stock *const row = lq_map_get(&reading->rows, lq_json_get_text(queue, "name", ""));
+    struct lq_stock *const row =
+        lq_map_get(&reading->rows, lq_json_get_text(queue, "name", ""));
 
-    if (!row) { return; }
+    if (!row) {
+        return;
+    }
     row->missing = false;
     row->type = lq_json_get_text(queue, "type", NULL);
     row->bytes = lq_count_in(queue, "message_bytes");
@@ -65,23 +69,33 @@ static void take_queue(const struct reading *reading, const json_t *queue)
 }
 
 /* Reads a page of statistics; `*pages` becomes how many pages there are. */
-static enum lq_status read_page(const struct reading *reading, uint64_t number, uint64_t *pages)
+static enum lq_status read_page(const struct reading *reading, uint64_t number,
+                                uint64_t *pages)
 {
-    const char *const path = lq_format(reading->diags->arena, "queues/%s?page=%" PRIu64 "&page_size=500&name=%s&columns=name,type,"
-     "arguments,effective_policy_definition,delivery_limit,message_bytes,"
-     "consumers", reading->vhost, number, LQ_DEAD_LETTER_QUEUE_SUFFIX);
+    const char *const path = lq_format(
+        reading->diags->arena,
+        "queues/%s?page=%" PRIu64 "&page_size=500&name=%s&columns=name,type,"
+        "arguments,effective_policy_definition,delivery_limit,message_bytes,"
+        "consumers",
+        reading->vhost, number, LQ_DEAD_LETTER_QUEUE_SUFFIX);
     struct lq_response response;
-    json_t *page = NULL;
+    struct lq_json_check check = {.diags = reading->diags};
     const json_t *items = NULL;
-    enum lq_status status = lq_management_get(reading->management, path, &response);
+    enum lq_status status =
+        lq_management_get(reading->management, path, &response);
 
-    if (status == LQ_OK) { status = lq_management_expect(reading->management, &response); }
-    if (status == LQ_OK) { status = lq_response_json(&response, reading->diags, &page); }
-    items = json_object_get(page, "items");
-    if (status == LQ_OK && (!json_is_array(items) || !lq_json_as_count(json_object_get(page, "page_count"), pages))) {
-        status = lq_error(reading->diags, NULL, "%s: not a page of queues", response.url);
+    if (status == LQ_OK) {
+        status = lq_management_expect(reading->management, &response);
     }
-    for (size_t i = 0; status == LQ_OK && i < json_array_size(items); ++i) { take_queue(reading, json_array_get(items, i)); }
+if (status != LQ_OK) { return status; }
+check.file = response.url;
+check.status = lq_response_json(&response, reading->diags, &check.document);
+items = lq_check_typed(&check, check.document, "items", JSON_ARRAY);
+(void)lq_check_expect(&check, lq_json_as_count(json_object_get(check.document, "page_count"), pages), check.document, "page_count", "a count");
+status = lq_check_status(&check);
+    for (size_t i = 0; status == LQ_OK && i < json_array_size(items); ++i) {
+        take_queue(reading, json_array_get(items, i));
+    }
     return status == LQ_INVALID ? LQ_REFUSED : status;
 }
 
@@ -92,22 +106,29 @@ static void take_totals(const struct lq_map *all, struct lq_stock *row)
 
     row->ready = totals.ready;
     row->unacked = totals.unacked;
-    row->temporary = lq_totals_of(all, lq_name_join(all->arena, name, LQ_TEMPORARY_SUFFIX)).messages.value;
+    row->temporary =
+        lq_totals_of(all, lq_name_join(all->arena, name, LQ_TEMPORARY_SUFFIX))
+            .messages.value;
     row->total = totals.messages.value + row->temporary;
     if (row->bytes.value == 0 && totals.messages.value > 0) {
         row->bytes.known = false; /* the statistics are older than these */
     }
 }
 
-static void warn_of_migration(const struct lq_topology *plan, const struct lq_map *totals, struct lq_diags *diags)
+static void warn_of_migration(const struct lq_topology *plan,
+                              const struct lq_map *totals,
+                              struct lq_diags *diags)
 {
     const char *first = NULL;
     size_t count = 0;
 
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        const char *const name = lq_name_join(diags->arena, plan->queues[i].name, LQ_TEMPORARY_SUFFIX);
+        const char *const name = lq_name_join(
+            diags->arena, plan->queues[i].name, LQ_TEMPORARY_SUFFIX);
 
-        if (lq_totals_of(totals, name).listed && count++ == 0) { first = name; }
+        if (lq_totals_of(totals, name).listed && count++ == 0) {
+            first = name;
+        }
     }
     lq_warn_temporary(first, count, diags);
 }
@@ -138,15 +159,23 @@ enum lq_status lq_stock_manage(struct lq_management *management,
     struct reading reading = {
         management, diags, lq_url_encode(diags->arena, vhost), {.arena = NULL}};
     enum lq_status status = index_rows(&reading, plan, out);
-struct lq_map totals;
-uint64_t pages = 1;
+    struct lq_map totals;
+    uint64_t pages = 1;
 
-for (uint64_t page = 1; page <= pages && status == LQ_OK; ++page) { status = read_page(&reading, page, &pages); }
-if (status == LQ_OK) { status = lq_totals_read(management, vhost, diags, &totals); }
-if (status != LQ_OK) { return status; }
-for (size_t i = 0; i < plan->logical_count; ++i) { take_totals(&totals, &out[i]); }
-warn_of_migration(plan, &totals, diags);
-return LQ_OK;
+    for (uint64_t page = 1; page <= pages && status == LQ_OK; ++page) {
+        status = read_page(&reading, page, &pages);
+    }
+    if (status == LQ_OK) {
+        status = lq_totals_read(management, vhost, diags, &totals);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    for (size_t i = 0; i < plan->logical_count; ++i) {
+        take_totals(&totals, &out[i]);
+    }
+    warn_of_migration(plan, &totals, diags);
+    return LQ_OK;
 }
 
 static struct lq_queue *name_queues(const struct lq_topology *plan,
@@ -166,7 +195,7 @@ static void take_answer(const struct lq_answer *answer, struct lq_stock *out)
     switch (answer->kind) {
     case LQ_DONE:
         out->ready = (struct lq_count){true, answer->messages};
-out->total = answer->messages;
+        out->total = answer->messages;
         out->consumers = (struct lq_count){true, answer->consumers};
         break;
     case LQ_DENIED:

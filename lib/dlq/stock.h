@@ -10,13 +10,13 @@
 /* What a queue holds, as far as the source says. */
 struct lq_stock {
     const struct lq_logical *logical;
-    bool missing;           /* the broker has no such queue */
-    const char *type;       /* "classic", "quorum", ...; NULL: not known */
+    bool missing;          /* the broker has no such queue */
+    const char *type;      /* "classic", "quorum", ...; NULL: not known */
     struct lq_count ready; /* messages */
     struct lq_count unacked;
     uint64_t total; /* known messages in any state, those in `temporary` too */
-uint64_t temporary; /* messages in the temporary queue of a migration */
-struct lq_count bytes;
+    uint64_t temporary; /* messages in the temporary queue of a migration */
+    struct lq_count bytes;
     struct lq_count consumers;
     bool limit_known;           /* the next is */
     int64_t delivery_limit;     /* in force; -1: none */
@@ -26,9 +26,9 @@ struct lq_count bytes;
 
 /*
  * Asks the management API, by as few requests as show the queues named like
- * dead-letter queues. Bytes and consumers are as old as the statistics. `out` has room for each
- * logical queue of the plan. LQ_OK, or as lq_management_get() and
- * lq_management_expect(); LQ_REFUSED for an answer of another shape.
+ * dead-letter queues. Bytes and consumers are as old as the statistics. `out`
+ * has room for each logical queue of the plan. LQ_OK, or as lq_management_get()
+ * and lq_management_expect(); LQ_REFUSED for an answer of another shape.
  */
 enum lq_status lq_stock_manage(struct lq_management *management,
                                const char *vhost,

@@ -3,8 +3,8 @@
 #define LQ_LETTER_LETTER_H
 
 #include "letter/properties.h"
-#include "model/table.h"
 #include "model/message.h"
+#include "model/table.h"
 
 /* The headers of the framework, and those that a replay sets. */
 #define LQ_EVENT_ID "x-lily-event-id"

@@ -226,7 +226,7 @@ static void consume(struct lq_player *player, uint64_t until)
                        lq_consumer_next(player->consumer, until, &delivery));
         if (player->status == LQ_OK && delivery.kind == LQ_DELIVERY) {
             take_delivery(player, &delivery);
-lq_player_hear(player, 0);
+            lq_player_hear(player, 0);
         } else if (delivery.kind == LQ_CONSUMER_CLOSED) {
             (void)lq_error(player->play->diags, NULL,
                            "the broker delivers no more messages: %s",
@@ -577,8 +577,7 @@ enum lq_status lq_play(const struct lq_play *play)
         status = player.status;
     }
     if (status == LQ_OK) {
-        status =
-            lq_player_connect(&player);
+        status = lq_player_connect(&player);
     }
     if (status == LQ_OK) {
         play_all(&player);

@@ -3,9 +3,9 @@
 #define LQ_REHEARSE_PLAYER_H
 
 #include "broker/amqp/consumer.h"
-#include "transfer/mover.h"
 #include "rehearse/part.h"
 #include "rehearse/play.h"
+#include "transfer/mover.h"
 
 #define LQ_SLICE_MILLIS 20 /* of a wait for one of two links */
 
@@ -42,9 +42,9 @@ struct lq_player {
     struct lq_arena scratch; /* of one message */
     struct lq_consumer *consumer;
     struct lq_mover mover;
-struct lq_arena outbox; /* of the next, until all are published */
-struct lq_array messages; /* struct lq_message, of the last sendings */
-size_t unconfirmed; /* sendings without an outcome */
+    struct lq_arena outbox;   /* of the next, until all are published */
+    struct lq_array messages; /* struct lq_message, of the last sendings */
+    size_t unconfirmed;       /* sendings without an outcome */
     struct lq_part *parts;    /* parallel to the proofs */
     size_t open;              /* parts with something still to happen */
     struct lq_part **order;   /* in which they begin */
@@ -61,7 +61,7 @@ size_t unconfirmed; /* sendings without an outcome */
 
 void lq_player_fail(struct lq_player *player, enum lq_status status);
 
-/* Something is to happen to a part within that time. */
+/* Something is to happen to a part within that time, or the tolerance. */
 void lq_player_open(struct lq_player *player, struct lq_part *part,
                     uint64_t millis);
 

@@ -19,9 +19,11 @@ void lq_player_fail(struct lq_player *player, enum lq_status status)
 void lq_player_open(struct lq_player *player, struct lq_part *part,
                     uint64_t millis)
 {
-    player->open += !part->open;
+    const uint64_t tolerance = player->play->tolerance_millis;
+
+player->open += !part->open;
     part->open = true;
-    part->deadline = lq_now_millis() + millis;
+    part->deadline = lq_now_millis() + (millis > tolerance ? millis : tolerance);
 }
 
 void lq_player_settle(struct lq_player *player, struct lq_part *part)
@@ -86,15 +88,19 @@ void lq_player_publish(struct lq_player *player,
 {
     struct lq_sending *const slot =
         lq_array_push(&player->sendings, player->play->diags->arena);
-struct lq_message *const copy = lq_array_push(&player->messages, &player->outbox);
+    struct lq_message *const copy =
+        lq_array_push(&player->messages, &player->outbox);
 
-if (!slot || !copy || player->scratch.failed) { lq_player_fail(player, LQ_NOMEM); return; }
-*slot = sending;
-*copy = *message;
-lq_message_copy(copy, &player->outbox);
-lq_player_fail(player, lq_arena_status(&player->outbox, LQ_OK));
-++player->mover.count;
-++player->unconfirmed;
+    if (!slot || !copy || player->scratch.failed) {
+        lq_player_fail(player, LQ_NOMEM);
+        return;
+    }
+    *slot = sending;
+    *copy = *message;
+    lq_message_copy(copy, &player->outbox);
+    lq_player_fail(player, lq_arena_status(&player->outbox, LQ_OK));
+    ++player->mover.count;
+    ++player->unconfirmed;
 }
 
 void lq_player_send(struct lq_player *player, struct lq_part *part,
@@ -300,10 +306,14 @@ static void take_outcome(struct lq_player *player,
     lq_player_settle(player, sending->part);
 }
 
-static struct lq_sending *sending_at(const struct lq_player *player, size_t index)
-{ return (struct lq_sending *)player->sendings.items + index; }
+static struct lq_sending *sending_at(const struct lq_player *player,
+                                     size_t index)
+{
+    return (struct lq_sending *)player->sendings.items + index;
+}
 
-static enum lq_status prepare(void *data, size_t index, struct lq_arena *scratch, struct lq_message *out)
+static enum lq_status prepare(void *data, size_t index,
+                              struct lq_arena *scratch, struct lq_message *out)
 {
     const struct lq_player *const player = data;
     const struct lq_message *const messages = player->messages.items;
@@ -315,16 +325,21 @@ static enum lq_status prepare(void *data, size_t index, struct lq_arena *scratch
 }
 
 /* A probe is acknowledged whatever its outcome: a refusal is a finding. */
-static enum lq_status record(void *data, enum lq_outcome outcome, size_t first, size_t count)
+static enum lq_status record(void *data, enum lq_outcome outcome, size_t first,
+                             size_t count)
 {
     struct lq_player *const player = data;
 
-    if (outcome == LQ_OUTCOME_PENDING || player->mover.stop != LILYQ_DLQ_NO_STOP) { return LQ_OK; }
+    if (outcome == LQ_OUTCOME_PENDING ||
+        player->mover.stop != LILYQ_DLQ_NO_STOP) {
+        return LQ_OK;
+    }
     for (size_t i = first; i < first + count && player->status == LQ_OK; ++i) {
         const struct lq_sending sending = *sending_at(player, i);
 
         if (sending.tag > 0 && player->consumer) {
-            lq_player_fail(player, lq_consumer_ack(player->consumer, sending.tag, false));
+            lq_player_fail(
+                player, lq_consumer_ack(player->consumer, sending.tag, false));
         }
         --player->unconfirmed;
         take_outcome(player, &sending, outcome);
@@ -334,21 +349,30 @@ static enum lq_status record(void *data, enum lq_outcome outcome, size_t first, 
 
 enum lq_status lq_player_connect(struct lq_player *player)
 {
-    static const struct lq_mover_callbacks callbacks = {.prepare = prepare, .record = record};
+    static const struct lq_mover_callbacks callbacks = {.prepare = prepare,
+                                                        .record = record};
     const struct lq_play *const play = player->play;
     enum lq_status status = LQ_OK;
 
     lq_arena_init(&player->outbox);
     lq_array_init(&player->messages, sizeof(struct lq_message));
-    player->mover = (struct lq_mover){.callbacks = &callbacks, .data = player, .hooks = play->hooks, .arena = play->diags->arena, .pace = {.window = WINDOW, .flight = WINDOW, .until = LQ_NEVER}, .keep_going = true};
-    status = lq_publisher_open(play->connection, play->diags, &player->mover.publisher);
+    player->mover = (struct lq_mover){
+        .callbacks = &callbacks,
+        .data = player,
+        .hooks = play->hooks,
+        .arena = play->diags->arena,
+        .pace = {.window = WINDOW, .flight = WINDOW, .until = LQ_NEVER},
+        .keep_going = true};
+    status = lq_publisher_open(play->connection, play->diags,
+                               &player->mover.publisher);
     return status == LQ_OK ? lq_mover_start(&player->mover) : status;
 }
 
 void lq_player_disconnect(struct lq_player *player)
 {
     /* what is still unconfirmed has been judged by its deadline */
-    lq_arena_note(player->play->diags->arena, lq_mover_finish(&player->mover, LQ_REFUSED));
+    lq_arena_note(player->play->diags->arena,
+                  lq_mover_finish(&player->mover, LQ_REFUSED));
     lq_publisher_close(player->mover.publisher);
     lq_arena_free(&player->outbox);
 }
@@ -358,14 +382,18 @@ void lq_player_hear(struct lq_player *player, uint64_t until)
     struct lq_mover *const mover = &player->mover;
 
     /* outcomes queue further messages, which must not wait */
-    for (size_t count = SIZE_MAX; count != mover->count && player->status == LQ_OK; until = 0) {
+    for (size_t count = SIZE_MAX;
+         count != mover->count && player->status == LQ_OK; until = 0) {
         count = mover->count;
         lq_player_fail(player, lq_mover_step(mover, until));
     }
     if (player->status == LQ_OK && mover->reason) {
-        (void)lq_error(player->play->diags, NULL, "the broker takes no more messages: %s", mover->reason);
+        (void)lq_error(player->play->diags, NULL,
+                       "the broker takes no more messages: %s", mover->reason);
     }
-    if (mover->stop != LILYQ_DLQ_NO_STOP) { lq_player_fail(player, LQ_REFUSED); }
+    if (mover->stop != LILYQ_DLQ_NO_STOP) {
+        lq_player_fail(player, LQ_REFUSED);
+    }
     if (mover->counts.published == mover->count) {
         lq_arena_free(&player->outbox);
         lq_array_init(&player->messages, sizeof(struct lq_message));

@@ -67,8 +67,12 @@ static const char *note_text(struct lq_arena *arena, const struct lq_stock *row)
 {
     const struct lq_entry *const entry = row->logical->entry;
 
-    if (row->temporary > 0) { return lq_format(arena, "%" PRIu64 " more in a temporary queue", row->temporary); }
-if (row->missing) { return "missing: run 'lilyq apply'";
+    if (row->temporary > 0) {
+        return lq_format(arena, "%" PRIu64 " more in a temporary queue",
+                         row->temporary);
+    }
+    if (row->missing) {
+        return "missing: run 'lilyq apply'";
     }
     if (row->refusal) {
         return row->refusal;
@@ -290,7 +294,7 @@ static struct lq_count bytes_of(const struct lq_stock *row)
 static struct lq_count bound_of(const struct lq_stock *row)
 {
     return (struct lq_count){true,
-                              row->logical->entry->dead_letter_max_messages};
+                             row->logical->entry->dead_letter_max_messages};
 }
 
 static struct lq_count missing_of(const struct lq_stock *row)

@@ -28,7 +28,10 @@ static uint64_t excess(uint64_t a, uint64_t b)
 }
 
 bool lq_is_missing_queue(const struct lq_answer *answer)
-{ return answer->code == NOT_FOUND && answer->text && strstr(answer->text, "- no queue "); }
+{
+    return answer->code == NOT_FOUND && answer->text &&
+           strstr(answer->text, "- no queue ");
+}
 
 static enum lq_status stats_of(struct lq_session *session, const char *queue,
                                const struct lq_answer *answer,
@@ -76,7 +79,8 @@ static struct lq_queue_totals totals_in(const json_t *queue)
     const char *const state = lq_json_get_text(queue, "state", "");
     struct lq_queue_totals totals = {
         .listed = true,
-        .classic = lq_str_equal(lq_json_get_text(queue, "type", ""), "classic")};
+        .classic =
+            lq_str_equal(lq_json_get_text(queue, "type", ""), "classic")};
 
     if (!*state || lq_str_equal(state, "running") ||
         lq_str_equal(state, "idle") || lq_str_equal(state, "flow")) {
@@ -114,7 +118,7 @@ enum lq_status lq_totals_read(struct lq_management *management,
         return status == LQ_INVALID ? LQ_REFUSED : status;
     }
     for (size_t i = 0; i < json_array_size(list); ++i) {
-const json_t *const queue = json_array_get(list, i);
+        const json_t *const queue = json_array_get(list, i);
         struct lq_queue_totals *const totals = lq_alloc(arena, sizeof(*totals));
 
         if (totals) {
@@ -133,17 +137,22 @@ struct lq_queue_totals lq_totals_of(const struct lq_map *totals,
     return found ? *found : (struct lq_queue_totals){.listed = false};
 }
 
-enum lq_status lq_totals_update_live(const struct lq_management_settings *settings, struct lq_diags *diags, struct lq_live *live)
+enum lq_status
+lq_totals_update_live(const struct lq_management_settings *settings,
+                      struct lq_diags *diags, struct lq_live *live)
 {
     struct lq_live_queue *const *const queues = live->queues.items;
     struct lq_management *management = NULL;
     struct lq_map all;
     enum lq_status status = lq_management_open(settings, diags, &management);
 
-    if (status == LQ_OK) { status = lq_totals_read(management, live->vhost, diags, &all); }
+    if (status == LQ_OK) {
+        status = lq_totals_read(management, live->vhost, diags, &all);
+    }
     lq_management_close(management);
     for (size_t i = 0; i < live->queues.count && status == LQ_OK; ++i) {
-        const struct lq_count total = lq_totals_of(&all, queues[i]->name).messages;
+        const struct lq_count total =
+            lq_totals_of(&all, queues[i]->name).messages;
 
         queues[i]->messages = total.value;
         queues[i]->counted &= total.known;

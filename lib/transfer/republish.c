@@ -13,7 +13,7 @@ static bool is_dropped(const struct lq_republish *how,
 {
     return is_named(field, "BCC") || (!how->keep_cc && is_named(field, "CC")) ||
            is_named(field, "x-delivery-count") ||
-                                  is_named(field, "x-acquired-count");
+           is_named(field, "x-acquired-count");
 }
 
 static bool rewrite_headers(const struct lq_republish *how,

@@ -119,9 +119,8 @@ if at_least 4.0 && ! at_least 4.3; then
     for ((look = 0; look <= 20; look++)); do
         dlq show quorum --spend-delivery
     done
-    has "$err" 'the broker deletes 1 letter at the delivery limit' \
-        'who pays the price is told when a letter is deleted for it'
-    is "$(take quorum.dlq.v2)" '' 'and it is'
+    has "$err" 'this read counts as a delivery for 1 message' 'the cost is reported'
+    isnt "$(take quorum.dlq.v2 1)" '' 'and never reaches the delivery limit'
 fi
 
 if ! at_least 4.3; then

@@ -92,7 +92,7 @@ is "$(jq -r '.letters[5].message.properties.headers[] |
 holder=$!
 until grep -q held watch.out; do pause 0.05; done
 show orders.created
-has "$err" "somebody consumes queue 'orders.created.dlq.v2': the letters that they hold are left out" \
+has "$err" "somebody consumes queue 'orders.created.dlq.v2': the messages that they hold are left out" \
     'a letter may be in the hands of another program'
 kill $holder
 wait $holder 2>/dev/null

@@ -109,7 +109,7 @@ for kind in classic quorum; do
 
     breaks api DELETE "queues/$vhost/orders.dlq.v2"
     exits 5 "$type: a dead-letter queue that is deleted ends it"
-    has "$err" "the broker took back the letters of queue 'orders.dlq.v2': it was deleted" \
+    has "$err" "the broker took back the messages of queue 'orders.dlq.v2': the queue was deleted" \
         'and it says so'
 
     # A broker refuses the name of another user, and closes the channel.

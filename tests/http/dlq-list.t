@@ -28,7 +28,7 @@ list() {
 cat >statistics-1 <<'JSON'
 {"page_count":2,"items":[
 {"name":"plain.dlq.v2","type":"quorum","arguments":{"x-delivery-limit":30},
- "effective_policy_definition":{"delivery-limit":7},"messages_ready":3,
+ "effective_policy_definition":{"delivery-limit":7},"messages_ready":77,
  "messages_unacknowledged":1,"message_bytes":1000,"consumers":1},
 {"name":"limited.dlq.v2","type":"quorum","arguments":{},"delivery_limit":20,
  "messages_ready":3,"messages_unacknowledged":0,"message_bytes":9,"consumers":0},
@@ -44,9 +44,11 @@ cat >statistics-2 <<'JSON'
  "messages_unacknowledged":0,"message_bytes":0,"consumers":0}]}
 JSON
 cat >totals-1 <<'JSON'
-{"page_count":1,"items":[
-{"name":"plain.dlq.v2","messages_ready":77,"messages_unacknowledged":77},
-{"name":"young.dlq.v2","messages_ready":2,"messages_unacknowledged":0}]}
+[{"name":"plain.dlq.v2","messages":4,"messages_ready":3,"messages_unacknowledged":1},
+ {"name":"limited.dlq.v2","messages":3,"messages_ready":3,"messages_unacknowledged":0},
+ {"name":"unlimited.dlq.v2","messages":0,"messages_ready":0,"messages_unacknowledged":0},
+ {"name":"foreign.dlq.v2","messages":0,"messages_ready":0,"messages_unacknowledged":0},
+ {"name":"young.dlq.v2","messages":2,"messages_ready":2,"messages_unacknowledged":0}]
 JSON
 
 peer pages
@@ -63,7 +65,7 @@ gone       quorum      -        -      -    -      -          -  missing: run 'l
 is "$err" "lilyq: 9 letters in 5 dead-letter queues of http://127.0.0.1:$port vhost '/'; 1 missing" \
     'and they are summed up'
 is "$(grep -c '^GET ' requests)" 3 \
-    'numbers that have no statistics yet take a request more'
+    'the counts come from the totals, in one request more'
 list --fail-above 3
 exits 3 'a letter that somebody holds counts for the alarm'
 

@@ -129,7 +129,7 @@ def page(path):
     """A page of queues from the file "statistics-N" or "totals-N"."""
     query = urllib.parse.parse_qs(path.partition(b"?")[2].decode())
     kind = "totals" if "disable_stats" in query else "statistics"
-    with open(f"{kind}-{query['page'][0]}", "rb") as file:
+    with open(f"{kind}-{query.get('page', [1])[0]}", "rb") as file:
         return answer(b"200 OK", file.read())
 
 

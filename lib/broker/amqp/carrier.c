@@ -85,28 +85,31 @@ static enum lq_status hand_out(struct lq_carrier *carrier,
                                struct lq_carried *out)
 {
     const struct lq_parcel *const parcel = &carrier->parcel;
-const amqp_bytes_t arguments = {.len = parcel->arguments_length, .bytes = parcel->bytes};
-int result = AMQP_STATUS_OK;
+    const amqp_bytes_t arguments = {.len = parcel->arguments_length,
+                                    .bytes = parcel->bytes};
+    int result = AMQP_STATUS_OK;
 
-out->method.id = parcel->method;
-result = lq_amqp_decode(carrier->link, arguments, &out->method);
-if (result != AMQP_STATUS_OK) { return broke(carrier, result); }
-out->message = lq_parcel_message(parcel);
-if (parcel->method == AMQP_BASIC_DELIVER_METHOD) {
-const amqp_basic_deliver_t *const deliver = out->method.decoded;
+    out->method.id = parcel->method;
+    result = lq_amqp_decode(carrier->link, arguments, &out->method);
+    if (result != AMQP_STATUS_OK) {
+        return broke(carrier, result);
+    }
+    out->message = lq_parcel_message(parcel);
+    if (parcel->method == AMQP_BASIC_DELIVER_METHOD) {
+        const amqp_basic_deliver_t *const deliver = out->method.decoded;
 
-out->kind = LQ_CARRIED_DELIVERY;
-out->message.exchange = lq_amqp_bytes(deliver->exchange);
-out->message.routing_key = lq_amqp_bytes(deliver->routing_key);
-carrier->last_tag = deliver->delivery_tag;
-} else {
-const amqp_basic_return_t *const returned = out->method.decoded;
+        out->kind = LQ_CARRIED_DELIVERY;
+        out->message.exchange = lq_amqp_bytes(deliver->exchange);
+        out->message.routing_key = lq_amqp_bytes(deliver->routing_key);
+        carrier->last_tag = deliver->delivery_tag;
+    } else {
+        const amqp_basic_return_t *const returned = out->method.decoded;
 
-out->kind = LQ_CARRIED_RETURN;
-out->message.exchange = lq_amqp_bytes(returned->exchange);
-out->message.routing_key = lq_amqp_bytes(returned->routing_key);
-}
-return LQ_OK;
+        out->kind = LQ_CARRIED_RETURN;
+        out->message.exchange = lq_amqp_bytes(returned->exchange);
+        out->message.routing_key = lq_amqp_bytes(returned->routing_key);
+    }
+    return LQ_OK;
 }
 
 /* Takes the header, or a part of the body, of the message under way. */

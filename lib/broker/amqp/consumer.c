@@ -235,11 +235,12 @@ static void hand_out(struct lq_delivery *out, const struct lq_carried *in)
 {
     const amqp_basic_deliver_t *const deliver = in->method.decoded;
 
-*out = (struct lq_delivery){.kind = LQ_DELIVERY,
-                                .tag = deliver->delivery_tag,
-                                .consumer = lq_amqp_bytes(deliver->consumer_tag),
-                                .redelivered = deliver->redelivered,
-                                .message = in->message};
+    *out =
+        (struct lq_delivery){.kind = LQ_DELIVERY,
+                             .tag = deliver->delivery_tag,
+                             .consumer = lq_amqp_bytes(deliver->consumer_tag),
+                             .redelivered = deliver->redelivered,
+                             .message = in->message};
 }
 
 static void tell_closed(const struct lq_consumer *consumer,

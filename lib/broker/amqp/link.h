@@ -172,9 +172,13 @@ void lq_amqp_reader_free(struct lq_link *link);
  * Decodes the arguments of `method->id`. They point into `encoded`, and live
  * until the next ones are decoded. Returns an AMQP_STATUS.
  */
-int lq_amqp_decode(struct lq_link *link, amqp_bytes_t encoded, amqp_method_t *method) LQ_CHECK;
+int lq_amqp_decode(struct lq_link *link, amqp_bytes_t encoded,
+                   amqp_method_t *method) LQ_CHECK;
 
-static inline struct lq_bytes lq_amqp_bytes(amqp_bytes_t bytes) { return (struct lq_bytes){bytes.bytes, bytes.len}; }
+static inline struct lq_bytes lq_amqp_bytes(amqp_bytes_t bytes)
+{
+    return (struct lq_bytes){bytes.bytes, bytes.len};
+}
 
 /* The bytes that are read, but not used yet. */
 struct lq_bytes lq_amqp_input(const struct lq_link *link);

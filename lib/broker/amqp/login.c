@@ -298,7 +298,9 @@ static enum lq_status tune(const struct login *login)
                             (unsigned)offer->frame_max, LQ_FRAME_MIN);
     }
     answer.channel_max = (uint16_t)lesser(offer->channel_max, LQ_CHANNELS);
-    answer.frame_max = lesser(offer->frame_max, link->carries ? LQ_MESSAGE_FRAME_MAX : LQ_AMQP_FRAME_MAX);
+    answer.frame_max =
+        lesser(offer->frame_max,
+               link->carries ? LQ_MESSAGE_FRAME_MAX : LQ_AMQP_FRAME_MAX);
     answer.heartbeat = heartbeat(link, offer->heartbeat);
     link->heartbeat_millis = answer.heartbeat * 1000ULL;
     link->channel_count = answer.channel_max;

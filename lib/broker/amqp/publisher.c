@@ -299,7 +299,8 @@ static enum lq_status note_reason(struct lq_publisher *publisher,
     struct lq_answer *reason = NULL;
 
     if (last && last->code == returned->reply_code &&
-        lq_bytes_equal(lq_bytes_of(last->text), lq_amqp_bytes(returned->reply_text))) {
+        lq_bytes_equal(lq_bytes_of(last->text),
+                       lq_amqp_bytes(returned->reply_text))) {
         return LQ_OK;
     }
     reason = lq_alloc(diags->arena, sizeof(*reason));
@@ -335,14 +336,13 @@ static void settle(struct lq_publisher *publisher, uint64_t number,
 
 /* Takes basic.ack or basic.nack: of one message, or of all up to it. */
 static enum lq_status take_settlement(struct lq_publisher *publisher,
-                                      uint64_t tag, bool multiple, enum fate fate)
+                                      uint64_t tag, bool multiple,
+                                      enum fate fate)
 {
     uint64_t first = 0;
     uint64_t last = 0;
 
-    if (
-        tag >= publisher->next ||
-        (tag == 0 && !multiple)) {
+    if (tag >= publisher->next || (tag == 0 && !multiple)) {
         return lq_carrier_confused(&publisher->carrier);
     }
     publisher->active_at = publisher->carrier.link->heard;
@@ -372,15 +372,17 @@ static enum lq_status take(struct lq_publisher *publisher,
                            const struct lq_carried *in)
 {
     const amqp_basic_ack_t *const ack = in->method.decoded;
-const amqp_basic_nack_t *const nack = in->method.decoded;
+    const amqp_basic_nack_t *const nack = in->method.decoded;
 
-switch (in->kind) {
+    switch (in->kind) {
     case LQ_CARRIED_METHOD:
         if (in->method.id == AMQP_BASIC_ACK_METHOD) {
-            return take_settlement(publisher, ack->delivery_tag, ack->multiple, CONFIRMED);
+            return take_settlement(publisher, ack->delivery_tag, ack->multiple,
+                                   CONFIRMED);
         }
         return in->method.id == AMQP_BASIC_NACK_METHOD
-                   ? take_settlement(publisher, nack->delivery_tag, nack->multiple, NACKED)
+                   ? take_settlement(publisher, nack->delivery_tag,
+                                     nack->multiple, NACKED)
                    : lq_carrier_confused(&publisher->carrier);
     case LQ_CARRIED_RETURN:
         return take_return(publisher, in);

@@ -277,7 +277,7 @@ static bool is_read_elsewhere(uint32_t method)
 {
     return method == AMQP_CONNECTION_START_METHOD ||
            method == AMQP_BASIC_DELIVER_METHOD ||
-           method == AMQP_BASIC_RETURN_METHOD ;
+           method == AMQP_BASIC_RETURN_METHOD;
 }
 
 /* Whether a text is not ASCII, and has no character that is UTF-8 either. */
@@ -337,7 +337,7 @@ static amqp_bytes_t *reason_in(const amqp_method_t *method)
 }
 
 int lq_amqp_decode(struct lq_link *link, amqp_bytes_t encoded,
-                          amqp_method_t *method)
+                   amqp_method_t *method)
 {
     amqp_bytes_t *reason = NULL;
     int result = 0;

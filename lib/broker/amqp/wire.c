@@ -182,7 +182,11 @@ bool lq_table_text(struct lq_bytes table, const char *key, struct lq_bytes *out)
     struct lq_field field;
 
     while (lq_fields_next(&fields, &field)) {
-        if (field.type == LQ_FIELD_LONG_STRING && lq_bytes_equal(field.name, lq_bytes_of(key))) { *out = lq_field_text(&field); return true; }
+        if (field.type == LQ_FIELD_LONG_STRING &&
+            lq_bytes_equal(field.name, lq_bytes_of(key))) {
+            *out = lq_field_text(&field);
+            return true;
+        }
     }
     return false;
 }
@@ -329,7 +333,7 @@ static uint64_t mix(uint64_t number, struct lq_bytes bytes)
 static uint64_t mix_headers(struct lq_bytes table)
 {
     struct lq_fields fields = {.rest = table, .named = true};
-struct lq_field field;
+    struct lq_field field;
     uint64_t sum = 0;
 
     while (lq_fields_next(&fields, &field)) {

@@ -275,9 +275,15 @@ static void only_a_content_header_may_exceed_frame_max(void **state)
     size_t size = 0;
 
     (void)state;
-    assert_int_equal(lq_frame_cut_any(bytes_of("\2\0\1\1\0\0\0", 7), LQ_FRAME_MIN, &frame, &size), LQ_CUT_MORE);
-    assert_int_equal(lq_frame_cut_any(bytes_of("\3\0\1\1\0\0\0", 7), LQ_FRAME_MIN, &frame, &size), LQ_CUT_BAD);
-    assert_int_equal(lq_frame_cut_any(bytes_of("\2\0\1\x40\0\0\0", 7), LQ_FRAME_MIN, &frame, &size), LQ_CUT_BAD);
+    assert_int_equal(lq_frame_cut_any(bytes_of("\2\0\1\1\0\0\0", 7),
+                                      LQ_FRAME_MIN, &frame, &size),
+                     LQ_CUT_MORE);
+    assert_int_equal(lq_frame_cut_any(bytes_of("\3\0\1\1\0\0\0", 7),
+                                      LQ_FRAME_MIN, &frame, &size),
+                     LQ_CUT_BAD);
+    assert_int_equal(lq_frame_cut_any(bytes_of("\2\0\1\x40\0\0\0", 7),
+                                      LQ_FRAME_MIN, &frame, &size),
+                     LQ_CUT_BAD);
 }
 
 static void finds_a_text_among_fields_of_every_type(void **state)

@@ -13,7 +13,7 @@ static struct lq_answer answer_to(const char *queue)
             .kind = LQ_DONE, .messages = 7, .consumers = 2};
     case 'b':
         return (struct lq_answer){
-            .kind = LQ_DENIED, .code = 404, .text = "NOT_FOUND"};
+            .kind = LQ_DENIED, .code = 404, .text = "NOT_FOUND - no queue 'b'"};
     case 'c':
         return (struct lq_answer){
             .kind = LQ_DENIED, .code = 403, .text = "ACCESS_REFUSED"};

@@ -1,0 +1,138 @@
+#!/bin/bash
+#
+# Odd messages, edited files and failing reads cost no message.
+
+. "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
+. "$here/dead.sh"
+. "$here/messages.sh"
+
+dead=orders.dlq.v2
+
+# policy NAME PATTERN DEFINITION
+policy() {
+    api PUT "policies/$vhost/$1" "{\"pattern\":\"$2\",\"priority\":9,\"definition\":$3}"
+}
+
+# show_cut: a read whose connection ends in the third message of 20 kB
+show_cut() {
+    url=${url/:$BROKER_PORT/:$peer_port} dlq show -m orders "$@"
+}
+
+begin classic
+messages put orders 1 0 130850
+messages dead-letter orders
+is "$(messages await $dead 1)" 1 'x-death takes a header over frame_max'
+dlq export orders
+is "$(jq '.message.properties.headers[] | select(.name == "trace").value | length' \
+    <<<"$out")" 130850 'the message is read whole'
+dlq discard --expect 1 --journal large.jsonl orders
+has "$err" 'headers too large to be published again' 'a discard warns of the way back'
+dlq restore --expect 1 large.jsonl
+exits 4 'which is refused before it begins'
+
+messages put $dead 3
+dlq export --output-file clean.jsonl orders
+messages take $dead 3 >/dev/null
+printf '\357\273\277\n%s' "$(sed 's/$/\r\n/' clean.jsonl)" >edited.jsonl
+dlq restore --expect 3 edited.jsonl
+is "$(messages take $dead 3)" '0 1 2' \
+    'a byte order mark, blank lines, CRLF and no final newline change nothing'
+messages put $dead 4
+dlq export --output-file edited.jsonl orders
+is "$(grep -c digest edited.jsonl)" 4 'an export adds to such a file'
+dlq discard --expect 4 --journal discard.jsonl orders
+printf %s "$(grep -v confirmed discard.jsonl)" >unended.jsonl
+dlq restore --dry-run --expect 4 unended.jsonl
+exits 3 'the last line of a journal counts without a newline'
+head -c -9 clean.jsonl >cut.jsonl
+dlq restore --dry-run --expect 2 cut.jsonl
+has "$err" 'cut.jsonl:3: warning: the line is incomplete' 'half a line is named'
+dlq restore --dry-run <(cat clean.jsonl)
+exits 2 'a pipe is refused'
+
+new_queue other classic
+api POST "bindings/$vhost/e/orders.dlx.v2/q/other" '{"routing_key":"other"}'
+jq -c 'del(.digest) | .message.properties.headers += [{name: ("CC", "BCC"),
+    type: "array", value: [{type: "longstr", value: "other"}]}]' clean.jsonl >cc.jsonl
+dlq restore --expect 3 cc.jsonl
+exits 0 'messages with CC and BCC are restored'
+is "$(messages await other 0)" 0 'to their own queue only'
+dlq export orders
+has "$out" x-lilyq-cc 'and keep CC under another name'
+
+api DELETE "bindings/$vhost/e/orders/q/orders/orders"
+api POST "bindings/$vhost/e/amq.fanout/q/other" '{}'
+policy alternate '^orders$' '{"alternate-exchange":"amq.fanout"}'
+dlq replay -m --expect 3 --allow-no-consumer orders
+exits 4 'a replay into an alternate exchange is refused'
+dlq replay --expect 3 --allow-no-consumer orders
+has "$err" "queue 'orders' has not grown" 'or, over AMQP alone, reported'
+
+new_queue $dead.lilyq-migrate classic
+messages put $dead.lilyq-migrate 2
+for command in 'show orders' 'discard -m -n orders' 'list -v' 'list -m --fail-above 1'; do
+    read -ra words <<<"$command"
+    dlq "${words[@]}"
+    has "$err" 'a migration is unfinished' "$command names an unfinished migration"
+done
+exits 3 'whose messages count'
+
+begin quorum
+policy limit '^orders' '{"delivery-limit":2}'
+messages put $dead 5 20000
+for _ in 1 2 3 4; do
+    dlq show -m --spend-delivery orders
+done
+is "$(messages take $dead 5)" '0 1 2 3 4' 'repeated reads never reach the delivery limit'
+
+messages put $dead 5 20000
+run_peer proxy.py "$BROKER_PORT" cut:server:50000
+show_cut --spend-delivery
+exits 1 'a read fails'
+has "$err" 'counts as a delivery for up to 5 messages' 'and says what that cost'
+if at_least 4.3; then
+    for _ in 1 2 3; do
+        messages await $dead 5 >/dev/null
+        show_cut
+    done
+    exits 4 'failing reads are refused before the limit'
+fi
+is "$(messages take $dead 5 | wc -w)" 5 'all messages are still there'
+
+# Leaves one message that the next requeue deletes.
+exhaust() {
+    if at_least 4.3; then
+        messages put orders 1
+        messages reject orders 3
+    else
+        messages put $dead 1
+        messages reject $dead 2
+    fi
+    messages await $dead 1 >/dev/null
+}
+
+exhaust
+dlq show -m --spend-delivery orders
+has "$err" "moved 1 message to the end of queue '$dead'" 'a message at the limit is copied'
+is "$(messages take $dead 1)" 0 'and survives'
+exhaust
+transfer drain $dead missing
+is "$(messages take $dead 1)" 0 'as it survives a failed drain'
+is "$(find . -name 'lilyq-rescue-*')" '' 'no file is left'
+
+exhaust
+allow "$BROKER_USER" '.*' '' '.*'
+dlq show -m --spend-delivery orders
+exits 1 'without permission to publish, the read fails'
+has "$err" 'the broker deleted 1 message' 'and says why'
+allow "$BROKER_USER" '.*' '.*' '.*'
+dlq restore --expect 1 --queue orders lilyq-rescue-*
+is "$(messages await $dead 1)" 1 'the message comes back from its file'
+
+if at_least 4.0; then
+    policy limit '^orders' '{"delivery-limit":-1,"consumer-timeout":300000}'
+    dlq replay -m --dry-run --rate 6/h --allow-no-consumer orders
+    has "$err" 'the consumer timeout is 5 minutes' 'a replay foresees the consumer timeout'
+fi
+
+done_testing
