@@ -17,7 +17,7 @@ $(TOML_SHIM): cli/toml_shim.cpp cli/toml_shim.h
 	@$(PKG_CONFIG) --exists tomlplusplus || { \
 		echo "toml++ is missing: run 'make deps', or 'make TOML=no'" >&2; exit 1; }
 	$(call say,CXX,$<)$(CXX) $(CPPFLAGS) -std=c++17 -fPIC -Wall -Wextra $(STRICT) \
-		$(shell $(PKG_CONFIG) --cflags tomlplusplus jansson 2>/dev/null) \
+		$(DEP_CFLAGS) $(shell $(PKG_CONFIG) --cflags tomlplusplus 2>/dev/null) \
 		$(CXXFLAGS) -c -o $@ $<
 
 # Builds again when the setting changes.

@@ -176,10 +176,10 @@ static void print_description(struct output *output, struct lq_arena *arena,
 {
     print_paragraphs(output, arena, command->about);
     if (option_applies(command, &option_input)) {
-        print_paragraphs(
-            output, arena,
-            "\nFILE is lilyq.ini in the working directory unless named; '-' is "
-            "standard input. Several files make one topology.");
+        print_paragraphs(output, arena,
+                         "\nFILE is lilyq.ini, or else lily.toml, unless "
+                         "named; '-' is standard input. Several files, or a "
+                         "directory, make one topology.");
     }
 }
 

@@ -4,7 +4,11 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
+#include <cfloat>
 #include <cmath>
+#include <cstdio>
+#include <cstdlib>
+#include <limits>
 #include <map>
 #include <memory>
 #include <string>
@@ -86,6 +90,28 @@ json_ptr to_json(const toml::node &node, const std::string &path,
     return scalar_to_json(node);
 }
 
+// The digits that keep every real exact. With 17, messages would quote 0.6 as
+// 0.59999999999999998.
+size_t digits_for(json_t *value)
+{
+    const double real = json_real_value(value);
+    char text[32];
+    size_t digits = DBL_DIG;
+
+    std::snprintf(text, sizeof(text), "%.*g", DBL_DIG, real);
+    if (std::strtod(text, nullptr) != real) {
+        return std::numeric_limits<double>::max_digits10;
+    }
+    for (size_t i = 0; i < json_array_size(value); ++i) {
+        digits = std::max(digits, digits_for(json_array_get(value, i)));
+    }
+    for (void *at = json_object_iter(value); at;
+         at = json_object_iter_next(value, at)) {
+        digits = std::max(digits, digits_for(json_object_iter_value(at)));
+    }
+    return digits;
+}
+
 // The other tables are the application's, and may have what JSON cannot hold.
 void report_values(const toml::table &root, const toml_callbacks &callbacks)
 {
@@ -105,8 +131,9 @@ void report_values(const toml::table &root, const toml_callbacks &callbacks)
                            0);
         }
     }
-    require_memory(
-        json_dump_callback(document.get(), write, &target, JSON_COMPACT) == 0);
+    require_memory(json_dump_callback(
+                       document.get(), write, &target,
+                       JSON_REAL_PRECISION(digits_for(document.get()))) == 0);
 }
 
 void find_strings(const toml::node &node, string_ends &ends)

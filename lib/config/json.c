@@ -1,6 +1,7 @@
-#include "config/json.h"
+#include "config/load.h"
 
 #include "base/text.h"
+#include "config/consumer.h"
 #include "config/value.h"
 #include "model/entry.h"
 #include "model/schema.h"
@@ -150,7 +151,9 @@ static void set(const struct entry_reader *reader, struct lq_entry *entry,
         strchr(name, '.') ? NULL : lq_keys_get(keys, name);
     const struct lq_value value = value_of(node, arena);
 
-    if (!key) {
+    if (!key && reader->diags->error_count >= LQ_SUGGESTIONS_MAX) {
+        lq_diags_count(reader->diags, 1);
+    } else if (!key) {
         report_unknown(reader, entry, keys, name);
     } else if ((key->required || !json_is_null(node)) &&
                !lq_fill_set(entry, key, &value, arena)) {
@@ -308,6 +311,37 @@ static const char *find_other_kind(json_t *document)
                : NULL;
 }
 
+/* Keeps the connection of rabbitmq.consumer, unchecked. */
+static void read_consumer(const struct entry_reader *reader,
+                          const json_t *table)
+{
+    struct lq_arena *const arena = reader->diags->arena;
+    struct lq_consumer *const consumer =
+        json_is_object(table) ? lq_array_push(&reader->config->consumers, arena)
+                              : NULL;
+
+    if (!consumer) {
+        return;
+    }
+    consumer->file = reader->file;
+    for (size_t i = 0; i < LQ_CONSUMER_KEY_COUNT; ++i) {
+        const char *const name = lq_consumer_keys[i].name;
+        const char *const dot = strchr(name, '.');
+        const json_t *const node =
+            dot ? lq_json_optional(json_object_get(table, "tls"), dot + 1)
+                : lq_json_optional(table, name);
+        struct lq_consumer_value *const kept = &consumer->values[i];
+
+        if (node) {
+            kept->value = value_of(node, arena);
+            kept->value.text =
+                lq_copy(arena, kept->value.text, kept->value.length);
+            kept->place.file = reader->file;
+            kept->place.path = lq_format(arena, "rabbitmq.consumer.%s", name);
+        }
+    }
+}
+
 /* Finds the queues in one of their two places, and reads them. */
 static void read_document(const struct entry_reader *reader, json_t *document)
 {
@@ -319,6 +353,8 @@ static void read_document(const struct entry_reader *reader, json_t *document)
     json_t *const nested = lq_json_optional(topology, "queues");
     const size_t errors = diags->error_count;
 
+    read_consumer(reader, json_object_get(json_object_get(document, "rabbitmq"),
+                                          "consumer"));
     if (topology) {
         check_topology(reader, topology);
     }
@@ -337,8 +373,8 @@ static void read_document(const struct entry_reader *reader, json_t *document)
     }
 }
 
-void lq_json_load_tree(struct lq_config *config, const char *file,
-                       json_t *document, struct lq_diags *diags)
+static void load_tree(struct lq_config *config, const char *file,
+                      json_t *document, struct lq_diags *diags)
 {
     struct entry_reader reader = {
         .config = config, .diags = diags, .file = file};
@@ -420,7 +456,7 @@ void lq_json_load(struct lq_config *config, const char *file, const char *text,
             json_object_set(document, "queues", list.items)) {
             lq_arena_note(diags->arena, LQ_NOMEM);
         }
-        lq_json_load_tree(config, file, document, diags);
+        load_tree(config, file, document, diags);
         (void)json_object_clear(document); /* frees it before the arena would */
     }
     json_decref(list.items);

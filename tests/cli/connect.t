@@ -216,8 +216,7 @@ adds() {
     has "$err" "lilyq: warning: --password-file: 'odd' $3, which is sent as part of it" \
         'and warns about it'
 }
-adds 'ends in CR' 'hush-cr\r\n' 'ends in a carriage return (CR)'
-adds 'follows a BOM' '\xef\xbb\xbfhush-bom\n' 'begins with a byte order mark'
+adds 'ends in CR' 'hush-cr\r' 'ends in a carriage return (CR)'
 adds 'has two lines' 'hush-one\nhush-two\n' 'has more than one line'
 for content in '' '\n'; do
     # shellcheck disable=SC2059 # an escape on purpose

@@ -139,7 +139,7 @@ usage 'says where an option of a command goes' \
 usage 'reports a missing value of a long option' \
     "'--password-file' needs a value: FILE" apply --password-file
 usage 'reports a missing value of a letter' \
-    "'--input' needs a value: ini or json" plan -i
+    "'--input' needs a value: ini, json or toml" plan -i
 usage 'rejects the value of a flag' \
     "'--quiet' takes no value" plan --quiet=yes
 usage 'rejects an unknown format' \
@@ -151,7 +151,7 @@ usage 'suggests a format' \
 usage 'apply has formats of its own' \
     "'--output' must be text or json, not 'tree'" apply -o tree
 usage 'rejects an unknown form of input' \
-    "'--input' must be ini or json, not 'toml'" plan -i toml
+    "'--input' must be ini, json or toml, not 'csv'" plan -i csv
 usage 'rejects an empty value' "'--url' must not be empty" apply --url ''
 usage 'a run that goes on has its letters' \
     "'--resume' and '--limit' cannot be used together" \
