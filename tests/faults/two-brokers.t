@@ -5,11 +5,12 @@
 # The first is a cluster, and the API of its other node must be accepted.
 
 cluster_size=2
+# shellcheck disable=SC2034 # node.sh reads it
 node_settings='cluster_name = twins'
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
 at_exit "node_stop '$tap_scratch/twin'"
-(node_settings='cluster_name = twins' node_start "$tap_scratch/twin") || bail_out 'the second broker did not start'
+(node_start "$tap_scratch/twin") || bail_out 'the second broker did not start'
 
 # Runs a command with the variables of the twin.
 on_twin() (

@@ -47,7 +47,7 @@ struct lq_management;
  * Gets ready, but does not connect yet; the timeout of the whole run starts
  * here. The settings must outlive it. LQ_OK, LQ_INVALID (settings), LQ_IO
  * (libcurl lacks a feature) or LQ_NOMEM; the caller closes what it opened.
- * If libcurl is older than 7.84, no other thread may use it meanwhile.
+ * If libcurl is older than 7.88, no other thread may use it meanwhile.
  */
 enum lq_status lq_management_open(const struct lq_management_settings *settings,
                                   struct lq_diags *diags,

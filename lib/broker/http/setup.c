@@ -129,11 +129,21 @@ struct text_option {
     const char *value; /* NULL: libcurl's default */
 };
 
+/*
+ * An older libcurl lets OpenSSL write to the socket itself, and must be allowed
+ * to ignore SIGPIPE meanwhile.
+ */
+static bool raises_sigpipe(void)
+{
+    return curl_version_info(CURLVERSION_NOW)->version_num <
+           CURL_VERSION_BITS(7, 88, 0);
+}
+
 static CURLcode set_numbers(const struct lq_management *management)
 {
     const struct lq_connection *const peer = &management->peer;
     const struct number_option options[] = {
-        {CURLOPT_NOSIGNAL, 1},
+        {CURLOPT_NOSIGNAL, !raises_sigpipe()},
         {CURLOPT_NOPROGRESS, 0}, /* calls watch() */
         {CURLOPT_FOLLOWLOCATION, 0},
         {CURLOPT_PATH_AS_IS, 1},
