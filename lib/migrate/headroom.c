@@ -4,7 +4,7 @@
 #include "transfer/depth.h"
 
 /* Without a delivery for this long, the queue has no more. */
-#define SILENCE_MILLIS 200
+#define SILENCE_MILLIS 1000
 
 static enum lq_status fill(const struct lq_headroom *headroom,
                            struct lq_consumer *consumer, unsigned prefetch)
@@ -64,6 +64,24 @@ enum lq_status lq_headroom_poll(const struct lq_headroom *headroom)
     return status;
 }
 
+/* A quorum queue would requeue deliveries in flight ahead of the others. */
+static enum lq_status cancel(const struct lq_session *session,
+                             struct lq_consumer *consumer)
+{
+    const uint64_t until = lq_now_millis() + SILENCE_MILLIS;
+    struct lq_delivery delivery = {.kind = LQ_DELIVERY};
+    struct lq_surplus surplus;
+    struct lq_answer answer;
+    enum lq_status status = LQ_OK;
+
+    while (status == LQ_OK && delivery.kind == LQ_DELIVERY) {
+        status = lq_consumer_next(consumer, until, &delivery);
+    }
+    lq_consumer_heartbeat(session->consumer);
+    return status == LQ_OK ? lq_consumer_stop(consumer, &surplus, &answer)
+                           : status;
+}
+
 /* From 4.3 on a nack counts as no delivery; before, only closing keeps order.
  */
 static enum lq_status requeue(const struct lq_session *session,
@@ -89,10 +107,7 @@ enum lq_status lq_headroom_release(struct lq_headroom *headroom)
 
     /* all stop first, or one would get what another requeues */
     for (size_t i = 0; i < headroom->count && status == LQ_OK; ++i) {
-        struct lq_surplus surplus;
-        struct lq_answer answer;
-
-        status = lq_consumer_stop(headroom->consumers[i], &surplus, &answer);
+        status = cancel(headroom->session, headroom->consumers[i]);
     }
     for (size_t i = 0; i < headroom->count; ++i) {
         if (status == LQ_OK) {

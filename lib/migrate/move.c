@@ -15,6 +15,9 @@
 #define MAX_STALLS 4
 #define GROWTH_BITS 4
 
+/* With more in flight, the consumers that make room would fall behind. */
+#define OVERFILL_WINDOW 32
+
 struct move {
     struct lq_execution *execution;
     const struct lq_step *step;
@@ -83,14 +86,16 @@ static enum lq_status attempt(struct move *move, struct lq_drain *drain)
     struct lq_session *const session = move->execution->session;
     enum lq_status status = LQ_OK;
 
-    *drain = (struct lq_drain){.session = session,
-                               .from = move->step->name,
-                               .to = move->step->to,
-                               .prepare = prepare,
-                               .tick = poll_headroom,
-                               .data = move,
-                               .may_fill = true,
-                               .is_fed = move->step->is_fed};
+    *drain = (struct lq_drain){
+        .session = session,
+        .from = move->step->name,
+        .to = move->step->to,
+        .prepare = prepare,
+        .tick = poll_headroom,
+        .data = move,
+        .may_fill = true,
+        .window = move->headroom.count > 0 ? OVERFILL_WINDOW : 0,
+        .is_fed = move->step->is_fed};
     /* a message that was nacked comes again, and is no duplicate of itself */
     if (move->deduplicates) {
         status = lq_seen_begin(&move->execution->seen, session->diags->arena);
@@ -119,10 +124,23 @@ static bool may_overfill(const struct move *move)
             !step->logical->entry->auto_delete);
 }
 
+/* How many messages would exceed the target's max-length, if that is known. */
+static uint64_t overflow(const struct move *move,
+                         const struct lq_queue_stats *source,
+                         const struct lq_queue_stats *target)
+{
+    const uint64_t limit = move->step->max_length;
+    const uint64_t total = source->ready + target->ready;
+
+    return limit > 0 && total > limit ? total - limit : 0;
+}
+
 static enum lq_status make_room(struct move *move, unsigned stalls)
 {
     struct lq_session *const session = move->execution->session;
     struct lq_queue_stats source;
+    struct lq_queue_stats target;
+    uint64_t needed = 0;
     enum lq_status status = LQ_OK;
 
     if (stalls > MAX_STALLS || !may_overfill(move)) {
@@ -132,18 +150,29 @@ static enum lq_status make_room(struct move *move, unsigned stalls)
                                  move->step->to);
     }
     status = lq_queue_stats_read(session, move->step->name, &source);
+    if (status == LQ_OK) {
+        status = lq_queue_stats_read(session, move->step->to, &target);
+    }
     if (status != LQ_OK) {
         return status;
     }
-    return lq_headroom_add(
-        &move->headroom, (move->target->excess + source.ready + LQ_DRAIN_WINDOW)
-                             << (stalls * GROWTH_BITS));
+    needed = overflow(move, &source, &target);
+    if (needed == 0) { /* the limit is in bytes, or a policy's */
+        needed = move->target->excess + source.ready;
+    }
+    /* publishers take spare room only once the target is bound */
+    needed += move->step->is_fed ? LQ_DRAIN_WINDOW : OVERFILL_WINDOW;
+    return lq_headroom_add(&move->headroom, needed << (stalls * GROWTH_BITS));
 }
 
 static enum lq_status move_all(struct move *move)
 {
-    struct lq_drain drain;
-    enum lq_status status = attempt(move, &drain);
+    struct lq_drain drain = {.end = LQ_DRAIN_FULL};
+    /* a nack that can be foreseen is avoided, since it may change the order */
+    const bool overflows =
+        may_overfill(move) &&
+        overflow(move, &move->source_before, &move->target_before) > 0;
+    enum lq_status status = overflows ? LQ_REFUSED : attempt(move, &drain);
     unsigned stalls = 0;
 
     while (status == LQ_REFUSED && drain.end == LQ_DRAIN_FULL) {

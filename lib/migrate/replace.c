@@ -58,12 +58,18 @@ static struct lq_step step_of(const struct lq_replaced *item,
                             .role = queue->role};
 }
 
+/* Whether a step declares the holder before messages move to it. */
+static bool is_declared(const struct lq_replaced *item, enum lq_holder holder)
+{
+    return !item->live[holder] || (holder == LQ_ORIGINAL && item->why);
+}
+
 static void declare_target(const struct group *group, struct lq_replaced *item)
 {
     const enum lq_holder to = other(group->from);
     struct lq_step step = step_of(item, to, LQ_STEP_DECLARE_QUEUE);
 
-    if (item->live[to] && !(to == LQ_ORIGINAL && item->why)) {
+    if (!is_declared(item, to)) {
         return;
     }
     step.queue = item->planned[to];
@@ -110,14 +116,28 @@ static void unbind_source(const struct group *group, struct lq_replaced *item)
     set_bound(group, item, group->from, false);
 }
 
+static struct lq_step move_of(const struct group *group,
+                              const struct lq_replaced *item)
+{
+    const enum lq_holder to = other(group->from);
+    struct lq_step step = step_of(item, group->from, LQ_STEP_MOVE);
+
+    step.to = step.partner;
+    step.max_length =
+        is_declared(item, to)
+            ? lq_limits_of_planned(item->planned[to], NULL, group->arena)
+                  .messages
+            : lq_limits_of_live(item->live[to], NULL, group->arena).messages;
+    return step;
+}
+
 static void move_backlog(const struct group *group, struct lq_replaced *item)
 {
     const enum lq_holder from = group->from;
     const enum lq_holder to = other(from);
     const struct lq_inbound *const routes = item->routes.items;
-    struct lq_step step = step_of(item, from, LQ_STEP_MOVE);
+    struct lq_step step = move_of(group, item);
 
-    step.to = step.partner;
     step.messages = item->messages[from];
     step.least_millis = step.messages / MAX_MOVE_RATE;
     step.reorders = item->reverted;
@@ -134,12 +154,11 @@ static void move_backlog(const struct group *group, struct lq_replaced *item)
 /* The backlog moves before the routes, so that nothing overtakes it. */
 static void move_and_switch(const struct group *group, struct lq_replaced *item)
 {
-    struct lq_step rest = step_of(item, group->from, LQ_STEP_MOVE);
+    struct lq_step rest = move_of(group, item);
 
     move_backlog(group, item);
     bind_target(group, item);
     unbind_source(group, item);
-    rest.to = rest.partner;
     rest.overlaps = true;
     lq_steps_add(group->steps, &rest, group->arena);
 }

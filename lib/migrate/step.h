@@ -55,7 +55,8 @@ struct lq_step {
     const char *partner;
     const struct lq_queue *replacement; /* of a deleted queue, or NULL */
     const struct lq_own_policy *policy; /* to be set, else NULL */
-    uint64_t delay_millis;              /* of a bucket that drains */
+    uint64_t max_length;   /* of the target of a move with a `partner` */
+    uint64_t delay_millis; /* of a bucket that drains */
 };
 
 /* In order. Neighbours of one kind may be done together. */

@@ -12,6 +12,7 @@
 #define IDLE_MILLIS 50     /* a wait for deliveries */
 #define CHECK_MILLIS 500   /* between two passive declares of the source */
 #define SETTLE_MILLIS 5000 /* for the source to apply the last settlements */
+#define IN_FLIGHT_MILLIS 1000 /* of silence: no delivery is on its way */
 #define FETCH_BYTES ((size_t)8 << 20) /* exceeded by one message at most */
 
 /* A delivery that the mover has been given. */
@@ -320,6 +321,30 @@ static enum lq_status await_settlement(struct lq_consumer *consumer,
     return status;
 }
 
+/*
+ * Receives what the source has sent already. A quorum queue would take it back
+ * at the cancel, and put it ahead of the older messages that are requeued next.
+ */
+static enum lq_status receive_in_flight(struct drain_round *round)
+{
+    struct lq_consumer *const consumer = round->session->consumer;
+    const uint64_t most =
+        round->mover.counts.acked + round->dropped + round->mover.pace.window;
+    struct lq_delivery delivery;
+    enum lq_status status = LQ_OK;
+
+    round->busy_at = lq_now_millis();
+    while (status == LQ_OK && lq_consumer_is_active(consumer) &&
+           round->received < most && source_silence(round) < IN_FLIGHT_MILLIS) {
+        status = lq_consumer_next(consumer, lq_now_millis() + IDLE_MILLIS,
+                                  &delivery);
+        if (status == LQ_OK && delivery.kind == LQ_DELIVERY) {
+            status = note_delivery(round, &delivery);
+        }
+    }
+    return status;
+}
+
 /* Cancels the consumer, and rescues what a requeue would delete. */
 static enum lq_status stop_consuming(struct drain_round *round,
                                      struct lq_surplus *surplus)
@@ -327,8 +352,11 @@ static enum lq_status stop_consuming(struct drain_round *round,
     struct lq_consumer *const consumer = round->session->consumer;
     struct lq_delivery delivery;
     struct lq_answer answer;
-    enum lq_status status = lq_consumer_cancel(consumer);
+    enum lq_status status = receive_in_flight(round);
 
+    if (status == LQ_OK) {
+        status = lq_consumer_cancel(consumer);
+    }
     round->busy_at = lq_now_millis();
     while (status == LQ_OK && lq_consumer_is_active(consumer) &&
            source_silence(round) < SETTLE_MILLIS) {
