@@ -17,6 +17,7 @@ DEB_PACKAGES := $(BUILD_PACKAGES) build-essential debhelper
 DEB_LINT_PACKAGES := $(DEB_PACKAGES) lintian
 FUZZ_PACKAGES := $(BUILD_PACKAGES) clang libclang-rt-dev
 BENCH_PACKAGES := $(BUILD_PACKAGES)
-BENCH_BROKER_PACKAGES := $(BENCH_PACKAGES) rabbitmq-server curl jq openssl python3
+BENCH_BROKER_PACKAGES := $(BENCH_PACKAGES) rabbitmq-server curl jq openssl python3 \
+	python3-pika
 COVERAGE_PACKAGES := $(TEST_PACKAGES) gcovr
 VALGRIND_PACKAGES := $(TEST_PACKAGES) valgrind

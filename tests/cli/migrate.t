@@ -28,6 +28,11 @@ refuses "give its URL with '--management-url'"
 refuses "give its URL with '--management-url'" --dry-run -o json
 refuses "'--drain-timeout' must be" --drain-timeout soon
 refuses "'--output' must be text or json, not 'tree'" -o tree
+refuses 'nobody can confirm without a terminal' --confirm
+refuses "needs '--policies'" --priority 1
+printf '[broker]\nconfirm = yes\n' | cat - lilyq.ini >confirm.ini
+refuses 'nobody can confirm without a terminal' confirm.ini
+refuses "give its URL with '--management-url'" --no-confirm confirm.ini
 
 run "$lilyq" migrate --url amqp://127.0.0.1:1 --management-url http://127.0.0.1:1
 exits 1 'a broker that cannot be reached is a failure'

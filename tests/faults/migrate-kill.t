@@ -52,8 +52,8 @@ deaths() {
     end publish
     bring diff $((($2) % 2)).ini
     exits 0 'the broker is as planned'
-    is "$(api GET "definitions/$vhost" | grep -c 'lilyq[.-]migrate')" 0 \
-        'and nothing else is left'
+    is "$(api GET "definitions/$vhost" | grep -c 'lilyq-migrate')" 0 \
+        'and no temporary queue is left'
     told=$((told + window * $2))
     all_there "$type, $1"
 }

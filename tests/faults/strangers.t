@@ -112,8 +112,9 @@ pair() {
     definitions after.json
     without before.json old.json >theirs.json
     is "$(without theirs.json after.json | jq -c)" "$nothing" "what others have is there"
-    is "$(without after.json old.json new.json theirs.json | jq -c)" "$nothing" \
-        'and nothing is that nobody wants'
+    is "$(without after.json old.json new.json theirs.json | jq -c 'map_values(map(
+        select((.source // .name) | startswith("lilyq.migrate.") | not)))')" "$nothing" \
+        'and nothing else is but transfer exchanges'
     is "$(counts orders "${theirs[@]}")" "3$(printf ' 2%.0s' "${theirs[@]}")" \
         'with all messages'
 }

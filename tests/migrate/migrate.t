@@ -94,6 +94,21 @@ exits 0 'there is nothing left to do'
 is "$err" "lilyq: nothing to migrate on 127.0.0.1:$BROKER_PORT vhost '$vhost'" \
     "and it says so, and counts nothing of another plan's as left behind"
 
+# confirm ANSWER: migrates at a terminal, where somebody types it
+confirm() {
+    local command
+    printf -v command '%q ' "$lilyq" migrate --confirm --url "$url" \
+        --management-url "http://127.0.0.1:$BROKER_API_PORT" asked.ini
+    run script -qec "$command" /dev/null <<<"$1"
+}
+
+queue asked >asked.ini
+confirm no
+exits 4 'at a terminal, the steps can be declined'
+confirm yes
+has "$out" "declare queue 'asked'" 'they are then still to do, and shown'
+in_sync asked.ini
+
 # rights that only the stand-ins need
 apply_to "$url" old.ini >/dev/null
 new_user mover '^orders' '^orders' '^orders'
