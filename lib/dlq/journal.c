@@ -76,7 +76,18 @@ static enum lq_status flush(struct lq_journal *journal)
 /* Adds a line, and takes the reference. */
 static enum lq_status add_line(struct lq_journal *journal, json_t *line)
 {
+    const size_t start = journal->fresh.length;
+
     lq_json_dump_line(&journal->fresh, line);
+    if (journal->fresh.length > start + LQ_LINE_MAX_BYTES) {
+        /* it could not be read again, so the message must not be deleted */
+        journal->fresh.length = start;
+        (void)lq_error(
+            journal->log.diags, NULL,
+            "cannot write '%s': a message needs a line of more than %zu MiB",
+            journal->log.shown, LQ_LINE_MAX_BYTES >> 20);
+        return LQ_IO;
+    }
     return journal->fresh.failed                ? LQ_NOMEM
            : journal->fresh.length > FRESH_MOST ? flush(journal)
                                                 : LQ_OK;

@@ -129,6 +129,7 @@ enum lq_status lq_log_lines_open(struct lq_log_lines *lines, const char *path,
 {
     *lines = (struct lq_log_lines){
         .file = fopen(path, "re"),
+        .limit = LQ_LINE_MAX_BYTES,
         .diags = diags,
     };
     const int reason = errno;
@@ -148,24 +149,62 @@ void lq_log_lines_close(struct lq_log_lines *lines)
     *lines = (struct lq_log_lines){.file = NULL};
 }
 
+/* Makes room for a longer line, up to the limit and a NUL. */
+static enum lq_status grow(struct lq_log_lines *lines)
+{
+    const struct lq_place place = {.file = lines->shown,
+                                   .line = (unsigned)lines->number + 1};
+    const size_t doubled = lines->room > 0 ? 2 * lines->room : BUFSIZ;
+    const size_t room = doubled < lines->limit ? doubled : lines->limit + 1;
+    char *text = NULL;
+
+    if (lines->room > lines->limit) {
+        return lq_error(lines->diags, &place, "line must be at most %zu MiB",
+                        lines->limit >> 20);
+    }
+    /* only at the start: a power failure can leave zeros later in a file */
+    if (lines->room > 0 && lines->number == 0 && lines->text[0] == '\0') {
+        return lq_error(lines->diags, &place,
+                        "file must be text, but begins with a NUL byte");
+    }
+    text = realloc(lines->text, room);
+    if (!text) {
+        return LQ_NOMEM;
+    }
+    lines->text = text;
+    lines->room = room;
+    return LQ_OK;
+}
+
+/* getline() has no limit, and fgets() cannot tell a NUL from the end. */
 enum lq_status lq_log_lines_next(struct lq_log_lines *lines, bool *more)
 {
-    ssize_t length = 0;
+    size_t length = 0;
+    int byte = 0;
 
-    errno = 0;
-    length = getline(&lines->text, &lines->room, lines->file);
-    *more = length > 0;
-    if (length <= 0) {
-        return ferror(lines->file) || errno == ENOMEM
-                   ? fail(lines->diags, "read", lines->shown)
-                   : LQ_OK;
+    *more = false;
+    for (;; lines->text[length++] = (char)byte) {
+        const enum lq_status status =
+            length < lines->room ? LQ_OK : grow(lines);
+
+        if (status != LQ_OK) {
+            return status;
+        }
+        byte = getc_unlocked(lines->file);
+        if (byte == EOF || byte == '\n') {
+            break;
+        }
     }
-    lines->length = (size_t)length;
-    lines->end += lines->length;
-    ++lines->number;
-    lines->whole = lines->text[length - 1] == '\n';
-    if (lines->whole) {
-        lines->text[--lines->length] = '\0';
+    if (ferror(lines->file)) {
+        return fail(lines->diags, "read", lines->shown);
+    }
+    *more = length > 0 || byte == '\n';
+    if (*more) {
+        lines->text[length] = '\0';
+        lines->length = length;
+        lines->whole = byte == '\n';
+        lines->end += length + lines->whole;
+        ++lines->number;
     }
     return LQ_OK;
 }

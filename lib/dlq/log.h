@@ -3,6 +3,7 @@
 #define LQ_DLQ_LOG_H
 
 #include "base/diag.h"
+#include "json/parse.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -44,6 +45,10 @@ enum lq_status lq_log_sync(const struct lq_log *log) LQ_CHECK;
 /* Reports errno: "cannot WHAT 'path': reason". LQ_IO or LQ_NOMEM. */
 enum lq_status lq_log_fail(const struct lq_log *log, const char *what);
 
+/* The longest line of a journal or an export, and of an audit. */
+#define LQ_LINE_MAX_BYTES LQ_JSON_MAX_BYTES
+#define LQ_AUDIT_LINE_MAX_BYTES ((size_t)16 * 1024 * 1024)
+
 /* A file of lines that is read from its beginning. */
 struct lq_log_lines {
     FILE *file;
@@ -52,6 +57,7 @@ struct lq_log_lines {
     char *text; /* the line, without its end, and a NUL */
     size_t length;
     size_t room;
+    size_t limit;    /* bytes of a line; may be lowered after opening */
     uint64_t number; /* from 1 */
     uint64_t end;    /* bytes from the beginning of the file to the next line */
     bool whole;      /* it has an end: it was written to the last byte */
@@ -63,7 +69,10 @@ enum lq_status lq_log_lines_open(struct lq_log_lines *lines, const char *path,
 
 void lq_log_lines_close(struct lq_log_lines *lines);
 
-/* Reads the next line; `*more` is false at the end. The same returns. */
+/*
+ * Reads the next line; `*more` is false at the end. The same returns, and
+ * LQ_INVALID with an error for a line over the limit.
+ */
 enum lq_status lq_log_lines_next(struct lq_log_lines *lines,
                                  bool *more) LQ_CHECK;
 

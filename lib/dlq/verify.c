@@ -8,6 +8,9 @@
 /* Lines that may be inserted in one place and be told from a change. */
 #define MEMORY ((size_t)1024)
 
+/* Reading stops after more flaws than this: the input may have no end. */
+#define FLAWS_MAX ((size_t)100000)
+
 #define DIGITS ((size_t)(LQ_SHA256_TEXT - 1))
 
 /* What ends the first line, and what ends the others but for the hash. */
@@ -150,7 +153,9 @@ static enum lq_status read_lines(struct audit_reading *reading)
     bool more = true;
     enum lq_status status = LQ_OK;
 
-    while (status == LQ_OK) {
+    reading->lines.limit = LQ_AUDIT_LINE_MAX_BYTES;
+    while (status == LQ_OK && verdict->flaws.count <= FLAWS_MAX &&
+           !reading->arena->failed) {
         status = lq_log_lines_next(&reading->lines, &more);
         if (status != LQ_OK || !more) {
             break;
@@ -197,6 +202,10 @@ enum lq_status lq_verify(const char *path, const char *known,
     if (status == LQ_OK && out->lines > 0 && !reading->is_audit) {
         return lq_error(diags, NULL, "'%s' is not an audit of lilyq",
                         out->shown);
+    }
+    if (status == LQ_OK && out->flaws.count > FLAWS_MAX) {
+        return lq_error(diags, NULL, "'%s' has more than %zu damaged lines",
+                        out->shown, FLAWS_MAX);
     }
     out->breaks = count_breaks(out);
     return status;

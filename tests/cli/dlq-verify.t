@@ -109,4 +109,14 @@ exits 2 'one file is enough'
 write 2 | "$lilyq" dlq verify - >piped 2>&1
 is "$?" 0 'an audit may come through a pipe'
 
+run "$lilyq" dlq verify /dev/zero
+exits 2 'endless zeros are refused'
+has "$err" '/dev/zero:1: file must be text' 'as binary'
+run "$lilyq" dlq verify <(write 2 && cat /dev/zero)
+exits 2 'an endless line is refused'
+has "$err" ':3: line must be at most 16 MiB' 'with its place and the limit'
+run "$lilyq" dlq verify <(write 2 && yes)
+exits 2 'endless damaged lines are refused'
+has "$err" 'has more than 100000 damaged lines' 'with the limit'
+
 done_testing
