@@ -1,3 +1,6 @@
+/* NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl*): for timegm() */
+#define _DEFAULT_SOURCE 1
+
 #include "base/clock.h"
 
 #include <stdio.h>
@@ -29,74 +32,26 @@ int64_t lq_unix_millis(void)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-#define DAY_SECONDS 86400
-#define ERA_YEARS 400
-#define ERA_DAYS 146097
-
-static bool is_leap(int64_t year)
-{
-    return year % 4 == 0 && (year % 100 != 0 || year % ERA_YEARS == 0);
-}
-
-static int days_in_month(int64_t year, int month)
-{
-    static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-
-    return days[month - 1] + (month == 2 && is_leap(year));
-}
-
-/* Days from 1970-01-01; years from 0 on. */
-static int64_t days_before_year(int64_t year)
-{
-    /* 0 is a leap year; 719528 days lie between it and 1970 */
-    const int64_t leaps =
-        year == 0 ? 0
-                  : (year - 1) / 4 - (year - 1) / 100 + (year - 1) / 400 + 1;
-
-    return year * 365 + leaps - 719528;
-}
-
-/* The day's year, and what is left of the day's number in it. */
-static int64_t year_of(int64_t day, int64_t *rest)
-{
-    int64_t year = (day + 719528) * ERA_YEARS / ERA_DAYS;
-
-    while (days_before_year(year) > day) {
-        --year;
-    }
-    while (days_before_year(year + 1) <= day) {
-        ++year;
-    }
-    *rest = day - days_before_year(year);
-    return year;
-}
+#define TM_YEAR_BASE 1900
 
 bool lq_time_text(int64_t unix_millis, char out[LQ_TIME_TEXT])
 {
-    const int64_t day_millis = (int64_t)DAY_SECONDS * 1000;
-    const int64_t least = days_before_year(0) * day_millis;
-    const int64_t end = days_before_year(10000) * day_millis;
-    int64_t rest = 0;
-    int64_t day = 0;
-    int64_t year = 0;
-    int month = 1;
+    const int millis = (int)((unix_millis % 1000 + 1000) % 1000);
+    const int64_t seconds = unix_millis / 1000 - (unix_millis % 1000 < 0);
+    const time_t moment = (time_t)seconds;
+    struct tm utc;
     int length = 0;
 
-    if (unix_millis < least || unix_millis >= end) {
+    if (moment != seconds || !gmtime_r(&moment, &utc) ||
+        utc.tm_year < -TM_YEAR_BASE || utc.tm_year > 9999 - TM_YEAR_BASE) {
         return false;
     }
-    day = (unix_millis - least) / day_millis + days_before_year(0);
-    rest = unix_millis - day * day_millis;
-    year = year_of(day, &day);
-    while (day >= days_in_month(year, month)) {
-        day -= days_in_month(year, month++);
-    }
     length = snprintf(out, LQ_TIME_TEXT, "%04d-%02d-%02dT%02d:%02d:%02d",
-                      (int)year, month, (int)day + 1, (int)(rest / 3600000),
-                      (int)(rest / 60000 % 60), (int)(rest / 1000 % 60));
-    if (rest % 1000 != 0) {
+                      utc.tm_year + TM_YEAR_BASE, utc.tm_mon + 1, utc.tm_mday,
+                      utc.tm_hour, utc.tm_min, utc.tm_sec);
+    if (millis != 0) {
         length += snprintf(out + length, LQ_TIME_TEXT - (size_t)length, ".%03d",
-                           (int)(rest % 1000));
+                           millis);
     }
     (void)snprintf(out + length, LQ_TIME_TEXT - (size_t)length, "Z");
     return true;
@@ -124,22 +79,20 @@ static bool take_mark(const char **text, char mark)
     return there;
 }
 
-static bool take_date(const char **text, int64_t *day)
+/* Reads a date as the seconds from 1970 to its midnight in UTC. */
+static bool take_date(const char **text, int64_t *midnight)
 {
     const int year = take_number(text, 4);
     const bool first = year >= 0 && take_mark(text, '-');
     const int month = first ? take_number(text, 2) : -1;
     const bool second = month >= 1 && month <= 12 && take_mark(text, '-');
     const int number = second ? take_number(text, 2) : -1;
+    struct tm date = {
+        .tm_year = year - TM_YEAR_BASE, .tm_mon = month - 1, .tm_mday = number};
 
-    if (number < 1 || number > days_in_month(year, month)) {
-        return false;
-    }
-    *day = days_before_year(year) + number - 1;
-    for (int i = 1; i < month; ++i) {
-        *day += days_in_month(year, i);
-    }
-    return true;
+    *midnight = number < 1 ? -1 : timegm(&date);
+    /* timegm() moves a day that the month lacks into a later month */
+    return *midnight != -1 && date.tm_mon == month - 1;
 }
 
 /* "hh:mm" in minutes, or -1. */
@@ -209,10 +162,10 @@ static bool take_clock(const char **text, int64_t *millis)
 
 bool lq_time_parse(const char *text, int64_t *unix_millis)
 {
-    int64_t day = 0;
+    int64_t midnight = 0;
     int64_t millis = 0;
 
-    if (!take_date(&text, &day)) {
+    if (!take_date(&text, &midnight)) {
         return false;
     }
     if (*text) {
@@ -224,6 +177,6 @@ bool lq_time_parse(const char *text, int64_t *unix_millis)
             return false;
         }
     }
-    *unix_millis = day * DAY_SECONDS * 1000 + millis;
+    *unix_millis = midnight * 1000 + millis;
     return !*text;
 }
