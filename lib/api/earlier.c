@@ -5,17 +5,18 @@
 #include "base/text.h"
 #include "config/directory.h"
 #include "plan/plan.h"
-#include "render/saved.h"
-#include "json/read.h"
+#include "plan/saved.h"
+#include "render/plan.h"
+#include "json/parse.h"
 
 #include <string.h>
 #include <sys/stat.h>
 
 /* Whether it has all the parts of what a broker exports. */
-static bool is_exported(const struct lq_node *root)
+static bool is_exported(json_t *root)
 {
-    return lq_node_member(root, "exchanges") &&
-           lq_node_member(root, "queues") && lq_node_member(root, "bindings");
+    return json_object_get(root, "exchanges") &&
+           json_object_get(root, "queues") && json_object_get(root, "bindings");
 }
 
 /*
@@ -30,19 +31,21 @@ static enum lq_status read_saved(const struct lq_document *document,
     const struct lq_json_source source = {file, document->text,
                                           document->length};
     struct lq_diags unheard;
-    const struct lq_node *root = NULL;
+    json_t *root = NULL;
     enum lq_status status = LQ_OK;
 
     *known = false;
     lq_diags_init(&unheard, diags->arena);
-    status = lq_json_read(&source, NULL, &unheard, &root);
+    status = lq_json_parse(&source, LQ_JSON_EXACT, &unheard, &root);
     if (status != LQ_OK) {
         return status;
     }
     if (lq_plan_is_saved(root)) {
+        const struct lq_saved_plan saved = {root, file, lq_plan_json_render};
+
         *known = true;
         lq_diags_init(&unheard, diags->arena);
-        return lq_plan_read(root, file, diags, &unheard, out);
+        return lq_plan_read(&saved, diags, &unheard, out);
     }
     if (is_exported(root)) {
         const struct lq_place place = {.file = file};
@@ -145,7 +148,7 @@ bool lilyq_is_saved_plan(struct lilyq *run, const char *path)
     struct lq_diags unheard;
     struct lq_file_text text;
     struct lq_json_source source = {.file = path};
-    const struct lq_node *root = NULL;
+    json_t *root = NULL;
     struct stat about;
 
     lq_diags_init(&unheard, &run->arena);
@@ -157,6 +160,6 @@ bool lilyq_is_saved_plan(struct lilyq *run, const char *path)
     }
     source.text = text.bytes;
     source.length = text.length;
-    return lq_json_read(&source, NULL, &unheard, &root) == LQ_OK &&
+    return lq_json_parse(&source, LQ_JSON_EXACT, &unheard, &root) == LQ_OK &&
            lq_plan_is_saved(root);
 }

@@ -2,18 +2,32 @@
 
 #include "json/write.h"
 
-void lq_json_argument(struct lq_json *json, const struct lq_argument *argument)
+static json_t *pack_value(const struct lq_argument *argument)
 {
     switch (argument->type) {
     case LQ_LONGSTR:
-        lq_json_text(json, argument->key, argument->text);
-        break;
+        return lq_json_string(argument->text);
+    case LQ_BOOL:
+        return json_boolean(argument->number != 0);
     case LQ_INT64:
     case LQ_INT32:
-        lq_json_integer(json, argument->key, argument->number);
-        break;
-    case LQ_BOOL:
-        lq_json_bool(json, argument->key, argument->number != 0);
         break;
     }
+    return json_integer(argument->number);
+}
+
+json_t *lq_arguments_json(const struct lq_argument *arguments, size_t count)
+{
+    json_t *object = json_object();
+
+    for (size_t i = 0; i < count; ++i) {
+        object =
+            lq_json_with(object, arguments[i].key, pack_value(&arguments[i]));
+    }
+    return object;
+}
+
+void lq_json_argument(struct lq_json *json, const struct lq_argument *argument)
+{
+    lq_json_value(json, argument->key, pack_value(argument));
 }

@@ -118,7 +118,12 @@ static inline enum lq_ownership lq_owner(const struct lq_logical *logical)
     return logical->entry->topology_ownership;
 }
 
+struct json_t;
 struct lq_json;
+
+/* Returns arguments as a new JSON object; NULL when out of memory. */
+struct json_t *lq_arguments_json(const struct lq_argument *arguments,
+                                 size_t count);
 
 /* An x-argument, or a key of a policy, as a member. */
 void lq_json_argument(struct lq_json *json, const struct lq_argument *argument);

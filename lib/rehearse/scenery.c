@@ -3,6 +3,7 @@
 #include "base/buffer.h"
 #include "base/text.h"
 #include "model/names.h"
+#include "json/parse.h"
 #include "json/write.h"
 
 #include <inttypes.h>
@@ -295,44 +296,34 @@ static enum lq_status find_reach(struct reach *reach)
 }
 
 /* The value of an argument, with times scaled. */
-static void write_value(const struct lq_scenery *scenery,
-                        const struct lq_live_argument *argument,
-                        struct lq_buffer *buffer)
+static json_t *pack_value(const struct lq_scenery *scenery,
+                          const struct lq_live_argument *argument)
 {
     const bool is_time = lq_str_equal(argument->key, "message-ttl") ||
                          lq_str_equal(argument->key, "expires");
-    char number[24];
 
     if (argument->type == LQ_LIVE_STRING) {
-        lq_json_quote(buffer, argument->text);
-    } else if (is_time && argument->type == LQ_LIVE_INTEGER &&
-               argument->number > 0) {
-        (void)snprintf(
-            number, sizeof(number), "%" PRIu64,
-            lq_scenery_millis(scenery->scale, (uint64_t)argument->number));
-        lq_buffer_add(buffer, number);
-    } else {
-        lq_buffer_add(buffer, argument->text);
+        return lq_json_string(argument->text);
     }
+    if (is_time && argument->type == LQ_LIVE_INTEGER && argument->number > 0) {
+        return lq_json_unsigned(
+            lq_scenery_millis(scenery->scale, (uint64_t)argument->number));
+    }
+    return json_incref(lq_json_try(argument->text, strlen(argument->text),
+                                   LQ_JSON_EXACT, scenery->live->arena));
 }
 
-/* Names of arguments may have any characters. */
 static void write_arguments(struct lq_json *json, const char *key,
                             const struct lq_scenery *scenery,
                             const struct lq_live_arguments *arguments)
 {
-    struct lq_buffer buffer;
+    json_t *object = json_object();
 
-    lq_buffer_init(&buffer, scenery->live->arena);
-    lq_buffer_add(&buffer, "{");
     for (size_t i = 0; i < arguments->count; ++i) {
-        lq_buffer_add(&buffer, i ? "," : "");
-        lq_json_quote(&buffer, arguments->items[i].key);
-        lq_buffer_add(&buffer, ":");
-        write_value(scenery, &arguments->items[i], &buffer);
+        object = lq_json_with(object, arguments->items[i].key,
+                              pack_value(scenery, &arguments->items[i]));
     }
-    lq_buffer_add(&buffer, "}");
-    lq_json_raw(json, key, lq_buffer_text(&buffer));
+    lq_json_value(json, key, object);
 }
 
 static void write_exchanges(struct lq_json *json, const struct reach *reach)
@@ -405,7 +396,7 @@ static void write_policy(struct lq_json *json, const struct lq_scenery *scenery,
     if (policy->scope != LQ_LIVE_OTHERS) {
         lq_json_text(json, "apply-to", lq_live_scope_words[policy->scope]);
     }
-    lq_json_raw(json, "priority", priority);
+    lq_json_number(json, "priority", priority);
     write_arguments(json, "definition", scenery, &policy->definition);
 }
 

@@ -5,6 +5,7 @@
 #include "broker/url.h"
 #include "live/source.h"
 #include "model/names.h"
+#include "json/dump.h"
 
 #include <inttypes.h>
 #include <unistd.h>
@@ -108,16 +109,19 @@ static enum lq_status allow(struct lq_scratch *scratch)
     return send(scratch,
                 lq_format(arena, "permissions/%s/%s", scratch->path,
                           lq_url_encode(arena, scratch->user)),
-                "{\"configure\":\".*\",\"write\":\".*\",\"read\":\".*\"}",
+                lq_json_print(json_pack("{s:s, s:s, s:s}", "configure", ".*",
+                                        "write", ".*", "read", ".*"),
+                              JSON_COMPACT, arena),
                 lq_management_put);
 }
 
 static enum lq_status make(struct lq_scratch *scratch)
 {
-    static const char about[] =
-        "{\"description\":\"made by 'lilyq rehearse', which deletes it at its "
-        "end\"}";
     struct lq_arena *const arena = scratch->diags->arena;
+    const char *const about = lq_json_print(
+        json_pack("{s:s}", "description",
+                  "made by 'lilyq rehearse', which deletes it at its end"),
+        JSON_COMPACT, arena);
     const char *const path = lq_format(arena, "vhosts/%s", scratch->path);
     enum lq_status status = check_free(scratch);
 

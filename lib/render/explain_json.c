@@ -126,7 +126,7 @@ static void write_decimal(struct lq_json *json, const char *key, double number,
     if (isinf(number)) {
         lq_json_null(json, key);
     } else {
-        lq_json_raw(json, key, lq_decimal_of(number, decimals).text);
+        lq_json_number(json, key, lq_decimal_of(number, decimals).text);
     }
 }
 

@@ -257,44 +257,22 @@ static void write_terms(struct lq_writer *writer, const char *margin)
     }
 }
 
-/* A text as JSON, within a single-quoted word. */
-static void write_text(struct lq_writer *writer, const char *text)
-{
-    struct lq_arena arena;
-    struct lq_buffer buffer;
-
-    lq_arena_init(&arena);
-    lq_buffer_init(&buffer, &arena);
-    lq_json_quote(&buffer, text);
-    if (arena.failed) {
-        lq_writer_fail(writer, LQ_NOMEM);
-    }
-    lq_shell_inner(writer, lq_buffer_text(&buffer));
-    lq_arena_free(&arena);
-}
-
-static void shell_value(struct lq_writer *writer, const struct lq_argument *key)
-{
-    char digits[24];
-
-    if (key->type == LQ_LONGSTR) {
-        write_text(writer, key->text);
-        return;
-    }
-    (void)snprintf(digits, sizeof(digits), "%" PRId64, key->number);
-    lq_write_text(writer, digits);
-}
-
+/* Writes the definition as JSON, in a single-quoted word. */
 static void write_definition(struct lq_writer *writer,
                              const struct lq_own_policy *policy)
 {
-    lq_write_text(writer, "'{");
-    for (size_t i = 0; i < policy->key_count; ++i) {
-        lq_write_texts(writer, i > 0 ? ", \"" : "\"", policy->keys[i].key,
-                       "\": ", NULL);
-        shell_value(writer, &policy->keys[i]);
+    json_t *const definition =
+        lq_arguments_json(policy->keys, policy->key_count);
+    struct lq_arena arena;
+
+    lq_arena_init(&arena);
+    lq_write_text(writer, "'");
+    lq_shell_inner(writer, lq_json_print(definition, 0, &arena));
+    lq_write_text(writer, "'\n");
+    if (arena.failed) {
+        lq_writer_fail(writer, LQ_NOMEM);
     }
-    lq_write_text(writer, "}'\n");
+    lq_arena_free(&arena);
 }
 
 static void shell_policy(struct lq_writer *writer,

@@ -136,7 +136,8 @@ enum lq_status lq_rehearsal_json_render(const struct lq_rehearsal *about,
     lq_json_text(&json, "broker", about->broker);
     lq_json_text_or_null(&json, "broker_version", about->version);
     lq_json_text(&json, "policies_from", about->scenery.live->source);
-    lq_json_raw(&json, "scale", lq_format(arena, "%g", about->scenery.scale));
+    lq_json_number(&json, "scale",
+                   lq_format(arena, "%g", about->scenery.scale));
     lq_json_count(&json, "millis", about->millis);
     lq_json_count(&json, "failed", about->failed);
     lq_json_lines_begin(&json, "cases");

@@ -4,7 +4,6 @@
 #include "base/text.h"
 #include "render/tool.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 static const struct lq_label_rule labels = {
@@ -119,39 +118,13 @@ static void write_exchange(void *to, const struct lq_exchange *exchange)
     end_resource(configuration);
 }
 
-static void add_value(struct lq_buffer *buffer,
-                      const struct lq_argument *argument)
-{
-    switch (argument->type) {
-    case LQ_LONGSTR:
-        lq_json_quote(buffer, argument->text);
-        break;
-    case LQ_INT64:
-    case LQ_INT32:
-        lq_buffer_add(buffer,
-                      lq_format(buffer->arena, "%" PRId64, argument->number));
-        break;
-    case LQ_BOOL:
-        lq_buffer_add(buffer, argument->number ? "true" : "false");
-        break;
-    }
-}
-
 /* The arguments as a text: the provider's own map would make texts of all. */
 static const char *arguments_of(struct lq_arena *arena,
                                 const struct lq_queue *queue)
 {
-    struct lq_buffer buffer;
-
-    lq_buffer_init(&buffer, arena);
-    for (size_t i = 0; i < queue->argument_count; ++i) {
-        lq_buffer_add(&buffer, i == 0 ? "{" : ",");
-        lq_json_quote(&buffer, queue->arguments[i].key);
-        lq_buffer_add(&buffer, ":");
-        add_value(&buffer, &queue->arguments[i]);
-    }
-    lq_buffer_add(&buffer, "}");
-    return lq_buffer_text(&buffer);
+    return lq_json_print(
+        lq_arguments_json(queue->arguments, queue->argument_count),
+        JSON_COMPACT, arena);
 }
 
 /*

@@ -1,9 +1,9 @@
 #include "base/buffer.h"
 #include "compare/compare.h"
 #include "document.h"
+#include "plan/saved.h"
 #include "render/plan.h"
-#include "render/saved.h"
-#include "json/read.h"
+#include "json/parse.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -41,12 +41,15 @@ static const struct lq_topology *read_text(const char *text, size_t length,
 {
     const struct lq_json_source source = {"fuzz", text, length};
     const struct lq_topology *plan = NULL;
-    const struct lq_node *document = NULL;
-    enum lq_status status = lq_json_read(&source, NULL, diags, &document);
+    json_t *document = NULL;
+    enum lq_status status =
+        lq_json_parse(&source, LQ_JSON_EXACT, diags, &document);
 
     lq_diags_init(warnings, diags->arena);
     if (status == LQ_OK) {
-        status = lq_plan_read(document, "fuzz", diags, warnings, &plan);
+        status = lq_plan_read(
+            &(struct lq_saved_plan){document, "fuzz", lq_plan_json_render},
+            diags, warnings, &plan);
     }
     require((status == LQ_OK) == (diags->error_count == 0));
     require((status == LQ_OK) == (plan != NULL));

@@ -5,10 +5,10 @@
 #include "config/load.h"
 #include "ini_text.h"
 #include "plan/plan.h"
+#include "plan/saved.h"
 #include "render/plan.h"
-#include "render/saved.h"
 #include "vectors.h"
-#include "json/read.h"
+#include "json/parse.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -54,12 +54,15 @@ read_again(const char *text, struct lq_diags *diags, struct lq_diags *warnings)
 {
     const struct lq_json_source source = {"saved", text, strlen(text)};
     const struct lq_topology *plan = NULL;
-    const struct lq_node *document = NULL;
+    json_t *document = NULL;
 
-    assert_int_equal(lq_json_read(&source, NULL, diags, &document), LQ_OK);
+    assert_int_equal(lq_json_parse(&source, LQ_JSON_EXACT, diags, &document),
+                     LQ_OK);
     assert_true(lq_plan_is_saved(document));
     lq_diags_init(warnings, diags->arena);
-    assert_int_equal(lq_plan_read(document, "saved", diags, warnings, &plan),
+    assert_int_equal(lq_plan_read(&(struct lq_saved_plan){document, "saved",
+                                                          lq_plan_json_render},
+                                  diags, warnings, &plan),
                      LQ_OK);
     return plan;
 }

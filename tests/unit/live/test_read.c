@@ -461,7 +461,7 @@ static void refuses_documents_that_are_no_definitions(void **state)
         {"{\"exchanges\":[7]}", "doc: exchanges[0]: must be an object, not 7"},
         {"{\"queues\":[],\"rabbit_version\":3}",
          "doc: rabbit_version: must be a string, not 3"},
-        {"<html>", "doc:1:1: invalid token near '<'"},
+        {"<html>", "doc:1:1: invalid token near '<html>'"},
         {"{\"parameters\":[{\"component\":\"operator_policy\",\"name\":\"o\"}]"
          "}",
          "doc: parameters[0]: must have 'value'"},

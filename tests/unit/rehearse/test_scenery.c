@@ -105,9 +105,9 @@ static void policies_come_along_with_their_times_scaled(void **state)
               "\"overflow\":\"drop-head\"}}]}");
 
     assert_has(scenery.before, "\"priority\": 3", true);
-    assert_has(scenery.before, "\"message-ttl\":2000", true);
-    assert_has(scenery.before, "\"max-length\":7", true);
-    assert_has(scenery.before, "\"overflow\":\"drop-head\"", true);
+    assert_has(scenery.before, "\"message-ttl\": 2000", true);
+    assert_has(scenery.before, "\"max-length\": 7", true);
+    assert_has(scenery.before, "\"overflow\": \"drop-head\"", true);
 }
 
 static void only_bindings_that_the_plan_can_take_come_along(void **state)
@@ -140,7 +140,7 @@ static void only_bindings_that_the_plan_can_take_come_along(void **state)
     assert_has(scenery.after, "\"destination\": \"audit\"", true);
     assert_has(scenery.after, "\"destination\": \"q\"", false);
     assert_has(scenery.after, "usual", false);
-    assert_has(scenery.before, "\"alternate-exchange\":\"lost\"", true);
+    assert_has(scenery.before, "\"alternate-exchange\": \"lost\"", true);
     assert_int_equal(scenery.set.exchanges[0].ownership, LQ_EXTERNAL);
 }
 

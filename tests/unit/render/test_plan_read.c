@@ -1,5 +1,5 @@
-#include "render/saved.h"
-#include "json/read.h"
+#include "plan/saved.h"
+#include "json/parse.h"
 
 #include "../limit.h"
 #include "fixture.h"
@@ -11,15 +11,16 @@ static enum lq_status read_text(struct fixture *fixture, const char *text,
                                 const struct lq_topology **out)
 {
     const struct lq_json_source source = {"old.json", text, strlen(text)};
-    const struct lq_node *document = NULL;
+    json_t *document = NULL;
     enum lq_status status =
-        lq_json_read(&source, NULL, &fixture->diags, &document);
+        lq_json_parse(&source, LQ_JSON_EXACT, &fixture->diags, &document);
 
     lq_diags_init(warnings, &fixture->arena);
     if (status == LQ_OK) {
         assert_true(lq_plan_is_saved(document));
-        status =
-            lq_plan_read(document, "old.json", &fixture->diags, warnings, out);
+        status = lq_plan_read(
+            &(struct lq_saved_plan){document, "old.json", lq_plan_json_render},
+            &fixture->diags, warnings, out);
     }
     return status;
 }
@@ -238,10 +239,11 @@ static void distinguishes_a_plan_from_other_documents(void **state)
 
     for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); ++i) {
         const struct lq_json_source source = {"a", texts[i], strlen(texts[i])};
-        const struct lq_node *document = NULL;
+        json_t *document = NULL;
 
         assert_int_equal(
-            lq_json_read(&source, NULL, &fixture->diags, &document), LQ_OK);
+            lq_json_parse(&source, LQ_JSON_EXACT, &fixture->diags, &document),
+            LQ_OK);
         assert_false(lq_plan_is_saved(document));
     }
 }

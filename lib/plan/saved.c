@@ -1,0 +1,560 @@
+#include "plan/saved.h"
+
+#include "base/map.h"
+#include "base/text.h"
+#include "model/names.h"
+
+#include <string.h>
+
+/* A plan while it is read. */
+struct plan_reader {
+    struct lq_json_check check;
+    struct lq_topology *plan;
+    struct lq_map logicals; /* all three by name */
+    struct lq_map exchanges;
+    struct lq_map queues;
+    struct lq_diags *warnings;
+};
+
+/* What a list has: elements of one kind, each read into a zeroed item. */
+struct element {
+    json_type type; /* JSON_OBJECT or JSON_ARRAY */
+    size_t size;    /* of an item */
+    void (*read)(struct plan_reader *reader, const json_t *node, void *item);
+};
+
+/* Fails with "must be WANTED" at an element of a list. */
+static void fail_element(struct lq_json_check *check, const json_t *list,
+                         size_t index, const char *wanted)
+{
+    lq_check_expect(check, false, list,
+                    lq_format(check->diags->arena, "%zu", index), wanted);
+}
+
+/* Reads a required list into a new array of `*count` items. */
+static void *read_list(struct plan_reader *reader, const json_t *object,
+                       const char *key, const struct element *element,
+                       size_t *count)
+{
+    struct lq_json_check *const check = &reader->check;
+    const json_t *const list = lq_check_typed(check, object, key, JSON_ARRAY);
+    char *const items = lq_alloc_array(check->diags->arena,
+                                       json_array_size(list), element->size);
+
+    *count = json_array_size(list);
+    for (size_t i = 0; i < *count && lq_check_ok(check); ++i) {
+        const json_t *const value = json_array_get(list, i);
+
+        if (json_typeof(value) == element->type) {
+            element->read(reader, value, items + i * element->size);
+        } else {
+            fail_element(check, list, i,
+                         element->type == JSON_ARRAY ? "an array"
+                                                     : "an object");
+        }
+    }
+    return items;
+}
+
+/* A name or a routing key. */
+static const char *take_name(struct lq_json_check *check, const json_t *object,
+                             const char *key)
+{
+    const char *const text = lq_check_text(check, object, key);
+    const enum lq_identity fault =
+        text ? lq_identity_check(text, strlen(text)) : LQ_IDENTITY_OK;
+
+    if (fault != LQ_IDENTITY_OK) {
+        lq_check_fail(
+            check, object, key,
+            lq_format(check->diags->arena, "must %s", lq_identity_rule(fault)));
+        return NULL;
+    }
+    return text;
+}
+
+/* The same for a member that may be null. */
+static const char *take_nullable(struct lq_json_check *check,
+                                 const json_t *object, const char *key)
+{
+    const json_t *const value = json_object_get(object, key);
+
+    return json_is_null(value) ? NULL : take_name(check, object, key);
+}
+
+static bool take_flag(struct lq_json_check *check, const json_t *object,
+                      const char *key)
+{
+    const json_t *const value = json_object_get(object, key);
+
+    lq_check_expect(check, json_is_boolean(value), object, key,
+                    "true or false");
+    return json_is_true(value);
+}
+
+static const char a_count[] = "an integer of 0 or more";
+
+static uint64_t take_count(struct lq_json_check *check, const json_t *object,
+                           const char *key)
+{
+    uint64_t count = 0;
+
+    lq_check_expect(check,
+                    lq_json_as_count(json_object_get(object, key), &count),
+                    object, key, a_count);
+    return count;
+}
+
+/* One of two words: whether it is the second one. */
+static bool take_word(struct lq_json_check *check, const json_t *object,
+                      const char *key, const char *const words[2])
+{
+    const char *const text = lq_json_get_text(object, key, "");
+    const bool second = lq_str_equal(text, words[1]);
+
+    if (!second && !lq_str_equal(text, words[0])) {
+        lq_check_expect(
+            check, false, object, key,
+            lq_format(check->diags->arena, "'%s' or '%s'", words[0], words[1]));
+    }
+    return second;
+}
+
+/* Whether a key may be that of an argument, and needs no escapes. */
+static bool is_argument_key(const char *key)
+{
+    static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-";
+
+    return strncmp(key, "x-", 2) == 0 && strspn(key, letters) == strlen(key);
+}
+
+/* Whether an argument that plans have is of its type; others may have any. */
+static bool is_of_its_type(const struct lq_argument *argument)
+{
+    static const struct {
+        const char *key;
+        enum lq_argument_type type;
+    } known[] = {
+        {"x-queue-type", LQ_LONGSTR},
+        {"x-max-length", LQ_INT64},
+        {"x-max-length-bytes", LQ_INT64},
+        {"x-overflow", LQ_LONGSTR},
+        {"x-dead-letter-exchange", LQ_LONGSTR},
+        {"x-dead-letter-routing-key", LQ_LONGSTR},
+        {"x-message-ttl", LQ_INT64},
+        {"x-single-active-consumer", LQ_BOOL},
+        {"x-max-priority", LQ_INT32},
+    };
+
+    for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); ++i) {
+        if (lq_str_equal(known[i].key, argument->key)) {
+            return known[i].type == argument->type;
+        }
+    }
+    return true;
+}
+
+static void read_argument(struct lq_json_check *check, const json_t *table,
+                          const char *key, struct lq_argument *out)
+{
+    const json_t *const node = json_object_get(table, key);
+    bool good = is_argument_key(key);
+
+    *out = (struct lq_argument){.key = key};
+    if (lq_json_as_text(node)) {
+        out->type = LQ_LONGSTR;
+        out->text = lq_json_as_text(node);
+        good = good && lq_utf8_valid(lq_json_as_text(node),
+                                     strlen(lq_json_as_text(node)));
+    } else if (json_is_boolean(node)) {
+        out->type = LQ_BOOL;
+        out->number = json_is_true(node);
+    } else {
+        out->type = lq_str_equal(key, "x-max-priority") ? LQ_INT32 : LQ_INT64;
+        out->number = json_integer_value(node);
+        good = good && json_is_integer(node);
+    }
+    lq_check_expect(check, good && is_of_its_type(out), table, key,
+                    "an x-argument of the type that plans have");
+}
+
+/* In the order of the document. */
+static void read_arguments(struct lq_json_check *check, const json_t *object,
+                           struct lq_queue *out)
+{
+    json_t *const table =
+        lq_check_typed(check, object, "arguments", JSON_OBJECT);
+    const size_t count = json_object_size(table);
+    struct lq_argument *const items =
+        lq_alloc_array(check->diags->arena, count, sizeof(*items));
+
+    out->arguments = items;
+    for (void *at = json_object_iter(table); at && lq_check_ok(check);
+         at = json_object_iter_next(table, at)) {
+        read_argument(check, table, json_object_iter_key(at),
+                      &items[out->argument_count++]);
+    }
+}
+
+#define DELAYS_MAX                                                             \
+    (sizeof(((struct lq_attempt *)NULL)->delays_millis) / sizeof(uint64_t))
+
+/* A sum that is too large is null. */
+static struct lq_sum take_sum(struct lq_json_check *check, const json_t *object,
+                              const char *key)
+{
+    const json_t *const node = json_object_get(object, key);
+    struct lq_sum sum = {.value = 0};
+
+    if (!json_is_null(node)) {
+        sum.value = take_count(check, object, key);
+        sum.known = true;
+    }
+    return sum;
+}
+
+static struct lq_capacity take_capacity(struct lq_json_check *check,
+                                        const json_t *object)
+{
+    const json_t *const table =
+        lq_check_typed(check, object, "worst_case", JSON_OBJECT);
+    struct lq_capacity capacity = {{0}, {0}};
+
+    if (table) {
+        capacity.messages = take_sum(check, table, "messages");
+        capacity.bytes = take_sum(check, table, "bytes");
+    }
+    return capacity;
+}
+
+static void read_attempt(struct plan_reader *reader, const json_t *list,
+                         void *item)
+{
+    struct lq_attempt *const out = item;
+
+    out->count = json_array_size(list);
+    if (out->count < 1 || out->count > DELAYS_MAX) {
+        lq_check_fail(&reader->check, list, NULL, "must have 1 to 3 delays");
+        return;
+    }
+    for (size_t i = 0; i < out->count; ++i) {
+        if (!lq_json_as_count(json_array_get(list, i),
+                              &out->delays_millis[i])) {
+            fail_element(&reader->check, list, i, a_count);
+        }
+    }
+}
+
+static void read_bucket(struct plan_reader *reader, const json_t *object,
+                        void *item)
+{
+    struct lq_json_check *const check = &reader->check;
+    struct lq_bucket *const out = item;
+
+    out->delay_millis = take_count(check, object, "delay_millis");
+    out->queue_name = take_name(check, object, "queue");
+    out->routing_key = take_name(check, object, "routing_key");
+}
+
+static enum lq_ownership take_owner(struct lq_json_check *check,
+                                    const json_t *object)
+{
+    static const char *const owners[] = {"framework_managed", "external"};
+
+    return take_word(check, object, "ownership", owners) ? LQ_EXTERNAL
+                                                         : LQ_FRAMEWORK_MANAGED;
+}
+
+static void read_entry(struct lq_json_check *check, const json_t *object,
+                       struct lq_entry *out)
+{
+    static const char *const types[] = {"classic", "quorum"};
+
+    out->name = take_name(check, object, "name");
+    out->topology_ownership = take_owner(check, object);
+    out->queue_type =
+        take_word(check, object, "queue_type", types) ? LQ_QUORUM : LQ_CLASSIC;
+    out->exchange_name = take_name(check, object, "exchange");
+    out->routing_key = take_name(check, object, "routing_key");
+}
+
+static void read_dead_letter(struct lq_json_check *check, const json_t *object,
+                             struct lq_logical *out)
+{
+    const json_t *const table =
+        lq_check_typed(check, object, "dead_letter", JSON_OBJECT);
+
+    if (table) {
+        out->dead_letter_exchange = take_name(check, table, "exchange");
+        out->dead_letter_queue = take_name(check, table, "queue");
+        out->dead_letter_routing_key = take_name(check, table, "routing_key");
+    }
+}
+
+static void read_window(struct lq_json_check *check, const json_t *object,
+                        struct lq_logical *out)
+{
+    const json_t *const table =
+        lq_check_typed(check, object, "retry_window", JSON_OBJECT);
+
+    if (table) {
+        out->min_wait_millis = take_count(check, table, "min_wait_millis");
+        out->max_wait_millis = take_count(check, table, "max_wait_millis");
+    }
+}
+
+/* Notes an item by its name, which no other may have. */
+static void note(struct plan_reader *reader, struct lq_map *index,
+                 const json_t *object, const char *name, void *item)
+{
+    void *held = item;
+
+    if (lq_check_ok(&reader->check) &&
+        lq_map_add(index, name, item, &held) == LQ_OK && held != item) {
+        lq_check_fail_duplicate(&reader->check, object);
+    }
+}
+
+static void read_logical(struct plan_reader *reader, const json_t *object,
+                         void *item)
+{
+    static const struct element attempt = {
+        JSON_ARRAY, sizeof(struct lq_attempt), read_attempt};
+    static const struct element bucket = {JSON_OBJECT, sizeof(struct lq_bucket),
+                                          read_bucket};
+    struct lq_json_check *const check = &reader->check;
+    struct lq_arena *const arena = check->diags->arena;
+    struct lq_entry *const entry = lq_alloc(arena, sizeof(*entry));
+    struct lq_logical *const out = item;
+
+    if (!entry) {
+        return;
+    }
+    entry->place.file = check->file;
+    entry->place.path =
+        lq_format(arena, "logical_queues[%zu]", reader->logicals.count);
+    out->entry = entry;
+    read_entry(check, object, entry);
+    out->retry_exchange = take_nullable(check, object, "retry_exchange");
+    out->attempts = read_list(reader, object, "delays_millis", &attempt,
+                              &out->attempt_count);
+    out->buckets =
+        read_list(reader, object, "buckets", &bucket, &out->bucket_count);
+    read_window(check, object, out);
+    read_dead_letter(check, object, out);
+    out->capacity = take_capacity(check, object);
+    note(reader, &reader->logicals, object, entry->name, out);
+    reader->plan->bucket_count += out->bucket_count;
+}
+
+bool lq_plan_is_saved(const json_t *document)
+{
+    return lq_str_equal(lq_json_get_text(document, "format", ""), "lilyq-plan");
+}
+
+/* The owner of a resource, by "logical_queue". */
+static const struct lq_logical *take_logical(struct plan_reader *reader,
+                                             const json_t *object)
+{
+    struct lq_json_check *const check = &reader->check;
+    const char *const name = take_name(check, object, "logical_queue");
+    const struct lq_logical *const logical =
+        name ? lq_map_get(&reader->logicals, name) : NULL;
+
+    if (name) {
+        lq_check_expect(check, logical, object, "logical_queue",
+                        "one of 'logical_queues'");
+    }
+    return logical;
+}
+
+/* "main", "dead_letter", or `retry` */
+static enum lq_role take_role(struct plan_reader *reader, const json_t *object,
+                              const char *retry)
+{
+    struct lq_json_check *const check = &reader->check;
+    const json_t *const node = json_object_get(object, "role");
+    const char *const words[] = {"main", "dead_letter"};
+
+    if (lq_json_as_text(node) && lq_str_equal(lq_json_as_text(node), retry)) {
+        return LQ_ROLE_RETRY;
+    }
+    return take_word(check, object, "role", words) ? LQ_ROLE_DEAD_LETTER
+                                                   : LQ_ROLE_MAIN;
+}
+
+static void read_exchange(struct plan_reader *reader, const json_t *object,
+                          void *item)
+{
+    struct lq_exchange *const out = item;
+
+    out->name = take_name(&reader->check, object, "name");
+    out->ownership = take_owner(&reader->check, object);
+    out->role = take_role(reader, object, "retry");
+    out->logical = take_logical(reader, object);
+    note(reader, &reader->exchanges, object, out->name, out);
+}
+
+static void read_queue(struct plan_reader *reader, const json_t *object,
+                       void *item)
+{
+    struct lq_json_check *const check = &reader->check;
+    struct lq_queue *const out = item;
+
+    out->name = take_name(check, object, "name");
+    out->role = take_role(reader, object, "retry_bucket");
+    out->durable = take_flag(check, object, "durable");
+    out->auto_delete = take_flag(check, object, "auto_delete");
+    out->logical = take_logical(reader, object);
+    read_arguments(check, object, out);
+    note(reader, &reader->queues, object, out->name, out);
+}
+
+static void read_binding(struct plan_reader *reader, const json_t *object,
+                         void *item)
+{
+    struct lq_json_check *const check = &reader->check;
+    struct lq_binding *const out = item;
+
+    out->source = take_name(check, object, "source");
+    out->destination = take_name(check, object, "destination");
+    out->routing_key = take_name(check, object, "routing_key");
+    out->role = take_role(reader, object, "retry_bucket");
+    out->logical = take_logical(reader, object);
+}
+
+static void read_warning(struct plan_reader *reader, const json_t *object,
+                         void *item)
+{
+    const char *const text = lq_check_text(&reader->check, object, "text");
+
+    (void)item;
+    if (text) {
+        lq_warning(reader->warnings, NULL, "%s", text);
+    }
+}
+
+static void read_lists(struct plan_reader *reader, const json_t *document)
+{
+    static const struct element elements[] = {
+        {JSON_OBJECT, sizeof(struct lq_logical), read_logical},
+        {JSON_OBJECT, sizeof(struct lq_exchange), read_exchange},
+        {JSON_OBJECT, sizeof(struct lq_queue), read_queue},
+        {JSON_OBJECT, sizeof(struct lq_binding), read_binding},
+        {JSON_OBJECT, 0, read_warning}};
+    struct lq_topology *const plan = reader->plan;
+    size_t warnings = 0;
+
+    plan->logicals = read_list(reader, document, "logical_queues", &elements[0],
+                               &plan->logical_count);
+    plan->exchanges = read_list(reader, document, "exchanges", &elements[1],
+                                &plan->exchange_count);
+    plan->queues =
+        read_list(reader, document, "queues", &elements[2], &plan->queue_count);
+    plan->bindings = read_list(reader, document, "bindings", &elements[3],
+                               &plan->binding_count);
+    (void)read_list(reader, document, "warnings", &elements[4], &warnings);
+}
+
+/* In a later version, all members may mean something else. */
+static void check_version(struct plan_reader *reader, const json_t *document)
+{
+    struct lq_json_check *const check = &reader->check;
+    const uint64_t version = take_count(check, document, "format_version");
+
+    if (lq_check_ok(check)) {
+        lq_check_expect(check, version == 1, document, "format_version",
+                        "1, the only version known here");
+    }
+}
+
+/* Fails unless something that a logical queue is made of is in the plan. */
+static void expect_part(struct plan_reader *reader, const struct lq_map *parts,
+                        const struct lq_logical *logical, const char *name)
+{
+    struct lq_json_check *const check = &reader->check;
+
+    if (lq_check_ok(check) && !lq_map_get(parts, name)) {
+        check->status = lq_error(
+            check->diags, &logical->entry->place, "%s '%s' must be in the plan",
+            parts == &reader->queues ? "queue" : "exchange",
+            lq_printable(check->diags->arena, name, strlen(name)));
+    }
+}
+
+static void expect_parts(struct plan_reader *reader,
+                         const struct lq_logical *logical)
+{
+    const struct lq_map *const queues = &reader->queues;
+    const struct lq_map *const exchanges = &reader->exchanges;
+
+    expect_part(reader, queues, logical, logical->entry->name);
+    for (size_t i = 0; i < logical->bucket_count; ++i) {
+        expect_part(reader, queues, logical, logical->buckets[i].queue_name);
+    }
+    expect_part(reader, queues, logical, logical->dead_letter_queue);
+    expect_part(reader, exchanges, logical, logical->entry->exchange_name);
+    if (logical->retry_exchange) {
+        expect_part(reader, exchanges, logical, logical->retry_exchange);
+    }
+    expect_part(reader, exchanges, logical, logical->dead_letter_exchange);
+}
+
+/* Fails unless the plan has what its logical queues need, and no more queues.
+ */
+static void expect_all_parts(struct plan_reader *reader, const json_t *document)
+{
+    const struct lq_topology *const plan = reader->plan;
+    const size_t queues = 2 * plan->logical_count + plan->bucket_count;
+
+    for (size_t i = 0; i < plan->logical_count && lq_check_ok(&reader->check);
+         ++i) {
+        expect_parts(reader, &plan->logicals[i]);
+    }
+    if (plan->queue_count != queues || plan->binding_count != queues) {
+        lq_check_fail(&reader->check, document, NULL,
+                      lq_format(reader->check.diags->arena,
+                                "must have %zu queues and bindings, as its "
+                                "logical queues have",
+                                queues));
+    }
+}
+
+static void read_all(struct plan_reader *reader, const json_t *document)
+{
+    struct lq_json_check *const check = &reader->check;
+    const json_t *summary = NULL;
+
+    check_version(reader, document);
+    summary = lq_check_typed(check, document, "summary", JSON_OBJECT);
+    if (summary) {
+        reader->plan->capacity = take_capacity(check, summary);
+    }
+    read_lists(reader, document);
+    expect_all_parts(reader, document);
+}
+
+enum lq_status lq_plan_read(const struct lq_saved_plan *saved,
+                            struct lq_diags *diags, struct lq_diags *warnings,
+                            const struct lq_topology **out)
+{
+    struct lq_arena *const arena = diags->arena;
+    struct plan_reader reader = {.check = {.diags = diags,
+                                           .file = saved->file,
+                                           .document = saved->document},
+                                 .plan = lq_alloc(arena, sizeof(*reader.plan)),
+                                 .warnings = warnings};
+
+    if (!reader.plan) {
+        return LQ_NOMEM;
+    }
+    lq_map_init(&reader.logicals, arena);
+    lq_map_init(&reader.exchanges, arena);
+    lq_map_init(&reader.queues, arena);
+    read_all(&reader, saved->document);
+    if (lq_check_ok(&reader.check)) {
+        lq_plan_verify(&reader.check, saved, reader.plan, warnings);
+    }
+    *out = lq_check_ok(&reader.check) ? reader.plan : NULL;
+    return lq_check_status(&reader.check);
+}
