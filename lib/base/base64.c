@@ -1,74 +1,47 @@
 #include "base/base64.h"
 
+#include <limits.h>
+#include <openssl/evp.h>
 #include <string.h>
 
-static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                             "abcdefghijklmnopqrstuvwxyz0123456789+/";
+/* OpenSSL counts in an int. A message has at most 512 MiB. */
+#define MAX_BYTES ((size_t)INT_MAX / 4 * 3)
 
 const char *lq_base64(struct lq_bytes bytes, struct lq_arena *arena)
 {
-    char *const text = lq_alloc(arena, (bytes.length + 2) / 3 * 4 + 1);
-    char *to = text;
-    unsigned bits = 0;
-    unsigned count = 0; /* of bits that are not written yet */
+    unsigned char *const text =
+        bytes.length <= MAX_BYTES
+            ? lq_alloc(arena, (bytes.length + 2) / 3 * 4 + 1)
+            : NULL;
 
     if (!text) {
+        lq_arena_note(arena, LQ_NOMEM);
         return "";
     }
-    for (size_t i = 0; i < bytes.length; ++i) {
-        bits = bits << 8 | bytes.at[i];
-        for (count += 8; count >= 6; count -= 6) {
-            *to++ = digits[bits >> (count - 6) & 63];
-        }
-    }
-    if (count > 0) {
-        *to++ = digits[bits << (6 - count) & 63];
-    }
-    while ((to - text) % 4 != 0) {
-        *to++ = '=';
-    }
-    return text;
-}
-
-/* How many characters are no padding. */
-static size_t content_of(const char *text, size_t length)
-{
-    size_t content = length;
-
-    while (length - content < 2 && content > 0 && text[content - 1] == '=') {
-        --content;
-    }
-    return content;
+    (void)EVP_EncodeBlock(text, bytes.at, (int)bytes.length);
+    return (const char *)text;
 }
 
 bool lq_base64_read(const char *text, struct lq_arena *arena,
                     struct lq_bytes *out)
 {
     const size_t length = strlen(text);
-    const size_t content = content_of(text, length);
-    uint8_t *const bytes = lq_alloc(arena, length / 4 * 3 + 1);
-    uint8_t *to = bytes;
-    unsigned bits = 0;
-    unsigned count = 0; /* of bits that are not written yet */
+    const size_t padding = length - strcspn(text, "=");
+    const size_t padded = length / 4 * 3;
+    uint8_t *const bytes = lq_alloc(arena, padded + 1);
+    unsigned char last[5];
 
     *out = (struct lq_bytes){bytes, 0};
-    if (!bytes || length % 4 != 0) {
+    if (!bytes || length == 0) {
+        return bytes != NULL;
+    }
+    if (length % 4 != 0 || padding > 2 || padded > MAX_BYTES ||
+        EVP_DecodeBlock(bytes, (const unsigned char *)text, (int)length) !=
+            (int)padded) {
         return false;
     }
-    for (size_t i = 0; i < content; ++i) {
-        const char *const digit = strchr(digits, text[i]);
-
-        if (!digit) {
-            return false;
-        }
-        bits = bits << 6 | (unsigned)(digit - digits);
-        count += 6;
-        if (count >= 8) {
-            count -= 8;
-            *to++ = (uint8_t)(bits >> count);
-        }
-    }
-    out->length = (size_t)(to - bytes);
-    /* what is left over is nothing */
-    return (bits & ((1U << count) - 1)) == 0;
+    out->length = padded - padding;
+    /* OpenSSL accepts stray bits and digits in the padding */
+    (void)EVP_EncodeBlock(last, bytes + padded - 3, (int)(3 - padding));
+    return memcmp(last, text + length - 4, 4) == 0;
 }
