@@ -14,7 +14,7 @@
 
 struct foreign_finder {
     struct lq_import *import;
-    struct lq_wiring wiring;
+    struct lq_graph graph;
     struct lq_stations stations;
 };
 
@@ -243,15 +243,34 @@ static bool is_return(const struct lq_station *station,
     return false;
 }
 
+/* Whether retries return through an exchange, with any routing key. */
+static bool is_return_exchange(const struct lq_station *station,
+                               const char *exchange)
+{
+    for (size_t i = 0; i < station->waits->count; ++i) {
+        if (lq_str_equal(lq_station_at(station->waits, i)->exchange,
+                         exchange)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /*
  * How well a binding serves as the one that v2 has. Publishers use another one
- * than that by which retries return, if there are two.
+ * than that by which retries return, if there are two, even if v2 cannot have
+ * theirs. An exchange may also serve both, so its name counts most.
  */
 static int rank(const struct lq_import *import,
                 const struct lq_station *station,
                 const struct lq_live_binding *binding)
 {
-    return 2 * is_fit(import, binding) + !is_return(station, binding);
+    const bool for_retries =
+        (lq_name_hints(binding->source) & (LQ_HINT_WAITING | LQ_HINT_DLQ)) != 0;
+
+    return 8 * !for_retries +
+           4 * !is_return_exchange(station, binding->source) +
+           2 * is_fit(import, binding) + !is_return(station, binding);
 }
 
 static int compare_bindings(const struct lq_live_binding *a,
@@ -389,10 +408,12 @@ static void set_by_policy(const struct foreign_finder *finder,
     } keys[] = {{LQ_MESSAGE_TTL_MS, "x-message-ttl"},
                 {LQ_MAIN_MAX_MESSAGES, "x-max-length"},
                 {LQ_MAIN_MAX_BYTES, "x-max-length-bytes"}};
+    const struct lq_queue_node *const node =
+        lq_graph_node(&finder->graph, station->queue->name);
 
     for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); ++i) {
         const struct lq_live_argument *const value =
-            lq_wiring_value(&finder->wiring, station->queue, keys[i].key);
+            lq_queue_setting(node, keys[i].key).value;
 
         if (value && value->text != entry->values[keys[i].field].text) {
             lq_import_set(entry, keys[i].field, value->text,
@@ -480,7 +501,7 @@ static enum lq_status find(struct foreign_finder *finder,
                            const struct lq_map *taken)
 {
     const enum lq_status status =
-        lq_stations_init(&finder->stations, &finder->wiring, taken);
+        lq_stations_init(&finder->stations, &finder->graph, taken);
 
     for (size_t i = 0; i < finder->stations.count && status == LQ_OK; ++i) {
         if (has_entry(&finder->stations.items[i])) {
@@ -500,13 +521,8 @@ enum lq_status lq_import_foreign(struct lq_import *import,
                                  const struct lq_matcher *matcher)
 {
     struct foreign_finder finder = {.import = import};
-    struct lq_policies policies;
-    enum lq_status status =
-        lq_policies_init(&policies, import->live, matcher, import->arena);
+    const enum lq_status status =
+        lq_graph_build(import->live, matcher, import->arena, &finder.graph);
 
-    if (status == LQ_OK) {
-        status = lq_wiring_init(&finder.wiring, import->live, &policies,
-                                import->arena);
-    }
     return status == LQ_OK ? find(&finder, taken) : status;
 }

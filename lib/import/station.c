@@ -6,6 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* More queues are not followed from one queue. */
+#define TARGETS_MAX 256
+
 /* What people call queues in which messages wait. */
 static const char *const wait_words[] = {"retr",  "wait", "delay", "hold",
                                          "defer", "back", "later", NULL};
@@ -109,7 +112,7 @@ static struct lq_array *new_array(struct lq_arena *arena)
 static bool own(const struct lq_stations *stations, struct lq_array **array)
 {
     struct lq_array *const empty =
-        *array == stations->none ? new_array(stations->wiring->arena) : *array;
+        *array == stations->none ? new_array(stations->graph->arena) : *array;
 
     if (empty) {
         *array = empty;
@@ -121,7 +124,7 @@ static void keep(const struct lq_stations *stations, struct lq_array **array,
                  struct lq_station *station)
 {
     struct lq_station **const slot =
-        own(stations, array) ? lq_array_push(*array, stations->wiring->arena)
+        own(stations, array) ? lq_array_push(*array, stations->graph->arena)
                              : NULL;
 
     if (slot) {
@@ -129,48 +132,49 @@ static void keep(const struct lq_stations *stations, struct lq_array **array,
     }
 }
 
-static const char *text_of(const struct lq_live_argument *value)
+/* Adds a queue to those that get the dead letters, unless it is there. */
+static void add_target(const struct lq_stations *stations,
+                       struct lq_station *station,
+                       const struct lq_live_queue *queue)
 {
-    return value && value->type == LQ_LIVE_STRING ? value->text : NULL;
-}
+    const struct lq_live_queue **slot = NULL;
 
-/* Without a key of its own, a dead letter keeps the one that it came with. */
-static void follow_any(const struct lq_wiring *wiring,
-                       struct lq_station *station)
-{
-    const struct lq_live_binding *at =
-        lq_live_bindings_to(wiring->live, station->queue->name);
-
-    for (; at; at = at->next) {
-        lq_wiring_reach(wiring, station->exchange, at->routing_key,
-                        station->to);
+    if (station->to->count == TARGETS_MAX) {
+        return;
     }
-    if (station->to->count == 0) {
-        lq_wiring_reach(wiring, station->exchange, NULL, station->to);
+    for (size_t i = 0; i < station->to->count; ++i) {
+        if (reached(station, i) == queue) {
+            return;
+        }
+    }
+    if (own(stations, &station->to)) {
+        slot = lq_array_push(station->to, stations->graph->arena);
+    }
+    if (slot) {
+        *slot = queue;
     }
 }
 
 static void follow(const struct lq_stations *stations,
                    struct lq_station *station)
 {
-    const struct lq_wiring *const wiring = stations->wiring;
-    const struct lq_live_argument *const ttl =
-        lq_wiring_value(wiring, station->queue, "x-message-ttl");
+    const struct lq_queue_node *const node =
+        lq_graph_node(stations->graph, station->queue->name);
+    struct lq_routing any = {.count = 0};
 
-    if (ttl && ttl->type == LQ_LIVE_INTEGER && ttl->number > 0) {
-        station->delay = (uint64_t)ttl->number;
+    station->delay = node->ttl > 0 ? (uint64_t)node->ttl : 0;
+    station->exchange = node->exchange;
+    station->key = node->key;
+    for (const struct lq_edge *edge = node->out; edge; edge = edge->next_out) {
+        add_target(stations, station, edge->to->queue);
     }
-    station->exchange = text_of(
-        lq_wiring_value(wiring, station->queue, "x-dead-letter-exchange"));
-    station->key = text_of(
-        lq_wiring_value(wiring, station->queue, "x-dead-letter-routing-key"));
-    if (!station->exchange || !own(stations, &station->to)) {
-        return;
+    /* A CC header gives a message keys that the bindings do not show. */
+    if (node->exchange && !node->key && !node->out) {
+        any = lq_router_route(stations->graph->router, node->exchange,
+                              LQ_ANY_KEY);
     }
-    if (station->key) {
-        lq_wiring_reach(wiring, station->exchange, station->key, station->to);
-    } else {
-        follow_any(wiring, station);
+    for (size_t i = 0; i < any.count; ++i) {
+        add_target(stations, station, any.items[i].queue);
     }
 }
 
@@ -228,7 +232,7 @@ static bool is_bound(const struct lq_stations *stations,
                      const struct lq_station *station, const char *exchange)
 {
     const struct lq_live_binding *at =
-        lq_live_bindings_to(stations->wiring->live, station->queue->name);
+        lq_live_bindings_to(stations->graph->live, station->queue->name);
 
     while (at && !lq_str_equal(at->source, exchange)) {
         at = at->next;
@@ -348,7 +352,7 @@ static bool separates(char c)
 static struct lq_station *find_start(const struct lq_stations *stations,
                                      const char *name, size_t length)
 {
-    struct lq_arena *const arena = stations->wiring->arena;
+    struct lq_arena *const arena = stations->graph->arena;
     struct lq_station *const stem =
         find(stations, lq_strndup(arena, name, length));
 
@@ -405,7 +409,7 @@ static bool is_helper(const char *name)
 
 static void list(struct lq_stations *stations)
 {
-    const struct lq_live *const live = stations->wiring->live;
+    const struct lq_live *const live = stations->graph->live;
 
     for (size_t i = 0; i < live->queues.count; ++i) {
         const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
@@ -456,15 +460,15 @@ static void for_each(const struct lq_stations *stations, bool steps,
 }
 
 enum lq_status lq_stations_init(struct lq_stations *stations,
-                                const struct lq_wiring *wiring,
+                                const struct lq_graph *graph,
                                 const struct lq_map *taken)
 {
     *stations = (struct lq_stations){
-        .wiring = wiring,
+        .graph = graph,
         .taken = taken,
-        .items = lq_alloc_array(wiring->arena, wiring->live->queues.count,
+        .items = lq_alloc_array(graph->arena, graph->live->queues.count,
                                 sizeof(*stations->items)),
-        .none = new_array(wiring->arena)};
+        .none = new_array(graph->arena)};
     if (!stations->items || !stations->none) {
         return LQ_NOMEM;
     }
@@ -478,5 +482,5 @@ enum lq_status lq_stations_init(struct lq_stations *stations,
     for_each(stations, false, find_by_name);
     for_each(stations, true, follow);
     for_each(stations, true, find_stepped);
-    return lq_arena_status(wiring->arena, LQ_OK);
+    return lq_arena_status(graph->arena, LQ_OK);
 }

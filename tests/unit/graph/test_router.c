@@ -1,8 +1,62 @@
-#include "import/wiring.h"
+#include "graph/router.h"
 
 #include "../plan/mirror.h"
 
 #include <unistd.h>
+
+static bool matches(const char *pattern, const char *key)
+{
+    return lq_topic_match(pattern, LQ_EXACT_KEY(key)) == LQ_MATCH_YES;
+}
+
+/* The text with that number among all texts of these one-character words. */
+static const char *nth_text(size_t number, const char *words, char out[16])
+{
+    size_t length = 0;
+
+    for (; number > 0; number = (number - 1) / strlen(words)) {
+        out[length++] = words[(number - 1) % strlen(words)];
+        out[length++] = '.';
+    }
+    out[length > 0 ? length - 1 : 0] = '\0';
+    return out;
+}
+
+enum { PATTERNS_OF_3_WORDS = 85, KEYS_OF_4_WORDS = 121 };
+
+static void check_pattern_pair(const char *binding, const char *keys)
+{
+    const enum lq_match match = lq_topic_match(binding, lq_topic_keys(keys));
+    bool some = false;
+    bool all = true;
+    char key[16];
+
+    for (size_t i = 0; i < KEYS_OF_4_WORDS; ++i) {
+        if (matches(keys, nth_text(i, "abc", key))) {
+            some |= matches(binding, key);
+            all &= matches(binding, key);
+        }
+    }
+    if (some != (match != LQ_MATCH_NO) || (match == LQ_MATCH_YES && !all)) {
+        fail_msg("'%s' and '%s'", binding, keys);
+    }
+}
+
+static void compares_patterns_as_their_keys_would(void **state)
+{
+    char binding[16];
+    char keys[16];
+
+    (void)state;
+    for (size_t i = 0; i < PATTERNS_OF_3_WORDS; ++i) {
+        nth_text(i, "ab*#", binding);
+        assert_int_equal(lq_topic_match(binding, lq_topic_keys(binding)),
+                         LQ_MATCH_YES);
+        for (size_t j = 0; j < PATTERNS_OF_3_WORDS; ++j) {
+            check_pattern_pair(binding, nth_text(j, "ab*#", keys));
+        }
+    }
+}
 
 static void matches_topics_word_by_word(void **state)
 {
@@ -24,8 +78,7 @@ static void matches_topics_word_by_word(void **state)
 
     (void)state;
     for (size_t i = 0; i < COUNT(cases); ++i) {
-        if (lq_topic_matches(cases[i].pattern, cases[i].key) !=
-            cases[i].matches) {
+        if (matches(cases[i].pattern, cases[i].key) != cases[i].matches) {
             fail_msg("'%s' and '%s'", cases[i].pattern, cases[i].key);
         }
     }
@@ -45,7 +98,7 @@ static void matches_topics_in_little_time(void **state)
     memcpy(pattern + 196, "b", 1);
     memcpy(key + 196, "a", 1);
     alarm(10);
-    assert_false(lq_topic_matches(pattern, key));
+    assert_false(matches(pattern, key));
     alarm(0);
 }
 
@@ -54,22 +107,14 @@ static const char *reached(struct lq_live *live, struct fixture *fixture,
                            const char *exchange, const char *key)
 {
     static const struct lq_policies no_policies;
-    struct lq_wiring wiring;
-    struct lq_array queues;
+    const struct lq_routing routing =
+        lq_router_route(lq_router_new(live, &no_policies, &fixture->arena),
+                        exchange, key ? LQ_EXACT_KEY(key) : LQ_ANY_KEY);
     const char *text = "";
 
-    lq_array_init(&queues, sizeof(void *));
-    assert_int_equal(
-        lq_wiring_init(&wiring, live, &no_policies, &fixture->arena), LQ_OK);
-    lq_wiring_reach(&wiring, exchange, key, &queues);
-    for (size_t i = 0; i < live->queues.count; ++i) {
-        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
-
-        for (size_t j = 0; j < queues.count; ++j) {
-            if (((const struct lq_live_queue **)queues.items)[j] == queue) {
-                text = lq_format(&fixture->arena, "%s%s", text, queue->name);
-            }
-        }
+    for (size_t i = 0; i < routing.count; ++i) {
+        text = lq_format(&fixture->arena, "%s%s", text,
+                         routing.items[i].queue->name);
     }
     return text;
 }
@@ -132,7 +177,7 @@ static void finds_all_bindings_that_take_a_key(void **state)
         const char *matching = "";
 
         for (size_t j = 0; j < COUNT(keys); ++j) {
-            if (lq_topic_matches(keys[j], keys[i])) {
+            if (matches(keys[j], keys[i])) {
                 matching = lq_format(&fixture->arena, "%s%zx", matching, j);
             }
         }
@@ -145,6 +190,34 @@ static void finds_all_bindings_that_take_a_key(void **state)
                         "0123456789abcdef");
 }
 
+static void finds_all_bindings_that_overlap_a_pattern(void **state)
+{
+    static const struct lq_policies no_policies;
+    struct fixture *const fixture = *state;
+    const char *patterns[PATTERNS_OF_3_WORDS];
+    struct lq_router *router = NULL;
+    struct lq_live live;
+    char text[16];
+
+    lq_live_init(&live, "/", &fixture->arena);
+    add_exchange(&live, "topic", "topic");
+    for (size_t i = 0; i < COUNT(patterns); ++i) {
+        patterns[i] = lq_strdup(&fixture->arena, nth_text(i, "ab*#", text));
+        mirror_other_queue(&live, patterns[i]);
+        mirror_other_binding(&live, "topic", patterns[i], patterns[i]);
+    }
+    router = lq_router_new(&live, &no_policies, &fixture->arena);
+    for (size_t i = 0; i < COUNT(patterns); ++i) {
+        const struct lq_routing_key key = lq_topic_keys(patterns[i]);
+        size_t count = 0;
+
+        for (size_t j = 0; j < COUNT(patterns); ++j) {
+            count += lq_topic_match(patterns[j], key) != LQ_MATCH_NO;
+        }
+        assert_int_equal(lq_router_route(router, "topic", key).count, count);
+    }
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -152,6 +225,8 @@ int main(void)
         TEST(matches_topics_in_little_time),
         TEST(follows_messages_through_exchanges),
         TEST(finds_all_bindings_that_take_a_key),
+        TEST(finds_all_bindings_that_overlap_a_pattern),
+        TEST(compares_patterns_as_their_keys_would),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,268 @@
+#include "graph/graph.h"
+
+#include "base/text.h"
+#include "graph/purpose.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct lq_queue_node *lq_graph_node(const struct lq_graph *graph,
+                                    const char *queue)
+{
+    return lq_map_get(&graph->index, queue);
+}
+
+bool lq_queue_is(const struct lq_queue_node *node, const char *type)
+{
+    return node->type && lq_str_equal(node->type, type);
+}
+
+static enum lq_target target_of(const struct lq_queue_node *node)
+{
+    return lq_queue_is(node, "quorum") ? LQ_TARGET_QUORUM : LQ_TARGET_CLASSIC;
+}
+
+struct lq_effective lq_queue_setting(const struct lq_queue_node *node,
+                                     const char *argument)
+{
+    const struct lq_live_argument *const own =
+        lq_live_argument(&node->queue->arguments, argument);
+    const struct lq_argument declared = {.number = own ? own->number : 0};
+    struct lq_effective set = {.value = NULL};
+
+    if (node->policies.policy.policy || node->policies.operator_policy.policy) {
+        set = lq_effective(&node->policies, target_of(node),
+                           argument + strlen("x-"), own ? &declared : NULL);
+    }
+    return set.value ? set : (struct lq_effective){.value = own};
+}
+
+const char *lq_queue_text(const struct lq_queue_node *node,
+                          const char *argument)
+{
+    const struct lq_live_argument *const value =
+        lq_queue_setting(node, argument).value;
+
+    return value && value->type == LQ_LIVE_STRING ? value->text : NULL;
+}
+
+int64_t lq_queue_number(const struct lq_queue_node *node, const char *argument)
+{
+    const struct lq_live_argument *const value =
+        lq_queue_setting(node, argument).value;
+
+    return value && value->type == LQ_LIVE_INTEGER ? value->number : -1;
+}
+
+/* Definitions that are written by hand may leave "arguments" out. */
+static const char *type_of(const struct lq_live *live,
+                           const struct lq_live_queue *queue)
+{
+    const char *const fallback = live->default_queue_type;
+
+    return !queue->type && (!fallback || lq_str_equal(fallback, "classic"))
+               ? "classic"
+               : queue->type;
+}
+
+static void add_node(struct lq_graph *graph, const struct lq_policies *policies,
+                     const struct lq_live_queue *queue)
+{
+    struct lq_queue_node *const node = &graph->nodes[graph->count++];
+
+    node->queue = queue;
+    node->type = type_of(graph->live, queue);
+    node->hints = lq_name_hints(queue->name);
+    node->ttl = -1;
+    (void)lq_map_keep(&graph->index, queue->name, node);
+    if (lq_queue_is(node, "stream")) {
+        return; /* a stream never dead-letters */
+    }
+    lq_arena_note(graph->arena, lq_policies_find(policies, target_of(node),
+                                                 queue->name, &node->policies));
+    node->exchange = lq_queue_text(node, "x-dead-letter-exchange");
+    node->key = lq_queue_text(node, "x-dead-letter-routing-key");
+    node->ttl = lq_queue_number(node, "x-message-ttl");
+}
+
+static int compare_queues(const void *left, const void *right)
+{
+    const struct lq_live_queue *const *const a = left;
+    const struct lq_live_queue *const *const b = right;
+
+    return strcmp((*a)->name, (*b)->name);
+}
+
+static enum lq_status add_nodes(struct lq_graph *graph,
+                                const struct lq_policies *policies)
+{
+    const size_t count = graph->live->queues.count;
+    const struct lq_live_queue **const sorted =
+        lq_alloc_array(graph->arena, count, sizeof(void *));
+
+    graph->nodes = lq_alloc_array(graph->arena, count, sizeof(*graph->nodes));
+    if (!sorted || !graph->nodes ||
+        lq_map_reserve(&graph->index, count) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < count; ++i) {
+        sorted[i] = lq_live_queue_at(graph->live, i);
+    }
+    qsort(sorted, count, sizeof(void *), compare_queues);
+    for (size_t i = 0; i < count; ++i) {
+        add_node(graph, policies, sorted[i]);
+    }
+    return lq_arena_status(graph->arena, LQ_OK);
+}
+
+static void add_key(const struct lq_graph *graph, struct lq_array *keys,
+                    struct lq_routing_key key)
+{
+    struct lq_routing_key *const slot = lq_array_push(keys, graph->arena);
+
+    if (slot) {
+        *slot = key;
+    }
+}
+
+/* Lists the keys that the messages in a queue can have. */
+static void collect_keys(const struct lq_graph *graph,
+                         const struct lq_queue_node *node,
+                         struct lq_array *keys)
+{
+    bool patterns = true;
+
+    for (const struct lq_edge *edge = node->in; edge; edge = edge->next_in) {
+        if (edge->certain) {
+            add_key(graph, keys, edge->key);
+        }
+    }
+    /* Those say more than the wildcard that a waiting queue is bound with. */
+    patterns = keys->count == 0 || node->purpose != LQ_PURPOSE_WAITING;
+    for (const struct lq_live_binding *binding =
+             lq_live_bindings_to(graph->live, node->queue->name);
+         binding; binding = binding->next) {
+        const struct lq_routing_key key =
+            lq_binding_keys(graph->router, binding);
+
+        if (*binding->source && (patterns || !key.is_pattern)) {
+            add_key(graph, keys, key);
+        }
+    }
+    if (keys->count == 0) {
+        add_key(graph, keys, LQ_EXACT_KEY(node->queue->name));
+    }
+}
+
+static int compare_keys(const void *left, const void *right)
+{
+    const struct lq_routing_key *const a = left;
+    const struct lq_routing_key *const b = right;
+
+    return a->is_pattern == b->is_pattern ? strcmp(a->text, b->text)
+                                          : a->is_pattern - b->is_pattern;
+}
+
+/* Puts the edges for one key in front of those that a node has. */
+static void add_edges(const struct lq_graph *graph, struct lq_queue_node *node,
+                      struct lq_routing_key key)
+{
+    const struct lq_routing routing =
+        lq_router_route(graph->router, node->exchange, key);
+    struct lq_edge *const edges =
+        lq_alloc_array(graph->arena, routing.count, sizeof(*edges));
+
+    if (routing.routed == LQ_MATCH_NO ||
+        (routing.routed == LQ_MATCH_UNKNOWN && node->routed != LQ_MATCH_NO)) {
+        node->routed = routing.routed;
+        node->worst_key = key;
+    }
+    for (size_t i = routing.count; edges && i-- > 0;) {
+        edges[i] = (struct lq_edge){
+            .from = node,
+            .to = lq_graph_node(graph, routing.items[i].queue->name),
+            .key = key,
+            .certain = routing.items[i].certain,
+            .next_out = node->out};
+        node->out = &edges[i];
+    }
+}
+
+/* Replaces the edges from a node. `scratch` is for struct lq_routing_key. */
+static void route_node(const struct lq_graph *graph, struct lq_queue_node *node,
+                       struct lq_array *scratch)
+{
+    struct lq_routing_key *keys = NULL;
+
+    node->out = NULL;
+    node->routed = LQ_MATCH_YES;
+    if (node->key) {
+        add_edges(graph, node, LQ_EXACT_KEY(node->key));
+        return;
+    }
+    scratch->count = 0;
+    collect_keys(graph, node, scratch);
+    keys = scratch->items;
+    if (scratch->count > 1) {
+        qsort(keys, scratch->count, sizeof(*keys), compare_keys);
+    }
+    for (size_t i = scratch->count; i-- > 0;) {
+        if (i == 0 || compare_keys(&keys[i - 1], &keys[i]) != 0) {
+            add_edges(graph, node, keys[i]);
+        }
+    }
+}
+
+static void link_incoming(const struct lq_graph *graph)
+{
+    for (size_t i = 0; i < graph->count; ++i) {
+        graph->nodes[i].in = NULL;
+    }
+    for (size_t i = graph->count; i-- > 0;) {
+        for (struct lq_edge *edge = graph->nodes[i].out; edge;
+             edge = edge->next_out) {
+            edge->next_in = edge->to->in;
+            edge->to->in = edge;
+        }
+    }
+}
+
+/*
+ * Routes the dead letters of every queue, or `again` of the queues that keep
+ * the keys of dead letters that the first pass found to arrive there.
+ */
+static void route_all(const struct lq_graph *graph, bool again)
+{
+    struct lq_array scratch;
+
+    lq_array_init(&scratch, sizeof(struct lq_routing_key));
+    for (size_t i = 0; i < graph->count; ++i) {
+        struct lq_queue_node *const node = &graph->nodes[i];
+
+        if (node->exchange && (!again || (!node->key && node->in))) {
+            route_node(graph, node, &scratch);
+        }
+    }
+    link_incoming(graph);
+}
+
+enum lq_status lq_graph_build(const struct lq_live *live,
+                              const struct lq_matcher *matcher,
+                              struct lq_arena *arena, struct lq_graph *out)
+{
+    struct lq_policies policies;
+
+    *out = (struct lq_graph){.live = live, .arena = arena};
+    lq_map_init(&out->index, arena);
+    if (lq_policies_init(&policies, live, matcher, arena) == LQ_OK) {
+        out->router = lq_router_new(live, &policies, arena);
+    }
+    if (!out->router || add_nodes(out, &policies) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    route_all(out, false);
+    lq_graph_mark_waiting(out);
+    route_all(out, true);
+    lq_graph_mark_dlqs(out);
+    return lq_arena_status(arena, LQ_OK);
+}

@@ -1,0 +1,80 @@
+/* The queues of a virtual host, and where the dead letters of each one go. */
+#ifndef LQ_GRAPH_GRAPH_H
+#define LQ_GRAPH_GRAPH_H
+
+#include "graph/naming.h"
+#include "graph/router.h"
+
+/* What a queue is used for, inferred from its routes, its TTL and its name. */
+enum lq_purpose {
+    LQ_PURPOSE_WORK,
+    LQ_PURPOSE_WAITING, /* delays messages until they expire into another */
+    LQ_PURPOSE_DLQ
+};
+
+/* The dead letters of one queue that have one key reach another queue. */
+struct lq_edge {
+    struct lq_queue_node *from;
+    struct lq_queue_node *to;
+    struct lq_routing_key key;
+    bool certain;             /* false: it depends on the message */
+    struct lq_edge *next_out; /* of `from`; those of one key are adjacent */
+    struct lq_edge *next_in;  /* of `to`, by the name of `from` */
+};
+
+struct lq_queue_node {
+    const struct lq_live_queue *queue;
+    const char *type; /* "classic", "quorum", ...; NULL: unknown */
+    struct lq_in_force policies;
+    const char *exchange; /* its dead-letter exchange, or NULL */
+    const char *key; /* its dead-letter routing key; NULL: the message's own */
+    int64_t ttl;     /* of messages, in milliseconds; -1: none */
+    struct lq_edge *out;
+    struct lq_edge *in;
+    enum lq_match routed; /* with `exchange`: all dead letters reach a queue */
+    struct lq_routing_key worst_key; /* for which `routed` is no or unknown */
+    unsigned hints;                  /* enum lq_name_hint */
+    enum lq_purpose purpose;
+    const struct lq_queue_node *named_after; /* of a DLQ without `in` */
+};
+
+struct lq_graph {
+    const struct lq_live *live;
+    struct lq_arena *arena;
+    struct lq_router *router;
+    struct lq_queue_node *nodes; /* by name */
+    size_t count;
+    struct lq_map index; /* the same nodes */
+};
+
+/*
+ * Builds the graph, which is the same for any order of the queues and bindings.
+ * It points into `live`, but does not keep the matcher. LQ_OK or LQ_NOMEM.
+ *
+ * Without a dead-letter routing key, messages keep the key they came with: one
+ * that a binding of the queue accepts, or its name if it has no binding.
+ */
+enum lq_status lq_graph_build(const struct lq_live *live,
+                              const struct lq_matcher *matcher,
+                              struct lq_arena *arena,
+                              struct lq_graph *out) LQ_CHECK;
+
+/* The node of a queue, or NULL. */
+struct lq_queue_node *lq_graph_node(const struct lq_graph *graph,
+                                    const char *queue);
+
+bool lq_queue_is(const struct lq_queue_node *node, const char *type);
+
+/*
+ * The value in force for an argument such as "x-message-ttl". `value` is NULL
+ * if nothing sets it, and `policy` is NULL if the argument does.
+ */
+struct lq_effective lq_queue_setting(const struct lq_queue_node *node,
+                                     const char *argument);
+
+/* The same as a string, or NULL; and as an integer, or -1. */
+const char *lq_queue_text(const struct lq_queue_node *node,
+                          const char *argument);
+int64_t lq_queue_number(const struct lq_queue_node *node, const char *argument);
+
+#endif

@@ -1,0 +1,174 @@
+#include "graph/naming.h"
+
+#include "base/text.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+/* The longest queue name, with its NUL. */
+#define NAME_SIZE 256
+
+/* Words that accompany a hint, as in "dead-letter-queue", and all others. */
+enum { FILLER = 1 << 5, OTHER = 1 << 6 };
+
+#define WORD(text, hint)                                                       \
+    {                                                                          \
+        text, sizeof(text) - 1, hint                                           \
+    }
+
+static const struct {
+    const char *text;
+    size_t length;
+    unsigned hint;
+} words[] = {
+    WORD("retry", LQ_HINT_RETRY),
+    WORD("retries", LQ_HINT_RETRY),
+    WORD("requeue", LQ_HINT_RETRY),
+    WORD("redelivery", LQ_HINT_RETRY),
+    WORD("backoff", LQ_HINT_RETRY),
+    WORD("delay", LQ_HINT_DELAY),
+    WORD("delayed", LQ_HINT_DELAY),
+    WORD("deferred", LQ_HINT_DELAY),
+    WORD("wait", LQ_HINT_DELAY),
+    WORD("waiting", LQ_HINT_DELAY),
+    WORD("hold", LQ_HINT_DELAY),
+    WORD("later", LQ_HINT_DELAY),
+    WORD("scheduled", LQ_HINT_DELAY),
+    WORD("ttl", LQ_HINT_DELAY),
+    WORD("dlq", LQ_HINT_DLQ),
+    WORD("dlx", LQ_HINT_DLQ),
+    WORD("dead", LQ_HINT_DLQ),
+    WORD("deadletter", LQ_HINT_DLQ),
+    WORD("deadletters", LQ_HINT_DLQ),
+    WORD("deadletterqueue", LQ_HINT_DLQ),
+    WORD("poison", LQ_HINT_DLQ),
+    WORD("parkinglot", LQ_HINT_FAILURE),
+    WORD("parking", LQ_HINT_FAILURE),
+    WORD("parked", LQ_HINT_FAILURE),
+    WORD("error", LQ_HINT_FAILURE),
+    WORD("errors", LQ_HINT_FAILURE),
+    WORD("failed", LQ_HINT_FAILURE),
+    WORD("failures", LQ_HINT_FAILURE),
+    WORD("rejected", LQ_HINT_FAILURE),
+    WORD("skipped", LQ_HINT_FAILURE),
+    WORD("quarantine", LQ_HINT_FAILURE),
+    WORD("letter", FILLER),
+    WORD("letters", FILLER),
+    WORD("lot", FILLER),
+    WORD("queue", FILLER),
+    WORD("q", FILLER),
+    WORD("v", FILLER),
+};
+
+static const char *const level_prefixes[] = {
+    "celery_delayed_", "nsb.delay-level-", "nsb.v2.delay-level-"};
+
+static bool is_upper(char c)
+{
+    return c >= 'A' && c <= 'Z';
+}
+
+static bool is_lower(char c)
+{
+    return (c >= 'a' && c <= 'z') || (unsigned char)c >= 0x80;
+}
+
+/* A word ends at punctuation, a digit, or the next capital of camelCase. */
+static size_t word_length(const char *text)
+{
+    size_t length = 0;
+
+    while (is_upper(text[length])) {
+        ++length;
+    }
+    while (is_lower(text[length])) {
+        ++length;
+    }
+    return length;
+}
+
+static unsigned hint_of(const char *word, size_t length)
+{
+    for (size_t i = 0; i < COUNT(words); ++i) {
+        if (words[i].length == length &&
+            strncasecmp(word, words[i].text, length) == 0) {
+            return words[i].hint;
+        }
+    }
+    return OTHER;
+}
+
+/* The hints of the words that start before `end`. */
+static unsigned hints_in(const char *text, const char *end)
+{
+    unsigned hints = 0;
+
+    while (text < end) {
+        const size_t length = word_length(text);
+
+        hints |= length > 0 ? hint_of(text, length) : 0;
+        text += length > 0 ? length : 1;
+    }
+    return hints;
+}
+
+/* Whether words say "dead-letter queue" and nothing else. */
+static bool is_only_dead(unsigned hints)
+{
+    return (hints & LQ_HINT_DEAD) && !(hints & (OTHER | LQ_HINT_WAITING));
+}
+
+unsigned lq_name_hints(const char *name)
+{
+    const unsigned hints = hints_in(name, name + strlen(name));
+
+    for (size_t i = 0; i < COUNT(level_prefixes); ++i) {
+        if (strstr(name, level_prefixes[i])) {
+            return LQ_HINT_LEVEL;
+        }
+    }
+    /* NServiceBus and Rebus call theirs "error". */
+    if (is_only_dead(hints) ||
+        lq_str_equal(name, "EasyNetQ_Default_Error_Queue")) {
+        return LQ_HINT_DLQ;
+    }
+    return hints & (LQ_HINT_WAITING | LQ_HINT_DEAD);
+}
+
+/* Finds "orders", or "orders.queue", for the first bytes of "orders.dlq". */
+static void *find_stem(const struct lq_map *queues, const char *name,
+                       int length)
+{
+    char stem[NAME_SIZE + sizeof("queue")];
+    void *found = NULL;
+
+    (void)snprintf(stem, sizeof(stem), "%.*s", length, name);
+    found = lq_map_get(queues, stem);
+    if (!found) {
+        (void)snprintf(stem, sizeof(stem), "%.*squeue", length + 1, name);
+        found = lq_map_get(queues, stem);
+    }
+    return found;
+}
+
+void *lq_name_origin(const struct lq_map *queues, const char *name)
+{
+    const size_t length = strlen(name);
+    void *found = NULL;
+
+    for (size_t i = length < NAME_SIZE ? length : 0; i-- > 1 && !found;) {
+        if (!strchr("._-:/@ ", name[i])) {
+            continue;
+        }
+        if (is_only_dead(hints_in(name + i, name + length))) {
+            found = find_stem(queues, name, (int)i);
+        }
+        if (!found && is_only_dead(hints_in(name, name + i))) {
+            found = lq_map_get(queues, name + i + 1);
+        }
+    }
+    return found;
+}
