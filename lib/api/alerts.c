@@ -13,7 +13,7 @@ static enum lq_status render(struct lilyq *run, enum lilyq_alerts_format format,
     }
     switch (format) {
     case LILYQ_ALERTS_PROMETHEUS:
-        return lq_alerts_render(run->topology, found, &run->arena,
+        return lq_alerts_render(run->chosen, found, &run->arena,
                                 lq_session_sink(run, sink));
     }
     return lq_error(&run->diags, NULL, "no format of alerts has number %d",

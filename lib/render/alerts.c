@@ -13,6 +13,8 @@
 /* A queue that moves to another node is exported by both for some minutes. */
 #define OF_ANY_NODE "max without (instance, pod) "
 
+#define NEXT_LINE "\n          " /* of an expression */
+
 struct alert_bounds {
     uint64_t messages;
     uint64_t bytes;
@@ -22,6 +24,7 @@ struct alert_bounds {
 struct bunch {
     struct alert_bounds bounds;
     struct lq_array names; /* const char * */
+    bool may_hold; /* one of them can dead-letter at least once */
     struct bunch *next;
 };
 
@@ -99,31 +102,57 @@ static void end_alert(struct rules *rules, const struct alert *alert)
                    "'\n", NULL);
 }
 
-static void write_threshold(struct rules *rules, const char *metric,
-                            const struct bunch *bunch, uint64_t bound)
+static void write_threshold(struct rules *rules, uint64_t bound)
 {
-    write_metric(rules, metric, &bunch->names);
     lq_write_text(&rules->writer, " >= ");
     /* of a bound of 1, what is nearly full is full */
     lq_write_number(&rules->writer, bound / 100 * NEARLY_FULL +
                                         (bound % 100 * NEARLY_FULL + 99) / 100);
 }
 
-static void write_nearly_full(struct rules *rules, const struct alert *alert,
-                              const struct bunch *bunch)
+/* Only the total includes dead letters that are held for a full target. */
+static void write_ready_and_held(struct rules *rules, const struct lq_array *queues)
 {
+    write_metric(rules, "messages", queues);
+    lq_write_text(&rules->writer, NEXT_LINE "- ");
+    write_metric(rules, "messages_unacked", queues);
+}
+
+static void write_bunch(struct rules *rules, const struct bunch *bunch)
+{
+    write_metric(rules, "messages_ready", &bunch->names);
+    write_threshold(rules, bunch->bounds.messages);
+    lq_write_text(&rules->writer, NEXT_LINE "or ");
+    write_metric(rules, "messages_ready_bytes", &bunch->names);
+    write_threshold(rules, bunch->bounds.bytes);
+    if (bunch->may_hold) {
+        lq_write_text(&rules->writer, NEXT_LINE "or ");
+        write_ready_and_held(rules, &bunch->names);
+        write_threshold(rules, bunch->bounds.messages);
+    }
+}
+
+/* One rule for all bunches: promtool takes rules of one name for duplicates. */
+static void write_nearly_full(struct rules *rules, const struct alert *alert,
+                              const struct bunch *first)
+{
+    const char *const bounds = first->next ? "limit of messages or bytes"
+        : lq_format(rules->arena, "%" PRIu64 " messages or %" PRIu64 " bytes", first->bounds.messages, first->bounds.bytes);
     struct alert full = *alert;
 
-    full.summary =
-        lq_format(rules->arena,
-                  "{{ $labels.queue }} has used %d %% of its %" PRIu64
-                  " messages or %" PRIu64 " bytes",
-                  NEARLY_FULL, bunch->bounds.messages, bunch->bounds.bytes);
+    full.summary = lq_format(rules->arena, "{{ $labels.queue }} has used %d %% of its %s", NEARLY_FULL, bounds);
     begin_alert(rules, &full);
-    write_threshold(rules, "messages_ready", bunch, bunch->bounds.messages);
-    lq_write_text(&rules->writer, "\n          or ");
-    write_threshold(rules, "messages_ready_bytes", bunch, bunch->bounds.bytes);
+    for (const struct bunch *bunch = first; bunch; bunch = bunch->next) {
+        write_bunch(rules, bunch);
+        lq_write_text(&rules->writer, bunch->next ? NEXT_LINE "or " : "");
+    }
     end_alert(rules, &full);
+}
+
+/* Whether a queue can dead-letter at least once. */
+static bool may_hold(const struct lq_queue *queue)
+{
+    return queue->role != LQ_ROLE_DEAD_LETTER && queue->logical->entry->queue_type == LQ_QUORUM;
 }
 
 static struct alert_bounds bounds_of(const struct lq_queue *queue)
@@ -214,6 +243,7 @@ static const struct bunch *bunches_of(struct lq_arena *arena,
                 return NULL;
             }
             note(arena, &bunch->names, queue->name);
+bunch->may_hold |= may_hold(queue);
         }
     }
     return first;
@@ -223,16 +253,15 @@ static void write_dead_letters(struct rules *rules, const struct lq_array *dead)
 {
     static const struct alert some = {
         "LilyqDeadLetters", "1m", "warning",
-        "{{ $value }} dead letters wait in {{ $labels.queue }}",
-        "Their messages could not be processed, and stay there until somebody "
-        "decides about them. lilyq dlq list counts them."};
+        "{{ $value }} messages wait in {{ $labels.queue }}",
+        "They could not be processed, and stay until somebody replays or discards them. lilyq dlq show prints them."};
     static const struct alert forgotten = {
         "LilyqDeadLettersForgotten", "1d", "warning",
         "{{ $labels.queue }} has not been empty for a day",
-        "Nobody has decided about all of its letters for a day."};
+        "Replay or discard the messages with lilyq dlq."};
     static const struct alert old = {
         "LilyqDeadLetterOld", "1m", "warning",
-        "the oldest letter in {{ $labels.queue }} is from "
+        "the oldest message in {{ $labels.queue }} is from "
         "{{ $value | humanizeDuration }} ago",
         "This is by the timestamp of the message at its head, which only "
         "classic queues show."};
@@ -258,13 +287,11 @@ static void write_bounds(struct rules *rules,
     static const struct alert alerts[] = {
         [LQ_ROLE_DEAD_LETTER] = {"LilyqDeadLettersNearlyFull", "1m", "critical",
                                  NULL,
-                                 "When it is full, the next letter stops the "
-                                 "consumer. Decide about the letters."},
+                                 "When the queue is full, the next final failure stops the consumer. Replay or discard messages."},
         [LQ_ROLE_RETRY] = {"LilyqRetriesNearlyFull", "1m", "critical", NULL,
-                           "When it is full, the next failure stops the "
-                           "consumer. Most messages fail: see why."},
+                           "When the bucket is full, the next failure stops the consumer. Find out why so many messages fail."},
         [LQ_ROLE_MAIN] = {"LilyqQueueNearlyFull", "1m", "critical", NULL,
-                          "When it is full, it refuses what is published, and "
+                          "A full queue rejects publishes, and "
                           "a classic queue loses retries. See whether its "
                           "consumers keep up."}};
     static const enum lq_role order[] = {LQ_ROLE_DEAD_LETTER, LQ_ROLE_RETRY,
@@ -274,9 +301,33 @@ static void write_bounds(struct rules *rules,
         const struct bunch *bunch =
             bunches_of(rules->arena, topology, order[i]);
 
-        for (; bunch; bunch = bunch->next) {
+        if (bunch) {
             write_nearly_full(rules, &alerts[order[i]], bunch);
         }
+    }
+}
+
+static void write_held(struct rules *rules, const struct lq_topology *topology)
+{
+    static const struct alert held = {
+        "LilyqMessagesHeld", "5m", "warning",
+        "{{ $labels.queue }} holds {{ $value }} messages for its dead-letter target",
+        "The target queue is full or missing. Held messages are neither ready nor unacknowledged, but count towards the length limit. Make room in the target."};
+    struct lq_array queues;
+
+    lq_array_init(&queues, sizeof(const char *));
+    for (size_t i = 0; i < topology->queue_count; ++i) {
+        if (may_hold(&topology->queues[i])) {
+            note(rules->arena, &queues, topology->queues[i].name);
+        }
+    }
+    if (queues.count > 0) {
+        begin_alert(rules, &held);
+        write_ready_and_held(rules, &queues);
+        lq_write_text(&rules->writer, NEXT_LINE "- ");
+        write_metric(rules, "messages_ready", &queues);
+        lq_write_text(&rules->writer, " > 0");
+        end_alert(rules, &held);
     }
 }
 
@@ -286,8 +337,8 @@ static void write_consumers(struct rules *rules, const struct lq_array *queues)
         "LilyqNoConsumer", "5m", "critical",
         "{{ $value }} messages wait in {{ $labels.queue }}, and nobody "
         "consumes them",
-        "A consumer stops when it cannot hand on a message that failed: see "
-        "whether its buckets or dead letters are full."};
+        "A consumer stops when it cannot republish a message that failed: see "
+        "whether a retry bucket or the dead-letter queue is full."};
     static const struct alert blind = {
         "LilyqNoMetrics", "10m", "warning",
         "Prometheus has no metrics of the queues in this file",
@@ -326,6 +377,7 @@ enum lq_status lq_alerts_render(const struct lq_topology *topology,
                                  "    rules:\n");
     write_dead_letters(&rules, &dead);
     write_bounds(&rules, topology);
+    write_held(&rules, topology);
     write_consumers(&rules, &mains);
     return lq_arena_status(arena, lq_writer_end(&rules.writer));
 }

@@ -50,7 +50,7 @@ for path in per-object \
     'detailed?family=queue_coarse_metrics&family=queue_metrics&family=queue_consumer_count'; do
     scrape "$path"
     for metric in messages messages_ready messages_ready_bytes consumers \
-        head_message_timestamp; do
+        messages_unacked head_message_timestamp; do
         has "$(<rules.yml)" "queue_$metric\"" "a rule uses $metric"
         ok "${path%%\?*} has $metric" grep -q \
             "queue_$metric{.*queue=\"orders.created.dlq.v2\"" samples

@@ -12,7 +12,7 @@ for input in "$root"/tests/data/plan/*/input.ini; do
     name=${name##*/}
     "$lilyq" alerts -q "$input" >"$name.yml"
 done
-run promtool check rules ./*.yml
+run promtool check rules --lint-fatal ./*.yml
 exits 0 'Prometheus takes the rules of every plan of the test data'
 
 # shellcheck disable=SC1003,SC2016 # that is its name
@@ -33,6 +33,8 @@ END
 }
 {
     entry orders
+    echo 'queue_type = quorum'
+    entry small | sed 's/^routing_key = .*/routing_key = s/; s/= 1000$/= 10/'
     entry "$odd" | sed 's/^routing_key = .*/routing_key = l/'
     entry theirs | sed 's/^exchange_name = .*/exchange_name = y/'
     echo 'topology_ownership = external'
@@ -45,6 +47,11 @@ run "$lilyq" alerts --vhost "$vhost"
 exits 0 'rules are printed'
 is "$err" '' 'without a message'
 cp "$out_file" rules.yml
+run promtool check rules --lint-fatal rules.yml
+exits 0 'entries with different bounds give no duplicate rules'
+run "$lilyq" alerts --only small
+has "$out" '"small[.]dlq[.]v2"' '--only has the entry that it names'
+hasnt "$out" orders 'and no other'
 
 # fires NAME TIME WANTED: the alerts at that time, "ALERT QUEUE" on a line each,
 # when metrics are as on standard input: "METRIC VALUE QUEUE", from one node, or
@@ -116,6 +123,20 @@ queue_messages_ready_bytes 160 $odd.dlq.v2
 queue_messages_ready_bytes 800 orders.retry.v2.1000ms
 queue_messages_ready 800 orders
 queue_messages_ready 1000 theirs
+END
+fires 'each queue by its own bound' 5m 'LilyqQueueNearlyFull small' <<END
+queue_messages_ready 8 orders
+queue_messages_ready 8 small
+END
+fires 'held messages, but not unacknowledged ones' 10m \
+    'LilyqMessagesHeld orders.retry.v2.1000ms
+LilyqRetriesNearlyFull orders.retry.v2.1000ms' <<END
+queue_messages 8 orders.retry.v2.1000ms
+queue_messages_ready 0 orders.retry.v2.1000ms
+queue_messages_unacked 0 orders.retry.v2.1000ms
+queue_messages 900 orders
+queue_messages_ready 0 orders
+queue_messages_unacked 900 orders
 END
 fires 'a backlog without a consumer' 10m 'LilyqNoConsumer orders' <<END
 queue_messages_ready 1 orders

@@ -29,6 +29,17 @@ run "$root/tests/lib/check_plans" "$lilyq" \
     ./punctuation.json ./quorum.json ./external.json
 exits 0 'the custom resource definitions accept every manifest'
 
+run "$lilyq" plan -q -o kubernetes --cluster rabbit --deletion-policy retain \
+    "${policies[@]}" "$root/tests/data/plan/quorum/input.ini"
+cp "$out_file" retain.json
+is "$(jq -c '[.items[] | [.kind, .spec.deletionPolicy]] | unique' retain.json)" \
+    '[["Binding",null],["Exchange",null],["Policy",null],["Queue","retain"]]' \
+    'every queue, and nothing else, gets the deletion policy'
+ok 'which the schema allows' /usr/bin/python3 -m jsonschema -i retain.json \
+    "$root/man/lilyq-kubernetes.schema.json"
+run "$lilyq" plan --deletion-policy retain "$root/tests/data/plan/quorum/input.ini"
+exits 2 'other formats have no deletion policy'
+
 # --- names --------------------------------------------------------------------------
 
 # entry NAME [EXCHANGE [KEY]]
