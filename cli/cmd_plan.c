@@ -36,10 +36,19 @@ static const struct option_row cluster_option = {
     .kind = OPTION_TEXT,
     .metavar = "NAME",
     .help = "the RabbitmqCluster of kubernetes, or NAMESPACE/NAME"};
+static const char *const deletion_policies[] = {"retain", "delete", NULL};
+static const struct option_row deletion_option = {
+    .name = "deletion-policy",
+    .kind = OPTION_CHOICE,
+    .metavar = "POLICY",
+    .choices = deletion_policies,
+    .preset = "left out",
+    .help = "what deleting a Queue resource of kubernetes does to the queue"};
 
 static const struct option_row *const options[] = {
-    &format_option, &option_input,   &option_env,      &option_only,
-    &vhost_option,  &cluster_option, &option_policies, NULL};
+    &format_option,   &option_input,    &option_env,
+    &option_only,     &vhost_option,    &cluster_option,
+    &deletion_option, &option_policies, NULL};
 
 static enum lilyq_format format_of(const struct invocation *invocation)
 {
@@ -78,6 +87,11 @@ static enum exit_code print_plan(struct invocation *invocation,
     if (code != EXIT_DONE) {
         return code;
     }
+    if (lilyq_set_option_text(invocation->run, LILYQ_OPTION_DELETION_POLICY,
+                              option_text(invocation, &deletion_option)) !=
+        LILYQ_OK) {
+        return command_out_of_memory(invocation);
+    }
     code = rendering_end(
         invocation,
         lilyq_render(invocation->run, format_of(invocation), &wanted, &sink),
@@ -96,8 +110,8 @@ static bool is_consistent(const struct invocation *invocation)
 {
     static const struct option_row *const about_declarations[] = {
         &vhost_option, &option_policies, NULL};
-    static const struct option_row *const about_kubernetes[] = {&cluster_option,
-                                                                NULL};
+    static const struct option_row *const about_kubernetes[] = {
+        &cluster_option, &deletion_option, NULL};
 
     if (format_of(invocation) != LILYQ_FORMAT_KUBERNETES) {
         return options_absent(invocation, about_kubernetes,

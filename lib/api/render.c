@@ -39,8 +39,12 @@ render_declarations(struct lilyq *run, enum lilyq_format format,
         return status;
     }
     if (format == LILYQ_FORMAT_KUBERNETES) {
-        return lq_kubernetes_render(run->chosen, &set, options->cluster,
-                                    &run->diags, sink);
+        const struct lq_kubernetes_options wanted = {
+            options->cluster,
+            lq_option_text(run, LILYQ_OPTION_DELETION_POLICY)};
+
+        return lq_kubernetes_render(run->chosen, &set, &wanted, &run->diags,
+                                    sink);
     }
     return format == LILYQ_FORMAT_TERRAFORM
                ? lq_terraform_render(run->chosen, &set, &run->diags, sink)

@@ -28,6 +28,7 @@ struct manifests {
     struct lq_arena *arena;
     struct cluster cluster;
     const char *vhost;
+    const char *deletion_policy;
 };
 
 static bool is_name(const char *text, size_t most, const char *allowed)
@@ -146,6 +147,9 @@ static void write_queue(void *to, const struct lq_queue *queue)
     }
     lq_json_object_end(json);
     lq_json_bool(json, "deleteIfEmpty", true);
+    if (manifests->deletion_policy) {
+        lq_json_text(json, "deletionPolicy", manifests->deletion_policy);
+    }
     end_resource(manifests);
 }
 
@@ -189,11 +193,15 @@ static enum lq_status check(const struct lq_topology *topology,
 
 enum lq_status lq_kubernetes_render(const struct lq_topology *topology,
                                     const struct lq_policy_set *set,
-                                    const char *cluster, struct lq_diags *diags,
+                                    const struct lq_kubernetes_options *options,
+                                    struct lq_diags *diags,
                                     const struct lilyq_sink *sink)
 {
-    struct manifests manifests = {.arena = diags->arena, .vhost = set->vhost};
-    enum lq_status status = read_cluster(cluster, diags, &manifests.cluster);
+    struct manifests manifests = {.arena = diags->arena,
+                                  .vhost = set->vhost,
+                                  .deletion_policy = options->deletion_policy};
+    enum lq_status status =
+        read_cluster(options->cluster, diags, &manifests.cluster);
 
     if (status == LQ_OK) {
         status = check(topology, set->vhost, diags);

@@ -50,6 +50,11 @@ enum lq_status lq_definitions_render(const struct lq_topology *topology,
                                      const struct lq_policy_set *policies,
                                      const struct lilyq_sink *sink) LQ_CHECK;
 
+struct lq_kubernetes_options {
+    const char *cluster;
+    const char *deletion_policy; /* of queues; NULL: left out */
+};
+
 /*
  * The same for the messaging topology operator of Kubernetes: a List, which
  * kubectl takes, in the virtual host and with the policies of `set`. `cluster`
@@ -58,7 +63,8 @@ enum lq_status lq_definitions_render(const struct lq_topology *topology,
  */
 enum lq_status lq_kubernetes_render(const struct lq_topology *topology,
                                     const struct lq_policy_set *set,
-                                    const char *cluster, struct lq_diags *diags,
+                                    const struct lq_kubernetes_options *options,
+                                    struct lq_diags *diags,
                                     const struct lilyq_sink *sink) LQ_CHECK;
 
 /* The same as a configuration for Terraform's provider cyrilgdn/rabbitmq. */
