@@ -223,13 +223,14 @@ static void write_finding(struct diff_document *document,
     lq_json_object_end(json);
 }
 
-static void write_accepted(struct diff_document *document,
-                           const struct lq_array *accepted)
+/* Findings that do not count. */
+static void write_apart(struct diff_document *document, const char *key,
+                        const struct lq_array *list)
 {
-    const struct lq_finding *const findings = accepted->items;
+    const struct lq_finding *const findings = list->items;
 
-    lq_json_lines_begin(&document->json, "accepted");
-    for (size_t i = 0; i < accepted->count; ++i) {
+    lq_json_lines_begin(&document->json, key);
+    for (size_t i = 0; i < list->count; ++i) {
         write_finding(document, &findings[i]);
     }
     lq_json_lines_end(&document->json);
@@ -258,7 +259,10 @@ enum lq_status lq_diff_json_render(const struct lq_diff_document *about,
     }
     lq_json_lines_end(json);
     if (about->accepted.count > 0) {
-        write_accepted(&document, &about->accepted);
+        write_apart(&document, "accepted", &about->accepted);
+    }
+    if (about->neighbours.findings.count > 0) {
+        write_apart(&document, "neighbours", &about->neighbours.findings);
     }
     return lq_json_end(json);
 }
