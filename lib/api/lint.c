@@ -16,8 +16,8 @@ static enum lq_status read_live(struct lilyq *run,
                                 struct lq_live *out)
 {
     static const struct lilyq_hooks no_hooks;
-    static const struct lq_live_wants wants = {.policies = true,
-                                               .exclusive = true};
+    static const struct lq_live_wants wants = {
+        .policies = true, .exclusive = true, .limits = true};
     const struct lilyq_connection *const connection = source->connection;
 
     if (source->definitions && !connection && !source->earlier) {

@@ -305,9 +305,34 @@ static void check_disk(struct lq_lint_run *run)
     }
 }
 
+/* Reports the first entry whose missing queues the virtual host cannot take. */
+static void check_max_queues(struct lq_lint_run *run)
+{
+    const struct lq_live *const live = run->settings->live;
+    const struct lq_logical *first = NULL;
+    size_t missing = 0;
+
+    for (size_t i = 0; live && i < run->topology->queue_count; ++i) {
+        const struct lq_queue *const queue = &run->topology->queues[i];
+
+        missing += !lq_live_queue(live, queue->name);
+        if (!first && missing > lq_live_queue_room(live)) {
+            first = queue->logical;
+        }
+    }
+    if (first) {
+        lq_lint_found(run, LQ_LINT_MAX_QUEUES,
+                      (struct lq_lint_spot){first, LQ_FIELD_COUNT},
+                      "the virtual host would have %zu queues, but its "
+                      "max-queues limit is %" PRIu64,
+                      live->queues.count + missing, live->max_queues);
+    }
+}
+
 void lq_lint_limits(struct lq_lint_run *run)
 {
     check_buckets(run);
     check_entries(run);
     check_disk(run);
+    check_max_queues(run);
 }

@@ -286,6 +286,20 @@ void lq_lint_times(struct lq_lint_run *run, const struct lq_logical *logical)
 
 /* Main queues that disappear before their buckets do. */
 
+/* What the broker does with a transient queue, as far as that is known. */
+static const char *transient_verdict(const struct lq_lint_run *run)
+{
+    const struct lq_live *const live = run->settings->live;
+
+    if (!live || live->permits_transient == LQ_LIVE_UNKNOWN) {
+        return "RabbitMQ 4.3 denies transient queues by default";
+    }
+    return live->permits_transient == LQ_LIVE_NO
+               ? "this broker denies transient queues"
+               : "this broker permits transient queues, but RabbitMQ 4.3 "
+                 "denies them by default";
+}
+
 static void check_transient(struct lq_lint_run *run,
                             const struct lq_logical *logical)
 {
@@ -296,17 +310,15 @@ static void check_transient(struct lq_lint_run *run,
             run, LQ_LINT_TRANSIENT_MAIN, spot,
             "a restart of the broker takes the main queue away, but not its "
             "%zu durable buckets: what they send back finds no queue and is "
-            "dropped; RabbitMQ 4 also warns about such a main queue, and 4.3, "
-            "set to refuse it, does not start while it has one",
-            logical->bucket_count);
+            "dropped; %s",
+            logical->bucket_count, transient_verdict(run));
         return;
     }
-    lq_lint_found(
-        run, LQ_LINT_TRANSIENT_DEPRECATED, spot,
-        "'%s' is neither durable nor exclusive, which is deprecated: the "
-        "broker warns about it; a broker that is set to refuse it closes the "
-        "connection with 541, and 4.3 then does not start while it has one",
-        logical->entry->name);
+    lq_lint_found(run, LQ_LINT_TRANSIENT_DEPRECATED, spot,
+                  "'%s' is neither durable nor exclusive, which is deprecated: "
+                  "%s; a broker that is set to refuse it closes the connection "
+                  "with 541, and 4.3 then does not start while it has one",
+                  logical->entry->name, transient_verdict(run));
 }
 
 static void check_auto_delete(struct lq_lint_run *run,

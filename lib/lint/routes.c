@@ -363,6 +363,30 @@ static void check_length(struct lq_lint_run *run,
                   "'%s' has %zu of %d bytes", name, length, MOST_BYTES);
 }
 
+/* "VHOST_QUEUE" names a Raft cluster, and an Erlang atom has 255 characters. */
+#define QUORUM_NAMES_BYTES ((size_t)254)
+
+/* How long the name of an unknown virtual host is taken to be, at worst. */
+#define LONG_VHOST_BYTES ((size_t)80)
+
+static void check_quorum_name(struct lq_lint_run *run,
+                              const struct lq_logical *logical)
+{
+    const struct lq_live *const live = run->settings->live;
+    const size_t vhost =
+        live && live->source ? strlen(live->vhost) : LONG_VHOST_BYTES;
+    const size_t queue = strlen(longest_queue(logical));
+
+    if (lq_lint_is_quorum(logical) && vhost + queue > QUORUM_NAMES_BYTES) {
+        lq_lint_found(run, LQ_LINT_QUORUM_NAME_TOO_LONG,
+                      (struct lq_lint_spot){logical, LQ_NAME},
+                      "the longest quorum queue name has %zu bytes: in a "
+                      "virtual host with a name of more than %zu bytes, it "
+                      "makes 'rabbitmq-queues shrink' fail",
+                      queue, QUORUM_NAMES_BYTES - queue);
+    }
+}
+
 void lq_lint_names(struct lq_lint_run *run, const struct lq_logical *logical)
 {
     lq_lint_literals(run, logical);
@@ -371,4 +395,5 @@ void lq_lint_names(struct lq_lint_run *run, const struct lq_logical *logical)
     }
     check_key(run, logical);
     check_length(run, logical);
+    check_quorum_name(run, logical);
 }

@@ -105,12 +105,11 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "the main queue is deleted with its last consumer, but its buckets "
             "are not: what returns from them meanwhile is dropped",
             "set auto_delete = false, or retry_attempts = 0"),
-    [LQ_LINT_TRANSIENT_DEPRECATED] = ROW(
-        "LQ014", "transient-deprecated", WARNING, FROM_4_0,
-        "a queue that is neither durable nor exclusive is deprecated: the "
-        "broker warns about it; a broker that is set to refuse it closes the "
-        "connection with 541, and 4.3 then does not start while it has one",
-        "set durable = true"),
+    [LQ_LINT_TRANSIENT_DEPRECATED] =
+        ROW("LQ014", "transient-deprecated", WARNING, FROM_4_0,
+            "a queue that is neither durable nor exclusive is deprecated, and "
+            "RabbitMQ 4.3 denies it by default",
+            "set durable = true"),
     [LQ_LINT_DELIVERY_LIMIT_MAIN] = ROW(
         "LQ015", "delivery-limit-main", NOTE, COMMON_MENDABLE_FROM_4_0,
         "the broker itself dead-letters a message that is put back or left "
@@ -278,6 +277,16 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "are part of a name or key: the broker gets them as they are",
             "leave the quotes out, begin a comment with ' ;', and write names "
             "in full"),
+    [LQ_LINT_QUORUM_NAME_TOO_LONG] =
+        ROW("LQ045", "quorum-name-too-long", WARNING, ALWAYS,
+            "the names of a quorum queue and its virtual host exceed 254 bytes "
+            "together, which breaks 'rabbitmq-queues shrink'",
+            "shorten the name of the entry or of the virtual host"),
+    [LQ_LINT_MAX_QUEUES] = ROW("LQ046", "max-queues", ERROR, BROKER,
+                               "the queues that are missing exceed the "
+                               "max-queues limit of the virtual host",
+                               "raise the limit with 'rabbitmqctl "
+                               "set_vhost_limits', or plan fewer retry delays"),
 };
 
 const struct lq_lint_rule *lq_lint_rule(enum lq_lint_code code)

@@ -334,14 +334,18 @@ void lq_take_operator_policy(struct lq_intake *intake, const json_t *object)
     add_policy(intake, object, object, &intake->live->operator_policies);
 }
 
-/* Definitions have operator policies among the parameters of plugins. */
+/* Definitions have limits and operator policies among their parameters. */
 void lq_take_parameter(struct lq_intake *intake, const json_t *object)
 {
     struct lq_json_check *const check = &intake->check;
-    const json_t *value = NULL;
+    const char *const component =
+        lq_check_text_or(check, object, "component", "");
+    const json_t *value = json_object_get(object, "value");
 
-    if (lq_str_equal(lq_check_text_or(check, object, "component", ""),
-                     "operator_policy")) {
+    if (lq_str_equal(component, "vhost-limits")) {
+        intake->live->has_max_queues = lq_json_as_count(
+            json_object_get(value, "max-queues"), &intake->live->max_queues);
+    } else if (lq_str_equal(component, "operator_policy")) {
         value = lq_check_typed(check, object, "value", JSON_OBJECT);
         if (value) {
             add_policy(intake, object, value, &intake->live->operator_policies);

@@ -75,7 +75,7 @@ done < <(awk '/^\.It Cm LQ/ { slug = $4 } /^Shown on/ { print slug }' \
 is "$(awk '/^\.It Cm LQ/ { if (code) print code; code = $3 }
     /^Shown on/ { code = "" } /^\.Sh EXAMPLES/ && code { print code }' \
     "$root/man/lilyq-lint.7" | paste -s -d ' ')" \
-    'LQ011 LQ020 LQ021 LQ023 LQ026 LQ027 LQ028 LQ029 LQ030 LQ031 LQ032 LQ044' \
-    'only findings about the input, or about too old a version, are not shown'
+    'LQ011 LQ020 LQ021 LQ023 LQ026 LQ027 LQ028 LQ029 LQ030 LQ031 LQ032 LQ044 LQ045 LQ046' \
+    'only findings about the input and its limits, or about too old a version, are not shown'
 
 done_testing
