@@ -8,9 +8,13 @@ static const char *const formats[] = {[LILYQ_PERMISSIONS_JSON] = "json",
                                           "rabbitmqctl",
                                       NULL};
 static const char *const roles[] = {
-    [LILYQ_DEPLOYER] = "deployer", [LILYQ_PUBLISHER] = "publisher",
-    [LILYQ_CONSUMER] = "consumer", [LILYQ_OPERATOR] = "operator",
-    [LILYQ_VIEWER] = "viewer",     NULL,
+    [LILYQ_DEPLOYER] = "deployer",
+    [LILYQ_PUBLISHER] = "publisher",
+    [LILYQ_CONSUMER] = "consumer",
+    [LILYQ_OPERATOR] = "operator",
+    [LILYQ_VIEWER] = "viewer",
+    [LILYQ_MIGRATOR] = "migrator",
+    NULL,
 };
 
 static const struct option_row format_option =
@@ -25,7 +29,7 @@ static const struct option_row role_option = {.name = "role",
                                               .kind = OPTION_CHOICE,
                                               .metavar = "ROLE",
                                               .choices = roles,
-                                              .preset = "all of them",
+                                              .preset = "all but migrator",
                                               .help = "this role only"};
 static const struct option_row user_option = {
     .name = "user",
@@ -97,7 +101,8 @@ const struct command cmd_permissions = {
              "failed\n"
              "  operator   reads dead letters, and replays, discards and "
              "restores them\n"
-             "  viewer     only counts and reads them",
+             "  viewer     only counts and reads them\n"
+             "  migrator   runs 'lilyq migrate' and 'lilyq prune'",
     .examples =
         "  lilyq permissions -o rabbitmqctl --role deployer --user ci\n",
     .common = {"output", "role", "user", "vhost"},

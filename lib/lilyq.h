@@ -297,6 +297,12 @@ enum lilyq_role {
     LILYQ_VIEWER     /* counts and reads dead letters */
 };
 
+/*
+ * The role that migrates and prunes; only for accounts that name it. It is no
+ * enumerator, so that a switch over the five above stays complete.
+ */
+#define LILYQ_MIGRATOR ((enum lilyq_role)5)
+
 /* A user of the broker in a role. */
 struct lilyq_account {
     enum lilyq_role role;

@@ -31,7 +31,7 @@ static enum lq_status fill_in(struct lilyq *run,
     const enum lilyq_role role = account->role;
     enum lq_status status = LQ_OK;
 
-    if ((unsigned)role >= LQ_USER_ROLE_COUNT) {
+    if ((unsigned)role > (unsigned)LILYQ_MIGRATOR) {
         return lq_error(&run->diags, NULL, "no role has number %d", (int)role);
     }
     out->role = role;

@@ -5,6 +5,8 @@
 #include "base/text.h"
 #include "model/names.h"
 
+#include <string.h>
+
 /* Grants, and which names are among them. */
 struct collector {
     struct lq_arena *arena;
@@ -177,7 +179,7 @@ const char *lq_user_role_word(enum lilyq_role role)
                                         [LILYQ_OPERATOR] = "operator",
                                         [LILYQ_VIEWER] = "viewer"};
 
-    return words[role];
+    return role == LILYQ_MIGRATOR ? "migrator" : words[role];
 }
 
 /* Write on the default exchange would reach every queue of the vhost. */
@@ -253,10 +255,82 @@ static struct lq_pattern find_pattern(const struct lq_array *names,
                : plain;
 }
 
-enum lq_status lq_permissions_build(const struct lq_topology *topology,
-                                    enum lilyq_role role,
-                                    struct lq_diags *diags,
-                                    struct lq_permissions *out)
+/* What may follow an entry's name, in this plan or a former one. */
+#define QUEUE_SUFFIXES                                                         \
+    "(\\.retry\\.(v1|v2\\.[0-9]+ms)|\\.dlq\\.v[12])?(\\.lilyq-migrate)?"
+
+/* The same for an exchange_name. */
+#define EXCHANGE_SUFFIXES "(\\.(retry|dlx)\\.v[12])?"
+
+static void push_name(struct lq_array *names, const char *name,
+                      struct lq_arena *arena)
+{
+    const char **const slot = lq_array_push(names, arena);
+
+    if (slot) {
+        *slot = name;
+    }
+}
+
+/* Adds an alternative for these names followed by `suffixes`. */
+static void add_alternative(struct lq_pattern *all,
+                            const struct lq_array *names, const char *suffixes,
+                            struct lq_arena *arena)
+{
+    const struct lq_pattern part = find_pattern(names, arena);
+    size_t length = 0;
+
+    if (names->count > 0 && lq_name_ends(part.text, "\\z", &length)) {
+        all->text = lq_format(arena, "%s|%.*s%s\\z", all->text, (int)length,
+                              part.text, suffixes);
+        all->length = strlen(all->text);
+        all->compiled_bytes += part.compiled_bytes + 2 * strlen(suffixes);
+    }
+}
+
+/*
+ * A migration declares, binds, empties and deletes queues of former plans too,
+ * whose delays are unknown: the role has all three permissions on every name
+ * that a managed entry can derive.
+ */
+static enum lq_status build_migrator(const struct lq_topology *topology,
+                                     struct lq_diags *diags,
+                                     struct lq_permissions *out)
+{
+    struct lq_arena *const arena = diags->arena;
+    struct lq_pattern pattern = {.text = "^lilyq\\.(lock|migrate)\\."};
+    struct lq_grants declared;
+    struct lq_array queues;
+    struct lq_array exchanges;
+    enum lq_status status =
+        lq_grants_collect(topology, LILYQ_DEPLOYER, arena, &declared);
+
+    lq_array_init(&queues, sizeof(const char *));
+    lq_array_init(&exchanges, sizeof(const char *));
+    for (size_t i = 0; i < topology->logical_count; ++i) {
+        const struct lq_entry *const entry = topology->logicals[i].entry;
+
+        if (entry->topology_ownership == LQ_FRAMEWORK_MANAGED) {
+            push_name(&queues, entry->name, arena);
+            push_name(&exchanges, entry->exchange_name, arena);
+            if (entry->dead_letter_exchange) {
+                push_name(&exchanges, entry->dead_letter_exchange, arena);
+            }
+        }
+    }
+    add_alternative(&pattern, &queues, QUEUE_SUFFIXES, arena);
+    add_alternative(&pattern, &exchanges, EXCHANGE_SUFFIXES, arena);
+    *out = (struct lq_permissions){{pattern.text, pattern.text, pattern.text}};
+    if (status == LQ_OK) {
+        status = check_names(&declared, diags);
+    }
+    return status == LQ_OK ? check_size(&pattern, LILYQ_MIGRATOR, diags)
+                           : status;
+}
+
+static enum lq_status build_exact(const struct lq_topology *topology,
+                                  enum lilyq_role role, struct lq_diags *diags,
+                                  struct lq_permissions *out)
 {
     struct lq_grants grants;
     struct lq_pattern worst = {0};
@@ -276,4 +350,13 @@ enum lq_status lq_permissions_build(const struct lq_topology *topology,
             larger(worst.compiled_bytes, pattern.compiled_bytes);
     }
     return status == LQ_OK ? check_size(&worst, role, diags) : status;
+}
+
+enum lq_status lq_permissions_build(const struct lq_topology *topology,
+                                    enum lilyq_role role,
+                                    struct lq_diags *diags,
+                                    struct lq_permissions *out)
+{
+    return role == LILYQ_MIGRATOR ? build_migrator(topology, diags, out)
+                                  : build_exact(topology, role, diags, out);
 }

@@ -5,7 +5,7 @@
 #include "lilyq.h"
 #include "model/topology.h"
 
-#define LQ_USER_ROLE_COUNT 5
+#define LQ_USER_ROLE_COUNT 5 /* without LILYQ_MIGRATOR */
 
 /* The three permissions that the broker has. */
 enum lq_access { LQ_CONFIGURE, LQ_WRITE, LQ_READ };
@@ -51,7 +51,7 @@ enum lq_status lq_permissions_build(const struct lq_topology *topology,
                                     struct lq_diags *diags,
                                     struct lq_permissions *out) LQ_CHECK;
 
-/* "deployer", "publisher", "consumer", "operator" or "viewer"; a constant. */
+/* "deployer", "publisher", ...; a constant. */
 const char *lq_user_role_word(enum lilyq_role role);
 
 #endif

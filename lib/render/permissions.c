@@ -42,9 +42,10 @@ static const char *purpose_of(enum lilyq_role role)
         [LILYQ_DEPLOYER] = "declares the topology",
         [LILYQ_PUBLISHER] = "publishes to the main exchanges",
         [LILYQ_CONSUMER] =
-            "declares the topology, consumes, hands on what failed",
-        [LILYQ_OPERATOR] = "reads dead letters, gives them back",
-        [LILYQ_VIEWER] = "counts and reads dead letters"};
+            "declares the topology, consumes, republishes what failed",
+        [LILYQ_OPERATOR] = "reads and replays dead letters",
+        [LILYQ_VIEWER] = "counts and reads dead letters",
+        [LILYQ_MIGRATOR] = "migrates and prunes"};
 
     return purposes[role];
 }

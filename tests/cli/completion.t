@@ -124,7 +124,7 @@ for complete in bash_way zsh_way fish_way; do
         orders.created
     completes 'environments of lilyq.ini' 'lilyq apply --env st' staging
     completes 'roles' 'lilyq permissions --role ' \
-        'consumer deployer operator publisher viewer'
+        'consumer deployer migrator operator publisher viewer'
     completes 'after an option before the command' 'lilyq -q plan -i ' \
         'ini json toml'
     completes 'after an option of the command' 'lilyq plan -q -i ' 'ini json toml'

@@ -235,7 +235,7 @@ usage 'and is never applied' \
     "'--native-retry' is an option of 'policies', not of 'apply'" \
     apply --native-retry
 usage 'rejects an unknown role' \
-    "'--role' must be deployer, publisher, consumer, operator or viewer, not 'admin'" \
+    "'--role' must be deployer, publisher, consumer, operator, viewer or migrator, not 'admin'" \
     permissions --role admin
 usage 'a user has a role' "'--user' needs '--role'" permissions --user ci
 usage 'a user has a name' "'--user' must not be empty" \

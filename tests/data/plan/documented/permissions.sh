@@ -10,13 +10,13 @@ rabbitmqctl set_permissions -p / lilyq-publisher \
     '^(orders)\z' \
     '^\z'
 
-# consumer: declares the topology, consumes, hands on what failed
+# consumer: declares the topology, consumes, republishes what failed
 rabbitmqctl set_permissions -p / lilyq-consumer \
     '^(orders(\.(created(\.(dlq\.v2|retry\.v2\.(1000|2000|4000)ms))?|(dlx|retry)\.v2))?)\z' \
     '^(orders(\.(created(\.(dlq\.v2|retry\.v2\.(1000|2000|4000)ms))?|(dlx|retry)\.v2))?)\z' \
     '^(orders(\.(created(\.retry\.v2\.(1000|2000|4000)ms)?|(dlx|retry)\.v2))?)\z'
 
-# operator: reads dead letters, gives them back
+# operator: reads and replays dead letters
 rabbitmqctl set_permissions -p / lilyq-operator \
     '^(lilyq\.lock\.orders\.created\.dlq\.v2)\z' \
     '^(orders(\.(created|(dlx|retry)\.v2))?)\z' \

@@ -10,13 +10,13 @@ rabbitmqctl set_permissions -p / lilyq-publisher \
     '^(legacy|orders)\z' \
     '^\z'
 
-# consumer: declares the topology, consumes, hands on what failed
+# consumer: declares the topology, consumes, republishes what failed
 rabbitmqctl set_permissions -p / lilyq-consumer \
     '^(orders(\.((dlq|dlx)\.v2|retry\.v2(\.1000ms)?))?)\z' \
     '^(legacy(\.(failed|orders\.(dlq\.v2|retry\.v2\.1000ms)|retry\.v2))?|orders(\.((dlq|dlx)\.v2|retry\.v2(\.1000ms)?))?)\z' \
     '^(legacy\.orders|orders(\.(dlx\.v2|retry\.v2(\.1000ms)?))?)\z'
 
-# operator: reads dead letters, gives them back
+# operator: reads and replays dead letters
 rabbitmqctl set_permissions -p / lilyq-operator \
     '^(lilyq\.lock\.(legacy\.orders\.dlq\.v2|orders\.dlq\.v2))\z' \
     '^(legacy(\.(failed|orders|retry\.v2))?|orders(\.(dlx|retry)\.v2)?)\z' \

@@ -10,13 +10,13 @@ rabbitmqctl set_permissions -p / lilyq-publisher \
     '^(x)\z' \
     '^\z'
 
-# consumer: declares the topology, consumes, hands on what failed
+# consumer: declares the topology, consumes, republishes what failed
 rabbitmqctl set_permissions -p / lilyq-consumer \
     '^([ab](\.dlq\.v2)?|x(\.dlx\.v2)?)\z' \
     '^([ab](\.dlq\.v2)?|x\.dlx\.v2)\z' \
     '^([ab]|x(\.dlx\.v2)?)\z'
 
-# operator: reads dead letters, gives them back
+# operator: reads and replays dead letters
 rabbitmqctl set_permissions -p / lilyq-operator \
     '^(lilyq\.lock\.[ab]\.dlq\.v2)\z' \
     '^([ab]|x(\.dlx\.v2)?)\z' \

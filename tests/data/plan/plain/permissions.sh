@@ -10,13 +10,13 @@ rabbitmqctl set_permissions -p / lilyq-publisher \
     '^(audit)\z' \
     '^\z'
 
-# consumer: declares the topology, consumes, hands on what failed
+# consumer: declares the topology, consumes, republishes what failed
 rabbitmqctl set_permissions -p / lilyq-consumer \
     '^(audit(\.(dlq|dlx)\.v2)?)\z' \
     '^(audit(\.(dlq|dlx)\.v2)?)\z' \
     '^(audit(\.dlx\.v2)?)\z'
 
-# operator: reads dead letters, gives them back
+# operator: reads and replays dead letters
 rabbitmqctl set_permissions -p / lilyq-operator \
     '^(lilyq\.lock\.audit\.dlq\.v2)\z' \
     '^(audit(\.dlx\.v2)?)\z' \
