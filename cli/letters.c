@@ -182,5 +182,4 @@ void letters_conclude(const struct invocation *invocation,
             ? lq_format(arena, "; %zu would be refused again", look->refused)
             : "");
     letters_report_undated(invocation, look->undated);
-
 }

@@ -69,6 +69,7 @@ static enum lq_status cut(const struct lq_export *file,
                 lines->length < known ? lines->length : known) != 0) {
         return refuse(lines->diags, &place);
     }
+    lq_warning(lines->diags, &place, "the line is incomplete, and is removed");
     return ftruncate(file->log.file, (off_t)(lines->end - lines->length))
                ? lq_log_fail(&file->log, "write")
                : LQ_OK;
@@ -82,7 +83,7 @@ static enum lq_status read_letters(struct lq_export *file,
     enum lq_status status = LQ_OK;
 
     while (status == LQ_OK && more) {
-        status = lq_log_lines_next(lines, &more);
+        status = lq_log_records_next(lines, &more);
         lq_arena_init(&scratch);
         if (status == LQ_OK && more) {
             status = lines->whole ? take_line(file, lines, &scratch)
@@ -116,7 +117,7 @@ enum lq_status lq_export_open(struct lq_export *file, const char *path,
         status = read_letters(file, &lines);
     }
     lq_log_lines_close(&lines);
-    return status;
+    return status == LQ_OK ? lq_log_end_line(&file->log) : status;
 }
 
 enum lq_status lq_export_close(struct lq_export *file)

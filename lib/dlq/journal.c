@@ -299,7 +299,7 @@ static enum lq_status read_lines(struct journal_reading *reading)
     enum lq_status status = LQ_OK;
 
     while (status == LQ_OK) {
-        status = lq_log_lines_next(&reading->lines, &more);
+        status = lq_log_records_next(&reading->lines, &more);
         if (status != LQ_OK || !more || !reading->lines.whole) {
             break;
         }
@@ -340,5 +340,5 @@ enum lq_status lq_journal_resume(struct lq_journal *journal, const char *path,
     if (status == LQ_OK && ftruncate(journal->log.file, (off_t)past->end)) {
         return lq_log_fail(&journal->log, "write");
     }
-    return status;
+    return status == LQ_OK ? lq_log_end_line(&journal->log) : status;
 }

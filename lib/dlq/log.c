@@ -1,6 +1,7 @@
 #include "dlq/log.h"
 
 #include "base/text.h"
+#include "json/parse.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -207,4 +208,46 @@ enum lq_status lq_log_lines_next(struct lq_log_lines *lines, bool *more)
         ++lines->number;
     }
     return LQ_OK;
+}
+
+/* Turns a byte order mark into white space, so that offsets stay valid. */
+static bool is_blank(struct lq_log_lines *lines)
+{
+    static const char mark[] = "\xef\xbb\xbf";
+
+    if (strncmp(lines->text, mark, strlen(mark)) == 0) {
+        memset(lines->text, ' ', strlen(mark));
+    }
+    return strspn(lines->text, " \t\r") == lines->length;
+}
+
+enum lq_status lq_log_records_next(struct lq_log_lines *lines, bool *more)
+{
+    struct lq_arena scratch;
+    const json_t *value = NULL;
+    enum lq_status status = LQ_OK;
+
+    do {
+        status = lq_log_lines_next(lines, more);
+    } while (status == LQ_OK && *more && is_blank(lines));
+    if (status != LQ_OK || !*more || lines->whole) {
+        return status;
+    }
+    lq_arena_init(&scratch);
+    value = lq_json_try(lines->text, lines->length,
+                        LQ_JSON_EXACT | LQ_JSON_BINARY, &scratch);
+    lines->whole = json_is_object(value);
+    lq_arena_free(&scratch);
+    return lq_arena_status(&scratch, LQ_OK);
+}
+
+enum lq_status lq_log_end_line(const struct lq_log *log)
+{
+    const off_t size = lseek(log->file, 0, SEEK_END);
+    char last = '\n';
+
+    if (size > 0 && pread(log->file, &last, 1, size - 1) < 0) {
+        return lq_log_fail(log, "read");
+    }
+    return last == '\n' ? LQ_OK : lq_log_write(log, "\n", 1);
 }

@@ -76,4 +76,14 @@ void lq_log_lines_close(struct lq_log_lines *lines);
 enum lq_status lq_log_lines_next(struct lq_log_lines *lines,
                                  bool *more) LQ_CHECK;
 
+/*
+ * The same for a file of JSON objects that people may have edited: skips blank
+ * lines and a byte order mark, and a complete object is `whole` without an end.
+ */
+enum lq_status lq_log_records_next(struct lq_log_lines *lines,
+                                   bool *more) LQ_CHECK;
+
+/* Ends the file's last line, unless it has an end. As lq_log_write(). */
+enum lq_status lq_log_end_line(const struct lq_log *log) LQ_CHECK;
+
 #endif

@@ -46,11 +46,17 @@ static enum lq_status look_at_first_line(struct lq_source *source,
     bool more = false;
     enum lq_status status = lq_log_lines_open(&lines, source->path, diags);
 
-    if (status == LQ_OK) {
-        status = lq_log_lines_next(&lines, &more);
+    /* a second reading would miss what the first has buffered */
+    if (status == LQ_OK && fseek(lines.file, 0, SEEK_SET) != 0) {
+        status = lq_error(diags, NULL,
+                          "'%s' must be a file, not a pipe: it is read twice",
+                          lines.shown);
     }
-    source->is_journal =
-        more && strncmp(lines.text, JOURNAL, strlen(JOURNAL)) == 0;
+    if (status == LQ_OK) {
+        status = lq_log_records_next(&lines, &more);
+    }
+    source->is_journal = more && strncmp(lines.text + strspn(lines.text, " "),
+                                         JOURNAL, strlen(JOURNAL)) == 0;
     if (status == LQ_OK && more && !source->is_journal) {
         status = find_entry(&lines, &source->queue);
     }
@@ -182,10 +188,17 @@ enum lq_status lq_source_take(
     status =
         lq_log_lines_open(&reading.lines, source->path, browse->session->diags);
     while (status == LQ_OK && more) {
-        status = lq_log_lines_next(&reading.lines, &more);
+        status = lq_log_records_next(&reading.lines, &more);
         /* a run may have died within the last line */
         if (status == LQ_OK && more && reading.lines.whole) {
             status = take_line(&reading);
+        } else if (status == LQ_OK && more && !source->is_journal) {
+            const struct lq_place place = {.file = reading.lines.shown,
+                                           .line =
+                                               (unsigned)reading.lines.number};
+
+            lq_warning(browse->session->diags, &place,
+                       "the line is incomplete, and is left out");
         }
     }
     lq_log_lines_close(&reading.lines);

@@ -4,8 +4,8 @@
 #include "base/text.h"
 #include "broker/url.h"
 #include "compare/unfinished.h"
-#include "json/check.h"
 #include "model/names.h"
+#include "json/check.h"
 
 #include <inttypes.h>
 
@@ -87,12 +87,17 @@ static enum lq_status read_page(const struct reading *reading, uint64_t number,
     if (status == LQ_OK) {
         status = lq_management_expect(reading->management, &response);
     }
-if (status != LQ_OK) { return status; }
-check.file = response.url;
-check.status = lq_response_json(&response, reading->diags, &check.document);
-items = lq_check_typed(&check, check.document, "items", JSON_ARRAY);
-(void)lq_check_expect(&check, lq_json_as_count(json_object_get(check.document, "page_count"), pages), check.document, "page_count", "a count");
-status = lq_check_status(&check);
+    if (status != LQ_OK) {
+        return status;
+    }
+    check.file = response.url;
+    check.status = lq_response_json(&response, reading->diags, &check.document);
+    items = lq_check_typed(&check, check.document, "items", JSON_ARRAY);
+    (void)lq_check_expect(
+        &check,
+        lq_json_as_count(json_object_get(check.document, "page_count"), pages),
+        check.document, "page_count", "a count");
+    status = lq_check_status(&check);
     for (size_t i = 0; status == LQ_OK && i < json_array_size(items); ++i) {
         take_queue(reading, json_array_get(items, i));
     }

@@ -21,9 +21,10 @@ void lq_player_open(struct lq_player *player, struct lq_part *part,
 {
     const uint64_t tolerance = player->play->tolerance_millis;
 
-player->open += !part->open;
+    player->open += !part->open;
     part->open = true;
-    part->deadline = lq_now_millis() + (millis > tolerance ? millis : tolerance);
+    part->deadline =
+        lq_now_millis() + (millis > tolerance ? millis : tolerance);
 }
 
 void lq_player_settle(struct lq_player *player, struct lq_part *part)

@@ -301,70 +301,96 @@ static void explain(const struct drain_round *round)
 }
 
 /*
- * A quorum queue counts a cancelled consumer until its last message is settled.
- * Closing the channel before that could discard acknowledgements.
+ * Requeues what is left, and waits until the source has applied all
+ * settlements: a quorum queue counts a cancelled consumer until then, and
+ * closing the channel earlier could discard acknowledgements. Before 4.3, only
+ * closing the channel requeues in order.
  */
-static enum lq_status await_settlement(struct lq_consumer *consumer,
-                                       uint64_t millis)
+static enum lq_status settle_source(const struct drain_round *round, bool *left)
 {
-    const uint64_t until = lq_now_millis() + millis;
-    struct lq_answer answer;
-    enum lq_status status = lq_consumer_sync(consumer, &answer);
+    struct lq_consumer *const consumer = round->session->consumer;
+    const bool by_nack = lq_version_is_from(round->session->version, 4, 3);
+    const uint64_t until = lq_now_millis() + SETTLE_MILLIS;
 
-    while (status == LQ_OK && answer.consumers > 0 && lq_now_millis() < until) {
-        (void)poll(NULL, 0, SLICE_MILLIS);
-        status = lq_consumer_put_back(consumer, 0, true);
+    for (;;) {
+        struct lq_surplus surplus = {.count = 0};
+        struct lq_answer counted = {.consumers = 0};
+        struct lq_answer stopped;
+        enum lq_status status =
+            *left && by_nack ? lq_consumer_put_back(consumer, 0, true) : LQ_OK;
+
         if (status == LQ_OK) {
-            status = lq_consumer_sync(consumer, &answer);
+            status = lq_consumer_sync(consumer, &counted);
+        }
+        if (status == LQ_OK) {
+            /* deliveries of a quorum queue can follow basic.cancel-ok */
+            status = lq_consumer_stop(consumer, &surplus, &stopped);
+        }
+        *left |= surplus.count > 0;
+        if (status != LQ_OK || counted.consumers == 0 || (*left && !by_nack) ||
+            round->drain->end == LQ_DRAIN_IN_USE || lq_now_millis() > until) {
+            return status;
+        }
+        (void)poll(NULL, 0, SLICE_MILLIS);
+    }
+}
+
+/* A closed channel requeues later; the next drain must not find a consumer. */
+static enum lq_status await_requeue(const struct drain_round *round)
+{
+    const uint64_t until = lq_now_millis() + SETTLE_MILLIS;
+    struct lq_queue_stats stats = {.exists = true};
+    enum lq_status status = LQ_OK;
+
+    while (status == LQ_OK && stats.exists &&
+           (stats.consumers > 0 || stats.ready == 0) &&
+           lq_now_millis() < until) {
+        (void)poll(NULL, 0, SLICE_MILLIS);
+        status =
+            lq_queue_stats_read(round->session, round->drain->from, &stats);
+    }
+    return status;
+}
+
+/* Takes deliveries without moving them, until `total` are received. */
+static enum lq_status receive_rest(struct drain_round *round, uint64_t total)
+{
+    struct lq_consumer *const consumer = round->session->consumer;
+    struct lq_delivery delivery;
+    enum lq_status status = LQ_OK;
+
+    round->busy_at = lq_now_millis();
+    while (status == LQ_OK && lq_consumer_is_active(consumer) &&
+           round->received < total && source_silence(round) < SETTLE_MILLIS) {
+        status = lq_consumer_next(consumer, lq_now_millis() + IDLE_MILLIS,
+                                  &delivery);
+        if (status == LQ_OK && delivery.kind == LQ_DELIVERY) {
+            status = note_delivery(round, &delivery);
         }
     }
     return status;
 }
 
 /*
- * Receives what the source has sent already. A quorum queue would take it back
- * at the cancel, and put it ahead of the older messages that are requeued next.
+ * Cancels the consumer, and rescues what a requeue would delete. The prefetch
+ * must fill first: a quorum queue's deliveries that cross the cancellation are
+ * requeued by the broker, ahead of older messages.
  */
-static enum lq_status receive_in_flight(struct drain_round *round)
-{
-    struct lq_consumer *const consumer = round->session->consumer;
-    const uint64_t most =
-        round->mover.counts.acked + round->dropped + round->mover.pace.window;
-    struct lq_delivery delivery;
-    enum lq_status status = LQ_OK;
-
-    round->busy_at = lq_now_millis();
-    while (status == LQ_OK && lq_consumer_is_active(consumer) &&
-           round->received < most && source_silence(round) < IN_FLIGHT_MILLIS) {
-        status = lq_consumer_next(consumer, lq_now_millis() + IDLE_MILLIS,
-                                  &delivery);
-        if (status == LQ_OK && delivery.kind == LQ_DELIVERY) {
-            status = note_delivery(round, &delivery);
-        }
-    }
-    return status;
-}
-
-/* Cancels the consumer, and rescues what a requeue would delete. */
 static enum lq_status stop_consuming(struct drain_round *round,
                                      struct lq_surplus *surplus)
 {
     struct lq_consumer *const consumer = round->session->consumer;
-    struct lq_delivery delivery;
+    const uint64_t filled =
+        round->mover.counts.acked + round->dropped + round->mover.pace.window;
     struct lq_answer answer;
-    enum lq_status status = receive_in_flight(round);
+    enum lq_status status =
+        receive_rest(round, filled < round->goal ? filled : round->goal);
 
     if (status == LQ_OK) {
         status = lq_consumer_cancel(consumer);
     }
-    round->busy_at = lq_now_millis();
-    while (status == LQ_OK && lq_consumer_is_active(consumer) &&
-           source_silence(round) < SETTLE_MILLIS) {
-        status = lq_consumer_next(consumer, lq_now_millis() + IDLE_MILLIS,
-                                  &delivery);
-        if (status == LQ_OK && delivery.kind == LQ_DELIVERY) {
-            status = note_delivery(round, &delivery);
-        }
+    if (status == LQ_OK) {
+        status = receive_rest(round, UINT64_MAX);
     }
     status = lq_worse(status, lq_consumer_stop(consumer, surplus, &answer));
     if (status == LQ_OK && answer.kind == LQ_DONE) {
@@ -385,27 +411,16 @@ static enum lq_status unsubscribe(struct drain_round *round, bool *left)
     struct lq_surplus surplus = {.count = 0};
     struct lq_answer answer;
     enum lq_status status = stop_consuming(round, &surplus);
-    /* before 4.3, only a closed channel keeps the order of a quorum queue */
-    bool by_closing = false;
 
     *left = round->received > settled || surplus.count > 0;
-    by_closing = *left && !lq_version_is_from(round->session->version, 4, 3);
-    if (status == LQ_OK && *left && !by_closing) {
-        status = lq_consumer_put_back(consumer, 0, true);
-    }
     if (status == LQ_OK) {
-        status = await_settlement(consumer, by_closing || round->drain->end ==
-                                                              LQ_DRAIN_IN_USE
-                                                ? 0
-                                                : SETTLE_MILLIS);
-    }
-    if (status == LQ_OK) {
-        /* deliveries of a quorum queue can follow basic.cancel-ok */
-        status = lq_consumer_stop(consumer, &surplus, &answer);
-        *left |= surplus.count > 0;
+        status = settle_source(round, left);
     }
     if (status == LQ_OK) {
         status = lq_consumer_let_go(consumer, &answer);
+    }
+    if (status == LQ_OK && *left && round->drain->end != LQ_DRAIN_IN_USE) {
+        status = await_requeue(round);
     }
     if (lq_rescue_finish(&round->rescue, status == LQ_OK
                                              ? LQ_REQUEUE_SENT

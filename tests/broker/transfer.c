@@ -20,30 +20,39 @@
 
 #define QUEUES_MAX 16
 
-static enum lq_status run_depth(struct lq_session *session, struct lq_depth *depths, size_t count)
+static enum lq_status run_depth(struct lq_session *session,
+                                struct lq_depth *depths, size_t count)
 {
-    const enum lq_status status = lq_depth_wait(session, depths, count, LQ_DEPTH_DECIDED, LQ_DEPTH_TIMEOUT_MILLIS);
+    const enum lq_status status = lq_depth_wait(
+        session, depths, count, LQ_DEPTH_DECIDED, LQ_DEPTH_TIMEOUT_MILLIS);
 
     for (size_t i = 0; i < count; ++i) {
-        printf("%s: %s\n", depths[i].queue, lq_depth_text(&depths[i], session->diags->arena));
+        printf("%s: %s\n", depths[i].queue,
+               lq_depth_text(&depths[i], session->diags->arena));
     }
     return status;
 }
 
-static enum lq_status run_delete(struct lq_session *session, struct lq_depth *depths, size_t count)
+static enum lq_status run_delete(struct lq_session *session,
+                                 struct lq_depth *depths, size_t count)
 {
     struct lq_deletion deletions[QUEUES_MAX] = {{.depth = NULL}};
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < count; ++i) { deletions[i].depth = &depths[i]; }
+    for (size_t i = 0; i < count; ++i) {
+        deletions[i].depth = &depths[i];
+    }
     status = lq_delete_queues(session, deletions, count);
     for (size_t i = 0; i < count; ++i) {
-        if (deletions[i].deleted) { puts(depths[i].queue); }
+        if (deletions[i].deleted) {
+            puts(depths[i].queue);
+        }
     }
     return status;
 }
 
-static enum lq_status route(void *data, struct lq_message *message, struct lq_arena *scratch, bool *drop)
+static enum lq_status route(void *data, struct lq_message *message,
+                            struct lq_arena *scratch, bool *drop)
 {
     const struct lq_republish how = {.user = NULL};
 
@@ -55,11 +64,23 @@ static enum lq_status route(void *data, struct lq_message *message, struct lq_ar
 
 static enum lq_status run_drain(struct lq_session *session, char **queues)
 {
-    static const char *const ends[] = {[LQ_DRAIN_DONE] = "done", [LQ_DRAIN_FULL] = "full", [LQ_DRAIN_UNROUTABLE] = "unroutable", [LQ_DRAIN_TOO_LARGE] = "too large", [LQ_DRAIN_BLOCKED] = "blocked", [LQ_DRAIN_IN_USE] = "in use", [LQ_DRAIN_CANCELLED] = "cancelled", [LQ_DRAIN_FAILED] = "failed"};
-    struct lq_drain drain = {.session = session, .from = queues[0], .to = queues[1], .prepare = route, .data = queues[1]};
+    static const char *const ends[] = {[LQ_DRAIN_DONE] = "done",
+                                       [LQ_DRAIN_FULL] = "full",
+                                       [LQ_DRAIN_UNROUTABLE] = "unroutable",
+                                       [LQ_DRAIN_TOO_LARGE] = "too large",
+                                       [LQ_DRAIN_BLOCKED] = "blocked",
+                                       [LQ_DRAIN_IN_USE] = "in use",
+                                       [LQ_DRAIN_CANCELLED] = "cancelled",
+                                       [LQ_DRAIN_FAILED] = "failed"};
+    struct lq_drain drain = {.session = session,
+                             .from = queues[0],
+                             .to = queues[1],
+                             .prepare = route,
+                             .data = queues[1]};
     const enum lq_status status = lq_drain_run(&drain);
 
-    printf("%s: %" PRIu64 " moved, %" PRIu64 " dropped, %" PRIu64 " doubtful\n", ends[drain.end], drain.moved, drain.dropped, drain.doubtful);
+    printf("%s: %" PRIu64 " moved, %" PRIu64 " dropped, %" PRIu64 " doubtful\n",
+           ends[drain.end], drain.moved, drain.dropped, drain.doubtful);
     return status;
 }
 
@@ -68,17 +89,26 @@ static enum lq_status run_inspect(struct lq_session *session, const char *queue)
     struct lq_inspection inspection;
     const enum lq_status status = lq_inspect_queue(session, queue, &inspection);
 
-    return status == LQ_OK ? lq_inspection_check(session, queue, &inspection) : status;
+    return status == LQ_OK ? lq_inspection_check(session, queue, &inspection)
+                           : status;
 }
 
-static enum lq_status run(struct lq_session *session, const char *verb, char **queues, size_t count)
+static enum lq_status run(struct lq_session *session, const char *verb,
+                          char **queues, size_t count)
 {
     struct lq_depth depths[QUEUES_MAX];
 
-    if (lq_str_equal(verb, "drain")) { return run_drain(session, queues); }
-    if (lq_str_equal(verb, "inspect")) { return run_inspect(session, queues[0]); }
-    for (size_t i = 0; i < count; ++i) { depths[i] = lq_depth_of(queues[i]); }
-    return lq_str_equal(verb, "delete") ? run_delete(session, depths, count) : run_depth(session, depths, count);
+    if (lq_str_equal(verb, "drain")) {
+        return run_drain(session, queues);
+    }
+    if (lq_str_equal(verb, "inspect")) {
+        return run_inspect(session, queues[0]);
+    }
+    for (size_t i = 0; i < count; ++i) {
+        depths[i] = lq_depth_of(queues[i]);
+    }
+    return lq_str_equal(verb, "delete") ? run_delete(session, depths, count)
+                                        : run_depth(session, depths, count);
 }
 
 int main(int argc, char **argv)
@@ -87,18 +117,25 @@ int main(int argc, char **argv)
     struct lilyq_connection connection = {.password = getenv("LILYQ_PASSWORD")};
     struct lq_arena arena;
     struct lq_diags diags;
-    struct lq_session session = {.settings = &connection, .hooks = &hooks, .diags = &diags};
+    struct lq_session session = {
+        .settings = &connection, .hooks = &hooks, .diags = &diags};
     enum lq_status status = LQ_OK;
 
-    if (argc < 5 || argc > 4 + QUEUES_MAX) { return LQ_INVALID; }
+    if (argc < 5 || argc > 4 + QUEUES_MAX) {
+        return LQ_INVALID;
+    }
     connection.url = argv[1];
     connection.management_url = *argv[2] ? argv[2] : NULL;
     lq_arena_init(&arena);
     lq_diags_init(&diags, &arena);
     status = lq_session_open(&session);
-    if (status == LQ_OK) { status = run(&session, argv[3], argv + 4, (size_t)argc - 4); }
+    if (status == LQ_OK) {
+        status = run(&session, argv[3], argv + 4, (size_t)argc - 4);
+    }
     lq_session_close(&session);
-    for (size_t i = 0; i < diags.items.count; ++i) { fprintf(stderr, "%s\n", lq_diags_at(&diags, i)->text); }
+    for (size_t i = 0; i < diags.items.count; ++i) {
+        fprintf(stderr, "%s\n", lq_diags_at(&diags, i)->text);
+    }
     lq_arena_free(&arena);
     return (int)status;
 }

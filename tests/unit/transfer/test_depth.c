@@ -12,13 +12,18 @@
 
 static struct lq_depth begin(bool classic)
 {
-    return (struct lq_depth){.queue = "q", .classic = classic, .since = START, .active_at = START};
+    return (struct lq_depth){
+        .queue = "q", .classic = classic, .since = START, .active_at = START};
 }
 
 /* Takes a reading so many milliseconds after the start. */
-static bool is_empty(struct lq_depth *depth, uint64_t millis, int total, uint64_t ready)
+static bool is_empty(struct lq_depth *depth, uint64_t millis, int total,
+                     uint64_t ready)
 {
-    const struct lq_queue_totals totals = {.listed = true, .classic = depth->classic, .messages = {total != UNKNOWN, total > 0 ? (uint64_t)total : 0}};
+    const struct lq_queue_totals totals = {
+        .listed = true,
+        .classic = depth->classic,
+        .messages = {total != UNKNOWN, total > 0 ? (uint64_t)total : 0}};
     const struct lq_queue_stats stats = {.exists = true, .ready = ready};
 
     lq_depth_update(depth, &totals, &stats, START + millis);
