@@ -143,11 +143,18 @@ enum lq_status lq_session_earlier(const struct lilyq_earlier *earlier,
     return status == LQ_OK ? read_plan(&document, diags, out) : status;
 }
 
+static enum lq_status skip(void *data, const struct lq_json_element *element)
+{
+    (void)data;
+    (void)element;
+    return LQ_OK;
+}
+
 bool lilyq_is_saved_plan(struct lilyq *run, const char *path)
 {
     struct lq_diags unheard;
     struct lq_file_text text;
-    struct lq_json_source source = {.file = path};
+    struct lq_json_stream *stream = NULL;
     json_t *root = NULL;
     struct stat about;
 
@@ -158,8 +165,12 @@ bool lilyq_is_saved_plan(struct lilyq *run, const char *path)
         !lq_looks_like_json(text.bytes, text.length)) {
         return false;
     }
-    source.text = text.bytes;
-    source.length = text.length;
-    return lq_json_parse(&source, LQ_JSON_EXACT, &unheard, &root) == LQ_OK &&
+    stream = lq_json_stream_open(path, 0, (struct lq_json_handler){skip, NULL},
+                                 &unheard);
+    if (!stream) {
+        return false;
+    }
+    lq_json_stream_feed(stream, text.bytes, text.length);
+    return lq_json_stream_close(stream, &root) == LQ_OK &&
            lq_plan_is_saved(root);
 }

@@ -1,9 +1,6 @@
 #include "json/write.h"
 
-#include "base/text.h"
-
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* Writes a value and releases it. */
@@ -168,11 +165,6 @@ void lq_json_number(struct lq_json *json, const char *key, const char *digits)
     lq_json_value(json, key, lq_json_literal(digits, strlen(digits)));
 }
 
-void lq_json_raw(struct lq_json *json, const char *key, const char *value)
-{
-    lq_json_value(json, key, lq_json_literal(value, strlen(value)));
-}
-
 void lq_json_bool(struct lq_json *json, const char *key, bool value)
 {
     lq_json_value(json, key, json_boolean(value));
@@ -201,134 +193,4 @@ void lq_json_count_or_null(struct lq_json *json, const char *key,
     } else {
         lq_json_null(json, key);
     }
-}
-
-/* A list or table that is being written. */
-struct open_node {
-    const struct lq_node **children;
-    size_t count;
-    size_t done;
-    const char *end; /* its closing bracket */
-};
-
-/* The state of writing a tree. */
-struct compacter {
-    struct lq_buffer buffer;
-    struct lq_array open; /* struct open_node; the innermost is the last */
-};
-
-void lq_json_quote_bytes(struct lq_buffer *buffer, struct lq_bytes bytes)
-{
-    json_t *const value = json_stringn(
-        bytes.length > 0 ? (const char *)bytes.at : "", bytes.length);
-
-    lq_json_dump(buffer, value, 0);
-    json_decref(value);
-}
-
-void lq_json_quote(struct lq_buffer *buffer, const char *text)
-{
-    json_t *const value = lq_json_string(text);
-
-    lq_json_dump(buffer, value, 0);
-    json_decref(value);
-}
-
-static int compare_keys(const void *left, const void *right)
-{
-    const struct lq_node *const *const a = left;
-    const struct lq_node *const *const b = right;
-
-    return strcmp(lq_node_key(*a), lq_node_key(*b));
-}
-
-static enum lq_status open_node(struct compacter *compacter,
-                                const struct lq_node *node)
-{
-    struct lq_arena *const arena = compacter->buffer.arena;
-    const bool table = node->kind == LQ_NODE_TABLE;
-    const size_t count = lq_node_count(node);
-    const struct lq_node **const children =
-        lq_alloc_array(arena, count, sizeof(const struct lq_node *));
-    struct open_node *const open = lq_array_push(&compacter->open, arena);
-
-    if (!children || !open) {
-        return LQ_NOMEM;
-    }
-    *open = (struct open_node){
-        .children = children, .count = count, .end = table ? "}" : "]"};
-    for (size_t i = 0; i < count; ++i) {
-        children[i] =
-            i == 0 ? lq_node_first(node) : lq_node_next(children[i - 1]);
-    }
-    if (table && count > 1) {
-        qsort(children, count, sizeof(const struct lq_node *), compare_keys);
-    }
-    lq_buffer_add(&compacter->buffer, table ? "{" : "[");
-    return LQ_OK;
-}
-
-static enum lq_status put_node(struct compacter *compacter,
-                               const struct lq_node *node)
-{
-    struct lq_buffer *const buffer = &compacter->buffer;
-
-    switch (node->kind) {
-    case LQ_NODE_NULL:
-        lq_buffer_add(buffer, "null");
-        return LQ_OK;
-    case LQ_NODE_FALSE:
-        lq_buffer_add(buffer, "false");
-        return LQ_OK;
-    case LQ_NODE_TRUE:
-        lq_buffer_add(buffer, "true");
-        return LQ_OK;
-    case LQ_NODE_NUMBER:
-        lq_buffer_add(buffer, lq_node_text(node));
-        return LQ_OK;
-    case LQ_NODE_STRING:
-        lq_json_quote(buffer, lq_node_text(node));
-        return LQ_OK;
-    case LQ_NODE_LIST:
-    case LQ_NODE_TABLE:
-        break;
-    }
-    return open_node(compacter, node);
-}
-
-/* Writes the next value of the innermost list or table, or ends it. */
-static enum lq_status put_next(struct compacter *compacter)
-{
-    struct open_node *const open =
-        (struct open_node *)compacter->open.items + compacter->open.count - 1;
-    const struct lq_node *node = NULL;
-
-    if (open->done == open->count) {
-        --compacter->open.count;
-        lq_buffer_add(&compacter->buffer, open->end);
-        return LQ_OK;
-    }
-    node = open->children[open->done++];
-    if (open->done > 1) {
-        lq_buffer_add(&compacter->buffer, ",");
-    }
-    if (lq_node_key(node)) {
-        lq_json_quote(&compacter->buffer, lq_node_key(node));
-        lq_buffer_add(&compacter->buffer, ":");
-    }
-    return put_node(compacter, node);
-}
-
-const char *lq_node_compact(const struct lq_node *node, struct lq_arena *arena)
-{
-    struct compacter compacter;
-    enum lq_status status = LQ_OK;
-
-    lq_buffer_init(&compacter.buffer, arena);
-    lq_array_init(&compacter.open, sizeof(struct open_node));
-    status = put_node(&compacter, node);
-    while (status == LQ_OK && compacter.open.count > 0) {
-        status = put_next(&compacter);
-    }
-    return status == LQ_OK ? lq_buffer_text(&compacter.buffer) : "";
 }

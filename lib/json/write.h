@@ -2,11 +2,9 @@
 #define LQ_JSON_WRITE_H
 
 #include "base/buffer.h"
-#include "base/bytes.h"
 #include "base/writer.h"
 #include "lilyq.h"
 #include "json/dump.h"
-#include "json/tree.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -61,8 +59,6 @@ void lq_json_integer(struct lq_json *json, const char *key, int64_t number);
 void lq_json_count(struct lq_json *json, const char *key, uint64_t number);
 /* Adds a number as it is spelled, such as "0.25". */
 void lq_json_number(struct lq_json *json, const char *key, const char *digits);
-/* A value that is JSON already, such as the digits of a number. */
-void lq_json_raw(struct lq_json *json, const char *key, const char *value);
 
 void lq_json_bool(struct lq_json *json, const char *key, bool value);
 void lq_json_null(struct lq_json *json, const char *key);
@@ -72,17 +68,5 @@ void lq_json_text_or_null(struct lq_json *json, const char *key,
                           const char *text);
 void lq_json_count_or_null(struct lq_json *json, const char *key,
                            uint64_t number);
-
-/* Adds the text as a JSON string, with its quotes; C0 80 becomes U+0000. */
-void lq_json_quote(struct lq_buffer *buffer, const char *text);
-
-/* The same for a text that may have NULs in it. */
-void lq_json_quote_bytes(struct lq_buffer *buffer, struct lq_bytes bytes);
-
-/*
- * The value as JSON without blanks and with the keys of its tables in order:
- * equal values have equal texts, as long as their numbers are written alike.
- */
-const char *lq_node_compact(const struct lq_node *node, struct lq_arena *arena);
 
 #endif

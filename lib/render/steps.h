@@ -5,7 +5,7 @@
 #include "base/diag.h"
 #include "lilyq.h"
 #include "migrate/step.h"
-#include "json/read.h"
+#include "json/parse.h"
 
 /* Steps, and what they are for. */
 struct lq_steps_document {

@@ -23,8 +23,9 @@ static void require(bool condition)
 static void check_tree(const struct lq_json_source *source,
                        struct lq_diags *diags)
 {
-    const struct lq_node *node = NULL;
-    const enum lq_status status = lq_json_read(source, NULL, diags, &node);
+    json_t *node = NULL;
+    const enum lq_status status =
+        lq_json_parse(source, LQ_JSON_EXACT, diags, &node);
     const bool marked =
         source->length >= 3 && memcmp(source->text, "\xef\xbb\xbf", 3) == 0;
 
@@ -36,12 +37,28 @@ static void check_tree(const struct lq_json_source *source,
                              status == LQ_OK ? node : NULL, diags->arena));
     }
     if (status == LQ_OK) {
-        const char *const text = lq_node_compact(node, diags->arena);
+        const char *const text = lq_json_canonical(node, diags->arena);
         const struct lq_json_source again = {"again", text, strlen(text)};
 
-        require(lq_json_read(&again, NULL, diags, &node) == LQ_OK);
-        require(strcmp(lq_node_compact(node, diags->arena), text) == 0);
+        require(lq_json_parse(&again, LQ_JSON_EXACT, diags, &node) == LQ_OK);
+        require(strcmp(lq_json_canonical(node, diags->arena), text) == 0);
     }
+}
+
+/* Split in two places, a stream gives the same document as one parse. */
+static void check_stream(const struct lq_json_source *source,
+                         struct lq_diags *diags)
+{
+    const struct lq_json_source once =
+        judge_stretch(source, source->length / 2, diags->arena);
+    const struct lq_json_source twice =
+        judge_stretch(&once, source->length / 5, diags->arena);
+    const json_t *const whole =
+        lq_json_try(twice.text, twice.length, LQ_JSON_EXACT, diags->arena);
+    const json_t *const streamed =
+        judge_stream(&twice, source->length + 100, diags);
+
+    require(whole ? json_equal(whole, streamed) : !streamed);
 }
 
 static const struct lq_topology *plan(struct lq_diags *diags)
@@ -139,6 +156,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     lq_arena_init(&arena);
     lq_diags_init(&diags, &arena);
     check_tree(&source, &diags);
+    check_stream(&source, &diags);
     lq_arena_free(&arena);
     for (unsigned what = 0; what <= LQ_DOCUMENT_OVERVIEW; ++what) {
         check_reader((enum lq_live_document)what, "/", &source);

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/http/link.h"
-#include "json/read.h"
+#include "json/parse.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -411,17 +411,6 @@ void lq_management_close(struct lq_management *management)
         curl_global_cleanup();
         management->started = false;
     }
-}
-
-enum lq_status lq_response_read(const struct lq_response *response,
-                                struct lq_diags *diags,
-                                const struct lq_node **out)
-{
-    static const struct lq_json_wanted all = {.repeats = true};
-    const struct lq_json_source source = {response->url, response->body,
-                                          response->length};
-
-    return lq_json_read(&source, &all, diags, out);
 }
 
 static enum lq_status redirected(const struct lq_management *management,

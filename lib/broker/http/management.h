@@ -4,7 +4,6 @@
 
 #include "broker/connection.h"
 #include "lilyq.h"
-#include "json/tree.h"
 #include "json/value.h"
 
 #include <stdbool.h>
@@ -132,14 +131,6 @@ lq_management_accept(struct lq_management *management,
 enum lq_status
 lq_management_expect(struct lq_management *management,
                      const struct lq_response *response) LQ_CHECK;
-
-/*
- * Reads the document of a response, as lq_json_read() does. Keys may come again
- * in it: RabbitMQ 4.1 names the type of a quorum queue twice.
- */
-enum lq_status lq_response_read(const struct lq_response *response,
-                                struct lq_diags *diags,
-                                const struct lq_node **out) LQ_CHECK;
 
 /*
  * Parses the body of a response, as lq_json_parse() does. Keys may repeat in

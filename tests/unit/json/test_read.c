@@ -1,17 +1,18 @@
-#include "json/read.h"
+#include "json/check.h"
 
 #include "../plan/fixture.h"
 #include "base/buffer.h"
 #include "judge.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 static enum lq_status read_text(struct fixture *fixture, const char *text,
-                                const struct lq_node **out)
+                                json_t **out)
 {
     const struct lq_json_source source = {"doc", text, strlen(text)};
 
-    return lq_json_read(&source, NULL, &fixture->diags, out);
+    return lq_json_parse(&source, LQ_JSON_EXACT, &fixture->diags, out);
 }
 
 static const char *const taken[] = {
@@ -40,7 +41,7 @@ static void reads_what_jansson_reads(void **state)
     struct fixture *const fixture = *state;
 
     for (size_t i = 0; i < COUNT(taken); ++i) {
-        const struct lq_node *node = NULL;
+        json_t *node = NULL;
 
         assert_int_equal(read_text(fixture, taken[i], &node), LQ_OK);
         if (!judge_agrees(taken[i], strlen(taken[i]), node, &fixture->arena)) {
@@ -119,7 +120,7 @@ static void takes_nothing_that_jansson_refuses(void **state)
     struct fixture *const fixture = *state;
 
     for (size_t i = 0; i < COUNT(refused); ++i) {
-        const struct lq_node *node = NULL;
+        json_t *node = NULL;
 
         restart(fixture, SIZE_MAX);
         if (read_text(fixture, refused[i], &node) != LQ_INVALID) {
@@ -160,174 +161,77 @@ static void goes_two_thousand_levels_deep(void **state)
     };
 
     for (size_t i = 0; i < COUNT(rows); ++i) {
-        const struct lq_node *node = NULL;
+        json_t *node = NULL;
         const enum lq_status status = read_text(fixture, rows[i].text, &node);
 
         assert_int_equal(status, rows[i].status);
     }
 }
 
-/* A table of the members "0" to "count - 1", and one more at its end. */
-static const char *table_of(struct fixture *fixture, int count,
-                            const char *last)
-{
-    const char *text = "";
-
-    for (int i = 0; i < count; ++i) {
-        text = lq_format(&fixture->arena, "%s\"%d\":%d,", text, i, i);
-    }
-    return lq_format(&fixture->arena, "{%s\"%s\":{\"0\":0}}", text, last);
-}
-
-static void finds_a_key_that_comes_twice_among_many(void **state)
-{
-    struct fixture *const fixture = *state;
-
-    for (int count = 1; count <= 40; ++count) {
-        const struct lq_node *node = NULL;
-        const char *const twice = lq_format(&fixture->arena, "%d", count - 1);
-
-        assert_int_equal(
-            read_text(fixture, table_of(fixture, count, "x"), &node), LQ_OK);
-        assert_int_equal(lq_node_count(node), count + 1);
-        assert_int_equal(
-            read_text(fixture, table_of(fixture, count, "0"), &node),
-            LQ_INVALID);
-        assert_int_equal(
-            read_text(fixture, table_of(fixture, count, twice), &node),
-            LQ_INVALID);
-    }
-}
-
-static void tells_tables_of_many_keys_apart(void **state)
-{
-    struct fixture *const fixture = *state;
-    const char *const one = table_of(fixture, 30, "x");
-    const struct lq_node *node = NULL;
-
-    assert_int_equal(
-        read_text(fixture,
-                  lq_format(&fixture->arena, "[%s,%s,{\"a\":%s,\"b\":%s}]", one,
-                            one, one, one),
-                  &node),
-        LQ_OK);
-}
-
-static enum lq_status read_wanted(struct fixture *fixture, const char *text,
-                                  const char **out)
-{
-    static const char *const outer[] = {"a", "b", NULL};
-    static const char *const inner[] = {"c", NULL};
-    static const struct lq_json_wanted wanted = {.outer = outer,
-                                                 .inner = inner};
-    const struct lq_json_source source = {"doc", text, strlen(text)};
-    const struct lq_node *node = NULL;
-    const enum lq_status status =
-        lq_json_read(&source, &wanted, &fixture->diags, &node);
-
-    *out = status == LQ_OK ? lq_node_compact(node, &fixture->arena) : NULL;
-    return status;
-}
-
-static void keeps_what_is_wanted_only(void **state)
-{
-    static const struct {
-        const char *text;
-        const char *kept;
-    } rows[] = {
-        {"{\"a\":1,\"x\":2,\"b\":3}", "{\"a\":1,\"b\":3}"},
-        {"{\"x\":[1,{\"a\":2}],\"a\":[]}", "{\"a\":[]}"},
-        {"{\"x\":1}", "{}"},
-        {"{\"a\":[{\"c\":{\"x\":[1]},\"a\":{}},{\"d\":[2]}],\"y\":{}}",
-         "{\"a\":[{\"c\":{\"x\":[1]}},{}]}"},
-        {"[{\"x\":[{\"c\":1}],\"a\":\"z\"},{\"b\":{\"c\":1,\"d\":2}},5]",
-         "[{\"a\":\"z\"},{\"b\":{\"c\":1}},5]"},
-        {"7", "7"},
-    };
-
-    for (size_t i = 0; i < COUNT(rows); ++i) {
-        const char *kept = NULL;
-
-        assert_int_equal(read_wanted(*state, rows[i].text, &kept), LQ_OK);
-        assert_string_equal(kept, rows[i].kept);
-    }
-}
-
 static void lets_keys_come_again_where_they_may(void **state)
 {
-    static const char text[] =
-        "[{\"a\":\"one\",\"b\":2,\"a\":\"two\"},{\"a\":3}]";
-    static const struct lq_json_wanted wanted = {.repeats = true};
-    static const struct lq_json_source source = {"doc", text, sizeof(text) - 1};
+    static const char text[] = "{\"a\":1.0,\"b\":2.50,\"a\":3e0}";
     struct fixture *const fixture = *state;
-    const struct lq_node *node = NULL;
+    const json_t *const node =
+        lq_json_try(text, strlen(text), LQ_JSON_DUPLICATES | LQ_JSON_EXACT,
+                    &fixture->arena);
 
-    assert_int_equal(lq_json_read(&source, &wanted, &fixture->diags, &node),
-                     LQ_OK);
-    node = lq_node_first(node);
-    assert_string_equal(lq_node_text(lq_node_member(node, "a")), "one");
-    assert_non_null(lq_node_member(node, "b"));
-    assert_non_null(lq_node_member(lq_node_next(node), "a"));
-}
-
-static void judges_what_is_not_wanted_too(void **state)
-{
-    static const char *const texts[] = {"{\"x\":[1,]}",
-                                        "{\"x\":{\"y\":1,\"y\":2}}",
-                                        "{\"x\":1,\"x\":2}", "{\"x\":\"\\q\"}"};
-
-    for (size_t i = 0; i < COUNT(texts); ++i) {
-        const char *kept = NULL;
-
-        assert_int_equal(read_wanted(*state, texts[i], &kept), LQ_INVALID);
-    }
+    assert_string_equal(lq_json_canonical(node, &fixture->arena),
+                        "{\"a\":3e0,\"b\":2.50}");
 }
 
 static void refuses_what_is_too_long_unread(void **state)
 {
     struct fixture *const fixture = *state;
     const struct lq_json_source source = {"doc", "1", LQ_JSON_MAX_BYTES + 1};
-    const struct lq_node *node = NULL;
+    json_t *node = NULL;
 
-    assert_int_equal(lq_json_read(&source, NULL, &fixture->diags, &node),
-                     LQ_INVALID);
+    assert_int_equal(
+        lq_json_parse(&source, LQ_JSON_EXACT, &fixture->diags, &node),
+        LQ_INVALID);
     assert_one_reported(fixture, "doc: document must be at most 256 MiB");
 }
 
-/* What a text is, read in pieces of so many bytes: written again, or why not.
- */
-static const char *read_in_pieces(struct fixture *fixture, const char *text,
-                                  size_t size)
+/* A document as text; for NULL, the latest error. */
+static const char *outcome(struct fixture *fixture, const json_t *document)
 {
-    const struct lq_node *node = NULL;
-    struct lq_json_reader *reader = NULL;
+    const struct lq_diags *const diags = &fixture->diags;
 
-    restart(fixture, SIZE_MAX);
-    reader = lq_json_open("doc", NULL, NULL, &fixture->diags);
-    while (*text) {
-        const size_t length = strnlen(text, size);
-        char *const piece = malloc(length); /* nothing is behind it */
-
-        assert_non_null(piece);
-        memcpy(piece, text, length);
-        lq_json_feed(reader, piece, length);
-        free(piece);
-        text += length;
-    }
-    return lq_json_close(reader, &node) == LQ_OK
-               ? lq_node_compact(node, &fixture->arena)
-               : lq_diag_line(&fixture->arena, lq_diags_at(&fixture->diags, 0));
+    return document ? lq_json_canonical(document, &fixture->arena)
+                    : lq_diag_line(&fixture->arena,
+                                   lq_diags_at(diags, diags->items.count - 1));
 }
 
+static void assert_streamed_alike(struct fixture *fixture,
+                                  const struct lq_json_source *source,
+                                  size_t size)
+{
+    const char *const streamed =
+        outcome(fixture, judge_stream(source, size, &fixture->diags));
+    json_t *whole = NULL;
+
+    assert_int_not_equal(
+        lq_json_parse(source, LQ_JSON_EXACT, &fixture->diags, &whole),
+        LQ_NOMEM);
+    assert_string_equal(streamed, outcome(fixture, whole));
+}
+
+/* Splits at more and more of the commas, from the last one to the first. */
 static void assert_same_in_pieces(struct fixture *fixture, const char *text)
 {
-    char *const whole = strdup(read_in_pieces(fixture, text, SIZE_MAX));
+    struct lq_json_source source = {"doc", text, strlen(text)};
 
-    assert_non_null(whole);
+    restart(fixture, SIZE_MAX);
     for (size_t size = 1; size < 12; ++size) {
-        assert_string_equal(read_in_pieces(fixture, text, size), whole);
+        assert_streamed_alike(fixture, &source, size);
     }
-    free(whole);
+    for (size_t at = strlen(text); at-- > 0;) {
+        if (text[at] == ',') {
+            source = judge_stretch(&source, at, &fixture->arena);
+            assert_streamed_alike(fixture, &source, 7);
+            assert_streamed_alike(fixture, &source, source.length);
+        }
+    }
 }
 
 static void reads_pieces_as_the_whole(void **state)
@@ -338,6 +242,13 @@ static void reads_pieces_as_the_whole(void **state)
     for (size_t i = 0; i < COUNT(refused); ++i) {
         assert_same_in_pieces(*state, refused[i]);
     }
+    assert_same_in_pieces(
+        *state, "{\"v\":1.50,\"a\":[1,[2,3]],\"\":[],\"b\":[4,-0],\"z\":{}}");
+    assert_same_in_pieces(*state, "{\"a\":[1,2],\n\"b\":[3,4],\n\"a\":[]}");
+    assert_same_in_pieces(*state, "[\"\\\\\",\"\\\",]\",{\"a\":[1,2]},3]");
+    assert_same_in_pieces(*state, "[1,2][3,4]");
+    assert_same_in_pieces(*state, "{\"a\":[1,,2]}");
+    assert_same_in_pieces(*state, "{\"a\":[1,2}}");
     assert_same_in_pieces(*state, "[\"much longer than that\",1,\"a b");
     assert_same_in_pieces(*state, "[\"much longer\",\"than that\",1]  ");
     assert_same_in_pieces(*state,
@@ -346,13 +257,17 @@ static void reads_pieces_as_the_whole(void **state)
 }
 
 /* Notes each item with its path; null is refused. */
-static enum lq_status note_item(void *data, const struct lq_node *item)
+static enum lq_status note_item(void *data,
+                                const struct lq_json_element *element)
 {
+    const json_t *const item = element->value;
     struct lq_buffer *const notes = data;
 
-    lq_buffer_add(notes, lq_node_path(item, notes->arena));
-    lq_buffer_add(notes, lq_node_compact(item, notes->arena));
-    return item->kind == LQ_NODE_NULL ? LQ_REFUSED : LQ_OK;
+    lq_buffer_add(notes,
+                  lq_format(notes->arena, "%s[%zu]",
+                            element->key ? element->key : "", element->index));
+    lq_buffer_add(notes, lq_json_canonical(item, notes->arena));
+    return json_is_null(item) ? LQ_REFUSED : LQ_OK;
 }
 
 static void gives_the_items_of_outer_lists_away(void **state)
@@ -364,68 +279,94 @@ static void gives_the_items_of_outer_lists_away(void **state)
     } rows[] = {
         {"[1,{\"b\":[2,3]},[4]]", "[0]1[1]{\"b\":[2,3]}[2][4]", LQ_OK},
         {"{\"a\":[1,{\"c\":2}],\"x\":[3],\"b\":[\"z\"]}",
-         "a[0]1a[1]{\"c\":2}b[0]\"z\"", LQ_OK},
+         "a[0]1a[1]{\"c\":2}x[0]3b[0]\"z\"", LQ_OK},
         {"{\"a\":{\"c\":[1]},\"b\":2}", "", LQ_OK},
-        {"[1,null,2,]", "[0]1[1]null", LQ_REFUSED},
-        {"[1,2,]", "[0]1[1]2", LQ_INVALID},
+        {"[1,null,2]", "[0]1[1]null", LQ_REFUSED},
+        {"[1,2,]", "", LQ_INVALID},
     };
-    static const char *const outer[] = {"a", "b", NULL};
-    static const struct lq_json_wanted wanted = {.outer = outer};
     struct fixture *const fixture = *state;
 
     for (size_t i = 0; i < COUNT(rows); ++i) {
-        const struct lq_node *node = NULL;
+        json_t *node = NULL;
         struct lq_buffer notes;
-        const struct lq_json_items items = {note_item, &notes};
-        struct lq_json_reader *const reader =
-            lq_json_open("doc", &wanted, &items, &fixture->diags);
+        const struct lq_json_handler items = {note_item, &notes};
+        struct lq_json_stream *const reader =
+            lq_json_stream_open("doc", 0, items, &fixture->diags);
 
         lq_buffer_init(&notes, &fixture->arena);
-        lq_json_feed(reader, rows[i].text, strlen(rows[i].text));
-        assert_int_equal(lq_json_close(reader, &node), rows[i].status);
+        lq_json_stream_feed(reader, rows[i].text, strlen(rows[i].text));
+        assert_int_equal(lq_json_stream_close(reader, &node), rows[i].status);
         assert_string_equal(lq_buffer_text(&notes), rows[i].notes);
     }
 }
 
-static enum lq_status count_item(void *data, const struct lq_node *item)
+/* The allocator of a host program that uses jansson too. */
+static struct {
+    size_t calls;
+    size_t fail_from; /* calls, counted from 1 */
+    size_t fail_to;
+    size_t live; /* blocks */
+    size_t peak;
+} host;
+
+static void *host_malloc(size_t size)
 {
-    *(size_t *)data += item->kind == LQ_NODE_TABLE;
+    if (++host.calls >= host.fail_from && host.calls <= host.fail_to) {
+        errno = ENOMEM;
+        return NULL;
+    }
+    host.peak += ++host.live > host.peak;
+    return malloc(size);
+}
+
+static void host_free(void *memory)
+{
+    --host.live;
+    free(memory);
+}
+
+static enum lq_status count_item(void *data,
+                                 const struct lq_json_element *element)
+{
+    *(size_t *)data += json_is_object(element->value);
     return LQ_OK;
 }
 
-/* How many allocations it takes to read so many pieces of items. */
-static size_t cost_of(struct fixture *fixture, size_t pieces)
+/* The most blocks that jansson holds while so many pieces are streamed. */
+static size_t peak_of(struct fixture *fixture, size_t pieces)
 {
     static const char piece[] =
-        "{\"name\":\"a\\u0041\",\"more\":{\"x\":[1,2,3]}},\n{},";
-    const size_t limit = 1000;
-    const struct lq_node *node = NULL;
+        "{\"name\":\"a\\u0041\",\"more\":{\"x\":[1,2,3]}},\n";
+    json_t *node = NULL;
     size_t count = 0;
-    const struct lq_json_items items = {count_item, &count};
-    struct lq_json_reader *reader = NULL;
+    struct lq_json_stream *const stream = lq_json_stream_open(
+        "doc", 0, (struct lq_json_handler){count_item, &count},
+        &fixture->diags);
 
-    restart(fixture, limit);
-    reader = lq_json_open("doc", NULL, &items, &fixture->diags);
-    lq_json_feed(reader, "[", 1);
+    host.peak = 0;
+    lq_json_stream_feed(stream, "[", 1);
     for (size_t i = 0; i < pieces; ++i) {
-        lq_json_feed(reader, piece, sizeof(piece) - 1);
+        lq_json_stream_feed(stream, piece, sizeof(piece) - 1);
     }
-    lq_json_feed(reader, "{}]", 3);
-    assert_int_equal(lq_json_close(reader, &node), LQ_OK);
-    assert_int_equal(count, 2 * pieces + 1);
-    return limit - fixture->arena.limit;
+    lq_json_stream_feed(stream, "{}]", 3);
+    assert_int_equal(lq_json_stream_close(stream, &node), LQ_OK);
+    assert_int_equal(count, pieces + 1);
+    assert_true(host.peak > 0);
+    restart(fixture, SIZE_MAX);
+    return host.peak;
 }
 
 static void takes_no_memory_for_items_that_are_gone(void **state)
 {
-    assert_int_equal(cost_of(*state, 10000), cost_of(*state, 10));
+    assert_int_equal(peak_of(*state, 8000), peak_of(*state, 2000));
+    assert_int_equal(host.live, 0);
 }
 
 static void quotes_nothing_where_a_login_is_hidden(void **state)
 {
     static const struct lq_login login = {"someone", "true-word"};
     struct fixture *const fixture = *state;
-    const struct lq_node *node = NULL;
+    json_t *node = NULL;
 
     lq_diags_hide(&fixture->diags, &login);
     assert_int_equal(read_text(fixture, "[tru]", &node), LQ_INVALID);
@@ -435,34 +376,76 @@ static void quotes_nothing_where_a_login_is_hidden(void **state)
 static void keeps_nothing_of_the_text(void **state)
 {
     char text[] = "{\"a\":[\"b\",1]}";
-    const struct lq_node *node = NULL;
+    json_t *node = NULL;
 
     assert_int_equal(read_text(*state, text, &node), LQ_OK);
     memset(text, 'x', sizeof(text) - 1);
-    node = lq_node_member(node, "a");
+    node = json_object_get(node, "a");
     assert_non_null(node);
-    node = lq_node_first(node);
-    assert_string_equal(lq_node_text(node), "b");
-    assert_string_equal(lq_node_text(lq_node_next(node)), "1");
+    assert_string_equal(outcome(*state, node), "[\"b\",1]");
+}
+
+/* Fails each of jansson's allocations in turn, with so many after it. */
+static void sweep(struct fixture *fixture, const char *text, size_t more)
+{
+    host.fail_from = 0;
+    do {
+        json_t *node = NULL;
+        const char *again = NULL;
+
+        host.calls = 0;
+        host.fail_to = ++host.fail_from + more;
+        assert_int_not_equal(read_text(fixture, text, &node), LQ_INVALID);
+        again = lq_json_canonical(node, &fixture->arena);
+        assert_string_equal(again, fixture->arena.failed ? "" : text);
+        assert_true(host.calls >= host.fail_from || *again);
+        restart(fixture, SIZE_MAX);
+        assert_int_equal(host.live, 0);
+    } while (host.calls >= host.fail_from);
+    assert_true(host.fail_from > 5);
+    host.fail_to = 0;
+}
+
+static void refuses_too_many_values_before_allocating(void **state)
+{
+    struct fixture *const fixture = *state;
+    char *const text = lq_alloc(&fixture->arena, LQ_JSON_MAX_VALUES + 2);
+    json_t *node = NULL;
+
+    text[0] = '[';
+    memset(text + 1, ',', LQ_JSON_MAX_VALUES);
+    host.calls = 0;
+    assert_int_equal(read_text(fixture, text, &node), LQ_INVALID);
+    assert_one_reported(fixture,
+                        "doc: document must have at most 8000000 values");
+    assert_int_equal(host.calls, 0);
+}
+
+static void releases_documents_with_the_memory_of_the_arena(void **state)
+{
+    struct fixture *const fixture = *state;
+    const json_t *const older = lq_json_try("[1]", 3, 0, &fixture->arena);
+    const struct lq_arena_mark mark = lq_arena_mark(&fixture->arena);
+    const size_t live = host.live;
+
+    assert_non_null(lq_json_try("[2]", 3, 0, &fixture->arena));
+    lq_arena_release(&fixture->arena, &mark);
+    assert_int_equal(host.live, live);
+    assert_string_equal(outcome(fixture, older), "[1]");
 }
 
 static void survives_any_failed_allocation(void **state)
 {
-    struct fixture *const fixture = *state;
-    char *const text =
-        strdup(table_of(fixture, 20, "x")); /* a set of keys, too */
-    const struct lq_node *node = NULL;
-    enum lq_status status = LQ_NOMEM;
-    size_t limit = 0;
+    /* the end of a token falls on each point where jansson's buffer grows */
+    for (int length = 1; length < 140; ++length) {
+        char text[400];
 
-    assert_non_null(text);
-    for (; status == LQ_NOMEM; ++limit) {
-        restart(fixture, limit);
-        status = read_text(fixture, text, &node);
+        (void)snprintf(text, sizeof(text), "[123456789012345,\"%.*s\"]", length,
+                       BYTES_200);
+        sweep(*state, text, 0);
+        sweep(*state, text, SIZE_MAX / 2);
     }
-    assert_int_equal(status, LQ_OK);
-    assert_int_equal(limit, 5);
-    free(text);
+    sweep(*state, "{\"a\":[{\"b\":-0,\"c\":\"\\u0000\"},1.50],\"d\":{}}", 0);
 }
 
 int main(void)
@@ -471,19 +454,18 @@ int main(void)
         TEST(reads_what_jansson_reads),
         TEST(takes_nothing_that_jansson_refuses),
         TEST(goes_two_thousand_levels_deep),
-        TEST(finds_a_key_that_comes_twice_among_many),
-        TEST(tells_tables_of_many_keys_apart),
-        TEST(keeps_what_is_wanted_only),
         TEST(lets_keys_come_again_where_they_may),
-        TEST(judges_what_is_not_wanted_too),
         TEST(refuses_what_is_too_long_unread),
         TEST(reads_pieces_as_the_whole),
         TEST(gives_the_items_of_outer_lists_away),
         TEST(takes_no_memory_for_items_that_are_gone),
         TEST(quotes_nothing_where_a_login_is_hidden),
         TEST(keeps_nothing_of_the_text),
+        TEST(refuses_too_many_values_before_allocating),
+        TEST(releases_documents_with_the_memory_of_the_arena),
         TEST(survives_any_failed_allocation),
     };
 
+    json_set_alloc_funcs(host_malloc, host_free);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

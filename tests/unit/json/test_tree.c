@@ -1,24 +1,24 @@
-#include "json/read.h"
-#include "json/write.h"
+#include "json/check.h"
+#include "json/dump.h"
 
 #include "../plan/fixture.h"
 
 /* Reads a text of a length, called "doc". */
 static enum lq_status read_bytes(struct fixture *fixture, const char *text,
-                                 size_t length, const struct lq_node **out)
+                                 size_t length, json_t **out)
 {
     const struct lq_json_source source = {"doc", text, length};
 
-    return lq_json_read(&source, NULL, &fixture->diags, out);
+    return lq_json_parse(&source, LQ_JSON_EXACT, &fixture->diags, out);
 }
 
 /* The text read and written again. */
 static const char *again(struct fixture *fixture, const char *text)
 {
-    const struct lq_node *node = NULL;
+    json_t *node = NULL;
 
     assert_int_equal(read_bytes(fixture, text, strlen(text), &node), LQ_OK);
-    text = lq_node_compact(node, &fixture->arena);
+    text = lq_json_canonical(node, &fixture->arena);
     assert_non_null(text);
     return text;
 }
@@ -26,7 +26,7 @@ static const char *again(struct fixture *fixture, const char *text)
 static void assert_refused(struct fixture *fixture, const char *text,
                            size_t length, const char *line)
 {
-    const struct lq_node *node = NULL;
+    json_t *node = NULL;
 
     restart(fixture, SIZE_MAX);
     assert_int_equal(read_bytes(fixture, text, length, &node), LQ_INVALID);
@@ -85,50 +85,62 @@ static void undoes_escapes_and_writes_those_that_are_needed(void **state)
 
 static void keeps_a_text_with_nul_apart_from_the_one_before_it(void **state)
 {
-    const struct lq_node *node = NULL;
+    json_t *node = NULL;
     static const char text[] = "[\"a\\u0000b\"]";
 
     assert_int_equal(read_bytes(*state, text, strlen(text), &node), LQ_OK);
-    assert_string_equal(lq_node_text(lq_node_first(node)), "a\xc0\x80"
-                                                           "b");
+    assert_string_equal(lq_json_as_text(json_array_get(node, 0)), "a\xc0\x80"
+                                                                  "b");
 }
 
 static void loses_no_digit_of_a_number(void **state)
 {
-    static const char text[] = "[9223372036854775807,9223372036854775808,"
-                               "-9223372036854775809,1E400,0.1]";
+    static const char text[] =
+        "[9223372036854775807,9223372036854775808,"
+        "-9223372036854775809,1E400,0.1,"
+        "18446744073709551615,12300e-2,-0,1000000000000000000,"
+        "-9223372036854775808,\"1000000000000000000\"]";
 
     assert_string_equal(again(*state, text), text);
 }
 
-static void finds_members_of_tables_only(void **state)
+static void gives_plain_numbers_unless_asked_for_exact_ones(void **state)
 {
-    const struct lq_node *node = NULL;
-    static const char text[] = "{\"a\": {\"b\": 1}, \"c\": [2]}";
+    static const char text[] =
+        "[0.25,9223372036854775807,-9223372036854775808,9223372036854775808]";
+    struct fixture *const fixture = *state;
+    json_t *const wanted =
+        json_pack("[f, I, I, f]", 0.25, (json_int_t)INT64_MAX,
+                  (json_int_t)INT64_MIN, 0x1p63);
 
-    assert_int_equal(read_bytes(*state, text, strlen(text), &node), LQ_OK);
-    assert_string_equal(
-        lq_node_text(lq_node_member(lq_node_member(node, "a"), "b")), "1");
-    assert_null(lq_node_member(node, "b"));
-    assert_null(lq_node_member(lq_node_member(node, "c"), "b"));
-    assert_null(lq_node_member(lq_node_first(lq_node_member(node, "c")), "b"));
+    assert_true(json_equal(lq_json_try(text, strlen(text), 0, &fixture->arena),
+                           wanted));
+    json_decref(wanted);
+}
+
+static const char *path_of(struct fixture *fixture, json_t *document,
+                           const json_t *value, const char *key)
+{
+    const struct lq_json_check check = {.diags = &fixture->diags,
+                                        .document = document};
+
+    return lq_check_path(&check, value, key);
 }
 
 static void names_the_path_of_a_node(void **state)
 {
     struct fixture *const fixture = *state;
-    struct lq_arena *const arena = &fixture->arena;
-    const struct lq_node *node = NULL;
+    json_t *inner = NULL;
+    json_t *node = NULL;
     static const char text[] = "{\"a\": [1, {\"b\\u001b\": [[2]]}]}";
 
     assert_int_equal(read_bytes(fixture, text, strlen(text), &node), LQ_OK);
-    assert_string_equal(lq_node_path(node, arena), "");
-    node = lq_node_member(node, "a");
-    assert_string_equal(lq_node_path(node, arena), "a");
-    node = lq_node_next(lq_node_first(node));
-    assert_string_equal(lq_node_path(node, arena), "a[1]");
-    node = lq_node_first(lq_node_first(lq_node_first(node)));
-    assert_string_equal(lq_node_path(node, arena), "a[1].b\\x1b[0][0]");
+    assert_int_equal(
+        json_unpack(node, "{s:[o, {s:[o]}]}", "a", &inner, "b\x1b", &inner), 0);
+    assert_string_equal(path_of(fixture, node, node, NULL), "");
+    assert_string_equal(path_of(fixture, node, node, "a"), "a");
+    assert_string_equal(path_of(fixture, node, inner, "0"),
+                        "a[1].b\\x1b[0][0]");
 }
 
 static void refuses_what_is_no_json(void **state)
@@ -136,8 +148,9 @@ static void refuses_what_is_no_json(void **state)
     static const struct row rows[] = {
         {"[1 2]", "doc:1:4: ']' expected near '2'"},
         {"{\"a\": 1,\n }", "doc:2:2: string or '}' expected near '}'"},
-        {"<html>", "doc:1:1: invalid token near '<'"},
+        {"<html>", "doc:1:1: invalid token near '<html>'"},
         {"[] []", "doc:1:4: end of document expected near '['"},
+        {"[0.5,1e400 x]", "doc:1:12: ']' expected near 'x'"},
         {"[01]", "doc:1:2: invalid token near '01'"},
         {"\"\\ud800\"",
          "doc:1:1: invalid Unicode '\\uD800' near '\"\\ud800\"'"},
@@ -161,16 +174,17 @@ static void reads_and_writes_two_thousand_levels(void **state)
     enum { DEPTH = 2000 };
     struct fixture *const fixture = *state;
     char *const text = lq_alloc(&fixture->arena, 2 * DEPTH + 1);
-    const struct lq_node *node = NULL;
+    json_t *node = NULL;
+    json_t *inner = NULL;
 
     memset(text, '[', DEPTH);
     memset(text + DEPTH, ']', DEPTH);
     assert_string_equal(again(fixture, text), text);
     assert_int_equal(read_bytes(fixture, text, strlen(text), &node), LQ_OK);
-    while (lq_node_first(node)) {
-        node = lq_node_first(node);
+    for (inner = node; json_array_size(inner) > 0;) {
+        inner = json_array_get(inner, 0);
     }
-    assert_int_equal(strlen(lq_node_path(node, &fixture->arena)),
+    assert_int_equal(strlen(path_of(fixture, node, inner, NULL)),
                      3 * (DEPTH - 1));
 }
 
@@ -179,7 +193,7 @@ static void refuses_a_hundred_thousand_levels(void **state)
     enum { DEPTH = 100000 };
     struct fixture *const fixture = *state;
     char *const text = lq_alloc(&fixture->arena, DEPTH + 1);
-    const struct lq_node *node = NULL;
+    json_t *node = NULL;
 
     memset(text, '[', DEPTH);
     assert_int_equal(read_bytes(fixture, text, DEPTH, &node), LQ_INVALID);
@@ -195,15 +209,15 @@ static enum lq_status exercise(struct fixture *fixture)
         "\"k1\":0,\"k2\":0,\"k3\":0,\"k4\":0,\"k5\":0,\"k6\":0,\"k7\":0,"
         "\"k8\":0,\"k9\":0,\"l1\":0,\"l2\":0,\"l3\":0,\"l4\":0,\"l5\":0,"
         "\"l6\":0}";
-    const struct lq_node *node = NULL;
+    json_t *node = NULL;
     const enum lq_status status =
         read_bytes(fixture, text, strlen(text), &node);
 
     if (status != LQ_OK) {
         return status;
     }
-    (void)lq_node_compact(node, &fixture->arena);
-    (void)lq_node_path(lq_node_first(lq_node_first(node)), &fixture->arena);
+    (void)lq_json_canonical(node, &fixture->arena);
+    (void)path_of(fixture, node, json_object_get(node, "a"), "0");
     return lq_arena_status(&fixture->arena, LQ_OK);
 }
 
@@ -218,7 +232,7 @@ static void survives_any_failed_allocation(void **state)
         status = exercise(fixture);
         assert_true(status == LQ_OK || status == LQ_NOMEM);
     }
-    assert_in_range(limit, 10, 999);
+    assert_in_range(limit, 5, 999);
 }
 
 static void reports_within_any_memory(void **state)
@@ -231,7 +245,7 @@ static void reports_within_any_memory(void **state)
         enum lq_status status = LQ_NOMEM;
 
         for (size_t limit = 0; status == LQ_NOMEM && limit < 100; ++limit) {
-            const struct lq_node *node = NULL;
+            json_t *node = NULL;
 
             restart(fixture, limit);
             status = read_bytes(fixture, texts[i], strlen(texts[i]), &node);
@@ -249,7 +263,7 @@ int main(void)
         TEST(undoes_escapes_and_writes_those_that_are_needed),
         TEST(keeps_a_text_with_nul_apart_from_the_one_before_it),
         TEST(loses_no_digit_of_a_number),
-        TEST(finds_members_of_tables_only),
+        TEST(gives_plain_numbers_unless_asked_for_exact_ones),
         TEST(names_the_path_of_a_node),
         TEST(refuses_what_is_no_json),
         TEST(refuses_bytes_that_are_not_text),
