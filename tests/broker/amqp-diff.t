@@ -37,7 +37,7 @@ valid() {
     exits 0 "$1"
 }
 
-limits='lilyq: AMQP shows no bindings or policies, nothing that is not planned, no arguments that the broker does not compare, and only the first difference of a resource'
+limits="lilyq: AMQP shows no bindings or policies; '--management-url' checks them too"
 
 # --- nothing there ---------------------------------------------------------------
 

@@ -97,8 +97,8 @@ is "$out" "orders.created
   - binding from exchange 'orders.retry.v2' to queue 'orders.created.retry.v2.4000ms' with key 'orders.created.retry.4000ms': orphaned
 
 What to do
-  - 1: it stays, and messages in it still return when their delay is over; once no consumer of the old plan runs, 'lilyq prune' takes it away
-  - 1: it stays, as apply never unbinds, until its queue is deleted" \
+  - 1 queue: messages in the bucket still return when their delay is over; once no consumer of the old plan runs, run 'lilyq prune'
+  - 1 binding: apply never unbinds: the binding is deleted with its queue" \
     'a bucket that is no longer planned is an orphan, and its messages are explained'
 is "$err" 'lilyq: a change: 2 left behind, compared with old.ini
 lilyq: to delete what former plans left: lilyq prune --against old.ini new.ini' \
@@ -110,8 +110,7 @@ is "$out" "orders.created
   + binding from exchange 'orders.retry.v2' to queue 'orders.created.retry.v2.2000ms' with key 'orders.created.retry.2000ms': created
 
 What to do
-  + 1: apply declares it
-  + 1: apply binds it" 'and is reported as created'
+  + 1 queue, 1 binding: declare with 'lilyq apply'" 'and is reported as created'
 old 's/retry_attempts = 2/retry_attempts = 1/' -v
 has "$out" "  + queue 'orders.created.retry.v2.2000ms': created; classic, x-max-length 100, x-max-length-bytes 100000 (97.66 KiB), x-overflow reject-publish, x-message-ttl 2000
 " 'and -v says how it is declared'
@@ -120,13 +119,13 @@ exits 3 'another argument is a change'
 is "$(grep '~' <<<"$out")" "  ~ queue 'billing': x-queue-type was 'classic', becomes 'quorum'
   ~ queue 'billing.dlq.v2': x-queue-type was 'classic', becomes 'quorum'
   ~ queue 'billing': x-message-ttl was 5, is no longer set
-  ~ 3: apply ends with a conflict, exit status 4, and writes nothing: keep the old value, or replace the queue with 'lilyq migrate', which keeps its messages" \
+  ~ 2 queues: apply ends with a conflict, exit status 4, and writes nothing: keep the old value, or replace the queue with 'lilyq migrate', which keeps its messages" \
     'and apply would refuse it'
 old 's/^routing_key = billing/routing_key = bills/'
 is "$(grep '^  [-+]' <<<"$out")" "  + binding from exchange 'billing' to queue 'billing' with key 'billing': created
   - binding from exchange 'billing' to queue 'billing' with key 'bills': left behind
-  + 1: apply binds it
-  - 1: it stays, as apply never unbinds: messages with its key still reach the queue; 'lilyq prune' unbinds it" \
+  + 1 binding: declare with 'lilyq apply'
+  - 1 binding: apply never unbinds, so messages with this routing key still reach the queue; to unbind, run 'lilyq prune --against FILE' with the file that had the binding" \
     'a binding that apply never removes is reported'
 old 's/^exchange_name = orders/exchange_name = shop/' -o json
 is "$(codes "$out_file" | sort | uniq -c | sed 's/^ *//')" \
@@ -191,7 +190,7 @@ old 's/retry_attempts = 2/retry_attempts = 3/' -q
 is "$err" '' '--quiet has no summary'
 
 old '/^\[queue:billing/,$d' -o github
-is "$(head -1 <<<"$out")" "::error file=new.ini,line=14,title=billing%3A exchange created::exchange 'billing': created%0Aexchange 'billing.dlx.v2': created%0Aapply declares it" \
+is "$(head -1 <<<"$out")" "::error file=new.ini,line=14,title=billing%3A exchange created::exchange 'billing': created%0Aexchange 'billing.dlx.v2': created%0Adeclare with 'lilyq apply'" \
     'annotations are at the entry'
 run "$lilyq" diff --against new.ini -o junit - <old.ini
 has "$out" 'no longer planned' 'a JUnit report has a test for what is no longer planned'

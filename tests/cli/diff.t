@@ -53,8 +53,8 @@ is "$out" "orders.created
   + binding from exchange 'orders.retry.v2' to queue 'orders.created.retry.v2.2000ms' with key 'orders.created.retry.2000ms'
 
 What to do
-  ~ 2: a queue cannot be changed in place: change the file to match, or replace the queue with 'lilyq migrate', which keeps its messages
-  + 5: apply declares it" 'the text has every difference, by logical queue'
+  ~ 1 queue: a queue cannot be changed in place: change the file to match, or replace the queue with 'lilyq migrate', which keeps its messages
+  + 2 queues, 3 bindings: declare with 'lilyq apply'" 'the text has every difference, by logical queue'
 is "$err" "lilyq: drift: 5 missing, 2 different; compared with changed.json vhost '/'; policies were not compared ('--policies')
 lilyq: to migrate the queues: lilyq migrate" \
     'and the summary counts them'
@@ -101,7 +101,7 @@ is "$(jq -c '[.summary, .drift, .source]' <<<"$out")" \
 changed '.queues[0].arguments["x-max-length"] = 5 | del(.queues[5])' -o json
 is "$(jq -c '.findings[]' <<<"$out")" \
     '{"kind":"different","code":"queue-argument-different","resource":"queue","name":"orders.created","logical_queue":"orders.created","role":"main","file":"lilyq.ini","line":9,"field":"x-max-length","planned":{"type":"integer","value":1000},"actual":{"type":"integer","value":5},"in_place":false,"advice":"a queue cannot be changed in place: change the file to match, or replace the queue with '\''lilyq migrate'\'', which keeps its messages"}
-{"kind":"missing","code":"queue-missing","resource":"queue","name":"billing","logical_queue":"billing","role":"main","file":"lilyq.ini","line":14,"in_place":true,"advice":"apply declares it"}' \
+{"kind":"missing","code":"queue-missing","resource":"queue","name":"billing","logical_queue":"billing","role":"main","file":"lilyq.ini","line":14,"in_place":true,"advice":"declare with '\''lilyq apply'\''"}' \
     'a finding has its place in the input'
 
 cp "$out_file" document.json
@@ -201,7 +201,7 @@ a queue cannot be changed in place: change the file to match, or replace the que
 billing lilyq.ini 14
 skipped None property unverified
 property-unverified: queue 'billing': durable is not shown, plan says true
-use a source that shows it, such as the management API ('--management-url')" \
+to verify, use the management API ('--management-url')" \
     'an XML parser reads it, whatever a broker holds'
 run "$lilyq" diff --definitions all.json -o junit
 exits 0 'a JUnit report of what is in sync'
@@ -215,8 +215,8 @@ changed '.queues[0].arguments["x-max-length"] = "100%\r\n::" | del(.queues[1:3])
     | del(.queues[3].durable)' -o github
 exits 3 'annotations have the same exit status'
 is "$out" "::error file=lilyq.ini,line=9,title=orders.created%3A queue argument different::queue 'orders.created': x-max-length is '100%25\\x0d\\x0a::' (string), plan says 1000 (integer)%0Aa queue cannot be changed in place: change the file to match, or replace the queue with 'lilyq migrate', which keeps its messages
-::error file=lilyq.ini,line=9,title=orders.created%3A queue missing::queue 'orders.created.retry.v2.1000ms'%0Aqueue 'orders.created.retry.v2.2000ms'%0Aapply declares it
-::notice file=lilyq.ini,line=14,title=billing%3A property unverified::queue 'billing': durable is not shown, plan says true%0Ause a source that shows it, such as the management API ('--management-url')" \
+::error file=lilyq.ini,line=9,title=orders.created%3A queue missing::queue 'orders.created.retry.v2.1000ms'%0Aqueue 'orders.created.retry.v2.2000ms'%0Adeclare with 'lilyq apply'
+::notice file=lilyq.ini,line=14,title=billing%3A property unverified::queue 'billing': durable is not shown, plan says true%0Ato verify, use the management API ('--management-url')" \
     'similar neighbours share a line'
 changed '.bindings += [{source: "orders", destination: "\u001b\r\n::\u202ex\u2028",
     destination_type: "queue", routing_key: "orders.created", arguments: {}}]'
@@ -244,12 +244,12 @@ exits 3 'an entry that is no longer planned is drift'
 is "$(sed '/^$/,$d' <<<"$out")" "virtual host '/'
   - exchange 'billing': orphaned
   - exchange 'billing.dlx.v2': orphaned
-  - queue 'billing': no entry has it, and it still fills
-  - queue 'billing.dlq.v2': no entry has it
-  - binding from exchange 'billing' to queue 'billing' with key 'billing': no entry has it
-  - binding from exchange 'billing.dlx.v2' to queue 'billing.dlq.v2' with key 'billing': no entry has it" \
+  - queue 'billing': belongs to no entry, and still fills
+  - queue 'billing.dlq.v2': belongs to no entry
+  - binding from exchange 'billing' to queue 'billing' with key 'billing': belongs to no entry
+  - binding from exchange 'billing.dlx.v2' to queue 'billing.dlq.v2' with key 'billing': belongs to no entry" \
     'the text names all that it had'
-like "$out" "stop its publishers.*then 'lilyq prune --against FILE' takes it away" \
+like "$out" "stop the publishers.*then run 'lilyq prune --against FILE'" \
     'and says how to remove it'
 run "$lilyq" diff --definitions all.json -o json fewer.ini
 is "$(jq -r '.findings[] | select(.resource == "queue")
@@ -257,10 +257,10 @@ is "$(jq -r '.findings[] | select(.resource == "queue")
     'unexpected queue-of-gone-entry billing
 unexpected queue-of-gone-entry billing.dlq.v2' 'so does JSON'
 run "$lilyq" diff --definitions all.json -o junit fewer.ini
-has "$out" "queue 'billing': no entry has it, and it still fills" \
+has "$out" "queue 'billing': belongs to no entry, and still fills" \
     'and a JUnit report'
 run "$lilyq" diff --definitions all.json -o github fewer.ini
-has "$out" "queue 'billing': no entry has it, and it still fills%0Ano entry has it: add" \
+has "$out" "queue 'billing': belongs to no entry, and still fills%0Aadd" \
     'and annotations, each with what to do'
 jq 'del(.queues[] | select(.name == "billing"))
     | del(.bindings[] | select(.destination == "billing"))' all.json >part.json
@@ -307,9 +307,9 @@ billing
   ! queue 'billing.dlq.v2': expires is 60000 (1 min) by operator policy 'it's', plan does not set it
 
 What to do
-  ! 2: retries come back sooner than planned, and a classic bucket deletes those that the main queue has no room for: exclude the queue from the policy
-  ! 2: the broker deletes the queue with its dead letters once nobody has read it for that long: exclude the queue from the policy
-  ! 1: a full queue drops its oldest messages, which become dead letters untried, instead of refusing new ones, and at-least-once dead-lettering is off: exclude the queue from the policy, or set reject-publish" \
+  ! 2 queues: retries come back sooner than planned, and a classic bucket deletes those that the main queue has no room for: exclude the queue from the policy
+  ! 2 queues: the broker deletes the queue with its dead letters once nobody has read it for that long: exclude the queue from the policy
+  ! 1 queue: a full queue drops its oldest messages, which become dead letters untried, instead of refusing new ones, and at-least-once dead-lettering is off: exclude the queue from the policy, or set reject-publish" \
     'and each change is printed, with the policy that causes it'
 is "$err" "lilyq: drift: 5 shadowed; compared with changed.json vhost '/'; policies were not compared ('--policies')" 'and counted'
 changed "del(.exchanges, .queues, .bindings | .[].vhost)
@@ -379,8 +379,8 @@ exits 0 'a resource without a virtual host belongs to any'
 run "$lilyq" diff --definitions all.json many.ini
 exits 3 'thousands of findings are printed'
 is "$(grep -c '^  + 9 queues' <<<"$out")" 300 'in a line or two for each logical queue'
-is "$(grep '^  +.*: apply declares it' <<<"$out")" \
-    '  + 5403: apply declares it' 'with the advice only once'
+is "$(grep '^  +.*: declare with' <<<"$out")" \
+    "  + 3 exchanges, 2700 queues, 2700 bindings: declare with 'lilyq apply'" 'with the advice only once'
 "$lilyq" plan -q -o definitions many.ini |
     jq '.policies = [] | .parameters = []' >many.json
 run "$lilyq" diff --definitions many.json many.ini

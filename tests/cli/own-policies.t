@@ -71,7 +71,7 @@ is "$out" "policies
   + policy 'lilyq-shop-dlq'
 
 What to do
-  + 2: 'lilyq apply --policies' sets it" 'each of them is reported'
+  + 2 policies: set with 'lilyq apply --policies'" 'each of them is reported'
 is "$err" "lilyq: drift: 2 missing; compared with changed.json vhost '/'
 lilyq: to set the policies and declare what is missing: lilyq apply --policies --priority 3 --dlq-retention 7d --policy-name shop" \
     'and counted, and the summary ends with the command that sets them'
@@ -87,7 +87,7 @@ is "$out" "policies
   ~ policy 'lilyq-shop-dlq': max-length is 9, plan does not set it
 
 What to do
-  ~ 6: 'lilyq apply --policies' sets it as planned" 'in each field and key'
+  ~ 1 policy: update with 'lilyq apply --policies'" 'in each field and key'
 changed '.policies[1].definition["delivery-limit"] = 7' -o json
 is "$(findings)" 'different own-policy-different lilyq-shop-dlq delivery-limit -1 7' \
     'which the document has as well'
@@ -150,7 +150,7 @@ changed . -o junit
 is "$(grep -c '<testcase.* name="policies"' <<<"$out") $(grep -c '<failure' <<<"$out")" \
     '1 0' 'which passes when they are as planned'
 changed 'del(.policies[0])' -o github
-is "$out" "::error title=policies%3A own policy missing::policy 'lilyq-shop-at-least-once'%0A'lilyq apply --policies' sets it" \
+is "$out" "::error title=policies%3A own policy missing::policy 'lilyq-shop-at-least-once'%0Aset with 'lilyq apply --policies'" \
     'GitHub has an annotation'
 changed 'del(.policies[0])' --fail-on different
 exits 0 'findings that --fail-on leaves out exit with 0'
@@ -162,7 +162,7 @@ run "$lilyq" diff --against old.ini --policies
 exits 3 'a change of plans changes policies'
 has "$out" "policies
   ~ policy 'lilyq-at-least-once': pattern was '" 'and each is reported'
-has "$out" "'lilyq apply --policies' sets it again, and queues that are no longer planned lose it" \
+has "$out" "which keeps former retry buckets in the policy until they are pruned" \
     'and what that means'
 run "$lilyq" diff --against old.ini
 has "$err" "; policies were not compared ('--policies')" \

@@ -27,6 +27,8 @@ GOOD = {
     b"bindings": b"[]",
     b"queues": b'[{"name":"q","messages":7,"consumers":2}]',
     b"consumers": b'[{"queue":{"name":"q"}}]',
+    b"vhost-limits": b"[]",
+    b"deprecated-features": b"[]",
     b"overview": b'{"rabbitmq_version":"3.10.8"}',
 }
 EXCLUSIVE = b"""[{"name":"q","messages":7,"consumers":2},

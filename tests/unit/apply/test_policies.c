@@ -148,7 +148,7 @@ enum lq_status lq_management_put(struct lq_management *management,
     return LQ_OK;
 }
 
-enum lq_status lq_management_accept(const struct lq_management *management,
+enum lq_status lq_management_accept(struct lq_management *management,
                                     const struct lq_response *response)
 {
     if (response->status < 300) {
@@ -159,6 +159,14 @@ enum lq_status lq_management_accept(const struct lq_management *management,
         return LQ_NOMEM;
     }
     return response->status >= 500 ? LQ_LOST : LQ_REFUSED;
+}
+
+enum lq_status lq_management_delete(struct lq_management *management, const char *path, struct lq_response *out)
+{
+    (void)management;
+    (void)out;
+    fail_msg("no queue changes its policy here, but %s is deleted", path);
+    return LQ_REFUSED;
 }
 
 bool lq_management_denies(const struct lq_response *response)

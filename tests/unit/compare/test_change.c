@@ -102,7 +102,7 @@ static void leaves_orphans_whose_messages_still_return(void **state)
     assert_string_equal(lq_diff_at(&diff, 0)->logical->entry->name, "q");
     assert_int_equal(lq_diff_at(&diff, 0)->logical->entry->retry_attempts, 2);
     assert_non_null(strstr(lq_finding_advice(lq_diff_at(&diff, 0)),
-                           "messages in it still return"));
+                           "messages in the bucket still return"));
 }
 
 static void leaves_all_of_an_entry_that_is_gone(void **state)

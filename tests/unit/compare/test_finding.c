@@ -32,6 +32,7 @@ static const char *const code_names[CODE_COUNT] = {
     "queue-unverified",
     "binding-unverified",
     "property-unverified",
+    "argument-rounded",
     "exchange-created",
     "queue-created",
     "binding-created",
@@ -60,6 +61,8 @@ static const char *const code_names[CODE_COUNT] = {
     "dead-letters-shared",
     "retry-fed",
     "dead-letters-fed",
+    "binding-duplicate",
+    "queue-leaderless",
     "bucket-consumed",
     "queue-near-bound",
     "exchange-shadowed",
@@ -196,6 +199,7 @@ static void advises_on_leftovers_and_full_queues_by_their_role(void **state)
 {
     static const enum lq_finding_code codes[] = {
         LQ_QUEUE_OF_GONE_ENTRY, LQ_QUEUE_OF_V1, LQ_QUEUE_NEAR_BOUND};
+    static const char *const ways[] = {"'lilyq dlq'", "--move-letters", "'lilyq dlq'"};
 
     (void)state;
     for (size_t i = 0; i < COUNT(codes); ++i) {
@@ -204,8 +208,8 @@ static void advises_on_leftovers_and_full_queues_by_their_role(void **state)
         const struct lq_finding letters = {.code = codes[i],
                                            .role = LQ_ROLE_DEAD_LETTER};
 
-        assert_null(strstr(lq_finding_advice(&bucket), "dead letters"));
-        assert_non_null(strstr(lq_finding_advice(&letters), "dead letters"));
+        assert_null(strstr(lq_finding_advice(&bucket), ways[i]));
+        assert_non_null(strstr(lq_finding_advice(&letters), ways[i]));
     }
 }
 
@@ -222,7 +226,7 @@ static void leaves_it_to_prune_to_delete_leftovers(void **state)
                                            .role = LQ_ROLE_DEAD_LETTER};
 
         assert_non_null(strstr(lq_finding_advice(&main),
-                               "until it and its buckets are empty"));
+                               "let the consumers empty the"));
         assert_non_null(strstr(lq_finding_advice(&main), "'lilyq prune"));
         assert_non_null(strstr(lq_finding_advice(&letters), "'lilyq dlq'"));
         assert_non_null(strstr(lq_finding_advice(&letters), "'lilyq prune"));
@@ -239,7 +243,7 @@ static void never_advises_to_unbind_a_dlq_or_bucket(void **state)
                                            .role = roles[i]};
 
         assert_null(strstr(lq_finding_advice(&binding), "unbind"));
-        assert_non_null(strstr(lq_finding_advice(&binding), "leave it until"));
+        assert_non_null(strstr(lq_finding_advice(&binding), "keep the binding until"));
     }
 }
 

@@ -596,12 +596,13 @@ static void leaves_business_as_usual_alone(void **state)
 
         mirror_other_binding(&scene.live, "", name, name);
     }
-    /* two bindings with one key are one to a direct exchange */
+    assert_unexpected(&scene, NULL, 0);
+    /* but the planned binding once more, with arguments, is a finding */
     binding = mirror_other_binding(&scene.live, "orders", "q", "q");
     binding->arguments.items =
         mirror_alloc(&scene.fixture->arena, sizeof(*binding->arguments.items));
     mirror_text_argument(&binding->arguments, "a", "1");
-    assert_unexpected(&scene, NULL, 0);
+    assert_unexpected(&scene, (const char *[]){"binding-duplicate orders q -> q [a=1]"}, 1);
 }
 
 static void finds_foreign_messages_in_buckets_and_dlqs(void **state)

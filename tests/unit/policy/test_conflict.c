@@ -128,15 +128,15 @@ static void updates_what_differs(void **state)
         {"lilyq-dlq ^(k)\\z", 5, LQ_LIVE_QUEUES, "delivery-limit=-1",
          "differs in pattern"},
         {"lilyq-dlq " DLQ_PATTERN, 5, LQ_LIVE_ALL, "delivery-limit=-1",
-         "another apply-to is there"},
+         "differs in apply-to"},
         {"lilyq-dlq " DLQ_PATTERN, 4.5, LQ_LIVE_QUEUES, "delivery-limit=-1",
          "differs in priority"},
         {"lilyq-dlq " DLQ_PATTERN, 5, LQ_LIVE_QUEUES, "delivery-limit=7",
-         "another definition is there"},
+         "differs in definition"},
         {"lilyq-dlq " DLQ_PATTERN, 5, LQ_LIVE_QUEUES,
-         "delivery-limit=-1 message-ttl=1", "another definition is there"},
+         "delivery-limit=-1 message-ttl=1", "differs in definition"},
         {"lilyq-dlq ^(k)\\z", 0, LQ_LIVE_ALL, "message-ttl=1",
-         "another pattern, apply-to, priority, definition is there"},
+         "differs in pattern, apply-to, priority, definition"},
     };
 
     for (size_t i = 0; i < COUNT(cases); ++i) {
