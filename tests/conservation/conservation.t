@@ -5,13 +5,12 @@
 #
 #     tests/conservation/conservation.t [OPTION...] [SEED | FIRST-LAST]...
 #
-# Without arguments it runs $SEEDS, or else a few seeds that cover every command.
+# Without seeds it runs $SEEDS, or else a few seeds that cover every command.
 
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-read -ra seeds <<<"${SEEDS:-8 12 23 41 71 128 239 242 321 793 1019}"
-(($# > 0)) || set -- "${seeds[@]}"
+export SEEDS=${SEEDS:-8 12 23 41 71 128 239 242 321 793 1019}
 
 # Statistics lag as on a default broker, but held dead letters are retried after
 # three seconds instead of three minutes.

@@ -7,6 +7,7 @@ not the broker's timing. Start this program through conservation.t.
 
 import argparse
 import collections
+import os
 import sys
 import time
 import traceback
@@ -30,7 +31,8 @@ def seed_range(text):
 
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="conservation.t", description=__doc__)
-    parser.add_argument("seeds", nargs="+", type=seed_range, metavar="SEED|FIRST-LAST")
+    parser.add_argument("seeds", nargs="*", type=seed_range, metavar="SEED|FIRST-LAST",
+                        default=list(map(seed_range, os.environ.get("SEEDS", "").split())))
     parser.add_argument("-c", "--command", action="append", choices=COMMANDS,
                         help="only the seeds that draw this command; may be repeated")
     parser.add_argument("-j", "--jobs", type=int, default=30, help="scenarios at a time")

@@ -3,18 +3,22 @@
 import contextlib
 import pathlib
 import tempfile
+import threading
 import time
 
 import broker
 import plans
 from messages import ODD_KINDS, ORDINARY, Ledger, Shape
-from program import Lilyq
+from program import DONE, Lilyq
 from publishers import EXTRA_KEY
 
 # A quorum queue accepts a few messages more than its bound.
 FILL_COUNTS = {"empty": 0, "some": 12, "near": plans.BOUND - 3, "full": plans.BOUND + 10}
 STATISTICS_LAG = 11  # seconds
 BATCH = 6  # messages of a special kind
+
+# A busy broker gives up on new quorum queues when dozens start at once.
+_declaring = threading.Semaphore(3)
 
 
 @contextlib.contextmanager
@@ -79,7 +83,9 @@ class Site:
     def apply_old(self, entry):
         """Declare the old plan, and wait until its policies are in force."""
         self.write_plan("old.ini", [entry, *self.retired], self.scenario.policies)
-        self.lilyq.require("apply", "old.ini")
+        with _declaring:
+            if self.lilyq.run("apply", "old.ini").status != DONE:
+                self.lilyq.require("apply", "old.ini")
         if self.scenario.policies and entry.queue_type == "quorum":
             broker.wait_until(
                 lambda: all(queue.get("policy") and "messages" in queue
