@@ -92,6 +92,10 @@ enum lilyq_option {
     LILYQ_OPTION_DELETION_POLICY,
     /* 0 or 1: lilyq_prune() is limited to the `queues` of its options too */
     LILYQ_OPTION_PRUNE_ONLY,
+    /* 0 or 1: lilyq_lint() and lilyq_dlq_list() take the whole virtual host */
+    LILYQ_OPTION_ALL_QUEUES,
+    /* text: findings to accept then, as lines of "CODE[,CODE...][:QUEUE]" */
+    LILYQ_OPTION_LINT_IGNORE,
 };
 
 /*

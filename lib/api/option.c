@@ -27,6 +27,8 @@ static const struct option_spec options[] = {
     NUMBER(LILYQ_OPTION_OWNS_VHOST, 1),
     TEXT(LILYQ_OPTION_DELETION_POLICY, "retain|delete"),
     NUMBER(LILYQ_OPTION_PRUNE_ONLY, 1),
+    NUMBER(LILYQ_OPTION_ALL_QUEUES, 1),
+    TEXT(LILYQ_OPTION_LINT_IGNORE, NULL),
 };
 
 #define OPTION_COUNT (sizeof(options) / sizeof(options[0]))
