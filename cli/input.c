@@ -502,3 +502,27 @@ enum exit_code input_plan(struct invocation *invocation)
     }
     return code;
 }
+
+bool input_is_given(const struct invocation *invocation)
+{
+    return invocation->options.operand_count > 0 || exists(default_file());
+}
+
+enum exit_code input_all_queues(struct invocation *invocation)
+{
+    enum exit_code code = EXIT_DONE;
+
+    if (input_is_given(invocation) &&
+        !option_text(invocation, &option_definitions)) {
+        code = input_plan(invocation);
+    } else {
+        invocation->run = lilyq_new();
+    }
+    if (code == EXIT_DONE &&
+        (!invocation->run ||
+         lilyq_set_option_number(invocation->run, LILYQ_OPTION_ALL_QUEUES, 1) !=
+             LILYQ_OK)) {
+        return command_out_of_memory(invocation);
+    }
+    return code;
+}

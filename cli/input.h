@@ -29,6 +29,15 @@ extern const struct option_row option_definitions;
  */
 enum exit_code input_plan(struct invocation *invocation);
 
+/* Whether a file is named, or the default file exists. */
+bool input_is_given(const struct invocation *invocation);
+
+/*
+ * Starts a run with LILYQ_OPTION_ALL_QUEUES. It needs no entry file, but loads
+ * one as input_plan() does, for its [broker], unless it reads definitions.
+ */
+enum exit_code input_all_queues(struct invocation *invocation);
+
 /*
  * Loads as much of the default file as is valid into a new run, and reports
  * nothing. False: out of memory.
