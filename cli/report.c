@@ -207,7 +207,8 @@ const char *words_or(struct lq_arena *arena, const char *const *list)
     return text;
 }
 
-const char *words_count(struct lq_arena *arena, size_t count, const char *noun)
+const char *words_count(struct lq_arena *arena, uint64_t count,
+                        const char *noun)
 {
     return lq_counted(arena, count, noun);
 }

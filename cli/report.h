@@ -82,7 +82,8 @@ const char *words_shown(struct lq_arena *arena, const char *text);
 const char *words_or(struct lq_arena *arena, const char *const *list);
 
 /* "1 queue", "3 queues"; a noun in -y becomes -ies. */
-const char *words_count(struct lq_arena *arena, size_t count, const char *noun);
+const char *words_count(struct lq_arena *arena, uint64_t count,
+                        const char *noun);
 
 /* A duration to about a second: "28 s", "3 min". */
 const char *words_time(struct lq_arena *arena, uint64_t millis);

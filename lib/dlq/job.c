@@ -219,7 +219,7 @@ static enum lq_status look(struct lq_dlq_job *job)
     }
     job->report->broker = session->address;
     job->report->vhost = shown(job, session->connection.vhost);
-    job->report->waiting = job->queue.stats.ready;
+    job->report->waiting = (size_t)job->queue.stats.ready;
     job->how.user = session->connection.username;
     if (job->verb == LQ_VERB_RESTORE) {
         job->browse.session = session;

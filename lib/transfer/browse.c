@@ -11,8 +11,9 @@
 #define BATCH_MILLIS 1000 /* that a later batch should take */
 /* A quorum queue loads a whole batch before it sends the first message. */
 #define QUORUM_BATCH_MAX 4000
-#define CHECK_MILLIS 1000    /* of silence, before the queue is counted */
-#define TRANSIT_MILLIS 4000  /* of silence, before an empty queue is believed  \
+#define CHECK_MILLIS 1000 /* of silence, before the queue is counted */
+#define TRANSIT_MILLIS                                                         \
+    4000                     /* of silence, before an empty queue is believed  \
                               */
 #define TIMEOUT_MILLIS 30000 /* of silence although messages are ready */
 #define REQUEUE_MILLIS 5000  /* for one more message to be ready again */
@@ -200,7 +201,7 @@ static enum lq_status read_batch(struct lq_browse *browse, size_t size,
         }
         if (hooks->progress) {
             hooks->progress(hooks->data, browse->looked,
-                            browse->queue->stats.ready);
+                            (size_t)browse->queue->stats.ready);
         }
         check_time(browse);
     }

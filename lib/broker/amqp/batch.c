@@ -410,7 +410,8 @@ static enum lq_status fly(struct lq_flight *flight)
 
         if (flight->link->blocked) {
             /* it owes no answer meanwhile */
-            timing.heard = least(timing.heard + now - timing.looked, now);
+            timing.heard += now - timing.looked;
+            timing.heard = timing.heard < now ? timing.heard : now;
         }
         timing.looked = now;
         tick(flight, &timing, now);

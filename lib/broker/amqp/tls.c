@@ -9,6 +9,7 @@
 #include <openssl/x509v3.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/socket.h>
 
 /* OpenSSL would ask for a key's passphrase on the terminal. */
 static int refuse_passphrase(char *buffer, int size, int writing, void *data)
