@@ -5,6 +5,10 @@
  *     FAIL_ALLOC_AT=N      the N-th allocation fails
  *     FAIL_ALLOC_REST=1    and so does every later one
  *     FAIL_ALLOC_REPORT=F  a line is written to F when the N-th was reached
+ *     FAIL_ALLOC_ALL=1     all of jansson's allocations count
+ *
+ * jansson allocates for each value, so by default only a sample of its
+ * allocations counts. tests/unit/json fails each of them, in one process.
  *
  * SIGALRM ends a program that then hangs.
  */
@@ -13,8 +17,11 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <link.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 typedef int main_function(int, char **, char **);
@@ -61,6 +68,42 @@ static bool fails(void)
     return seen == fail_at || (fail_rest && seen > fail_at);
 }
 
+/* Where jansson's code is loaded. */
+static uintptr_t jansson_start;
+static uintptr_t jansson_size;
+
+static int find_jansson(struct dl_phdr_info *object, size_t size, void *data)
+{
+    (void)size;
+    (void)data;
+    for (int i = 0; i < object->dlpi_phnum; ++i) {
+        if (strstr(object->dlpi_name, "libjansson") &&
+            object->dlpi_phdr[i].p_type == PT_LOAD &&
+            (object->dlpi_phdr[i].p_flags & PF_X)) {
+            jansson_start = object->dlpi_addr + object->dlpi_phdr[i].p_vaddr;
+            jansson_size = object->dlpi_phdr[i].p_memsz;
+        }
+    }
+    return 0;
+}
+
+/* Of jansson's allocations the 5th counts, the 20th, the 80th and so on. */
+static bool counts(const void *caller)
+{
+    static unsigned long calls;
+    static unsigned long next = 5;
+
+    if ((uintptr_t)caller - jansson_start >= jansson_size ||
+        (fail_rest && seen >= fail_at)) {
+        return true;
+    }
+    if (++calls < next) {
+        return false;
+    }
+    next *= 4;
+    return true;
+}
+
 static void *refuse(void)
 {
     errno = ENOMEM;
@@ -69,7 +112,8 @@ static void *refuse(void)
 
 void *malloc(size_t size)
 {
-    return fails() ? refuse() : __libc_malloc(size);
+    return counts(__builtin_return_address(0)) && fails() ? refuse()
+                                                          : __libc_malloc(size);
 }
 
 void *calloc(size_t count, size_t size)
@@ -87,6 +131,9 @@ static int counted_main(int argc, char **argv, char **envp)
     const char *const at = getenv("FAIL_ALLOC_AT");
     const char *const rest = getenv("FAIL_ALLOC_REST");
 
+    if (!getenv("FAIL_ALLOC_ALL")) {
+        (void)dl_iterate_phdr(find_jansson, NULL);
+    }
     report = getenv("FAIL_ALLOC_REPORT");
     fail_rest = rest && *rest;
     alarm(20);
