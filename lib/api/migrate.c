@@ -108,6 +108,25 @@ static size_t count_extras(const struct lq_diff *extras)
     return count;
 }
 
+/* A refusal leaves an earlier run's messages where they are. */
+static void warn_if_unfinished(const struct lq_migration *migration,
+                               struct lq_diags *diags)
+{
+    struct lq_replaced *const *const items = migration->replaced.items;
+
+    for (size_t i = 0; i < migration->replaced.count; ++i) {
+        if (items[i]->live[LQ_TEMPORARY] && items[i]->why) {
+            lq_warning(
+                diags, NULL,
+                "an earlier migration is unfinished, and messages may be in "
+                "queues named '*%s': 'lilyq migrate' with the former file "
+                "moves them back",
+                LQ_TEMPORARY_SUFFIX);
+            return;
+        }
+    }
+}
+
 /* Adds an error for each reason not to migrate, and updates the counts. */
 static enum lq_status check(struct lq_steps_job *job)
 {
@@ -132,6 +151,9 @@ static enum lq_status check(struct lq_steps_job *job)
     }
     if (status == LQ_OK) {
         lq_capacity_check(&flows, diags);
+    }
+    if (diags->error_count > errors) {
+        warn_if_unfinished(&own->migration, diags);
     }
     return status;
 }

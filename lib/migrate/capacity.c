@@ -13,13 +13,13 @@
 #define OVERFILL_DELIVERIES 4
 
 /* A list of the queues that have one dead-letter route. */
-struct source {
+struct dlx_source {
     struct lq_live_queue *queue;
-    struct source *next;
+    struct dlx_source *next;
 };
 
 /* A main queue or dead-letter queue of a migrated entry. */
-struct target {
+struct dlx_target {
     const struct lq_queue *planned;
     const struct lq_replaced *item; /* NULL: not replaced */
     struct lq_array sources; /* struct lq_backlog * that dead-letter to it */
@@ -33,7 +33,7 @@ struct amount {
 
 /* What a target must take. */
 struct demand {
-    const struct target *target;
+    const struct dlx_target *target;
     const char *name; /* printable */
     struct lq_queue_limits before;
     struct lq_queue_limits after;
@@ -77,9 +77,9 @@ static void index_source(struct lq_flows *flows, struct lq_live_queue *queue)
 {
     const char *const exchange = lq_live_text(queue, "x-dead-letter-exchange");
     const char *const key = lq_live_text(queue, "x-dead-letter-routing-key");
-    struct source *const source =
+    struct dlx_source *const source =
         exchange && key ? lq_alloc(flows->arena, sizeof(*source)) : NULL;
-    struct source *first = NULL;
+    struct dlx_source *first = NULL;
 
     if (!source) {
         return;
@@ -109,10 +109,10 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
     }
 }
 
-static void add_sources(struct lq_flows *flows, struct target *target,
+static void add_sources(struct lq_flows *flows, struct dlx_target *target,
                         const char *exchange, const char *key)
 {
-    const struct source *at = lq_map_get(
+    const struct dlx_source *at = lq_map_get(
         &flows->sources, lq_binding_id(exchange, key, "", flows->arena));
 
     for (; at; at = at->next) {
@@ -134,7 +134,7 @@ static void add_target(struct lq_flows *flows, const struct lq_queue *planned)
 {
     const struct lq_live_binding *at =
         lq_live_bindings_to(flows->input->live, planned->name);
-    struct target *const target =
+    struct dlx_target *const target =
         backlog_of(flows, planned->name, planned->logical)
             ? lq_array_push(&flows->targets, flows->arena)
             : NULL;
@@ -163,7 +163,7 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
 
     *out = (struct lq_flows){.input = input, .arena = arena};
     lq_array_init(&out->backlogs, sizeof(struct lq_backlog *));
-    lq_array_init(&out->targets, sizeof(struct target));
+    lq_array_init(&out->targets, sizeof(struct dlx_target));
     lq_map_init(&out->backlog_index, arena);
     lq_map_init(&out->replaced, arena);
     lq_map_init(&out->sources, arena);
@@ -324,7 +324,8 @@ static void check_lossy(const struct lq_flows *flows,
 }
 
 static void check_target(const struct lq_flows *flows,
-                         const struct target *target, struct lq_diags *diags)
+                         const struct dlx_target *target,
+                         struct lq_diags *diags)
 {
     const struct lq_policies *const policies = flows->input->policies;
     const struct lq_replaced *const item = target->item;
@@ -356,7 +357,7 @@ static void check_target(const struct lq_flows *flows,
 
 void lq_capacity_check(const struct lq_flows *flows, struct lq_diags *diags)
 {
-    const struct target *const targets = flows->targets.items;
+    const struct dlx_target *const targets = flows->targets.items;
 
     for (size_t i = 0; i < flows->targets.count; ++i) {
         check_target(flows, &targets[i], diags);

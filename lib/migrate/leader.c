@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/url.h"
-#include "migrate/demand.h"
+#include "transfer/delete.h"
 
 #define SETTLE_MILLIS 2000
 #define ANSWER_MILLIS 10000 /* more than an election takes */
@@ -157,13 +157,11 @@ static bool is_led_to(const struct lq_session *session, const char *queue)
 static enum lq_status declare_again(struct lq_session *session,
                                     const struct lq_queue *queue)
 {
-    const struct lq_request requests[] = {{LQ_DELETE_QUEUE, {.queue = queue}},
-                                          {LQ_DECLARE_QUEUE, {.queue = queue}}};
+    struct lq_depth depth = lq_depth_of(queue->name);
+    struct lq_deletion deletion = {
+        .depth = &depth, .replacement = queue, .never_bound = true};
 
-    return lq_demand(session, &(struct lq_demand){.requests = requests,
-                                                  .count = 2,
-                                                  .in_order = true,
-                                                  .at_rest = true});
+    return lq_delete_queues(session, &deletion, 1);
 }
 
 enum lq_status lq_leader_restore(struct lq_session *session,

@@ -5,6 +5,7 @@
 #include "compare/answer.h"
 #include "migrate/demand.h"
 #include "migrate/exchange.h"
+#include "migrate/temporary.h"
 #include "transfer/delete.h"
 #include "transfer/inspect.h"
 
@@ -330,7 +331,9 @@ static bool should_inspect(const struct lq_backlog *backlog)
 {
     const struct lq_live_queue *const queue = backlog->queue;
 
-    return (backlog->is_moved || (backlog->needs_size && backlog->is_own)) &&
+    /* refusing to resume would leave the queue unbound */
+    return !lq_is_temporary(queue->name) &&
+           (backlog->is_moved || (backlog->needs_size && backlog->is_own)) &&
            queue->auto_delete == LQ_LIVE_NO && queue->messages > 0 &&
            queue->messages <= MAX_INSPECTED_MESSAGES &&
            queue->bytes <= MAX_INSPECTED_BYTES;

@@ -1,6 +1,7 @@
 #include "migrate/rollback.h"
 
 #include "migrate/execute.h"
+#include "transfer/depth.h"
 
 /* Locks the entries of the failed run, and no others are touched. */
 static enum lq_status claim_entries(const struct lq_rollback *rollback,
@@ -15,6 +16,52 @@ static enum lq_status claim_entries(const struct lq_rollback *rollback,
         if (rollback->lock_holder) {
             status = lq_session_lock(session, entries[i]->dead_letter_queue,
                                      rollback->lock_holder);
+        }
+    }
+    return status;
+}
+
+/*
+ * Updates a replaced queue over AMQP alone. That shows no bindings, so all are
+ * taken to be the temporary queue's: binding and unbinding can be repeated.
+ */
+static enum lq_status probe(struct lq_session *session,
+                            struct lq_replaced *item)
+{
+    static const struct lq_live_queue exists = {.name = ""};
+    struct lq_inbound *const routes = item->routes.items;
+    enum lq_status status = LQ_OK;
+
+    item->why = NULL;
+    item->reverted = true;
+    for (size_t i = 0; i < item->routes.count; ++i) {
+        routes[i].bound[LQ_ORIGINAL] = false;
+        routes[i].bound[LQ_TEMPORARY] = true;
+    }
+    for (size_t i = 0; i < LQ_HOLDER_COUNT && status == LQ_OK; ++i) {
+        struct lq_queue_stats stats;
+
+        status = lq_queue_stats_read(session, item->planned[i]->name, &stats);
+        item->live[i] = stats.exists ? &exists : NULL;
+    }
+    return status;
+}
+
+/* Nothing proves a queue empty without the API, so temporary queues stay. */
+static enum lq_status plan_without_api(const struct lq_migration *migration,
+                                       struct lq_session *session,
+                                       struct lq_steps *out)
+{
+    struct lq_replaced *const *const items = migration->replaced.items;
+    enum lq_status status = LQ_OK;
+
+    lq_array_init(&out->items, sizeof(struct lq_step));
+    for (size_t i = 0; i < migration->replaced.count && status == LQ_OK; ++i) {
+        status = probe(session, items[i]);
+        if (status == LQ_OK && items[i]->live[LQ_TEMPORARY]) {
+            lq_replace(&items[i], 1, session->diags->arena, out);
+            status = lq_arena_status(session->diags->arena, LQ_OK);
+            out->items.count -= status == LQ_OK; /* the deletion */
         }
     }
     return status;
@@ -37,7 +84,9 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
         chosen ? claim_entries(rollback, session, chosen) : LQ_NOMEM;
 
     if (status == LQ_OK) {
-        status = lq_migration_plan(&input, arena, &back);
+        status = session->surveyed ? lq_migration_plan(&input, arena, &back)
+                                   : plan_without_api(rollback->migration,
+                                                      session, &back.steps);
     }
     if (status == LQ_OK) {
         status = lq_execute(&execution);
@@ -50,8 +99,9 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
 
 void lq_roll_back(struct lq_rollback *rollback)
 {
+    struct lilyq_connection settings = *rollback->failed->settings;
     struct lilyq_hooks hooks = *rollback->failed->hooks;
-    struct lq_session session = {.settings = rollback->failed->settings,
+    struct lq_session session = {.settings = &settings,
                                  .hooks = &hooks,
                                  .diags = rollback->failed->diags};
     enum lq_status status = LQ_OK;
@@ -63,10 +113,17 @@ void lq_roll_back(struct lq_rollback *rollback)
     }
     lq_session_close(rollback->failed);
     status = lq_session_open(&session);
+    if (status != LQ_OK && status != LQ_NOMEM && !session.surveyed) {
+        lq_session_close(&session);
+        settings.management_url = NULL;
+        settings.read_management_url = NULL;
+        status = lq_session_open(&session);
+        session.live = rollback->failed->live;
+    }
     if (status == LQ_OK) {
         status = restore_service(rollback, &session);
     }
     lq_session_close(&session);
     lq_arena_note(session.diags->arena, status);
-    rollback->complete = status == LQ_OK;
+    rollback->complete = status == LQ_OK && session.surveyed;
 }

@@ -42,8 +42,9 @@ static enum lq_status send_request(struct lq_session *session,
 }
 
 static enum lq_status delete_if_empty(struct lq_session *session,
-                                      struct lq_depth *depth)
+                                      const struct lq_deletion *deletion)
 {
+    struct lq_depth *const depth = deletion->depth;
     const struct lq_queue queue = {.name = depth->queue};
     struct lq_queue_stats stats;
     const enum lq_status status =
@@ -58,7 +59,7 @@ static enum lq_status delete_if_empty(struct lq_session *session,
             session, "queue '%s' was not deleted: it has a consumer",
             depth->queue);
     }
-    if (!depth->empty) {
+    if (deletion->never_bound ? depth->total.value > 0 : !depth->empty) {
         return lq_session_refuse(
             session, "queue '%s' was not deleted: it holds %s", depth->queue,
             lq_depth_text(depth, session->diags->arena));
@@ -81,7 +82,7 @@ enum lq_status lq_delete_queues(struct lq_session *session,
         if (lq_session_is_cancelled(session)) {
             return LQ_REFUSED;
         }
-        status = delete_if_empty(session, deletion->depth);
+        status = delete_if_empty(session, deletion);
         deletion->deleted = status == LQ_OK;
         if (deletion->deleted) {
             *deletion->depth = lq_depth_of(deletion->depth->queue);

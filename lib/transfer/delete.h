@@ -9,6 +9,8 @@ struct lq_deletion {
     struct lq_depth *depth; /* starts anew once the queue is deleted */
     /* Declared right after the deletion, to keep the gap short; or NULL. */
     const struct lq_queue *replacement;
+    /* No binding ever led to it: that replaces totals which it cannot give. */
+    bool never_bound;
     bool deleted;  /* result; also true for a queue that was missing */
     bool replaced; /* result */
 };

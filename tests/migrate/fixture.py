@@ -2,6 +2,9 @@
 
 import contextlib
 import pathlib
+import select
+import socket
+import socketserver
 import tempfile
 import threading
 
@@ -25,6 +28,27 @@ def publish(channel, number, exchange="shop", key="jobs"):
     headers = {"x-lily-event-id": f"5ac1e9a0-0000-4000-8000-{number:012}"}
     properties = pika.BasicProperties(delivery_mode=2, headers=headers)
     channel.basic_publish(exchange, key, str(number), properties, mandatory=True)
+
+
+class ApiRelay(socketserver.ThreadingTCPServer):
+    """Forwards to the management API until `cut` is set."""
+
+    daemon_threads = True
+
+    def __init__(self):
+        super().__init__((broker.HOST, 0), None)
+        self.url = f"http://{broker.HOST}:{self.server_address[1]}"
+        self.cut = threading.Event()
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def finish_request(self, request, client_address):
+        with socket.create_connection((broker.HOST, int(broker.setting("API_PORT")))) as api:
+            while True:
+                source = select.select([request, api], [], [])[0][0]
+                data = source.recv(65536)
+                if not data or self.cut.is_set():
+                    return
+                (api if source is request else request).sendall(data)
 
 
 class Fixture:

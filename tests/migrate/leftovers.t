@@ -71,7 +71,7 @@ stops_for_a_consumer() {
     exits 5 'a binding that comes back stops it'
     has "$err" "queue 'orders.retry.v2.20000ms' is bound to exchange 'orders.retry.v2' again: somebody still uses it" \
         'and it says who that may be'
-    has "$err" 'running it again goes on' 'and what then'
+    has "$err" 'fix the cause, then run the command again to resume' 'and what then'
 }
 
 # answer TEXT: runs prune at a terminal, where somebody types it

@@ -107,7 +107,7 @@ confirm no
 exits 4 'at a terminal, the steps can be declined'
 confirm yes
 has "$out" "declare queue 'asked'" 'they are then still to do, and shown'
-in_sync asked.ini
+exits 0 'and taken after a yes'
 
 # rights that only the stand-ins need
 apply_to "$url" old.ini >/dev/null

@@ -6,7 +6,7 @@ import signal
 import traceback
 
 import broker
-from fixture import entry, fixture
+from fixture import ApiRelay, entry, fixture
 
 TEMPORARY = "jobs.lilyq-migrate"
 
@@ -80,6 +80,18 @@ def rolls_back_when_interrupted(test):
     assert_rolls_back(test, lambda: test.lilyq.process.send_signal(signal.SIGTERM))
 
 
+def rolls_back_without_the_management_api(test):
+    relay = ApiRelay()
+    test.run(entry(queue_type="quorum"), "apply")
+    test.fill(range(10))
+    test.once_unbound(relay.cut.set)
+    result = test.run(entry(limit=2000, queue_type="quorum"), "migrate",
+                      "--management-url", relay.url, status=5)
+    assert "in service, but temporary queues are left" in result.last_line, result
+    test.fill([10])
+    assert test.take() == list(range(11)) and test.take(TEMPORARY) == []
+
+
 def keeps_the_route_of_a_delivery(test):
     test.run(entry(), "apply")
     test.fill([0])
@@ -142,6 +154,7 @@ CASES = [
     (rolls_back_for_a_publisher_by_name,),
     (keeps_a_binding_that_appears_meanwhile,),
     (rolls_back_when_interrupted,),
+    (rolls_back_without_the_management_api,),
     (keeps_the_route_of_a_delivery,),
     (sets_policies_and_protects_temporary_queues,),
     (stays_within_max_queues,),
