@@ -115,7 +115,7 @@ static enum lq_status compare_earlier(struct lilyq *run,
 {
     const struct lilyq_earlier *const earlier = source->earlier;
     const struct lq_topology *before = NULL;
-    enum lq_status status = lq_session_earlier(earlier, &run->diags, &before);
+    enum lq_status status = lq_session_earlier(run, earlier, &before);
 
     out->kind = LILYQ_SOURCE_EARLIER;
     out->source =

@@ -73,16 +73,17 @@ static void hand_on_errors(const struct lq_diags *from, struct lq_diags *diags)
     }
 }
 
-static enum lq_status plan_entries(const struct lq_document *document,
-                                   struct lq_diags *diags,
+static enum lq_status plan_entries(struct lilyq *run,
+                                   const struct lq_document *document,
                                    const struct lq_topology **out)
 {
     struct lq_diags own;
     struct lq_config config;
     enum lq_status status = LQ_OK;
 
-    lq_diags_init(&own, diags->arena);
+    lq_diags_init(&own, &run->arena);
     lq_config_init(&config);
+    config.toml_parser = run->config.toml_parser;
     status = document->text
                  ? lq_load_text(&config, document, &own)
                  : lq_load_file(&config, document->name, document->input, &own);
@@ -92,17 +93,17 @@ static enum lq_status plan_entries(const struct lq_document *document,
                                            config.entries.count, &own, out));
     }
     lq_diags_sort(&own);
-    hand_on_errors(&own, diags);
+    hand_on_errors(&own, &run->diags);
     return status;
 }
 
 /*
- * The plan of a document: entries, as INI or JSON, or a plan saved as JSON.
+ * The plan of a document: entries, in any form, or a plan saved as JSON.
  * What begins with '{' is JSON, whatever its name. Its errors are added to
- * `diags`, but not its warnings: they are about a plan that is being left.
+ * the run, but not its warnings: they are about a plan that is being left.
  */
-static enum lq_status read_plan(const struct lq_document *document,
-                                struct lq_diags *diags,
+static enum lq_status read_plan(struct lilyq *run,
+                                const struct lq_document *document,
                                 const struct lq_topology **out)
 {
     struct lq_document entries = *document;
@@ -112,18 +113,19 @@ static enum lq_status read_plan(const struct lq_document *document,
     *out = NULL;
     if (lq_looks_like_json(document->text, document->length)) {
         entries.input = LILYQ_INPUT_JSON;
-        status = read_saved(document, diags, &known, out);
+        status = read_saved(document, &run->diags, &known, out);
         if (known || status == LQ_NOMEM) {
             return status;
         }
     }
-    return plan_entries(&entries, diags, out);
+    return plan_entries(run, &entries, out);
 }
 
-enum lq_status lq_session_earlier(const struct lilyq_earlier *earlier,
-                                  struct lq_diags *diags,
+enum lq_status lq_session_earlier(struct lilyq *run,
+                                  const struct lilyq_earlier *earlier,
                                   const struct lq_topology **out)
 {
+    struct lq_diags *const diags = &run->diags;
     struct lq_document document = {earlier->name, earlier->text,
                                    earlier->length, LILYQ_INPUT_AUTO};
     struct lq_file_text text = {NULL, 0};
@@ -134,13 +136,13 @@ enum lq_status lq_session_earlier(const struct lilyq_earlier *earlier,
         document.text =
             lq_decode_text(diags->arena, document.text, &document.length);
     } else if (lq_is_directory(document.name)) {
-        return plan_entries(&document, diags, out);
+        return plan_entries(run, &document, out);
     } else {
         status = lq_read_file(earlier->name, LQ_FILE_MAX_BYTES, diags, &text);
         document.text = text.bytes;
         document.length = text.length;
     }
-    return status == LQ_OK ? read_plan(&document, diags, out) : status;
+    return status == LQ_OK ? read_plan(run, &document, out) : status;
 }
 
 static enum lq_status skip(void *data, const struct lq_json_element *element)

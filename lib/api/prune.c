@@ -104,8 +104,7 @@ static enum lq_status derive(struct lq_steps_job *job)
                                   .moves_letters = job->options->move_letters};
     enum lq_status status =
         job->options->against
-            ? lq_session_earlier(job->options->against, &job->run->diags,
-                                 &about.before)
+            ? lq_session_earlier(job->run, job->options->against, &about.before)
             : LQ_OK;
 
     /* The dry run that found these steps has warned already. */

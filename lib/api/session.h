@@ -112,11 +112,11 @@ enum lq_status lq_session_compare(struct lilyq *run, const struct lq_live *live,
                                   struct lilyq_drift *out) LQ_CHECK;
 
 /*
- * Reads an earlier plan: entries, as INI or JSON, or one saved as JSON. LQ_OK,
+ * Reads an earlier plan: entries, in any form, or one saved as JSON. LQ_OK,
  * LQ_INVALID, LQ_IO or LQ_NOMEM.
  */
-enum lq_status lq_session_earlier(const struct lilyq_earlier *earlier,
-                                  struct lq_diags *diags,
+enum lq_status lq_session_earlier(struct lilyq *run,
+                                  const struct lilyq_earlier *earlier,
                                   const struct lq_topology **out) LQ_CHECK;
 
 /*

@@ -1,0 +1,126 @@
+#!/bin/bash
+#
+# The framework's own lily.toml: entries, places, comments and virtual host.
+# tests/broker/toml.t connects with it.
+
+. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+
+cat >clean.toml <<'END'
+[server]
+started = 2024-01-01T00:00:00Z
+limit = inf
+
+[[rabbitmq.topology.queues]]
+name = "caf\u00e9"
+exchange_name = 'orders' # a comment
+routing_key = "k"
+retry_attempts = 0x2
+retry_jitter_ratio = 0.1
+[rabbitmq.topology.queues.retention]
+main_max_messages = 1_000
+main_max_bytes = 9223372036854775807
+retry_bucket_max_messages = 7
+retry_bucket_max_bytes = 7
+dead_letter_max_messages = 7
+dead_letter_max_bytes = 7
+END
+printf '%s\n' '[queue:café]' exchange_name=orders routing_key=k retry_attempts=2 \
+    retry_jitter_ratio=0.1 retention.main_max_{messages=1000,bytes=9223372036854775807} \
+    retention.{retry_bucket,dead_letter}_max_{messages,bytes}=7 >same.ini
+"$lilyq" plan -q same.ini >plan.json
+
+cp clean.toml lily.toml
+run "$lilyq" plan
+[[ ${TOML-} != no ]] || skip_all 'built with TOML=no'
+same "$out_file" plan.json 'lily.toml is found, and gives the plan of the same INI'
+is "$("$lilyq" completion --list queues)" café 'completion offers its queues'
+run "$lilyq" plan -i toml - <clean.toml
+same "$out_file" plan.json '-i toml reads standard input'
+sed 's/$/\r/' clean.toml | iconv -f UTF-8 -t UTF-16 >WINDOWS.TOML
+run "$lilyq" plan WINDOWS.TOML
+same "$out_file" plan.json 'UTF-16 with CR LF is read'
+run "$lilyq" diff --against - same.ini < <(sed 's/^/  /' clean.toml)
+exits 0 '--against recognizes TOML without a name'
+run "$lilyq" diff --against - < <(sed s/1_000/999/ clean.toml)
+exits 3 'and finds a change'
+sed s/café/other/ same.ini >lilyq.ini
+is "$("$lilyq" completion --list queues)" other 'lilyq.ini comes first'
+rm lilyq.ini
+
+# refuses NAME SED ERE
+refuses() {
+    sed "$2" clean.toml >lily.toml
+    run "$lilyq" plan
+    like "$status $out$err" "^2 lily.toml:$3" "$1"
+}
+
+refuses 'a syntax error has its line' '8s/"k"/k/' '8: invalid TOML'
+refuses 'so has a repeated key' 8p '9: invalid TOML'
+refuses 'a date where none belongs' '8s/"k"/2024-01-01/' '8: .*date'
+refuses 'a ratio, as it is written' 10s/0.1/0.6/ '10: .*not 0.6[^0-9]'
+refuses 'to its last digit' 10s/0.1/0.5000000000000001/ '10: '
+refuses 'a missing key' 8d "5: .*'routing_key' is required"
+refuses 'a rule of the planner' '9s/.*/exclusive = true/' "9: .*'exclusive'"
+refuses 'all problems come in the order of their lines' \
+    '9s/0x2/2.0/; 10s/ratio/ration/; 14s/7/"7"/' \
+    '9: .*not 2.0.*toml:10: .*did you mean.*toml:14: .*string'
+refuses 'a key that nests too deeply is refused' \
+    "1s/server/$(printf 'a.%.0s' {1..50000})a/" '1: .*at most 4096 dots'
+for password in trustno1 987654321987654321987654321; do
+    refuses 'a password without quotes is refused' "2s/.*/password = $password/" '2: '
+    hasnt "$err" "${password:0:4}" 'and not shown'
+done
+
+# finding SED: the line of LQ044 and why it is ignored, for a wildcard key.
+finding() {
+    sed "8s/\"k\"/\"日本.#\"/; $1" clean.toml >lily.toml
+    "$lilyq" lint -q -o json |
+        jq -r '.findings[] | select(.code == "LQ044") | "\(.line) \(.ignored)"'
+}
+
+comment='# lilyq:ignore LQ044 meant'
+is "$(finding '')" '8 null' 'a finding has its line'
+is "$(finding "8s/$/$comment\r/")" '8 meant' 'a comment after the value ignores it'
+is "$(finding "8i$comment")" '9 meant' 'so does one above the key'
+is "$(finding "5i$comment")" '9 meant' 'above the entry'
+is "$(finding "1i$comment")" '9 meant' 'and at the top of the file'
+is "$(finding "7i$comment")" '9 null' 'but not one above another key'
+is "$(finding "3s/inf/'''\n$comment\n$comment'''/")" '10 null' 'nor text in a string'
+
+# consumer LINE...: writes lily.toml; the first LINE is line 2.
+consumer() {
+    printf '%s\n' '[rabbitmq.consumer]' "$@" | cat - clean.toml >lily.toml
+}
+
+vhost() {
+    "$lilyq" plan -q -o definitions "$@" | jq -r '.queues[0].vhost'
+}
+
+consumer 'connection_string = "amqp://u:p@127.0.0.1/a%2Fb"'
+is "$(vhost)" a/b 'connection_string names the virtual host'
+consumer 'vhost = "shop"' "password = '\${secret:mq}'"
+is "$(vhost)" shop 'so does vhost'
+is "$(vhost --vhost x)" x 'an option wins'
+is "$(LILYQ_URL=amqp://127.0.0.1/x vhost)" x 'a URL with a virtual host wins'
+is "$(AMQP_URL=amqp://127.0.0.1 vhost)" shop 'a URL without one does not'
+printf '[broker]\nvhost = x\n' >broker.ini
+is "$(vhost lily.toml broker.ini)" x '[broker] wins'
+sed 's/shop/billing/; s/caf/t/' lily.toml >other.toml
+run "$lilyq" plan -o definitions lily.toml other.toml
+like "$status $out$err" '^2 .*other.toml:2.* differs from lily.toml:2' \
+    'files that disagree are refused'
+consumer "vhost = '\${secret:v}'"
+run "$lilyq" plan -o definitions
+like "$status $out$err" "^2 .*lily.toml:2: .*--vhost" 'a secret virtual host is not guessed'
+consumer 'port = "5672"'
+run "$lilyq" plan
+like "$status $err" "^2 lily.toml:2: .*'port' must be an integer" 'types are checked'
+
+echo '{"rabbitmq": {"consumer": {"vhost": "shop", "port": "x"}}, "queues": []}' >lily.json
+run "$lilyq" plan -o definitions lily.json same.ini
+is "$(jq -r '.queues[0].vhost' "$out_file")" / 'the virtual host of JSON is not used'
+has "$err" "names vhost 'shop', but this run uses '/'" 'and a warning says so'
+run "$lilyq" plan -o definitions --vhost shop lily.json same.ini
+hasnt "$err" 'names vhost' 'unless both agree'
+
+done_testing
