@@ -68,7 +68,9 @@ static json_t *describe(const struct lq_run *run, struct lq_arena *arena)
 /* Checks that the file is a regular one, and an audit or empty. */
 static enum lq_status check_file(const struct lq_log *log)
 {
-    char begin[sizeof(BEGIN) - 1];
+    char begin[LQ_ENCODING_MAX_BYTES + sizeof(BEGIN)] = "";
+    const char *text = NULL;
+    size_t length = 0;
     struct stat info;
     ssize_t count = 0;
 
@@ -81,7 +83,10 @@ static enum lq_status check_file(const struct lq_log *log)
     if (count < 0) {
         return lq_log_fail(log, "read");
     }
-    if (count > 0 && memcmp(begin, BEGIN, (size_t)count) != 0) {
+    length = (size_t)count;
+    text = lq_decode_text(log->diags->arena, begin, &length);
+    if (memcmp(text, BEGIN, length < strlen(BEGIN) ? length : strlen(BEGIN)) !=
+        0) {
         return lq_error(log->diags, NULL, "'%s' is not an audit", log->shown);
     }
     return LQ_OK;
@@ -123,13 +128,18 @@ enum lq_status lq_audit_note(struct lq_audit *audit, enum lq_fate fate,
 static bool hash_tail(struct lq_audit *audit, const char *tail, size_t length,
                       bool all)
 {
-    const size_t end = length - (length > 0 && tail[length - 1] == '\n');
+    size_t end = length - (length > 0 && tail[length - 1] == '\n');
     size_t start = end;
     struct lq_bytes line;
 
     while (start > 0 && tail[start - 1] != '\n') {
         --start;
     }
+    /* the line as lq_log_lines_next() reads it */
+    if (start == 0 && all) {
+        start = lq_encoding_detect(tail, end).mark_bytes;
+    }
+    end -= end > start && tail[end - 1] == '\r';
     line = (struct lq_bytes){(const uint8_t *)tail + start, end - start};
     lq_sha256(&line, 1, audit->last);
     return start > 0 || all;

@@ -44,6 +44,24 @@ static void sync_directory(const char *path, struct lq_arena *arena)
     }
 }
 
+/* Lines in UTF-8 would corrupt a file that was saved in another encoding. */
+static enum lq_status check_encoding(const struct lq_log *log)
+{
+    char start[LQ_ENCODING_MAX_BYTES];
+    const ssize_t count = lseek(log->file, 0, SEEK_END) > 0
+                              ? pread(log->file, start, sizeof(start), 0)
+                              : 0;
+    const size_t bits =
+        count > 0 ? 8 * lq_encoding_detect(start, (size_t)count).unit_bytes : 8;
+
+    return bits == 8
+               ? LQ_OK
+               : lq_error(log->diags, NULL,
+                          "cannot append to '%s', which is UTF-%zu: convert "
+                          "the file with 'iconv -f UTF-%zu -t UTF-8'",
+                          log->shown, bits, bits);
+}
+
 enum lq_status lq_log_open(struct lq_log *log, const char *path,
                            enum lq_log_start start, struct lq_diags *diags)
 {
@@ -63,7 +81,7 @@ enum lq_status lq_log_open(struct lq_log *log, const char *path,
     if (start != LQ_LOG_MORE) {
         sync_directory(path, diags->arena);
     }
-    return lq_arena_status(diags->arena, LQ_OK);
+    return lq_arena_status(diags->arena, check_encoding(log));
 }
 
 void lq_log_close(struct lq_log *log)
@@ -177,6 +195,59 @@ static enum lq_status grow(struct lq_log_lines *lines)
     return LQ_OK;
 }
 
+/* One byte for the decoder, or its end, yields at most two characters. */
+static int keep_decoded(void *data, const char *bytes, size_t length)
+{
+    struct lq_log_lines *const lines = data;
+
+    memcpy(lines->decoded + lines->decoded_count, bytes, length);
+    lines->decoded_count += length;
+    return 0;
+}
+
+/* Decodes until there is a byte to return, or the file ends. */
+static void decode_more(struct lq_log_lines *lines)
+{
+    const struct lilyq_sink sink = {keep_decoded, lines};
+
+    lines->decoder.sink = &sink;
+    for (int next = 0; lines->decoded_count == 0 && next != EOF;) {
+        next = getc_unlocked(lines->file);
+        (void)(next == EOF
+                   ? lq_decoder_finish(&lines->decoder)
+                   : lq_decoder_write(&lines->decoder, &(char){(char)next}, 1));
+    }
+    lines->decoder.sink = NULL;
+}
+
+/* The next byte of the file as UTF-8, or EOF. */
+static int next_byte(struct lq_log_lines *lines)
+{
+    int byte = EOF;
+
+    if (lines->decoded_count == 0 && lines->decoder.encoding.unit_bytes == 1) {
+        return getc_unlocked(lines->file);
+    }
+    decode_more(lines);
+    if (lines->decoded_count > 0) {
+        byte = (unsigned char)lines->decoded[0];
+        memmove(lines->decoded, lines->decoded + 1, --lines->decoded_count);
+    }
+    return byte;
+}
+
+static void end_line(struct lq_log_lines *lines, size_t length, bool whole)
+{
+    if (lines->number++ == 0) {
+        lines->end = lines->decoder.encoding.mark_bytes;
+    }
+    lines->end += length + whole;
+    lines->whole = whole;
+    lines->length =
+        length - (whole && length > 0 && lines->text[length - 1] == '\r');
+    lines->text[lines->length] = '\0';
+}
+
 /* getline() has no limit, and fgets() cannot tell a NUL from the end. */
 enum lq_status lq_log_lines_next(struct lq_log_lines *lines, bool *more)
 {
@@ -191,7 +262,7 @@ enum lq_status lq_log_lines_next(struct lq_log_lines *lines, bool *more)
         if (status != LQ_OK) {
             return status;
         }
-        byte = getc_unlocked(lines->file);
+        byte = next_byte(lines);
         if (byte == EOF || byte == '\n') {
             break;
         }
@@ -201,11 +272,7 @@ enum lq_status lq_log_lines_next(struct lq_log_lines *lines, bool *more)
     }
     *more = length > 0 || byte == '\n';
     if (*more) {
-        lines->text[length] = '\0';
-        lines->length = length;
-        lines->whole = byte == '\n';
-        lines->end += length + lines->whole;
-        ++lines->number;
+        end_line(lines, length, byte == '\n');
     }
     return LQ_OK;
 }

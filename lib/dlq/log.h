@@ -3,6 +3,7 @@
 #define LQ_DLQ_LOG_H
 
 #include "base/diag.h"
+#include "base/encoding.h"
 #include "json/parse.h"
 
 #include <stdbool.h>
@@ -24,7 +25,10 @@ enum lq_log_start {
     LQ_LOG_ANY
 };
 
-/* LQ_OK, LQ_IO with an error, or LQ_NOMEM. Close it in any case. */
+/*
+ * LQ_OK, LQ_NOMEM, or with an error LQ_IO or LQ_INVALID (the file is not
+ * UTF-8). Close it in any case.
+ */
 enum lq_status lq_log_open(struct lq_log *log, const char *path,
                            enum lq_log_start start,
                            struct lq_diags *diags) LQ_CHECK;
@@ -49,7 +53,7 @@ enum lq_status lq_log_fail(const struct lq_log *log, const char *what);
 #define LQ_LINE_MAX_BYTES LQ_JSON_MAX_BYTES
 #define LQ_AUDIT_LINE_MAX_BYTES ((size_t)16 * 1024 * 1024)
 
-/* A file of lines that is read from its beginning. */
+/* A file of lines that is read from its beginning, in any encoding. */
 struct lq_log_lines {
     FILE *file;
     const char *shown;
@@ -61,6 +65,9 @@ struct lq_log_lines {
     uint64_t number; /* from 1 */
     uint64_t end;    /* bytes from the beginning of the file to the next line */
     bool whole;      /* it has an end: it was written to the last byte */
+    struct lq_decoder decoder;
+    char decoded[2 * LQ_ENCODING_MAX_BYTES]; /* not yet in a line */
+    size_t decoded_count;
 };
 
 /* LQ_OK, LQ_IO with an error, or LQ_NOMEM. Close it in any case. */

@@ -37,6 +37,13 @@ is "$out" "hash of the last line: $(hash_of 9)" 'its last line has a hash'
 is "$err" "lilyq: 'lilyq-audit.jsonl' is as it was written: 9 lines" \
     'and the summary counts them'
 
+for encoding in UTF-8 UTF-16LE UTF-16BE; do
+    run "$lilyq" dlq verify <(sed '1s/^/\xef\xbb\xbf/; s/$/\r/' lilyq-audit.jsonl |
+        iconv -f UTF-8 -t "$encoding")
+    is "$status $out" "0 hash of the last line: $(hash_of 9)" \
+        "a copy in $encoding with CR LF has the same lines"
+done
+
 changed='it was changed, or lines after it were removed'
 finds 'a changed line' '4s/confirmed/left/' "changed:4: $changed"
 finds 'a removed line' 4d "changed:3: $changed"
