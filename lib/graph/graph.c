@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct lq_queue_node *lq_graph_node(const struct lq_graph *graph,
+struct lq_queue_node *lq_graph_node(const struct lq_queue_graph *graph,
                                     const char *queue)
 {
     return lq_map_get(&graph->index, queue);
@@ -65,7 +65,8 @@ static const char *type_of(const struct lq_live *live,
                : queue->type;
 }
 
-static void add_node(struct lq_graph *graph, const struct lq_policies *policies,
+static void add_node(struct lq_queue_graph *graph,
+                     const struct lq_policies *policies,
                      const struct lq_live_queue *queue)
 {
     struct lq_queue_node *const node = &graph->nodes[graph->count++];
@@ -93,7 +94,7 @@ static int compare_queues(const void *left, const void *right)
     return strcmp((*a)->name, (*b)->name);
 }
 
-static enum lq_status add_nodes(struct lq_graph *graph,
+static enum lq_status add_nodes(struct lq_queue_graph *graph,
                                 const struct lq_policies *policies)
 {
     const size_t count = graph->live->queues.count;
@@ -115,7 +116,7 @@ static enum lq_status add_nodes(struct lq_graph *graph,
     return lq_arena_status(graph->arena, LQ_OK);
 }
 
-static void add_key(const struct lq_graph *graph, struct lq_array *keys,
+static void add_key(const struct lq_queue_graph *graph, struct lq_array *keys,
                     struct lq_routing_key key)
 {
     struct lq_routing_key *const slot = lq_array_push(keys, graph->arena);
@@ -126,13 +127,14 @@ static void add_key(const struct lq_graph *graph, struct lq_array *keys,
 }
 
 /* Lists the keys that the messages in a queue can have. */
-static void collect_keys(const struct lq_graph *graph,
+static void collect_keys(const struct lq_queue_graph *graph,
                          const struct lq_queue_node *node,
                          struct lq_array *keys)
 {
     bool patterns = true;
 
-    for (const struct lq_edge *edge = node->in; edge; edge = edge->next_in) {
+    for (const struct lq_queue_edge *edge = node->in; edge;
+         edge = edge->next_in) {
         if (edge->certain) {
             add_key(graph, keys, edge->key);
         }
@@ -164,12 +166,12 @@ static int compare_keys(const void *left, const void *right)
 }
 
 /* Puts the edges for one key in front of those that a node has. */
-static void add_edges(const struct lq_graph *graph, struct lq_queue_node *node,
-                      struct lq_routing_key key)
+static void add_edges(const struct lq_queue_graph *graph,
+                      struct lq_queue_node *node, struct lq_routing_key key)
 {
     const struct lq_routing routing =
         lq_router_route(graph->router, node->exchange, key);
-    struct lq_edge *const edges =
+    struct lq_queue_edge *const edges =
         lq_alloc_array(graph->arena, routing.count, sizeof(*edges));
 
     if (routing.routed == LQ_MATCH_NO ||
@@ -178,7 +180,7 @@ static void add_edges(const struct lq_graph *graph, struct lq_queue_node *node,
         node->worst_key = key;
     }
     for (size_t i = routing.count; edges && i-- > 0;) {
-        edges[i] = (struct lq_edge){
+        edges[i] = (struct lq_queue_edge){
             .from = node,
             .to = lq_graph_node(graph, routing.items[i].queue->name),
             .key = key,
@@ -189,8 +191,8 @@ static void add_edges(const struct lq_graph *graph, struct lq_queue_node *node,
 }
 
 /* Replaces the edges from a node. `scratch` is for struct lq_routing_key. */
-static void route_node(const struct lq_graph *graph, struct lq_queue_node *node,
-                       struct lq_array *scratch)
+static void route_node(const struct lq_queue_graph *graph,
+                       struct lq_queue_node *node, struct lq_array *scratch)
 {
     struct lq_routing_key *keys = NULL;
 
@@ -213,13 +215,13 @@ static void route_node(const struct lq_graph *graph, struct lq_queue_node *node,
     }
 }
 
-static void link_incoming(const struct lq_graph *graph)
+static void link_incoming(const struct lq_queue_graph *graph)
 {
     for (size_t i = 0; i < graph->count; ++i) {
         graph->nodes[i].in = NULL;
     }
     for (size_t i = graph->count; i-- > 0;) {
-        for (struct lq_edge *edge = graph->nodes[i].out; edge;
+        for (struct lq_queue_edge *edge = graph->nodes[i].out; edge;
              edge = edge->next_out) {
             edge->next_in = edge->to->in;
             edge->to->in = edge;
@@ -231,7 +233,7 @@ static void link_incoming(const struct lq_graph *graph)
  * Routes the dead letters of every queue, or `again` of the queues that keep
  * the keys of dead letters that the first pass found to arrive there.
  */
-static void route_all(const struct lq_graph *graph, bool again)
+static void route_all(const struct lq_queue_graph *graph, bool again)
 {
     struct lq_array scratch;
 
@@ -246,13 +248,14 @@ static void route_all(const struct lq_graph *graph, bool again)
     link_incoming(graph);
 }
 
-enum lq_status lq_graph_build(const struct lq_live *live,
-                              const struct lq_matcher *matcher,
-                              struct lq_arena *arena, struct lq_graph *out)
+enum lq_status lq_queue_graph_build(const struct lq_live *live,
+                                    const struct lq_matcher *matcher,
+                                    struct lq_arena *arena,
+                                    struct lq_queue_graph *out)
 {
     struct lq_policies policies;
 
-    *out = (struct lq_graph){.live = live, .arena = arena};
+    *out = (struct lq_queue_graph){.live = live, .arena = arena};
     lq_map_init(&out->index, arena);
     if (lq_policies_init(&policies, live, matcher, arena) == LQ_OK) {
         out->router = lq_router_new(live, &policies, arena);

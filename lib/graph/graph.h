@@ -13,13 +13,14 @@ enum lq_purpose {
 };
 
 /* The dead letters of one queue that have one key reach another queue. */
-struct lq_edge {
+struct lq_queue_edge {
     struct lq_queue_node *from;
     struct lq_queue_node *to;
     struct lq_routing_key key;
-    bool certain;             /* false: it depends on the message */
-    struct lq_edge *next_out; /* of `from`; those of one key are adjacent */
-    struct lq_edge *next_in;  /* of `to`, by the name of `from` */
+    bool certain; /* false: it depends on the message */
+    struct lq_queue_edge
+        *next_out; /* of `from`; those of one key are adjacent */
+    struct lq_queue_edge *next_in; /* of `to`, by the name of `from` */
 };
 
 struct lq_queue_node {
@@ -29,8 +30,8 @@ struct lq_queue_node {
     const char *exchange; /* its dead-letter exchange, or NULL */
     const char *key; /* its dead-letter routing key; NULL: the message's own */
     int64_t ttl;     /* of messages, in milliseconds; -1: none */
-    struct lq_edge *out;
-    struct lq_edge *in;
+    struct lq_queue_edge *out;
+    struct lq_queue_edge *in;
     enum lq_match routed; /* with `exchange`: all dead letters reach a queue */
     struct lq_routing_key worst_key; /* for which `routed` is no or unknown */
     unsigned hints;                  /* enum lq_name_hint */
@@ -38,7 +39,7 @@ struct lq_queue_node {
     const struct lq_queue_node *named_after; /* of a DLQ without `in` */
 };
 
-struct lq_graph {
+struct lq_queue_graph {
     const struct lq_live *live;
     struct lq_arena *arena;
     struct lq_router *router;
@@ -54,13 +55,13 @@ struct lq_graph {
  * Without a dead-letter routing key, messages keep the key they came with: one
  * that a binding of the queue accepts, or its name if it has no binding.
  */
-enum lq_status lq_graph_build(const struct lq_live *live,
-                              const struct lq_matcher *matcher,
-                              struct lq_arena *arena,
-                              struct lq_graph *out) LQ_CHECK;
+enum lq_status lq_queue_graph_build(const struct lq_live *live,
+                                    const struct lq_matcher *matcher,
+                                    struct lq_arena *arena,
+                                    struct lq_queue_graph *out) LQ_CHECK;
 
 /* The node of a queue, or NULL. */
-struct lq_queue_node *lq_graph_node(const struct lq_graph *graph,
+struct lq_queue_node *lq_graph_node(const struct lq_queue_graph *graph,
                                     const char *queue);
 
 bool lq_queue_is(const struct lq_queue_node *node, const char *type);

@@ -9,7 +9,7 @@
 static bool leads_to(const struct lq_queue_node *from,
                      const struct lq_queue_node *to)
 {
-    for (const struct lq_edge *out = from->out, *in = to->in; out && in;
+    for (const struct lq_queue_edge *out = from->out, *in = to->in; out && in;
          out = out->next_out, in = in->next_in) {
         if (out->to == to || in->from == from) {
             return true;
@@ -28,7 +28,7 @@ static bool extends_name(const struct lq_queue_node *longer,
 }
 
 /* Whether an edge delivers delayed messages, as opposed to failed ones. */
-static bool ends_delay(const struct lq_edge *edge)
+static bool ends_delay(const struct lq_queue_edge *edge)
 {
     const struct lq_queue_node *const source = edge->from;
     const struct lq_queue_node *const target = edge->to;
@@ -58,7 +58,8 @@ static bool is_waiting(const struct lq_queue_node *node)
         (node->ttl < 0 && (!named || (node->hints & LQ_HINT_DLQ)))) {
         return false;
     }
-    for (const struct lq_edge *edge = node->out; edge; edge = edge->next_out) {
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
         if (ends_delay(edge)) {
             return true;
         }
@@ -67,7 +68,7 @@ static bool is_waiting(const struct lq_queue_node *node)
            (named && node->ttl >= 0 && !node->out);
 }
 
-void lq_graph_mark_waiting(const struct lq_graph *graph)
+void lq_graph_mark_waiting(const struct lq_queue_graph *graph)
 {
     for (size_t i = 0; i < graph->count; ++i) {
         if (is_waiting(&graph->nodes[i])) {
@@ -77,7 +78,7 @@ void lq_graph_mark_waiting(const struct lq_graph *graph)
 }
 
 /* Whether an edge takes failed messages out of circulation. */
-static bool parks_failures(const struct lq_edge *edge)
+static bool parks_failures(const struct lq_queue_edge *edge)
 {
     const struct lq_queue_node *const source = edge->from;
     const struct lq_queue_node *const target = edge->to;
@@ -97,7 +98,8 @@ static bool parks_failures(const struct lq_edge *edge)
 }
 
 /* MassTransit binds each of these queues to an exchange of the same name. */
-static bool is_masstransit_dlq(const struct lq_graph *graph, const char *name)
+static bool is_masstransit_dlq(const struct lq_queue_graph *graph,
+                               const char *name)
 {
     size_t length = 0;
 
@@ -113,9 +115,11 @@ static bool has_own_dlq(const struct lq_queue_node *node)
            extends_name(node->out->to, node);
 }
 
-static bool is_dlq(const struct lq_graph *graph, struct lq_queue_node *node)
+static bool is_dlq(const struct lq_queue_graph *graph,
+                   struct lq_queue_node *node)
 {
-    for (const struct lq_edge *edge = node->in; edge; edge = edge->next_in) {
+    for (const struct lq_queue_edge *edge = node->in; edge;
+         edge = edge->next_in) {
         if (parks_failures(edge)) {
             return true;
         }
@@ -130,7 +134,7 @@ static bool is_dlq(const struct lq_graph *graph, struct lq_queue_node *node)
            is_masstransit_dlq(graph, node->queue->name);
 }
 
-void lq_graph_mark_dlqs(const struct lq_graph *graph)
+void lq_graph_mark_dlqs(const struct lq_queue_graph *graph)
 {
     for (size_t i = 0; i < graph->count; ++i) {
         struct lq_queue_node *const node = &graph->nodes[i];

@@ -5,9 +5,9 @@
 #include "graph/graph.h"
 
 /* Sets LQ_PURPOSE_WAITING. The edges must be linked. */
-void lq_graph_mark_waiting(const struct lq_graph *graph);
+void lq_graph_mark_waiting(const struct lq_queue_graph *graph);
 
 /* Then sets LQ_PURPOSE_DLQ and `named_after`. */
-void lq_graph_mark_dlqs(const struct lq_graph *graph);
+void lq_graph_mark_dlqs(const struct lq_queue_graph *graph);
 
 #endif

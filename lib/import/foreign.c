@@ -14,7 +14,7 @@
 
 struct foreign_finder {
     struct lq_import *import;
-    struct lq_graph graph;
+    struct lq_queue_graph graph;
     struct lq_stations stations;
 };
 
@@ -521,8 +521,8 @@ enum lq_status lq_import_foreign(struct lq_import *import,
                                  const struct lq_matcher *matcher)
 {
     struct foreign_finder finder = {.import = import};
-    const enum lq_status status =
-        lq_graph_build(import->live, matcher, import->arena, &finder.graph);
+    const enum lq_status status = lq_queue_graph_build(
+        import->live, matcher, import->arena, &finder.graph);
 
     return status == LQ_OK ? find(&finder, taken) : status;
 }

@@ -165,7 +165,8 @@ static void follow(const struct lq_stations *stations,
     station->delay = node->ttl > 0 ? (uint64_t)node->ttl : 0;
     station->exchange = node->exchange;
     station->key = node->key;
-    for (const struct lq_edge *edge = node->out; edge; edge = edge->next_out) {
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
         add_target(stations, station, edge->to->queue);
     }
     /* A CC header gives a message keys that the bindings do not show. */
@@ -460,7 +461,7 @@ static void for_each(const struct lq_stations *stations, bool steps,
 }
 
 enum lq_status lq_stations_init(struct lq_stations *stations,
-                                const struct lq_graph *graph,
+                                const struct lq_queue_graph *graph,
                                 const struct lq_map *taken)
 {
     *stations = (struct lq_stations){

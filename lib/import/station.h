@@ -45,7 +45,7 @@ struct lq_station {
 };
 
 struct lq_stations {
-    const struct lq_graph *graph;
+    const struct lq_queue_graph *graph;
     const struct lq_map *taken;
     struct lq_station *items; /* by name */
     size_t count;
@@ -58,7 +58,7 @@ struct lq_stations {
  * names. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_stations_init(struct lq_stations *stations,
-                                const struct lq_graph *graph,
+                                const struct lq_queue_graph *graph,
                                 const struct lq_map *taken) LQ_CHECK;
 
 const struct lq_station *lq_station_at(const struct lq_array *stations,
