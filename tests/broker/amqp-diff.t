@@ -66,10 +66,10 @@ apply -q lilyq.ini
 diff_amqp lilyq.ini
 exits 0 'what is as planned is no drift'
 same before.json after.json 'and nothing is written'
-has "$out" '  ? 4 bindings to ' 'bindings are not shown, in one line'
-like "$err" "^lilyq: in sync as far as can be seen: [0-9]+ unverified; compared with 127.0.0.1:$BROKER_PORT vhost '$vhost'
-" 'it does not say more than it knows'
-is "${err##*$'\n'}" "$limits" 'and tells what it cannot see'
+is "$out$err" "lilyq: in sync as far as can be seen: 127.0.0.1:$BROKER_PORT vhost '$vhost'
+$limits" 'two lines say that, and what AMQP cannot see'
+diff_amqp --fail-on unverified lilyq.ini
+has "$out" '  ? 4 bindings to ' 'unverified bindings are listed when they count'
 diff_amqp -o json lilyq.ini
 is "$(jq -c '[.findings[] | select(.code == "binding-unverified")
     | .destination]' <<<"$out")" \

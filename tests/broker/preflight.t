@@ -102,7 +102,7 @@ has "$err" "queue 'orders.created': durable is false there, plan says true; x-ma
 has "$err" 'x-message-ttl is 999 there, plan says 1000' 'and of another one'
 has "$err" 'x-expires is 100000 there, plan does not set it' \
     'and what is set, but not planned'
-has "$err" "replace it with 'lilyq migrate', which keeps its messages" \
+has "$err" "replace the queue with 'lilyq migrate', which keeps its messages" \
     'and says what can be done'
 has "$err" "warning: queue 'orders.created': x-zone is 'a' there, plan does not set it" \
     'warns of what the broker does not compare'
@@ -179,7 +179,7 @@ run "$lilyq" apply --dry-run -v broker.ini
 exits 3 '[broker] may name the management API'
 has "$err" "management API from broker.ini:3: [broker] 'management_url': $management" \
     'and -v says so'
-has "$err" 'the management API shows no exclusive queues' \
+has "$err" 'permissions and the effects of other policies are not checked' \
     'and what it does not show'
 apply --dry-run -v broker.ini
 exits 3 'it does not count for another URL'

@@ -9,7 +9,7 @@ api_url=http://$BROKER_USER:$BROKER_PASSWORD@127.0.0.1:$BROKER_API_PORT
 
 # diff_live: compares $vhost with lilyq.ini
 diff_live() {
-    run "$lilyq" diff --management-url "$api_url" --url "$url" -o json lilyq.ini
+    run "$lilyq" diff --owns-vhost --management-url "$api_url" --url "$url" -o json lilyq.ini
     printf '%s\n' "$out" "$err" >>"$seen"
 }
 

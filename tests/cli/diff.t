@@ -111,7 +111,7 @@ shared='.queues += [.queues[0] | .name = "audit" | .arguments = {}]
     | .bindings += [.bindings[0] | .destination = "audit"]'
 changed "$shared"
 exits 3 "a queue that gets what a main queue gets is drift"
-has "$out" "accept it with a comment above the entry: '; lilyq:ignore LQ036 REASON'" \
+has "$out" "accept the binding with a comment above the entry: '; lilyq:ignore LQ036 REASON'" \
     'which can be accepted'
 sed '/^\[queue:orders/i ; lilyq:ignore LQ036 audit gets a copy' lilyq.ini >accepting.ini
 changed "$shared" accepting.ini
@@ -239,7 +239,7 @@ like "$out" '^::error file=a%3Ab%2Cc\.json,title=q%3A exchange missing::' \
     'a place without a line has a file'
 # An entry that is no longer planned: its main queue still fills and dead-letters.
 sed '/billing/,$d' lilyq.ini >fewer.ini
-run "$lilyq" diff --definitions all.json fewer.ini
+run "$lilyq" diff --owns-vhost --definitions all.json fewer.ini
 exits 3 'an entry that is no longer planned is drift'
 is "$(sed '/^$/,$d' <<<"$out")" "virtual host '/'
   - exchange 'billing': orphaned
@@ -251,20 +251,20 @@ is "$(sed '/^$/,$d' <<<"$out")" "virtual host '/'
     'the text names all that it had'
 like "$out" "stop the publishers.*then run 'lilyq prune --against FILE'" \
     'and says how to remove it'
-run "$lilyq" diff --definitions all.json -o json fewer.ini
+run "$lilyq" diff --owns-vhost --definitions all.json -o json fewer.ini
 is "$(jq -r '.findings[] | select(.resource == "queue")
     | "\(.kind) \(.code) \(.name)"' <<<"$out")" \
     'unexpected queue-of-gone-entry billing
 unexpected queue-of-gone-entry billing.dlq.v2' 'so does JSON'
-run "$lilyq" diff --definitions all.json -o junit fewer.ini
+run "$lilyq" diff --owns-vhost --definitions all.json -o junit fewer.ini
 has "$out" "queue 'billing': belongs to no entry, and still fills" \
     'and a JUnit report'
-run "$lilyq" diff --definitions all.json -o github fewer.ini
+run "$lilyq" diff --owns-vhost --definitions all.json -o github fewer.ini
 has "$out" "queue 'billing': belongs to no entry, and still fills%0Aadd" \
     'and annotations, each with what to do'
 jq 'del(.queues[] | select(.name == "billing"))
     | del(.bindings[] | select(.destination == "billing"))' all.json >part.json
-run "$lilyq" diff --definitions part.json -o json fewer.ini
+run "$lilyq" diff --owns-vhost --definitions part.json -o json fewer.ini
 is "$(jq -r '.findings[] | select(.resource == "queue").name' <<<"$out")" \
     billing.dlq.v2 'what remains is still reported once that is deleted'
 cat >>fewer.ini <<'INI'
@@ -273,7 +273,7 @@ exchange_name = billing
 routing_key = billing
 queue_type = quorum
 INI
-run "$lilyq" diff --definitions all.json -o json fewer.ini
+run "$lilyq" diff --owns-vhost --definitions all.json -o json fewer.ini
 is "$(jq -r '.findings[] | select(.kind == "unexpected")
     | "\(.logical_queue) \(.role) \(.code) \(.name // .destination)"' \
     <<<"$out")" \
