@@ -19,25 +19,29 @@ static const struct option_row fail_above_option = {
     .kind = OPTION_COUNT,
     .metavar = "NUMBER",
     .help =
-        "exit with 3 when a dead-letter queue holds more letters than this"};
+        "exit with 3 when a dead-letter queue holds more messages than this"};
 
 static const struct option_row scan_option = {
     .name = "scan",
     .kind = OPTION_COUNT,
     .metavar = "NUMBER",
     .least = 1,
-    .help = "read up to this many letters of each queue, and show their age "
+    .help = "read up to this many messages of each queue, and show their age "
             "and reasons"};
 static const struct option_row fail_older_option = {
     .name = "fail-older",
     .kind = OPTION_TEXT,
     .metavar = "DURATION",
-    .help = "exit with 3 when one of these letters is older than this"};
+    .help = "exit with 3 when one of these messages is older than this"};
+static const struct option_row all_option = {
+    .name = "all-queues",
+    .kind = OPTION_FLAG,
+    .help = "find every dead-letter queue of the vhost; needs no file"};
 
 static const struct option_row *const options[] = {
-    &format_option,         &option_input, &option_env,
-    &fail_above_option,     &scan_option,  &fail_older_option,
-    &option_spend_delivery, NULL};
+    &all_option,        &format_option,         &option_input,
+    &option_env,        &fail_above_option,     &scan_option,
+    &fail_older_option, &option_spend_delivery, NULL};
 
 #define MOST_DAYS 3650
 
@@ -97,13 +101,13 @@ static bool is_complete(const struct invocation *invocation,
         return true;
     }
     report_error(
-        &invocation->reporter, "%s does not say how many letters are in %s",
+        &invocation->reporter, "%s does not say how many messages are in %s",
         stock->source,
         words_count(invocation->arena, stock->uncounted, "dead-letter queue"));
     return false;
 }
 
-/* "12 letters in 3 dead-letter queues of host:5672 vhost '/'; 1 missing" */
+/* "12 messages in 3 dead-letter queues of host:5672 vhost '/'; 1 missing" */
 static void report_total(const struct invocation *invocation,
                          const struct lilyq_dlq_stock *stock)
 {
@@ -111,14 +115,14 @@ static void report_total(const struct invocation *invocation,
 
     report_note(
         &invocation->reporter, "%s in %s of %s vhost '%s'%s",
-        words_count(arena, stock->letters, "letter"),
+        words_count(arena, stock->letters, "message"),
         words_count(arena, stock->queues - stock->missing, "dead-letter queue"),
         stock->source, stock->vhost,
         stock->missing > 0 ? lq_format(arena, "; %zu missing", stock->missing)
                            : "");
     if (stock->ready_only) {
         report_note(&invocation->reporter,
-                    "AMQP shows only ready letters and consumers; for the "
+                    "AMQP shows only ready messages and consumers; for the "
                     "rest, use '--management-url'");
     }
 }
@@ -137,10 +141,13 @@ static enum exit_code run_command(struct invocation *invocation)
 {
     struct lilyq_dlq_stock stock;
     uint64_t longest = 0;
-    enum exit_code code = options_agree(invocation, &longest)
-                              ? input_plan(invocation)
-                              : EXIT_INVALID;
+    enum exit_code code = EXIT_INVALID;
 
+    if (options_agree(invocation, &longest)) {
+        code = option_text(invocation, &all_option)
+                   ? input_all_queues(invocation)
+                   : input_plan(invocation);
+    }
     if (code == EXIT_DONE) {
         code = count(invocation, &stock);
     }
@@ -161,12 +168,17 @@ const struct command cmd_dlq_list = {
     .name = "dlq list",
     .synopsis = "[FILE...]",
     .summary = "count the messages in the dead-letter queues",
-    .about = "Counts the letters in the dead-letter queue of every entry, and "
-             "touches none: through the management API if its URL is given, "
-             "else over AMQP, which shows less. The API's figures are up to "
-             "ten seconds old.",
-    .examples = "  lilyq dlq list --fail-above 0 -q\n",
-    .common = {"output", "fail-above", "management-url"},
+    .about = "Counts the messages in the dead-letter queue of every entry, "
+             "without reading any: through the management API if its URL is "
+             "given, otherwise over AMQP, which shows less. The queues that "
+             "the entries used before 'lilyq import' are counted too.\n"
+             "\n"
+             "With --all-queues it finds the dead-letter queues of any "
+             "topology, and shows which queues feed each.",
+    .examples = "  lilyq dlq list --fail-above 0 -q\n"
+                "  lilyq dlq list --all-queues --management-url "
+                "http://localhost:15672\n",
+    .common = {"output", "fail-above", "all-queues", "management-url"},
     .heading = "Commands",
     .operands = OPERAND_FILES,
     .options = {options, connection_options},

@@ -89,6 +89,15 @@ static enum exit_code conclude(const struct invocation *invocation,
         reporter, "adopted %zu of %s from %s", imported->adopted,
         words_count(arena, imported->entries + imported->impossible, "entry"),
         source);
+    if (imported->impossible > 0) {
+        report_note(reporter,
+                    "v2 cannot express %s; these work on any topology:",
+                    words_count(arena, imported->impossible, "queue"));
+        report_note(reporter, "  lilyq lint --all-queues");
+        report_note(reporter, "  lilyq dlq list --all-queues");
+        report_note(reporter,
+                    "  lilyq dlq show|export|replay|discard --dlq NAME");
+    }
     return EXIT_DRIFT;
 }
 

@@ -1,10 +1,13 @@
 #include "api/session.h"
 
+#include "api/option.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/route.h"
 #include "compare/unfinished.h"
-#include "dlq/stock.h"
+#include "dlq/discover.h"
+#include "live/source.h"
+#include "policy/pcre.h"
 #include "render/dlq.h"
 
 #include <string.h>
@@ -17,6 +20,8 @@ struct listing {
     const struct lilyq_hooks *hooks;
     struct lq_route route;
     struct lq_management_settings management;
+    bool all_queues;
+    struct lq_array rows; /* struct lq_stock */
 };
 
 /* One attempt to read all from the management API. */
@@ -30,11 +35,45 @@ static enum lq_status read_managed(void *data)
     listing->management.peer.deadline = lq_route_deadline(&listing->route);
     status = lq_management_open(&listing->management, &run->diags, &management);
     if (status == LQ_OK) {
-        status = lq_stock_manage(management, run->stocks.vhost, run->topology,
-                                 &run->diags, run->stocks.rows);
+        status = lq_stock_manage(management, run->stocks.vhost,
+                                 listing->all_queues ? NULL : run->topology,
+                                 &run->diags, &listing->rows);
     }
     lq_management_close(management);
     return status;
+}
+
+/* Adds a row for each dead-letter queue of the virtual host. */
+static enum lq_status discover(struct listing *listing)
+{
+    static const struct lq_live_wants wants = {.policies = true};
+    const struct lq_live_source source = {&listing->route, &listing->management,
+                                          &wants, listing->hooks};
+    struct lilyq *const run = listing->run;
+    struct lq_pcre *pcre = NULL;
+    struct lq_live live;
+    struct lq_queue_graph graph;
+    enum lq_status status = lq_live_persist(&source, &run->diags, &live);
+
+    if (status == LQ_OK) {
+        status = lq_pcre_open(&run->arena, &pcre);
+    }
+    if (status == LQ_OK) {
+        const struct lq_matcher matcher = lq_pcre_matcher(pcre);
+
+        status = lq_queue_graph_build(&live, &matcher, &run->arena, &graph);
+    }
+    lq_pcre_close(pcre);
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (!lq_live_has(&live, LQ_LIVE_HAS_POLICIES)) {
+        lq_warning(&run->diags, NULL,
+                   "%s shows this user no policies: the list may be incomplete",
+                   live.source);
+    }
+    lq_discover_all(&graph, &listing->rows);
+    return lq_arena_status(&run->arena, LQ_OK);
 }
 
 static enum lq_status list_managed(struct listing *listing)
@@ -44,6 +83,9 @@ static enum lq_status list_managed(struct listing *listing)
         lq_resolve_management(listing->connection, &listing->route, &run->diags,
                               &listing->management);
 
+    if (status == LQ_OK && listing->all_queues) {
+        status = discover(listing);
+    }
     if (status != LQ_OK) {
         return status;
     }
@@ -68,7 +110,8 @@ static enum lq_status list_asked(struct listing *listing)
 
     if (status == LQ_OK) {
         run->stocks.source = lq_connection_address(&run->arena, used);
-        status = lq_stock_ask(&stages, run->topology, run->stocks.rows);
+        status =
+            lq_stock_ask(&stages, listing->rows.items, listing->rows.count);
     }
     if (status == LQ_OK) {
         lq_probe_unfinished(run->topology, stages.broker, listing->hooks,
@@ -103,7 +146,8 @@ static enum lq_status scan_all(const struct listing *listing, bool *declined)
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < run->stocks.count && status == LQ_OK; ++i) {
-        if (run->stocks.rows[i].ready.value > 0) {
+        if (run->stocks.rows[i].logical &&
+            run->stocks.rows[i].ready.value > 0) {
             status =
                 look.session.consumer ? LQ_OK : lq_session_open(&look.session);
             if (status == LQ_OK) {
@@ -152,6 +196,17 @@ static void sum_up(struct lilyq *run, bool ready_only,
     }
 }
 
+/* A queue without an entry is not missed once it has been deleted. */
+static void keep_rows(const struct lq_array *rows, struct lq_stock_list *out)
+{
+    out->rows = rows->items;
+    for (size_t i = 0; i < rows->count; ++i) {
+        if (out->rows[i].logical || !out->rows[i].missing) {
+            out->rows[out->count++] = out->rows[i];
+        }
+    }
+}
+
 static enum lq_status list(struct listing *listing, struct lilyq_dlq_stock *out)
 {
     struct lilyq *const run = listing->run;
@@ -159,7 +214,12 @@ static enum lq_status list(struct listing *listing, struct lilyq_dlq_stock *out)
     enum lq_status status = LQ_OK;
 
     run->listed = false;
-    if (!run->topology) {
+    if (listing->all_queues && !managed) {
+        return lq_error(&run->diags, NULL,
+                        "AMQP cannot list queues: give the URL of the "
+                        "management API with '--management-url'");
+    }
+    if (!listing->all_queues && !run->topology) {
         return lq_error(&run->diags, NULL, "there is no plan to list");
     }
     status = lq_resolve(listing->connection, &run->diags, &listing->route);
@@ -167,16 +227,19 @@ static enum lq_status list(struct listing *listing, struct lilyq_dlq_stock *out)
         return status;
     }
     run->stocks = (struct lq_stock_list){
-        .rows = lq_alloc_array(&run->arena, run->topology->logical_count + 1,
-                               sizeof(struct lq_stock)),
-        .count = run->topology->logical_count,
         .vhost = listing->route.ways[0].vhost,
         .now_millis = lq_unix_millis(),
     };
-    if (!run->stocks.rows) {
+    lq_array_init(&listing->rows, sizeof(struct lq_stock));
+    if (!listing->all_queues) {
+        lq_discover_planned(run->topology, &run->config.former_dlqs,
+                            &run->arena, &listing->rows);
+    }
+    if (run->arena.failed) {
         return LQ_NOMEM;
     }
     status = managed ? list_managed(listing) : list_asked(listing);
+    keep_rows(&listing->rows, &run->stocks);
     if (status == LQ_OK && listing->options->scan > 0) {
         status = scan_all(listing, &out->declined);
     }
@@ -196,10 +259,12 @@ enum lilyq_status lilyq_dlq_list(struct lilyq *run,
     static const struct lilyq_dlq_list_options no_options;
     static const struct lilyq_hooks no_hooks;
     const size_t first = run->diags.items.count;
-    struct listing listing = {.run = run,
-                              .connection = connection,
-                              .options = options ? options : &no_options,
-                              .hooks = hooks ? hooks : &no_hooks};
+    struct listing listing = {
+        .run = run,
+        .all_queues = lq_option_number(run, LILYQ_OPTION_ALL_QUEUES) != 0,
+        .connection = connection,
+        .options = options ? options : &no_options,
+        .hooks = hooks ? hooks : &no_hooks};
 
     *out = (struct lilyq_dlq_stock){.queues = 0};
     return lq_session_end(run, first, list(&listing, out));

@@ -455,6 +455,29 @@ static bool is_defaults(const struct lq_line *line)
     return header.kind == LQ_HEADER_DEFAULTS;
 }
 
+/* Keeps the name that follows "lilyq:dlq". */
+static void take_former_dlq(struct document *document, struct lq_slice name)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    const char **slot = NULL;
+
+    for (; name.length > 0 && lq_is_blank(*name.text); --name.length) {
+        ++name.text;
+    }
+    while (name.length > 0 && lq_is_blank(name.text[name.length - 1])) {
+        --name.length;
+    }
+    if (name.length == 0 || name.length > UINT8_MAX ||
+        !lq_utf8_valid(name.text, name.length)) {
+        report(document, "'lilyq:dlq' needs a queue name of 1 to 255 bytes");
+        return;
+    }
+    slot = lq_array_push(&document->config->former_dlqs, arena);
+    if (slot) {
+        *slot = lq_strndup(arena, name.text, name.length);
+    }
+}
+
 /*
  * Keeps a comment that begins with "lilyq:ignore", and ties those above, and
  * the line's own, to the line that they are about.
@@ -467,6 +490,9 @@ static void take_remark(struct document *document)
 
     if (line->length == 0 || line->fault != LQ_LINE_OK) {
         return;
+    }
+    if (lq_line_directive(line, "lilyq:dlq", &text)) {
+        take_former_dlq(document, text);
     }
     if (lq_line_remark(line, &text)) {
         const struct lq_remark remark = {

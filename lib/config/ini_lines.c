@@ -312,7 +312,13 @@ size_t lq_line_content(const struct lq_line *line)
 
 bool lq_line_remark(const struct lq_line *line, struct lq_slice *out)
 {
-    const size_t word = sizeof(ignore_word) - 1;
+    return lq_line_directive(line, ignore_word, out);
+}
+
+bool lq_line_directive(const struct lq_line *line, const char *directive,
+                       struct lq_slice *out)
+{
+    const size_t word = strlen(directive);
     size_t at = find_comment(line);
 
     while (at < line->length &&
@@ -320,7 +326,7 @@ bool lq_line_remark(const struct lq_line *line, struct lq_slice *out)
         ++at;
     }
     if (line->length - at < word ||
-        memcmp(line->text + at, ignore_word, word) != 0) {
+        memcmp(line->text + at, directive, word) != 0) {
         return false;
     }
     at += word;

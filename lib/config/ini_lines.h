@@ -98,4 +98,8 @@ size_t lq_line_content(const struct lq_line *line);
  */
 bool lq_line_remark(const struct lq_line *line, struct lq_slice *out);
 
+/* The same for another directive, such as "lilyq:dlq". */
+bool lq_line_directive(const struct lq_line *line, const char *directive,
+                       struct lq_slice *out);
+
 #endif

@@ -14,6 +14,7 @@ void lq_config_init(struct lq_config *config)
 {
     memset(config, 0, sizeof(*config));
     lq_array_init(&config->entries, sizeof(struct lq_entry));
+    lq_array_init(&config->former_dlqs, sizeof(const char *));
     lq_array_init(&config->remarks, sizeof(struct lq_remark));
     lq_array_init(&config->consumers, sizeof(struct lq_consumer));
 }

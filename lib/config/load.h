@@ -14,6 +14,7 @@ struct lq_slice;
 struct lq_config {
     struct lq_array entries;          /* struct lq_entry, in input order */
     struct lq_array remarks;          /* struct lq_remark, likewise */
+    struct lq_array former_dlqs;      /* const char *, from "lilyq:dlq NAME" */
     struct lq_broker_settings broker; /* [broker], then the environments */
     size_t environment_count;
     struct lq_array consumers;     /* struct lq_consumer, in input order */

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "broker/url.h"
 #include "compare/unfinished.h"
+#include "dlq/discover.h"
 #include "model/names.h"
 #include "json/check.h"
 
@@ -14,6 +15,7 @@ struct reading {
     struct lq_management *management;
     struct lq_diags *diags;
     const char *vhost;  /* percent-encoded */
+    const char *filter; /* a part of all their names */
     struct lq_map rows; /* struct lq_stock by the name of its queue */
 };
 
@@ -77,7 +79,7 @@ static enum lq_status read_page(const struct reading *reading, uint64_t number,
         "queues/%s?page=%" PRIu64 "&page_size=500&name=%s&columns=name,type,"
         "arguments,effective_policy_definition,delivery_limit,message_bytes,"
         "consumers",
-        reading->vhost, number, LQ_DEAD_LETTER_QUEUE_SUFFIX);
+        reading->vhost, number, reading->filter);
     struct lq_response response;
     struct lq_json_check check = {.diags = reading->diags};
     const json_t *items = NULL;
@@ -106,7 +108,7 @@ static enum lq_status read_page(const struct reading *reading, uint64_t number,
 
 static void take_totals(const struct lq_map *all, struct lq_stock *row)
 {
-    const char *const name = row->logical->dead_letter_queue;
+    const char *const name = lq_stock_queue(row);
     const struct lq_queue_totals totals = lq_totals_of(all, name);
 
     row->ready = totals.ready;
@@ -138,61 +140,49 @@ static void warn_of_migration(const struct lq_topology *plan,
     lq_warn_temporary(first, count, diags);
 }
 
-static enum lq_status index_rows(struct reading *reading,
-                                 const struct lq_topology *plan,
-                                 struct lq_stock *out)
+static void index_rows(struct reading *reading, const struct lq_map *totals,
+                       const struct lq_array *rows)
 {
-    enum lq_status status = LQ_OK;
-
     lq_map_init(&reading->rows, reading->diags->arena);
-    for (size_t i = 0; i < plan->logical_count && status == LQ_OK; ++i) {
-        void *held = NULL;
+    for (size_t i = 0; i < rows->count; ++i) {
+        struct lq_stock *const row = (struct lq_stock *)rows->items + i;
 
-        out[i] =
-            (struct lq_stock){.logical = &plan->logicals[i], .missing = true};
-        status = lq_map_add(&reading->rows, out[i].logical->dead_letter_queue,
-                            &out[i], &held);
+        row->missing = !lq_totals_of(totals, lq_stock_queue(row)).listed;
+        if (!row->logical && !row->missing) {
+            reading->filter = "";
+        }
+        (void)lq_map_keep(&reading->rows, lq_stock_queue(row), row);
     }
-    return status;
 }
 
 enum lq_status lq_stock_manage(struct lq_management *management,
                                const char *vhost,
                                const struct lq_topology *plan,
-                               struct lq_diags *diags, struct lq_stock *out)
+                               struct lq_diags *diags, struct lq_array *rows)
 {
-    struct reading reading = {
-        management, diags, lq_url_encode(diags->arena, vhost), {.arena = NULL}};
-    enum lq_status status = index_rows(&reading, plan, out);
+    struct reading reading = {.management = management,
+                              .diags = diags,
+                              .vhost = lq_url_encode(diags->arena, vhost),
+                              .filter = LQ_DEAD_LETTER_QUEUE_SUFFIX};
     struct lq_map totals;
+    enum lq_status status = lq_totals_read(management, vhost, diags, &totals);
     uint64_t pages = 1;
 
-    for (uint64_t page = 1; page <= pages && status == LQ_OK; ++page) {
-        status = read_page(&reading, page, &pages);
-    }
-    if (status == LQ_OK) {
-        status = lq_totals_read(management, vhost, diags, &totals);
-    }
     if (status != LQ_OK) {
         return status;
     }
-    for (size_t i = 0; i < plan->logical_count; ++i) {
-        take_totals(&totals, &out[i]);
+    if (plan) {
+        lq_discover_former(plan, &totals, rows);
+        warn_of_migration(plan, &totals, diags);
     }
-    warn_of_migration(plan, &totals, diags);
-    return LQ_OK;
-}
-
-static struct lq_queue *name_queues(const struct lq_topology *plan,
-                                    struct lq_arena *arena)
-{
-    struct lq_queue *const queues =
-        lq_alloc_array(arena, plan->logical_count, sizeof(*queues));
-
-    for (size_t i = 0; queues && i < plan->logical_count; ++i) {
-        queues[i].name = plan->logicals[i].dead_letter_queue;
+    index_rows(&reading, &totals, rows);
+    for (uint64_t page = 1; page <= pages && status == LQ_OK; ++page) {
+        status = read_page(&reading, page, &pages);
     }
-    return queues;
+    for (size_t i = 0; i < rows->count; ++i) {
+        take_totals(&totals, (struct lq_stock *)rows->items + i);
+    }
+    return lq_arena_status(diags->arena, status);
 }
 
 static void take_answer(const struct lq_answer *answer, struct lq_stock *out)
@@ -215,13 +205,12 @@ static void take_answer(const struct lq_answer *answer, struct lq_stock *out)
     }
 }
 
-enum lq_status lq_stock_ask(struct lq_stages *stages,
-                            const struct lq_topology *plan,
-                            struct lq_stock *out)
+enum lq_status lq_stock_ask(struct lq_stages *stages, struct lq_stock *rows,
+                            size_t count)
 {
     struct lq_arena *const arena = stages->diags->arena;
-    const size_t count = plan->logical_count;
-    struct lq_queue *const queues = name_queues(plan, arena);
+    struct lq_queue *const queues =
+        lq_alloc_array(arena, count, sizeof(*queues));
     struct lq_answer *const answers =
         lq_alloc_array(arena, count, sizeof(*answers));
     enum lq_status status =
@@ -231,14 +220,14 @@ enum lq_status lq_stock_ask(struct lq_stages *stages,
         return status;
     }
     for (size_t i = 0; i < count; ++i) {
+        queues[i].name = lq_stock_queue(&rows[i]);
         lq_stages_add(
             stages, (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queues[i]}},
             &answers[i]);
     }
     status = lq_stages_run(stages, false);
     for (size_t i = 0; i < count; ++i) {
-        out[i] = (struct lq_stock){.logical = &plan->logicals[i]};
-        take_answer(&answers[i], &out[i]);
+        take_answer(&answers[i], &rows[i]);
     }
     return status;
 }

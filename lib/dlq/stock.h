@@ -1,4 +1,4 @@
-/* What waits in the dead-letter queues of a plan, without touching a letter. */
+/* Counts the messages in dead-letter queues, without reading any. */
 #ifndef LQ_DLQ_STOCK_H
 #define LQ_DLQ_STOCK_H
 
@@ -9,7 +9,15 @@
 
 /* What a queue holds, as far as the source says. */
 struct lq_stock {
-    const struct lq_logical *logical;
+    const struct lq_logical *logical; /* its entry, or NULL */
+    /* Without an entry: */
+    const char *queue;
+    bool former;            /* an entry used it before v2 */
+    struct lq_array fed_by; /* const char *: queues that dead-letter to it */
+    bool by_name;           /* only names show that, and that it is a DLQ */
+    struct lq_count max_messages; /* unknown also if there is no limit */
+    struct lq_count max_bytes;
+    /* From the broker: */
     bool missing;          /* the broker has no such queue */
     const char *type;      /* "classic", "quorum", ...; NULL: not known */
     struct lq_count ready; /* messages */
@@ -24,25 +32,29 @@ struct lq_stock {
     const char *refusal; /* why the broker does not say, printable; or NULL */
 };
 
+static inline const char *lq_stock_queue(const struct lq_stock *row)
+{
+    return row->logical ? row->logical->dead_letter_queue : row->queue;
+}
+
 /*
- * Asks the management API, by as few requests as show the queues named like
- * dead-letter queues. Bytes and consumers are as old as the statistics. `out`
- * has room for each logical queue of the plan. LQ_OK, or as lq_management_get()
- * and lq_management_expect(); LQ_REFUSED for an answer of another shape.
+ * Fills `rows` (struct lq_stock) from the management API. With a plan, which
+ * may be NULL, adds those of lq_discover_former(). Bytes and consumers are as
+ * old as the statistics. LQ_OK, or as lq_management_get() and
+ * lq_management_expect(); LQ_REFUSED for an answer of another shape.
  */
 enum lq_status lq_stock_manage(struct lq_management *management,
                                const char *vhost,
                                const struct lq_topology *plan,
                                struct lq_diags *diags,
-                               struct lq_stock *out) LQ_CHECK;
+                               struct lq_array *rows) LQ_CHECK;
 
 /*
  * Asks over AMQP by passive declarations, which show what is ready at this
  * moment, and consumers, but neither what is unacknowledged nor bytes or
  * limits. LQ_OK, or as lq_stages_run().
  */
-enum lq_status lq_stock_ask(struct lq_stages *stages,
-                            const struct lq_topology *plan,
-                            struct lq_stock *out) LQ_CHECK;
+enum lq_status lq_stock_ask(struct lq_stages *stages, struct lq_stock *rows,
+                            size_t count) LQ_CHECK;
 
 #endif

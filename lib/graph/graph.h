@@ -6,7 +6,7 @@
 #include "graph/router.h"
 
 /* What a queue is used for, inferred from its routes, its TTL and its name. */
-enum lq_purpose {
+enum lq_queue_purpose {
     LQ_PURPOSE_WORK,
     LQ_PURPOSE_WAITING, /* delays messages until they expire into another */
     LQ_PURPOSE_DLQ
@@ -35,7 +35,7 @@ struct lq_queue_node {
     enum lq_match routed; /* with `exchange`: all dead letters reach a queue */
     struct lq_routing_key worst_key; /* for which `routed` is no or unknown */
     unsigned hints;                  /* enum lq_name_hint */
-    enum lq_purpose purpose;
+    enum lq_queue_purpose purpose;
     const struct lq_queue_node *named_after; /* of a DLQ without `in` */
 };
 

@@ -172,3 +172,25 @@ void *lq_name_origin(const struct lq_map *queues, const char *name)
     }
     return found;
 }
+
+bool lq_name_is_like(const char *name, const char *pattern)
+{
+    const char *after = NULL; /* what follows the last '*' so far */
+    const char *from = NULL;  /* where that has been tried last */
+
+    while (*name) {
+        if (*pattern == '*') {
+            after = ++pattern;
+            from = name;
+        } else if (*pattern == *name) {
+            ++pattern;
+            ++name;
+        } else if (after) {
+            pattern = after;
+            name = ++from;
+        } else {
+            return false;
+        }
+    }
+    return !pattern[strspn(pattern, "*")];
+}

@@ -24,4 +24,7 @@ unsigned lq_name_hints(const char *name);
  */
 void *lq_name_origin(const struct lq_map *queues, const char *name);
 
+/* Whether a name matches a pattern in which '*' is any text. */
+bool lq_name_is_like(const char *name, const char *pattern);
+
 #endif

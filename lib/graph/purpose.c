@@ -43,6 +43,10 @@ static bool ends_delay(const struct lq_queue_edge *edge)
          leads_to(target, source))) {
         return true;
     }
+    if (source->ttl < 0 && !target->exchange &&
+        (lq_name_hints(source->exchange) & LQ_HINT_DEAD)) {
+        return false; /* "scheduled-jobs" may be an ordinary work queue */
+    }
     if (source->hints & LQ_HINT_WAITING) {
         return !(gained & LQ_HINT_DEAD) && !(target->hints & LQ_HINT_DLQ);
     }

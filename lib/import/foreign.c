@@ -188,6 +188,21 @@ static void set_retries(struct lq_import *import, struct lq_import_entry *entry,
     }
 }
 
+/* Nothing on the broker ties these queues to the entry after a migration. */
+static void record_dlqs(struct lq_import *import, struct lq_import_entry *entry,
+                        const struct lq_array *dead)
+{
+    lq_array_init(&entry->dlqs, sizeof(const char *));
+    for (size_t i = 0; i < dead->count; ++i) {
+        const char *const name = lq_station_at(dead, i)->queue->name;
+
+        if (name[strspn(name, " ")] && strlen(name) <= UINT8_MAX &&
+            lq_str_equal(shown(import, name), name)) {
+            lq_import_remark(&entry->dlqs, import->arena, "%s", name);
+        }
+    }
+}
+
 static void tell_dead(struct lq_import *import, struct lq_import_entry *entry,
                       const struct lq_station *station)
 {
@@ -195,6 +210,7 @@ static void tell_dead(struct lq_import *import, struct lq_import_entry *entry,
 
     if (station->dead->count > 0) {
         sort(station->dead);
+        record_dlqs(import, entry, station->dead);
         lq_import_remark(&entry->remarks, arena,
                          "its dead letters are in %s; new ones will be in "
                          "'%s" LQ_DEAD_LETTER_QUEUE_SUFFIX "'",
@@ -326,23 +342,26 @@ static const char *why_unfit(struct lq_import *import,
     const char *const type = type_of(import, binding->source);
 
     if (lq_name_is_reserved(binding->source)) {
-        return lq_format(import->arena,
-                         "it is bound to '%s', and nobody may declare an "
-                         "exchange of such a name",
-                         source);
+        return lq_format(
+            import->arena,
+            "the queue is bound to '%s', and nobody may declare an "
+            "exchange of such a name",
+            source);
     }
     if (lq_str_equal(type, "topic") && is_exact(binding->routing_key)) {
-        return lq_format(import->arena,
-                         "it is bound to '%s', which is of type topic, and v2 "
-                         "has direct exchanges only; one between the two would "
-                         "do, bound to '%s' with '%s'",
-                         source, source, shown(import, binding->routing_key));
+        return lq_format(
+            import->arena,
+            "the queue is bound to '%s', which is of type topic, and v2 "
+            "has direct exchanges only; a direct exchange in between would "
+            "work, bound to '%s' with '%s'",
+            source, source, shown(import, binding->routing_key));
     }
     if (!lq_str_equal(type, "direct")) {
-        return lq_format(import->arena,
-                         "it is bound to '%s', which is of type %s, and v2 has "
-                         "direct exchanges only",
-                         source, *type ? shown(import, type) : "unknown");
+        return lq_format(
+            import->arena,
+            "the queue is bound to '%s', which is of type %s, and v2 has "
+            "direct exchanges only",
+            source, *type ? shown(import, type) : "unknown");
     }
     return lq_format(import->arena,
                      "its binding to '%s' has %s, which v2 cannot have", source,
@@ -390,7 +409,7 @@ static void set_source(struct lq_import *import, struct lq_import_entry *entry,
     entry->obstacle = binding ? why_unfit(import, binding) : NULL;
     lq_import_set(entry, LQ_EXCHANGE_NAME, new_exchange(import, name),
                   binding ? "suggested: a direct exchange of its own"
-                          : "suggested: only the default exchange leads to it");
+                          : "suggested: only the default exchange leads here");
     lq_import_set(
         entry, LQ_ROUTING_KEY,
         binding && is_exact(binding->routing_key) ? binding->routing_key : name,

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "config/load.h"
+#include "graph/naming.h"
 #include "import/foreign.h"
 #include "import/text.h"
 #include "import/v2.h"
@@ -172,35 +173,12 @@ enum lq_status lq_import_find(const struct lq_live *live,
     return lq_arena_status(arena, LQ_OK);
 }
 
-/* Whether a name is a pattern, in which '*' is any text. */
-static bool is_like(const char *name, const char *pattern)
-{
-    const char *after = NULL; /* what follows the last '*' so far */
-    const char *from = NULL;  /* where that has been tried last */
-
-    while (*name) {
-        if (*pattern == '*') {
-            after = ++pattern;
-            from = name;
-        } else if (*pattern == *name) {
-            ++pattern;
-            ++name;
-        } else if (after) {
-            pattern = after;
-            name = ++from;
-        } else {
-            return false;
-        }
-    }
-    return !pattern[strspn(pattern, "*")];
-}
-
 static bool has_like(const struct lq_import *import, const char *pattern)
 {
     struct lq_import_entry *const *const entries = import->entries.items;
 
     for (size_t i = 0; i < import->entries.count; ++i) {
-        if (is_like(entries[i]->values[LQ_NAME].text, pattern)) {
+        if (lq_name_is_like(entries[i]->values[LQ_NAME].text, pattern)) {
             return true;
         }
     }
@@ -209,7 +187,7 @@ static bool has_like(const struct lq_import *import, const char *pattern)
 
 static bool is_named(const char *name, const char *const *names)
 {
-    while (*names && !is_like(name, *names)) {
+    while (*names && !lq_name_is_like(name, *names)) {
         ++names;
     }
     return *names != NULL;

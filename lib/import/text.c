@@ -22,7 +22,10 @@ static void add_comment(struct lq_buffer *buffer, const char *text)
 
     while (*text) {
         const size_t length = strcspn(text, " ");
-        const bool fits = column > 0 && column + 1 + length <= WIDTH;
+        /* a part of a name must not start a line as a directive */
+        const bool fits = column > 0 && (column + 1 + length <= WIDTH ||
+                                         strncmp(text + strspn(text, "#; "),
+                                                 "lilyq:", 6) == 0);
 
         lq_buffer_add(buffer, fits ? " " : column > 0 ? "\n# " : "# ");
         column = (fits ? column + 1 : 2) + length;
@@ -157,6 +160,11 @@ static void add_section(struct file *file, const struct lq_import_entry *entry)
                                       entry->obstacle));
     }
     add_comments(buffer, &entry->remarks);
+    for (size_t i = 0; i < entry->dlqs.count; ++i) {
+        lq_buffer_add(buffer,
+                      lq_format(buffer->arena, "# lilyq:dlq %s\n",
+                                ((const char *const *)entry->dlqs.items)[i]));
+    }
     add_entry(file, entry);
 }
 

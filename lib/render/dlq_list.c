@@ -10,8 +10,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* More reasons than these are only in the document. */
+/* More reasons or feeding queues than these are only in the document. */
 #define REASONS 3
+#define FEEDERS 3
 
 static const char *figure_text(struct lq_arena *arena, struct lq_count figure)
 {
@@ -19,14 +20,47 @@ static const char *figure_text(struct lq_arena *arena, struct lq_count figure)
                         : LQ_CELL_UNKNOWN;
 }
 
+/* The entry, or without one the queue itself. */
+static const char *name_of(const struct lq_stock *row)
+{
+    return row->logical ? row->logical->entry->name : row->queue;
+}
+
+static const char *type_of(const struct lq_stock *row)
+{
+    if (row->type) {
+        return row->type;
+    }
+    return row->logical ? lq_queue_type_word(row->logical->entry->queue_type)
+                        : "unknown";
+}
+
+static struct lq_count bound_of(const struct lq_stock *row)
+{
+    return row->logical
+               ? (struct lq_count){true, row->logical->entry
+                                             ->dead_letter_max_messages}
+               : row->max_messages;
+}
+
+static struct lq_count byte_bound_of(const struct lq_stock *row)
+{
+    return row->logical
+               ? (struct lq_count){true,
+                                   row->logical->entry->dead_letter_max_bytes}
+               : row->max_bytes;
+}
+
+static double percent(struct lq_count used, struct lq_count bound)
+{
+    return bound.value > 0 ? (double)used.value * 100 / (double)bound.value : 0;
+}
+
 /* How much of its bounds a queue has used, in percent; 0 if that is unknown. */
 static double share_of(const struct lq_stock *row)
 {
-    const struct lq_entry *const entry = row->logical->entry;
-    const double messages = (double)row->ready.value * 100 /
-                            (double)entry->dead_letter_max_messages;
-    const double bytes =
-        (double)row->bytes.value * 100 / (double)entry->dead_letter_max_bytes;
+    const double messages = percent(row->ready, bound_of(row));
+    const double bytes = percent(row->bytes, byte_bound_of(row));
 
     return bytes > messages ? bytes : messages;
 }
@@ -36,7 +70,9 @@ static const char *share_text(struct lq_arena *arena,
 {
     const double share = share_of(row);
 
-    if (!row->ready.known) {
+    if (!row->ready.known ||
+        !(bound_of(row).known ||
+          (byte_bound_of(row).known && row->bytes.known))) {
         return LQ_CELL_UNKNOWN;
     }
     return share > 0 && share < 1 ? "<1" : lq_format(arena, "%.0f", share);
@@ -45,10 +81,7 @@ static const char *share_text(struct lq_arena *arena,
 /* Other queues have no delivery limit. */
 static bool is_quorum(const struct lq_stock *row)
 {
-    return strcmp(row->type
-                      ? row->type
-                      : lq_queue_type_word(row->logical->entry->queue_type),
-                  "quorum") == 0;
+    return lq_str_equal(type_of(row), "quorum");
 }
 
 static const char *limit_text(struct lq_arena *arena,
@@ -65,8 +98,6 @@ static const char *limit_text(struct lq_arena *arena,
 /* What people should know of a queue; "" when nothing. */
 static const char *note_text(struct lq_arena *arena, const struct lq_stock *row)
 {
-    const struct lq_entry *const entry = row->logical->entry;
-
     if (row->temporary > 0) {
         return lq_format(arena, "%" PRIu64 " more in a temporary queue",
                          row->temporary);
@@ -77,11 +108,18 @@ static const char *note_text(struct lq_arena *arena, const struct lq_stock *row)
     if (row->refusal) {
         return row->refusal;
     }
+    if (row->former) {
+        return "former dead-letter queue";
+    }
+    if (!row->logical) {
+        return share_of(row) >= 100 ? "full" : "";
+    }
     if (row->type &&
-        strcmp(row->type, lq_queue_type_word(entry->queue_type)) != 0) {
+        strcmp(row->type,
+               lq_queue_type_word(row->logical->entry->queue_type)) != 0) {
         return lq_format(arena, "is a %s queue", row->type);
     }
-    return share_of(row) >= 100 ? "full: the broker refuses more letters" : "";
+    return share_of(row) >= 100 ? "full: the broker refuses more messages" : "";
 }
 
 /* "3 d", or with "~" when it is not from the broker */
@@ -119,7 +157,28 @@ static const char *reasons_text(struct lq_arena *arena,
     return text;
 }
 
-#define COLUMNS 11
+/* "billing, mail and 3 more" */
+static const char *feeders_text(struct lq_arena *arena,
+                                const struct lq_stock *row)
+{
+    const char *const *const names = row->fed_by.items;
+    const char *text = "";
+
+    for (size_t i = 0; i < row->fed_by.count; ++i) {
+        if (i == FEEDERS) {
+            return lq_format(arena, "%s and %zu more", text,
+                             row->fed_by.count - i);
+        }
+        text = lq_format(arena, "%s%s%s", text, i > 0 ? ", " : "",
+                         lq_printable(arena, names[i], strlen(names[i])));
+    }
+    if (row->by_name) {
+        return *text ? lq_format(arena, "%s (by name)", text) : "unknown";
+    }
+    return text;
+}
+
+#define COLUMNS 12
 
 static const struct lq_column columns[COLUMNS] = {
     {"QUEUE", .stays = true},
@@ -132,15 +191,17 @@ static const struct lq_column columns[COLUMNS] = {
     {"CONSUMERS", .is_number = true},
     {"OLDEST", .is_number = true},
     {.head = "REASONS"},
+    {.head = "FED BY"},
     {.head = "NOTE"},
 };
 
 static void fill_row(struct lq_arena *arena, const struct lq_stock_list *list,
                      const struct lq_stock *row, const char **cells)
 {
-    cells[0] = lq_printable(arena, row->logical->entry->name,
-                            strlen(row->logical->entry->name));
-    cells[1] = lq_queue_type_word(row->logical->entry->queue_type);
+    cells[0] = lq_printable(arena, name_of(row), strlen(name_of(row)));
+    cells[1] = row->logical
+                   ? lq_queue_type_word(row->logical->entry->queue_type)
+                   : lq_printable(arena, type_of(row), strlen(type_of(row)));
     cells[2] = figure_text(arena, row->ready);
     cells[3] = figure_text(arena, row->unacked);
     cells[4] = figure_text(arena, row->bytes);
@@ -149,7 +210,8 @@ static void fill_row(struct lq_arena *arena, const struct lq_stock_list *list,
     cells[7] = figure_text(arena, row->consumers);
     cells[8] = oldest_text(arena, list, row->scan);
     cells[9] = reasons_text(arena, row->scan);
-    cells[10] = note_text(arena, row);
+    cells[10] = feeders_text(arena, row);
+    cells[11] = note_text(arena, row);
 }
 
 enum lq_status lq_stock_text_render(const struct lq_stock_list *list,
@@ -229,25 +291,37 @@ static void write_scan(struct lq_json *json, const struct lq_scan *scan)
     lq_json_object_end(json);
 }
 
+static void write_feeders(struct lq_json *json, const struct lq_stock *row)
+{
+    const char *const *const names = row->fed_by.items;
+
+    lq_json_text(json, "found_by", row->by_name ? "name" : "routing");
+    lq_json_array_begin(json, "fed_by");
+    for (size_t i = 0; i < row->fed_by.count; ++i) {
+        lq_json_text(json, NULL, names[i]);
+    }
+    lq_json_array_end(json);
+}
+
 static void write_row(struct lq_json *json, const struct lq_stock *row)
 {
-    const struct lq_entry *const entry = row->logical->entry;
-
     lq_json_object_begin(json, NULL);
-    lq_json_text(json, "name", entry->name);
-    lq_json_text(json, "dead_letter_queue", row->logical->dead_letter_queue);
-    lq_json_text(json, "type",
-                 row->type ? row->type : lq_queue_type_word(entry->queue_type));
+    lq_json_text(json, "name", name_of(row));
+    lq_json_text(json, "dead_letter_queue", lq_stock_queue(row));
+    lq_json_text(json, "type", type_of(row));
     lq_json_bool(json, "missing", row->missing);
     write_figure(json, "ready", row->ready);
     write_figure(json, "unacknowledged", row->unacked);
     write_figure(json, "bytes", row->bytes);
-    lq_json_count(json, "max_messages", entry->dead_letter_max_messages);
-    lq_json_count(json, "max_bytes", entry->dead_letter_max_bytes);
+    write_figure(json, "max_messages", bound_of(row));
+    write_figure(json, "max_bytes", byte_bound_of(row));
     write_figure(json, "consumers", row->consumers);
     write_limit(json, row);
     lq_json_text_or_null(json, "refusal", row->refusal);
     write_scan(json, row->scan);
+    if (!row->logical && !row->former) {
+        write_feeders(json, row);
+    }
     lq_json_object_end(json);
 }
 
@@ -263,6 +337,11 @@ enum lq_status lq_stock_json_render(const struct lq_stock_list *list,
     lq_json_text(&json, "vhost", list->vhost);
     lq_json_lines_begin(&json, "queues");
     for (size_t i = 0; i < list->count; ++i) {
+        /* They come last. Readers of "queues" expect one for each entry. */
+        if (list->rows[i].former && (i == 0 || !list->rows[i - 1].former)) {
+            lq_json_lines_end(&json);
+            lq_json_lines_begin(&json, "former_queues");
+        }
         write_row(&json, &list->rows[i]);
     }
     lq_json_lines_end(&json);
@@ -291,25 +370,19 @@ static struct lq_count bytes_of(const struct lq_stock *row)
     return row->bytes;
 }
 
-static struct lq_count bound_of(const struct lq_stock *row)
-{
-    return (struct lq_count){true,
-                             row->logical->entry->dead_letter_max_messages};
-}
-
 static struct lq_count missing_of(const struct lq_stock *row)
 {
     return (struct lq_count){true, row->missing};
 }
 
 static const struct metric metrics[] = {
-    {"lilyq_dead_letters", "Letters that wait in a dead-letter queue.",
+    {"lilyq_dead_letters", "Messages that wait in a dead-letter queue.",
      ready_of},
     {"lilyq_dead_letters_unacknowledged",
-     "Letters that were delivered and not settled.", unacked_of},
+     "Messages that were delivered and not acknowledged.", unacked_of},
     {"lilyq_dead_letter_bytes",
      "Bytes in a dead-letter queue, as the broker counts them.", bytes_of},
-    {"lilyq_dead_letters_max", "Letters that a dead-letter queue may hold.",
+    {"lilyq_dead_letters_max", "Messages that a dead-letter queue may hold.",
      bound_of},
     {"lilyq_dead_letter_queue_missing",
      "1 if the broker does not have the dead-letter queue.", missing_of},
@@ -340,9 +413,9 @@ static void write_sample(struct lq_writer *writer, const char *name,
     lq_write_texts(writer, name, "{", NULL);
     write_label(writer, "vhost", list->vhost);
     lq_write_text(writer, ",");
-    write_label(writer, "queue", row->logical->entry->name);
+    write_label(writer, "queue", name_of(row));
     lq_write_text(writer, ",");
-    write_label(writer, "dead_letter_queue", row->logical->dead_letter_queue);
+    write_label(writer, "dead_letter_queue", lq_stock_queue(row));
     lq_write_text(writer, "} ");
     lq_write_number(writer, figure.value);
     lq_write_text(writer, "\n");

@@ -156,7 +156,7 @@ END
 knows 'a queue behind the default exchange' \
     "its messages wait for a retry in 'tasks_retry' (10000 ms)" \
     "its dead letters are in 'tasks_failed'" \
-    'exchange_name = tasks ; suggested: only the default exchange leads to it' \
+    'exchange_name = tasks ; suggested: only the default exchange leads here' \
     'retry_attempts = 1 ; or more: the delays stay the same' <<'END'
 queue tasks dead-letter-exchange= dead-letter-routing-key=tasks_retry
 queue tasks_retry message-ttl=10000 dead-letter-exchange= dead-letter-routing-key=tasks
@@ -239,6 +239,23 @@ binding shop.retry.v1 jobs jobs.retry.v1
 binding shop.dlx.v1 jobs jobs.dlq.v1
 END
 
+for type in direct topic; do
+    "$root/tests/lib/definitions" >rascal.json <<END
+exchange svc $type
+exchange again direct
+exchange delay direct
+queue invoice
+queue delay:1s message-ttl=1000 dead-letter-exchange=again
+binding svc made invoice
+binding again invoice.made invoice
+binding delay delay.1s delay:1s
+END
+    run "$lilyq" import --definitions rascal.json
+    like "$out" "exchange_name = svc|v2: the queue is bound to 'svc'" \
+        "the $type exchange of the publishers counts, not that of retries"
+done
+has "$err" 'lilyq lint --all-queues' 'a topic exchange points to what still works'
+
 knows 'several bindings' "not in the entry: its binding to 'shop' with 'paid', and 1 more" \
     'routing_key = created' <<'END'
 exchange shop direct
@@ -252,7 +269,7 @@ END
 # --- what frameworks declare ---------------------------------------------------
 
 knows 'Spring Cloud Stream' \
-    "not possible in v2: it is bound to 'orders', which is of type topic" \
+    "not possible in v2: the queue is bound to 'orders', which is of type topic" \
     "its dead letters are in 'orders.billing.dlq'" ';[queue:orders.billing]' <<'END'
 exchange orders topic
 exchange DLX direct
@@ -263,7 +280,7 @@ binding DLX orders.billing orders.billing.dlq
 END
 
 knows 'MassTransit' \
-    "not possible in v2: it is bound to 'submit-order', which is of type fanout" \
+    "not possible in v2: the queue is bound to 'submit-order', which is of type fanout" \
     "its dead letters are in 'submit-order_error' and 'submit-order_skipped'" \
     ';[queue:submit-order]' ';exchange_name = submit-order.direct' <<'END'
 exchange Shop:OrderSubmitted fanout
@@ -331,7 +348,7 @@ END
 )
 
 knows 'a topic exchange with an exact key' \
-    "one between the two would do, bound to 'events' with 'paid'" \
+    "a direct exchange in between would work, bound to 'events' with 'paid'" \
     ';exchange_name = invoices' ';routing_key = paid' <<'END'
 exchange events topic
 queue invoices dead-letter-exchange= dead-letter-routing-key=invoices-dlq

@@ -69,11 +69,11 @@ dead_letter orders.paid 12345678
 list
 exits 0 'letters are listed over AMQP'
 is "$out" "QUEUE               TYPE     READY    %  CONSUMERS  NOTE
-orders.created      classic      4  100          0  full: the broker refuses more letters
+orders.created      classic      4  100          0  full: the broker refuses more messages
 orders.paid         quorum       1   25          0
 größe (a|b)\$/x?&=1  classic      0    0          0" 'as a table'
-is "$err" "lilyq: 5 letters in 3 dead-letter queues of 127.0.0.1:$BROKER_PORT vhost '$vhost'
-lilyq: AMQP shows only ready letters and consumers; for the rest, use '--management-url'" \
+is "$err" "lilyq: 5 messages in 3 dead-letter queues of 127.0.0.1:$BROKER_PORT vhost '$vhost'
+lilyq: AMQP shows only ready messages and consumers; for the rest, use '--management-url'" \
     'with what AMQP does not show'
 
 limit=none
@@ -98,10 +98,10 @@ at_exit "kill $holder 2>/dev/null"
 settles $'4 0 0\n0 1 1\n0 0 0' ready unacknowledged consumers
 is "$(figures ready unacknowledged consumers)" $'4 0 0\n0 1 1\n0 0 0' \
     'a letter that was delivered is not ready'
-has "$err" 'lilyq: 5 letters in 3' 'and counts'
+has "$err" 'lilyq: 5 messages in 3' 'and counts'
 
 list -m --fail-above 3
-exits 3 'an alarm is raised by more letters than allowed'
+exits 3 'an alarm is raised by more messages than allowed'
 list -m --fail-above 4
 exits 0 'and by no fewer'
 list --fail-above 0 -q

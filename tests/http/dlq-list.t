@@ -55,14 +55,14 @@ peer pages
 list
 exits 0 'queues are read from all pages'
 is "$out" "QUEUE      TYPE    READY  UNACKED  BYTES    %  LIMIT  CONSUMERS  NOTE
-plain      quorum      3        1   1000  100      7          1  full: the broker refuses more letters
+plain      quorum      3        1   1000  100      7          1  full: the broker refuses more messages
 limited    quorum      3        0      9   <1     20          0
 unlimited  quorum      0        0      0    0   none          0
 young      quorum      2        0      -   <1      -          -
 foreign    quorum      0        0      0    0      -          0  is a classic queue
 gone       quorum      -        -      -    -      -          -  missing: run 'lilyq apply'" \
     'and each has what is known of it'
-is "$err" "lilyq: 9 letters in 5 dead-letter queues of http://127.0.0.1:$port vhost '/'; 1 missing" \
+is "$err" "lilyq: 9 messages in 5 dead-letter queues of http://127.0.0.1:$port vhost '/'; 1 missing" \
     'and they are summed up'
 is "$(grep -c '^GET ' requests)" 3 \
     'the counts come from the totals, in one request more'
@@ -86,7 +86,7 @@ sed -i 's/"young.dlq.v2"/"other"/' totals-1
 list -o prometheus
 exits 1 'a queue without a number is a failure'
 is "$(tail -n 1 <<<"$err")" \
-    "lilyq: http://127.0.0.1:$port does not say how many letters are in 1 dead-letter queue" \
+    "lilyq: http://127.0.0.1:$port does not say how many messages are in 1 dead-letter queue" \
     'and told'
 is "$(grep '^lilyq_dead_letters{' <<<"$out" | sed 's/.*dead_letter_queue=//')" \
     '"plain.dlq.v2"} 3

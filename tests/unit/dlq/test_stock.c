@@ -46,8 +46,12 @@ static enum lq_status ask(struct fixture *fixture, size_t count,
         with_one_bucket("d")};
     struct lq_broker broker = {.run = answer_all};
     struct lq_stages stages = {.broker = &broker, .diags = &fixture->diags};
+    const struct lq_topology *const topology = plan(fixture, entries, count);
 
-    return lq_stock_ask(&stages, plan(fixture, entries, count), out);
+    for (size_t i = 0; i < count; ++i) {
+        out[i] = (struct lq_stock){.logical = &topology->logicals[i]};
+    }
+    return lq_stock_ask(&stages, out, count);
 }
 
 static void shows_what_a_passive_declaration_does(void **state)

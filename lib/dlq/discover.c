@@ -1,0 +1,149 @@
+#include "dlq/discover.h"
+
+#include "model/names.h"
+
+#include <stdio.h>
+
+static const char *const former_suffixes[] = {
+    ".dlq",  "-dlq",  "_dlq",         ".dlq.v1", ".dead",
+    "-dead", "_dead", ".dead-letter", "_error",  "_skipped"};
+
+static void add_row(struct lq_array *rows, struct lq_arena *arena,
+                    const struct lq_stock *row)
+{
+    struct lq_stock *const slot = lq_array_push(rows, arena);
+
+    if (slot) {
+        *slot = *row;
+    }
+}
+
+/* The names that need no further row: those of the plan and of the rows. */
+static struct lq_map known_names(const struct lq_topology *plan,
+                                 struct lq_array *rows, struct lq_arena *arena)
+{
+    const struct lq_stock *const items = rows->items;
+    struct lq_map names;
+
+    lq_map_init(&names, arena);
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        (void)lq_map_keep(&names, plan->queues[i].name, rows);
+    }
+    for (size_t i = 0; i < rows->count; ++i) {
+        (void)lq_map_keep(&names, lq_stock_queue(&items[i]), rows);
+    }
+    return names;
+}
+
+static void add_former(struct lq_map *known, const char *name,
+                       struct lq_array *rows)
+{
+    if (!lq_map_get(known, name)) {
+        const char *const copy = lq_strdup(known->arena, name);
+
+        (void)lq_map_keep(known, copy, rows);
+        add_row(rows, known->arena,
+                &(struct lq_stock){.queue = copy, .former = true});
+    }
+}
+
+void lq_discover_planned(const struct lq_topology *plan,
+                         const struct lq_array *former, struct lq_arena *arena,
+                         struct lq_array *rows)
+{
+    const char *const *const names = former->items;
+    struct lq_map known = known_names(plan, rows, arena);
+
+    for (size_t i = 0; i < plan->logical_count; ++i) {
+        add_row(rows, arena, &(struct lq_stock){.logical = &plan->logicals[i]});
+    }
+    for (size_t i = 0; i < former->count; ++i) {
+        add_former(&known, names[i], rows);
+    }
+}
+
+void lq_discover_former(const struct lq_topology *plan,
+                        const struct lq_map *totals, struct lq_array *rows)
+{
+    const size_t count = sizeof(former_suffixes) / sizeof(former_suffixes[0]);
+    struct lq_map known = known_names(plan, rows, totals->arena);
+    char name[256]; /* the name of an entry has at most 200 bytes */
+
+    for (size_t i = 0; i < plan->logical_count; ++i) {
+        for (size_t j = 0; j < count; ++j) {
+            struct lq_queue_totals found;
+
+            (void)snprintf(name, sizeof(name), "%s%s",
+                           plan->logicals[i].entry->name, former_suffixes[j]);
+            found = lq_totals_of(totals, name);
+            if (found.listed &&
+                (!found.messages.known || found.messages.value > 0)) {
+                add_former(&known, name, rows);
+            }
+        }
+    }
+}
+
+static void add_feeder(struct lq_stock *row, const struct lq_queue_node *node,
+                       struct lq_arena *arena)
+{
+    const char **const slot = lq_array_push(&row->fed_by, arena);
+
+    if (slot) {
+        *slot = node->queue->name;
+    }
+}
+
+static struct lq_count limit_of(const struct lq_queue_node *node,
+                                const char *argument)
+{
+    const int64_t limit = lq_queue_number(node, argument);
+
+    return (struct lq_count){limit >= 0, limit >= 0 ? (uint64_t)limit : 0};
+}
+
+static void add_node(const struct lq_queue_node *node, struct lq_arena *arena,
+                     struct lq_array *rows)
+{
+    struct lq_stock row = {.queue = node->queue->name,
+                           .type = node->type,
+                           .max_messages = limit_of(node, "x-max-length"),
+                           .max_bytes = limit_of(node, "x-max-length-bytes")};
+    const struct lq_queue_node *last = NULL;
+
+    lq_array_init(&row.fed_by, sizeof(const char *));
+    for (const struct lq_queue_edge *edge = node->in; edge;
+         edge = edge->next_in) {
+        if (edge->from != node && edge->from != last) {
+            add_feeder(&row, edge->from, arena);
+        }
+        last = edge->from;
+    }
+    row.by_name = row.fed_by.count == 0;
+    if (row.by_name && node->named_after) {
+        add_feeder(&row, node->named_after, arena);
+    }
+    add_row(rows, arena, &row);
+}
+
+/* The temporary queue of a migration is counted with the queue it replaces. */
+static bool is_counted_elsewhere(const struct lq_queue_graph *graph,
+                                 const char *name)
+{
+    size_t length = 0;
+
+    return lq_name_ends(name, LQ_TEMPORARY_SUFFIX, &length) &&
+           lq_graph_node(graph, lq_strndup(graph->arena, name, length));
+}
+
+void lq_discover_all(const struct lq_queue_graph *graph, struct lq_array *rows)
+{
+    for (size_t i = 0; i < graph->count; ++i) {
+        const struct lq_queue_node *const node = &graph->nodes[i];
+
+        if (node->purpose == LQ_PURPOSE_DLQ &&
+            !is_counted_elsewhere(graph, node->queue->name)) {
+            add_node(node, graph->arena, rows);
+        }
+    }
+}
