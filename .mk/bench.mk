@@ -16,6 +16,7 @@ bench-plan: ## measure planning: time, memory, the split in phases
 	.mk/packages $(BENCH_PACKAGES)
 	$(MAKE) -j$(JOBS) all $(BENCH_PROGRAMS)
 	tests/bench/run $(BUILD) $(BENCH_RUNS)
+	tests/bench/lint.py $(BUILD) $(BENCH_RUNS)
 
 bench-broker: ## measure applying, on BROKER_ROOT's RabbitMQ or Debian's
 	.mk/packages $(BENCH_BROKER_PACKAGES)

@@ -38,11 +38,30 @@ static const struct option_row disk_option = {
     .kind = OPTION_TEXT,
     .metavar = "BYTES",
     .help = "disk space that all queues together may fill, such as 50GiB"};
+static const struct option_row all_option = {
+    .name = "all-queues",
+    .kind = OPTION_FLAG,
+    .help =
+        "check every queue of the vhost, whoever declared it; needs no file"};
+static const struct option_row ignore_option = {
+    .name = "ignore",
+    .kind = OPTION_LINES,
+    .metavar = "CODE[:QUEUE]",
+    .help = "with --all-queues, accept these findings, '*' being any text; may "
+            "be given several times"};
 
 static const struct option_row *const options[] = {
-    &format_option,   &option_input,       &option_env,  &option_only,
-    &fail_on_option,  &window_option,      &disk_option, &option_definitions,
-    &option_policies, &option_no_policies, NULL};
+    &all_option,  &ignore_option,      &format_option,   &option_input,
+    &option_env,  &option_only,        &fail_on_option,  &window_option,
+    &disk_option, &option_definitions, &option_policies, &option_no_policies,
+    NULL};
+
+static bool asks_broker(const struct invocation *invocation)
+{
+    return option_text(invocation, &option_management_url) ||
+           (option_text(invocation, &all_option) &&
+            !option_text(invocation, &option_definitions));
+}
 
 static bool is_consistent(const struct invocation *invocation)
 {
@@ -50,7 +69,7 @@ static bool is_consistent(const struct invocation *invocation)
                                             &option_management_url};
     static const struct option_row *const vhost[] = {&option_vhost, NULL};
 
-    if (option_text(invocation, &option_management_url)) {
+    if (asks_broker(invocation)) {
         return option_pairs_agree(invocation, &pair, 1);
     }
     return options_absent(invocation, connection_only_options,
@@ -110,9 +129,8 @@ static enum exit_code check_all(struct invocation *invocation,
     if (option_text(invocation, &option_definitions)) {
         return with_definitions(invocation, wanted, out);
     }
-    return option_text(invocation, &option_management_url)
-               ? with_broker(invocation, wanted, out)
-               : check(invocation, wanted, out);
+    return asks_broker(invocation) ? with_broker(invocation, wanted, out)
+                                   : check(invocation, wanted, out);
 }
 
 /* Reads the options for versions, times and sizes. */
@@ -171,17 +189,12 @@ static enum exit_code print_findings(struct invocation *invocation)
     return rendering_end(invocation, status, &output);
 }
 
-static enum exit_code lint_plan(struct invocation *invocation,
-                                const struct lilyq_policy_options *policies,
-                                struct lilyq_lint_options *wanted)
+static enum exit_code lint(struct invocation *invocation,
+                           const struct lilyq_lint_options *wanted)
 {
     struct lilyq_findings findings;
-    enum exit_code code =
-        policy_options_settle(invocation, policies, &wanted->policies);
+    enum exit_code code = check_all(invocation, wanted, &findings);
 
-    if (code == EXIT_DONE) {
-        code = check_all(invocation, wanted, &findings);
-    }
     if (code == EXIT_DONE) {
         code = print_findings(invocation);
     }
@@ -194,8 +207,51 @@ static enum exit_code lint_plan(struct invocation *invocation,
                                                               : EXIT_DONE;
 }
 
+/* With a broker or definitions and no entries, there is nothing else to do. */
+static bool checks_all_queues(const struct invocation *invocation)
+{
+    if (option_text(invocation, &all_option)) {
+        return true;
+    }
+    if (input_is_given(invocation) ||
+        !(asks_broker(invocation) ||
+          option_text(invocation, &option_definitions))) {
+        return false;
+    }
+    report_warning(&invocation->reporter,
+                   "no lilyq.ini here: assuming '--all-queues'");
+    return true;
+}
+
+static enum exit_code lint_all_queues(struct invocation *invocation,
+                                      const struct lilyq_lint_options *wanted)
+{
+    static const struct option_row *const for_entries[] = {
+        &option_only, &window_option, &disk_option, &option_policies, NULL};
+    static const char why[] = "cannot be used with '--all-queues'";
+    enum exit_code code = EXIT_INVALID;
+
+    if (invocation->options.operand_count > 0 &&
+        option_text(invocation, &option_definitions)) {
+        report_error(&invocation->reporter,
+                     "'--all-queues' with '--definitions' takes no other file");
+    } else if (options_absent(invocation, for_entries, why) &&
+               options_absent(invocation, policy_name_options, why) &&
+               options_absent(invocation, policy_dlq_options, why)) {
+        code = input_all_queues(invocation);
+    }
+    if (code == EXIT_DONE) {
+        code = input_conclude(
+            invocation,
+            lilyq_set_option_text(invocation->run, LILYQ_OPTION_LINT_IGNORE,
+                                  option_text(invocation, &ignore_option)));
+    }
+    return code == EXIT_DONE ? lint(invocation, wanted) : code;
+}
+
 static enum exit_code run_command(struct invocation *invocation)
 {
+    static const struct option_row *const ignore[] = {&ignore_option, NULL};
     struct lilyq_lint_options wanted = {0};
     struct lilyq_policy_options policies;
     enum exit_code code = EXIT_DONE;
@@ -204,8 +260,16 @@ static enum exit_code run_command(struct invocation *invocation)
         policy_options_read(invocation, &policies) != EXIT_DONE) {
         return EXIT_INVALID;
     }
-    code = input_plan(invocation);
-    return code == EXIT_DONE ? lint_plan(invocation, &policies, &wanted) : code;
+    if (checks_all_queues(invocation)) {
+        return lint_all_queues(invocation, &wanted);
+    }
+    code = options_absent(invocation, ignore, "needs '--all-queues'")
+               ? input_plan(invocation)
+               : EXIT_INVALID;
+    if (code == EXIT_DONE) {
+        code = policy_options_settle(invocation, &policies, &wanted.policies);
+    }
+    return code == EXIT_DONE ? lint(invocation, &wanted) : code;
 }
 
 const struct command cmd_lint = {
@@ -220,13 +284,17 @@ const struct command cmd_lint = {
         "--policies it assumes that the policies that 'lilyq policies' prints "
         "are set. lilyq-lint(7) explains every code.\n"
         "\n"
+        "With --all-queues it checks any topology instead: it follows the dead "
+        "letters of every queue of a vhost, and needs no file.\n"
+        "\n"
         "It exits with 3 when there is an error; --fail-on changes the "
         "severity. A comment on or above a line of an INI file suppresses a "
         "finding:\n"
         "\n"
         "  ; lilyq:ignore LQ001 the queue is drained within seconds",
-    .examples = "  lilyq lint --fail-on warning\n",
-    .common = {"output", "fail-on", "management-url"},
+    .examples = "  lilyq lint --fail-on warning\n"
+                "  lilyq lint --all-queues --definitions rabbit.json\n",
+    .common = {"output", "fail-on", "all-queues", "management-url"},
     .heading = "Check",
     .operands = OPERAND_FILES,
     .options = {options, policy_name_options, broker_version_options,

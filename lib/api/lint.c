@@ -1,7 +1,10 @@
 #include "api/session.h"
 
+#include "api/option.h"
+#include "base/text.h"
 #include "compare/compare.h"
 #include "compare/unfinished.h"
+#include "lint/vhost.h"
 #include "live/source.h"
 #include "policy/conflict.h"
 #include "policy/pcre.h"
@@ -16,8 +19,12 @@ static enum lq_status read_live(struct lilyq *run,
                                 struct lq_live *out)
 {
     static const struct lilyq_hooks no_hooks;
-    static const struct lq_live_wants wants = {
-        .policies = true, .exclusive = true, .limits = true};
+    const bool all = lq_option_number(run, LILYQ_OPTION_ALL_QUEUES) != 0;
+    const struct lq_live_wants wants = {.policies = true,
+                                        .exclusive = true,
+                                        .limits = !all,
+                                        .sums = all,
+                                        .figures = all};
     const struct lilyq_connection *const connection = source->connection;
 
     if (source->definitions && !connection && !source->earlier) {
@@ -27,7 +34,8 @@ static enum lq_status read_live(struct lilyq *run,
         source->earlier) {
         return lq_error(
             &run->diags, NULL,
-            "judging a broker needs its definitions or its management API");
+            "checking a broker needs its definitions or its management API: "
+            "use '--definitions' or '--management-url'");
     }
     return lq_live_from_connection(connection, &wants,
                                    hooks ? hooks : &no_hooks, &run->diags, out);
@@ -48,7 +56,7 @@ static void warn_unseen(struct lilyq *run, const struct lq_live *live)
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); ++i) {
         if (!lq_live_has(live, parts[i].part)) {
             lq_warning(&run->diags, NULL,
-                       "%s shows no %s: their effects are not judged",
+                       "%s shows no %s: their effects are not checked",
                        live->source, parts[i].what);
         }
     }
@@ -149,6 +157,87 @@ static enum lq_status lint(struct lilyq *run,
     return status == LQ_OK ? judge(run, &settings, out) : status;
 }
 
+/* Definitions without a section have no such objects; a broker may hide them.
+ */
+static void warn_hidden(struct lilyq *run, const struct lq_queue_graph *graph)
+{
+    size_t uncounted = 0;
+
+    warn_unseen(run, graph->live);
+    for (size_t i = 0; i < graph->count; ++i) {
+        uncounted += graph->nodes[i].purpose == LQ_PURPOSE_WAITING &&
+                     !graph->nodes[i].queue->counted;
+    }
+    if (uncounted > 0) {
+        lq_warning(
+            &run->diags, NULL,
+            "the consumers of %s are unknown: %s has no statistics for them",
+            lq_counted(&run->arena, uncounted, "waiting queue"),
+            graph->live->source);
+    }
+}
+
+static enum lq_status check_vhost(struct lilyq *run, const struct lq_live *live,
+                                  struct lq_vhost_lint check)
+{
+    struct lq_queue_graph *const graph = lq_alloc(&run->arena, sizeof(*graph));
+    struct lq_pcre *pcre = NULL;
+    struct lq_matcher matcher;
+    enum lq_status status = graph ? lq_pcre_open(&run->arena, &pcre) : LQ_NOMEM;
+
+    if (status == LQ_OK) {
+        matcher = lq_pcre_matcher(pcre);
+        status = lq_queue_graph_build(live, &matcher, &run->arena, graph);
+    }
+    if (status == LQ_OK) {
+        check.graph = graph;
+        check.matcher = &matcher;
+        status = lq_lint_vhost(&check, &run->lint);
+    }
+    if (status == LQ_OK && !check.file) {
+        warn_hidden(run, graph);
+    }
+    lq_pcre_close(pcre);
+    return status;
+}
+
+static enum lq_status lint_all_queues(struct lilyq *run,
+                                      const struct lilyq_lint_options *options,
+                                      const struct lilyq_hooks *hooks)
+{
+    static const struct lilyq_source no_source;
+    const struct lilyq_source *const source =
+        options->source ? options->source : &no_source;
+    struct lq_live *const live = lq_alloc(&run->arena, sizeof(*live));
+    struct lq_vhost_lint check = {.graph = NULL};
+    enum lq_status status = lq_session_version(options->broker_version,
+                                               &run->diags, &check.version);
+
+    if (status == LQ_OK) {
+        status =
+            lq_accepted_parse(lq_option_text(run, LILYQ_OPTION_LINT_IGNORE),
+                              &run->diags, &check.accepted);
+    }
+    if (status == LQ_OK) {
+        status = live ? read_live(run, source, hooks, live) : LQ_NOMEM;
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (check.version.known) {
+        live->version = lq_format(&run->arena, "%u.%u", check.version.major,
+                                  check.version.minor);
+    } else if (live->version) {
+        (void)lq_version_read(live->version, &check.version);
+    }
+    if (live->queues.count == 0) {
+        lq_warning(&run->diags, NULL, "%s has no queues to check in this vhost",
+                   live->source);
+    }
+    check.file = source->definitions ? live->source : NULL;
+    return check_vhost(run, live, check);
+}
+
 static struct lilyq_findings count_all(const struct lq_lint_report *report)
 {
     return (struct lilyq_findings){
@@ -170,9 +259,14 @@ enum lilyq_status lilyq_lint(struct lilyq *run,
 
     *out = (struct lilyq_findings){0};
     run->linted = false;
-    status = run->topology
-                 ? lint(run, options ? options : &no_options, hooks, &run->lint)
-                 : lq_error(&run->diags, NULL, "there is no plan to judge");
+    options = options ? options : &no_options;
+    if (lq_option_number(run, LILYQ_OPTION_ALL_QUEUES)) {
+        status = lint_all_queues(run, options, hooks);
+    } else if (run->topology) {
+        status = lint(run, options, hooks, &run->lint);
+    } else {
+        status = lq_error(&run->diags, NULL, "there is no plan to judge");
+    }
     if (status == LQ_OK) {
         run->linted = true;
         *out = count_all(&run->lint);

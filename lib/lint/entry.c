@@ -103,12 +103,12 @@ static void check_main_limit(struct lq_lint_run *run,
                              const struct lq_logical *logical,
                              const struct lq_effective *limit)
 {
-    lq_lint_found(
-        run, LQ_LINT_DELIVERY_LIMIT_MAIN,
-        (struct lq_lint_spot){logical, LQ_QUEUE_TYPE},
-        "a message that is put back or left unsettled %s is sent to exchange "
-        "'%s' by the broker itself, without the framework's headers",
-        times(run, limit), logical->dead_letter_exchange);
+    lq_lint_found(run, LQ_LINT_DELIVERY_LIMIT_MAIN,
+                  (struct lq_lint_spot){logical, LQ_QUEUE_TYPE},
+                  "a message that is requeued or left unacknowledged %s is "
+                  "sent to exchange "
+                  "'%s' by the broker itself, without the framework's headers",
+                  times(run, limit), logical->dead_letter_exchange);
 }
 
 static void check_dead_limit(struct lq_lint_run *run,
@@ -118,7 +118,7 @@ static void check_dead_limit(struct lq_lint_run *run,
     lq_lint_found(
         run, LQ_LINT_DELIVERY_LIMIT_DLQ,
         (struct lq_lint_spot){logical, LQ_QUEUE_TYPE},
-        "a dead letter that is read and put back %s is deleted: '%s' is a "
+        "a dead letter that is read and requeued %s is deleted: '%s' is a "
         "quorum queue, and has no dead-letter exchange of its own",
         times(run, limit), logical->dead_letter_queue);
 }

@@ -319,13 +319,18 @@ static void finish(struct lq_lint_run *run, struct lq_lint_report *out)
         qsort(run->findings.items, run->findings.count,
               sizeof(struct lq_lint_finding), compare);
     }
-    for (size_t i = 0; i < run->findings.count; ++i) {
-        const struct lq_lint_finding *const finding = lq_lint_at(out, i);
+    lq_lint_count(out);
+}
+
+void lq_lint_count(struct lq_lint_report *report)
+{
+    for (size_t i = 0; i < report->findings.count; ++i) {
+        const struct lq_lint_finding *const finding = lq_lint_at(report, i);
 
         if (finding->reason) {
-            ++out->ignored;
+            ++report->ignored;
         } else {
-            ++out->counts[lq_lint_rule(finding->code)->severity];
+            ++report->counts[lq_lint_rule(finding->code)->severity];
         }
     }
 }

@@ -6,6 +6,7 @@
 #include "compare/compare.h"
 #include "model/entry.h"
 #include "model/topology.h"
+#include "policy/in_force.h"
 
 #include <stdint.h>
 
@@ -57,6 +58,16 @@ enum lq_lint_code {
     LQ_LINT_NAME_AS_WRITTEN,
     LQ_LINT_QUORUM_NAME_TOO_LONG,
     LQ_LINT_MAX_QUEUES,
+    LQ_LINT_UNROUTABLE,
+    LQ_LINT_CYCLE,
+    LQ_LINT_DELIVERY_LIMIT_DROPS,
+    LQ_LINT_AT_LEAST_ONCE_IGNORED,
+    LQ_LINT_QUEUE_EXPIRES,
+    LQ_LINT_MESSAGES_DISCARDED,
+    LQ_LINT_WAITING_DROPS_HEAD,
+    LQ_LINT_WAITING_CONSUMED,
+    LQ_LINT_DELAYED_RETRY_IGNORED,
+    LQ_LINT_UNKNOWN,
     LQ_LINT_CODE_COUNT
 };
 
@@ -125,14 +136,18 @@ struct lq_lint_finding {
     struct lq_place place;            /* a key's own line, else the entry's */
     const struct lq_logical *logical; /* that it belongs to, or NULL */
     const struct lq_logical *other;   /* that it harms as well, or NULL */
-    enum lq_entry_field field;        /* LQ_FIELD_COUNT: no single field */
-    const char *text;                 /* one sentence, no full stop */
-    const char *advice;               /* likewise */
-    const char *reason;               /* why it is ignored; NULL: it counts */
-    size_t order;                     /* its number in the order of finding */
+    const char *queue; /* that it is about, in a report on a graph; or NULL */
+    enum lq_entry_field field; /* LQ_FIELD_COUNT: no single field */
+    const char *text;          /* one sentence, no full stop */
+    const char *advice;        /* likewise */
+    const char *reason;        /* why it is ignored; NULL: it counts */
+    size_t order;              /* its number in the order of finding */
 };
 
+struct lq_queue_graph;
+
 struct lq_lint_report {
+    const struct lq_queue_graph *graph; /* that was checked; NULL: a plan was */
     struct lq_version version;
     const char *file;         /* of the first entry; NULL: there is none */
     const bool *chosen;       /* as in the settings */
@@ -150,6 +165,18 @@ enum lq_status lq_lint(const struct lq_topology *topology,
                        const struct lq_lint_settings *settings,
                        struct lq_arena *arena,
                        struct lq_lint_report *out) LQ_CHECK;
+
+/* Sets `counts` and `ignored`, which start at 0, from the findings. */
+void lq_lint_count(struct lq_lint_report *report);
+
+/* The text of LQ029 if it applies to a broker of that version, or NULL. */
+const char *lq_lint_unverified(struct lq_version version,
+                               struct lq_arena *arena);
+
+/* The key that keeps a policy off a type of queue in its scope, or NULL. */
+const char *lq_lint_unsupported(const struct lq_live *live,
+                                const struct lq_live_policy *policy,
+                                enum lq_target target);
 
 /* What the comments of the input ignore. */
 struct lq_ignores;

@@ -155,33 +155,24 @@ struct misfit {
     const char *key;
 };
 
-/* Whether the policy would apply if it had only these of its keys. */
-static enum lq_match applies(const struct misfit *misfit, size_t first,
-                             size_t count)
+const char *lq_lint_unsupported(const struct lq_live *live,
+                                const struct lq_live_policy *policy,
+                                enum lq_target target)
 {
-    struct lq_live_policy part = *misfit->policy;
+    struct lq_live_policy part = *policy;
 
-    part.definition.items += first;
-    part.definition.count = count;
-    return lq_policy_applies(misfit->run->settings->live, &part,
-                             misfit->target);
-}
-
-/* Finds the key that is not supported; false when there is none. */
-static bool find_key(struct misfit *misfit)
-{
-    const struct lq_live_arguments *const keys = &misfit->policy->definition;
-
-    if (applies(misfit, 0, 0) != LQ_MATCH_YES) {
-        return false; /* it is for something else */
+    part.definition.count = 0;
+    if (lq_policy_applies(live, &part, target) != LQ_MATCH_YES) {
+        return NULL; /* it is for something else */
     }
-    for (size_t i = 0; i < keys->count; ++i) {
-        if (applies(misfit, i, 1) == LQ_MATCH_NO) {
-            misfit->key = keys->items[i].key;
-            return true;
+    part.definition.count = 1;
+    for (size_t i = 0; i < policy->definition.count; ++i) {
+        part.definition.items = &policy->definition.items[i];
+        if (lq_policy_applies(live, &part, target) == LQ_MATCH_NO) {
+            return part.definition.items->key;
         }
     }
-    return false;
+    return NULL;
 }
 
 static void report(const struct misfit *misfit, const struct lq_queue *queue)
@@ -248,7 +239,9 @@ static void check_policies(struct lq_lint_run *run,
             struct misfit misfit = {run, lq_live_policy_at(policies, i),
                                     by_operator, targets[j], NULL};
 
-            if (find_key(&misfit)) {
+            misfit.key = lq_lint_unsupported(run->settings->live, misfit.policy,
+                                             misfit.target);
+            if (misfit.key) {
                 check_queues(&misfit);
             }
         }
@@ -286,9 +279,21 @@ static bool is_verified(struct lq_version version)
            lq_version_is_before(version, 4, 4);
 }
 
+const char *lq_lint_unverified(struct lq_version version,
+                               struct lq_arena *arena)
+{
+    return version.known && !is_verified(version)
+               ? lq_format(arena,
+                           "the findings were verified on RabbitMQ 3.10, 4.0 "
+                           "and 4.3, and may not hold on %u.%u",
+                           version.major, version.minor)
+               : NULL;
+}
+
 void lq_lint_versions(struct lq_lint_run *run)
 {
     const struct lq_version version = run->settings->version;
+    const char *const unverified = lq_lint_unverified(version, run->arena);
 
     if (!version.known || run->topology->logical_count == 0) {
         return;
@@ -296,10 +301,8 @@ void lq_lint_versions(struct lq_lint_run *run)
     for (size_t i = 0; i < run->topology->logical_count; ++i) {
         check_quorum(run, &run->topology->logicals[i]);
     }
-    if (!is_verified(version)) {
-        lq_lint_found_at(run, LQ_LINT_VERSION_NOT_SHOWN, NULL,
-                         "the findings were verified on RabbitMQ 3.10, 4.0 and "
-                         "4.3, and may not hold on %u.%u",
-                         version.major, version.minor);
+    if (unverified) {
+        lq_lint_found_at(run, LQ_LINT_VERSION_NOT_SHOWN, NULL, "%s",
+                         unverified);
     }
 }

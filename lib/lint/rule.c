@@ -112,13 +112,13 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "set durable = true"),
     [LQ_LINT_DELIVERY_LIMIT_MAIN] = ROW(
         "LQ015", "delivery-limit-main", NOTE, COMMON_MENDABLE_FROM_4_0,
-        "the broker itself dead-letters a message that is put back or left "
-        "unsettled more than 20 times, without the framework's headers",
+        "the broker itself dead-letters a message that is requeued or left "
+        "unacknowledged more than 20 times, without the framework's headers",
         "tell whoever handles dead letters, or set delivery-limit by policy"),
     [LQ_LINT_DELIVERY_LIMIT_DLQ] = ROW(
         "LQ016", "delivery-limit-dlq", WARNING, MENDABLE_FROM_4_0,
         "a dead-letter queue of type quorum deletes a message that is read and "
-        "put back more than 20 times",
+        "requeued more than 20 times",
         "set a delivery-limit of -1, or a high one, for the dead-letter queue "
         "by policy, as 'lilyq policies --broker-version 4.0' prints it"),
 
@@ -287,6 +287,64 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
                                "max-queues limit of the virtual host",
                                "raise the limit with 'rabbitmqctl "
                                "set_vhost_limits', or plan fewer retry delays"),
+
+    /* For any topology: see vhost.h. */
+    [LQ_LINT_UNROUTABLE] = ROW(
+        "LQ047", "dead-letter-unroutable", ERROR, BROKER,
+        "the dead-letter exchange does not exist, or routes dead letters to no "
+        "queue: the broker drops them",
+        "bind a queue to the dead-letter exchange with the key that the "
+        "messages have; '#' and '*' are wildcards on a topic exchange only"),
+    [LQ_LINT_CYCLE] =
+        ROW("LQ048", "dead-letter-cycle", ERROR, BROKER,
+            "the broker drops a message that is dead-lettered back to a queue "
+            "without having been rejected on the way",
+            "dead-letter this queue to a dead-letter queue and let consumers "
+            "publish retries, or remove the setting"),
+    [LQ_LINT_DELIVERY_LIMIT_DROPS] =
+        ROW("LQ049", "delivery-limit-drops", WARNING, BROKER,
+            "a quorum queue without a dead-letter queue deletes a message that "
+            "exceeds its delivery limit",
+            "give the queue a dead-letter exchange that leads to a dead-letter "
+            "queue; a policy can set one"),
+    [LQ_LINT_AT_LEAST_ONCE_IGNORED] =
+        ROW("LQ050", "at-least-once-ignored", ERROR, BROKER,
+            "at-least-once dead-lettering has no effect unless overflow is "
+            "reject-publish",
+            "set overflow to reject-publish, even if the queue has no length "
+            "limit"),
+    [LQ_LINT_QUEUE_EXPIRES] =
+        ROW("LQ051", "queue-expires", WARNING, BROKER,
+            "the broker deletes an unused waiting queue or dead-letter queue, "
+            "and does not dead-letter its messages",
+            "remove x-expires, or declare the queue before each publish with "
+            "an x-expires well above the delay"),
+    [LQ_LINT_MESSAGES_DISCARDED] =
+        ROW("LQ052", "messages-discarded", WARNING, BROKER,
+            "a dead-letter queue or retry queue deletes messages that expire "
+            "or exceed its length limit",
+            "remove the limit, dead-letter to another queue, or ignore the "
+            "finding if this retention is intended"),
+    [LQ_LINT_WAITING_DROPS_HEAD] =
+        ROW("LQ053", "waiting-drops-head", WARNING, BROKER,
+            "a full waiting queue dead-letters its oldest messages before "
+            "their delay ends",
+            "remove the length limit, or set overflow to reject-publish if "
+            "consumers publish retries with confirms"),
+    [LQ_LINT_WAITING_CONSUMED] = ROW(
+        "LQ054", "waiting-consumed", WARNING, BROKER,
+        "consumers of a waiting queue get its messages before their delay ends",
+        "consume from the queue that the messages return to"),
+    [LQ_LINT_DELAYED_RETRY_IGNORED] =
+        ROW("LQ055", "delayed-retry-ignored", WARNING, BROKER,
+            "a broker before RabbitMQ 4.3 accepts delayed-retry arguments and "
+            "ignores them",
+            "upgrade to RabbitMQ 4.3, or retry through a waiting queue"),
+    [LQ_LINT_UNKNOWN] =
+        ROW("LQ056", "outcome-unknown", NOTE, BROKER,
+            "the topology alone does not show what happens to dead letters",
+            "check this queue by hand; a dead-letter routing key makes the "
+            "route independent of the key of the message"),
 };
 
 const struct lq_lint_rule *lq_lint_rule(enum lq_lint_code code)

@@ -28,6 +28,11 @@ static void write_place(struct lq_json *json, const struct lq_place *place)
     lq_json_text_or_null(json, "path", place->path);
 }
 
+static const char *queue_of(const struct lq_lint_finding *finding)
+{
+    return finding->logical ? finding->logical->entry->name : finding->queue;
+}
+
 static void write_finding(struct lq_json *json,
                           const struct lq_lint_finding *finding)
 {
@@ -37,8 +42,7 @@ static void write_finding(struct lq_json *json,
     lq_json_text(json, "code", rule->code);
     lq_json_text(json, "slug", rule->slug);
     lq_json_text(json, "severity", lq_lint_severity_word(rule->severity));
-    lq_json_text_or_null(
-        json, "queue", finding->logical ? finding->logical->entry->name : NULL);
+    lq_json_text_or_null(json, "queue", queue_of(finding));
     lq_json_text_or_null(
         json, "key",
         finding->field < LQ_FIELD_COUNT ? lq_field_name(finding->field) : NULL);
@@ -198,10 +202,10 @@ static void write_locations(struct lint_document *document,
     lq_json_array_begin(json, "locations");
     lq_json_object_begin(json, NULL);
     write_physical(document, place);
-    if (finding->logical) {
+    if (queue_of(finding)) {
         lq_json_array_begin(json, "logicalLocations");
         lq_json_object_begin(json, NULL);
-        lq_json_text(json, "name", finding->logical->entry->name);
+        lq_json_text(json, "name", queue_of(finding));
         if (place->path) {
             lq_json_text(json, "fullyQualifiedName", place->path);
         }
@@ -219,7 +223,8 @@ static void write_suppression(struct lint_document *document,
 
     lq_json_array_begin(json, "suppressions");
     lq_json_object_begin(json, NULL);
-    lq_json_text(json, "kind", "inSource");
+    lq_json_text(json, "kind",
+                 document->report->graph ? "external" : "inSource");
     lq_json_text(json, "justification", reason);
     lq_json_object_end(json);
     lq_json_array_end(json);

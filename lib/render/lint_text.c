@@ -1,5 +1,6 @@
 #include "base/text.h"
 #include "base/writer.h"
+#include "graph/graph.h"
 #include "model/entry.h"
 #include "render/lint.h"
 #include "render/suite.h"
@@ -8,19 +9,29 @@
 #include <stdbool.h>
 #include <string.h>
 
+static const char *label_of(const struct lq_lint_finding *finding,
+                            struct lq_arena *arena)
+{
+    if (finding->queue) {
+        return lq_format(
+            arena, "queue '%s':",
+            lq_printable(arena, finding->queue, strlen(finding->queue)));
+    }
+    return finding->logical ? lq_entry_label(arena, finding->logical->entry)
+                            : "";
+}
+
 const char *lq_lint_message(const struct lq_lint_report *report,
                             const struct lq_lint_finding *finding,
                             struct lq_arena *arena)
 {
-    const bool owned = finding->logical != NULL;
-    const char *const label =
-        owned ? lq_entry_label(arena, finding->logical->entry) : "";
+    const char *const label = label_of(finding, arena);
     const char *const versions =
-        report->version.known
+        report->version.known || report->graph
             ? ""
             : lq_lint_rule_versions(lq_lint_rule(finding->code), arena);
 
-    return lq_format(arena, "%s%s%s%s%s%s", label, owned ? " " : "",
+    return lq_format(arena, "%s%s%s%s%s%s", label, *label ? " " : "",
                      finding->text, *versions ? " (" : "", versions,
                      *versions ? ")" : "");
 }
@@ -92,7 +103,8 @@ static void print_finding(struct lint_printer *printer,
         lq_format(printer->arena, "%s %s", lq_lint_rule(finding->code)->code,
                   lq_lint_message(printer->report, finding, printer->arena));
 
-    if (printer->last && printer->last->logical != finding->logical) {
+    if (printer->last && (printer->last->logical != finding->logical ||
+                          printer->last->queue != finding->queue)) {
         lq_write_text(&printer->writer, "\n");
     }
     lq_write_hanging(&printer->writer,
@@ -130,7 +142,10 @@ enum lq_status lq_lint_text_render(const struct lq_lint_report *report,
 
         if (!finding->reason && !(printer.told[finding->code] &&
                                   is_told_once(&printer, finding->code))) {
+            const struct lq_arena_mark mark = lq_arena_mark(arena);
+
             print_finding(&printer, finding);
+            lq_arena_release(arena, &mark);
         }
     }
     return lq_writer_end(&printer.writer);
@@ -181,24 +196,29 @@ static enum lq_status add_row(struct lint_cases *builder,
 }
 
 /*
- * Adds the case of an entry, or, for NULL, of what belongs to none. Its
- * findings start at `*at`, which then moves to those of the next case.
+ * Adds the case of an entry or a queue, or, without both, of what belongs to
+ * none. Its findings start at `*at`, which then moves to those of the next
+ * case.
  */
 static enum lq_status add_case(struct lint_cases *builder,
-                               const struct lq_logical *logical, size_t *at)
+                               const struct lq_logical *logical,
+                               const char *queue, size_t *at)
 {
     struct lq_case *const item = &builder->cases[builder->case_count++];
     enum lq_status status = LQ_OK;
 
-    *item = (struct lq_case){.name = "the input",
-                             .rows = builder->rows + builder->row_count};
+    *item = (struct lq_case){
+        .name = queue ? lq_printable(builder->arena, queue, strlen(queue))
+                      : "the input",
+        .rows = builder->rows + builder->row_count};
     if (logical) {
         item->name = logical->entry->name;
         item->file = logical->entry->place.file;
         item->line = logical->entry->place.line;
     }
     while (status == LQ_OK && *at < builder->report->findings.count &&
-           lq_lint_at(builder->report, *at)->logical == logical) {
+           lq_lint_at(builder->report, *at)->logical == logical &&
+           lq_lint_at(builder->report, *at)->queue == queue) {
         if (!lq_lint_at(builder->report, *at)->reason) {
             status = add_row(builder, lq_lint_at(builder->report, *at));
             ++item->count;
@@ -220,23 +240,29 @@ static bool is_shown(const struct lq_lint_report *report,
 static enum lq_status build(struct lint_cases *builder,
                             const struct lq_topology *topology)
 {
+    const struct lq_queue_graph *const graph = builder->report->graph;
+    const size_t entries = graph ? 0 : topology->logical_count;
+    const size_t queues = graph ? graph->count : 0;
     enum lq_status status = LQ_OK;
     size_t at = 0;
 
     builder->rows =
         lq_alloc_array(builder->arena, builder->report->findings.count,
                        sizeof(*builder->rows));
-    builder->cases = lq_alloc_array(builder->arena, topology->logical_count + 1,
+    builder->cases = lq_alloc_array(builder->arena, entries + queues + 1,
                                     sizeof(*builder->cases));
     if (!builder->rows || !builder->cases) {
         return LQ_NOMEM;
     }
-    for (size_t i = 0; i < topology->logical_count && status == LQ_OK; ++i) {
+    for (size_t i = 0; i < entries && status == LQ_OK; ++i) {
         if (is_shown(builder->report, &topology->logicals[i], i, at)) {
-            status = add_case(builder, &topology->logicals[i], &at);
+            status = add_case(builder, &topology->logicals[i], NULL, &at);
         }
     }
-    return status == LQ_OK ? add_case(builder, NULL, &at) : status;
+    for (size_t i = 0; i < queues && status == LQ_OK; ++i) {
+        status = add_case(builder, NULL, graph->nodes[i].queue->name, &at);
+    }
+    return status == LQ_OK ? add_case(builder, NULL, NULL, &at) : status;
 }
 
 enum lq_status lq_lint_suite(const struct lq_topology *topology,

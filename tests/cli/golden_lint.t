@@ -51,7 +51,11 @@ cat >none.ini </dev/null
 run "$lilyq" lint -o sarif none.ini
 exits 0 'an empty input has nothing to find'
 jq -r '.runs[0].tool.driver.rules[].id' "$out_file" >all
-is "$(find "$data" -mindepth 1 -maxdepth 1 -printf '%f\n' | sort)" \
+# The codes of --all-queues need no entry, and have their inputs elsewhere.
+is "$({
+    find "$data" -mindepth 1 -maxdepth 1 -printf '%f\n'
+    grep -ohE 'LQ0(4[7-9]|5[0-6])' "$root"/tests/{cli/lint-,dlq/}all-queues.t
+} | sort -u)" \
     "$(<all)" 'every code has inputs, and nothing else does'
 is "$(grep -oE '^\.It Cm LQ[0-9]{3} [a-z-]+' "$root/man/lilyq-lint.7" |
     sed 's/.* LQ/LQ/')" \
@@ -67,6 +71,11 @@ is "$(sed -nE '/^\.It Cm LQ/{n;s/^\((error|warning|note)[,)].*/\1/p}' \
 # Where the test in tests/hazards has another name than the code.
 declare -A shown_by=([transient-deprecated]=transient-main
     [policy-in-force]=policy-smaller-wins)
+for slug in dead-letter-{unroutable,cycle} delivery-limit-drops queue-expires \
+    {at-least-once,delayed-retry}-ignored messages-discarded \
+    waiting-{drops-head,consumed}; do
+    shown_by[$slug]=any-topology
+done
 while read -r slug; do
     ok "the hazard of $slug is shown" \
         test -x "$root/tests/hazards/${shown_by[$slug]:-$slug}.t"
@@ -75,7 +84,7 @@ done < <(awk '/^\.It Cm LQ/ { slug = $4 } /^Shown on/ { print slug }' \
 is "$(awk '/^\.It Cm LQ/ { if (code) print code; code = $3 }
     /^Shown on/ { code = "" } /^\.Sh EXAMPLES/ && code { print code }' \
     "$root/man/lilyq-lint.7" | paste -s -d ' ')" \
-    'LQ011 LQ020 LQ021 LQ023 LQ026 LQ027 LQ028 LQ029 LQ030 LQ031 LQ032 LQ044 LQ045 LQ046' \
+    'LQ011 LQ020 LQ021 LQ023 LQ026 LQ027 LQ028 LQ029 LQ030 LQ031 LQ032 LQ044 LQ045 LQ046 LQ056' \
     'only findings about the input and its limits, or about too old a version, are not shown'
 
 done_testing

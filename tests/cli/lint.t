@@ -431,7 +431,7 @@ END
 run "$lilyq" lint -o json --definitions hard.json
 exits 0 'reads definitions'
 is "$(codes "$out_file")" 'LQ015 LQ033 LQ039' 'and knows the policies that lilyq prints'
-is "$err" "lilyq: warning: hard.json shows no operator policies: their effects are not judged
+is "$err" "lilyq: warning: hard.json shows no operator policies: their effects are not checked
 lilyq: 0 errors, 0 warnings, 3 notes" 'and says what a file does not show'
 run "$lilyq" lint -q -o json --definitions - <hard.json
 is "$(codes "$out_file")" 'LQ015 LQ033 LQ039' 'from standard input too'
@@ -440,7 +440,7 @@ is "$(codes "$out_file")" 'LQ016 LQ002 LQ015' 'without a broker, it reports find
 
 jq 'del(.policies, .bindings)' hard.json >now.json
 run "$lilyq" lint -o json --definitions now.json
-is "$(grep -c 'warning: now.json shows no .*: their effects are not judged' <<<"$err")" \
+is "$(grep -c 'warning: now.json shows no .*: their effects are not checked' <<<"$err")" \
     3 'or has not at all'
 
 # policy NAME PATTERN JSON: adds a policy to the definitions.
@@ -480,8 +480,8 @@ done
 policy limits '' '{"delivery-limit": 3}'
 run "$lilyq" lint --definitions now.json
 is "$(grep -oE 'LQ01[56].*' <<<"$out")" \
-    "LQ016 [queue:orders.created] a dead letter that is read and put back more than 3 times (delivery-limit of policy 'limits') is deleted: 'orders.created.dlq.v2' is a quorum queue, and has no dead-letter exchange of its own (RabbitMQ 4.0 and later)
-LQ015 [queue:orders.created] a message that is put back or left unsettled more than 3 times (delivery-limit of policy 'limits') is sent to exchange 'orders.dlx.v2' by the broker itself, without the framework's headers (RabbitMQ 4.0 and later)" \
+    "LQ016 [queue:orders.created] a dead letter that is read and requeued more than 3 times (delivery-limit of policy 'limits') is deleted: 'orders.created.dlq.v2' is a quorum queue, and has no dead-letter exchange of its own (RabbitMQ 4.0 and later)
+LQ015 [queue:orders.created] a message that is requeued or left unacknowledged more than 3 times (delivery-limit of policy 'limits') is sent to exchange 'orders.dlx.v2' by the broker itself, without the framework's headers (RabbitMQ 4.0 and later)" \
     "a limit below the broker's own is reported, with its source"
 policy short '\.retry\.' '{"message-ttl": 500, "expires": 60000}'
 run "$lilyq" lint --definitions now.json

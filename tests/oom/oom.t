@@ -199,6 +199,8 @@ printf '%s\n' 'exchange e topic' 'queue q dead-letter-exchange=e' \
     "$root/tests/lib/definitions" >others.json
 sweep 'an import of what others declared survives any failed allocation' '' \
     "$lilyq" import --definitions others.json
+sweep 'a check of all queues survives any failed allocation' '' \
+    "$lilyq" lint --all-queues --definitions others.json --ignore LQ047:x -o junit
 {
     printf '{"time":"1","previous":null}\n'
     printf '{"time":"%d","previous":"%064d"}\n' 2 0 3 0

@@ -182,9 +182,10 @@ static void wants_a_source_that_shows_a_broker_as_a_whole(void **state)
 
         assert_int_equal(lilyq_lint(run, &options, NULL, &findings),
                          LILYQ_INVALID);
-        assert_string_equal(message_at(run, i),
-                            "judging a broker needs its definitions or its "
-                            "management API");
+        assert_string_equal(
+            message_at(run, i),
+            "checking a broker needs its definitions or its management API: "
+            "use '--definitions' or '--management-url'");
     }
     lilyq_free(run);
 }

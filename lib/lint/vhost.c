@@ -1,0 +1,206 @@
+#include "lint/vhost.h"
+
+#include "base/text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+_Static_assert(LQ_LINT_CODE_COUNT <= 64, "each code needs a bit of `reported`");
+
+/* For codes whose own advice speaks of entries. */
+static const char *const advice[LQ_LINT_CODE_COUNT] = {
+    [LQ_LINT_LOSS_FULL_MAIN] =
+        "make the waiting queue a quorum queue with at-least-once "
+        "dead-lettering, or keep the other queue far below its length limit",
+    [LQ_LINT_SHARED_ROUTING_KEY] =
+        "give each queue a waiting queue that gets only its messages, and that "
+        "dead-letters to the default exchange with the queue's name as key",
+    [LQ_LINT_DELIVERY_LIMIT_DLQ] =
+        "set delivery-limit to -1 for the dead-letter queue with a policy",
+    [LQ_LINT_IGNORE_UNUSED] = "remove the option, or correct the queue name",
+    [LQ_LINT_POLICY_DELETES] =
+        "remove expires from the policy, or keep the policy off this queue",
+};
+
+static void parse_line(const char *line, struct lq_diags *diags,
+                       struct lq_array *out)
+{
+    struct lq_arena *const arena = diags->arena;
+    const char *const end = line + strcspn(line, ":");
+    const char *const shown = lq_printable(arena, line, strlen(line));
+
+    for (const char *at = line; at <= end; at += strcspn(at, ",:") + 1) {
+        const char *const start = at + strspn(at, " ");
+        const enum lq_lint_code code =
+            lq_lint_code_of(lq_strndup(arena, start, strcspn(start, ",:")));
+        struct lq_accepted *const slot = lq_array_push(out, arena);
+
+        if (code == LQ_LINT_CODE_COUNT || (*end && !end[1])) {
+            (void)lq_error(diags, NULL,
+                           "cannot ignore '%s': expected a code of "
+                           "lilyq-lint(7), as in 'LQ049' or 'LQ049:QUEUE'",
+                           shown);
+            return;
+        }
+        if (slot) {
+            *slot =
+                (struct lq_accepted){code, *end ? end + 1 : "*", shown, false};
+        }
+    }
+}
+
+enum lq_status lq_accepted_parse(const char *lines, struct lq_diags *diags,
+                                 struct lq_array *out)
+{
+    const size_t errors = diags->error_count;
+
+    lq_array_init(out, sizeof(struct lq_accepted));
+    while (lines && *lines) {
+        const size_t length = strcspn(lines, "\r\n");
+
+        if (length > 0) {
+            parse_line(lq_strndup(diags->arena, lines, length), diags, out);
+        }
+        lines += length + (lines[length] != '\0');
+    }
+    return lq_diags_status(diags, errors);
+}
+
+/* Returns the first rule that accepts a finding, and marks all that do. */
+static const char *find_acceptance(const struct lq_vhost_lint *lint,
+                                   enum lq_lint_code code, const char *queue)
+{
+    struct lq_accepted *const rules = lint->accepted.items;
+    const char *text = NULL;
+
+    for (size_t i = lint->accepted.count; i-- > 0;) {
+        if (rules[i].code == code && lq_name_is_like(queue, rules[i].queues)) {
+            rules[i].used = true;
+            text = rules[i].text;
+        }
+    }
+    return text;
+}
+
+static void add_finding(struct lq_vhost_lint *lint, const char *queue,
+                        enum lq_lint_code code, const char *text)
+{
+    struct lq_lint_finding *const finding =
+        lq_array_push(&lint->findings, lint->graph->arena);
+
+    if (finding) {
+        *finding = (struct lq_lint_finding){
+            .code = code,
+            .place = {.file = lint->file},
+            .queue = queue,
+            .field = LQ_FIELD_COUNT,
+            .text = text,
+            .advice = advice[code] ? advice[code] : lq_lint_rule(code)->advice,
+            .reason = find_acceptance(lint, code, queue ? queue : ""),
+            .order = lint->findings.count};
+    }
+}
+
+bool lq_vhost_reported(const struct lq_vhost_lint *lint,
+                       const struct lq_queue_node *node, enum lq_lint_code code)
+{
+    return (lint->reported[node - lint->graph->nodes] >> code) & 1U;
+}
+
+void lq_vhost_report(struct lq_vhost_lint *lint,
+                     const struct lq_queue_node *node, enum lq_lint_code code,
+                     const char *format, ...)
+{
+    struct lq_arena *const arena = lint->graph->arena;
+    const char *text = NULL;
+    va_list args;
+
+    if (lq_vhost_reported(lint, node, code)) {
+        return;
+    }
+    lint->reported[node - lint->graph->nodes] |= (uint64_t)1 << code;
+    va_start(args, format);
+    text = lq_vformat(arena, format, args);
+    va_end(args);
+    add_finding(lint, node->queue->name, code,
+                lq_printable(arena, text, strlen(text)));
+}
+
+static void check_queue(struct lq_vhost_lint *lint,
+                        const struct lq_queue_node *node)
+{
+    if (lq_queue_is(node, "stream")) {
+        return;
+    }
+    lq_vhost_check_settings(lint, node);
+    if (node->exchange && lq_vhost_is_known(node)) {
+        lq_vhost_check_routes(lint, node);
+    }
+}
+
+/* A code that is accepted for all queues need not occur. */
+static void check_accepted(struct lq_vhost_lint *lint)
+{
+    const struct lq_accepted *const rules = lint->accepted.items;
+
+    for (size_t i = 0; i < lint->accepted.count; ++i) {
+        if (!rules[i].used && !lq_str_equal(rules[i].queues, "*")) {
+            add_finding(lint, NULL, LQ_LINT_IGNORE_UNUSED,
+                        lq_format(lint->graph->arena,
+                                  "'%s' is ignored, but no such queue has %s",
+                                  rules[i].text,
+                                  lq_lint_rule(rules[i].code)->code));
+        }
+    }
+}
+
+/* By queue, the most severe first; findings about no queue come last. */
+static int compare_findings(const void *left, const void *right)
+{
+    const struct lq_lint_finding *const a = left;
+    const struct lq_lint_finding *const b = right;
+    int order = 0;
+
+    if (!a->queue || !b->queue) {
+        return (a->order > b->order) - (a->order < b->order);
+    }
+    order = strcmp(a->queue, b->queue);
+    if (order == 0) {
+        order = (int)lq_lint_rule(b->code)->severity -
+                (int)lq_lint_rule(a->code)->severity;
+    }
+    return order ? order : (int)a->code - (int)b->code;
+}
+
+enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
+                             struct lq_lint_report *out)
+{
+    const struct lq_queue_graph *const graph = lint->graph;
+    const char *const unverified =
+        lq_lint_unverified(lint->version, graph->arena);
+
+    lq_array_init(&lint->findings, sizeof(struct lq_lint_finding));
+    lint->reported =
+        lq_alloc_array(graph->arena, graph->count, sizeof(*lint->reported));
+    if (!lint->reported) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < graph->count; ++i) {
+        check_queue(lint, &graph->nodes[i]);
+    }
+    lq_vhost_check_policies(lint);
+    if (unverified) {
+        add_finding(lint, NULL, LQ_LINT_VERSION_NOT_SHOWN, unverified);
+    }
+    check_accepted(lint);
+    if (lint->findings.count > 1) {
+        qsort(lint->findings.items, lint->findings.count,
+              sizeof(struct lq_lint_finding), compare_findings);
+    }
+    *out = (struct lq_lint_report){.version = lint->version,
+                                   .file = graph->live->source,
+                                   .graph = graph,
+                                   .findings = lint->findings};
+    lq_lint_count(out);
+    return lq_arena_status(graph->arena, LQ_OK);
+}

@@ -1,0 +1,75 @@
+/* Lints all queues of a virtual host, whoever declared them. */
+#ifndef LQ_LINT_VHOST_H
+#define LQ_LINT_VHOST_H
+
+#include "graph/graph.h"
+#include "lint/lint.h"
+
+/* Accepts the findings of one code. */
+struct lq_accepted {
+    enum lq_lint_code code;
+    const char *queues; /* a name, in which '*' is any text */
+    const char *text;   /* as the user wrote it, printable */
+    bool used;
+};
+
+/*
+ * Parses lines of the form "CODE[,CODE...][:QUEUE]" (NULL: none) into an array
+ * of struct lq_accepted. LQ_OK, LQ_NOMEM, or LQ_INVALID with all errors.
+ */
+enum lq_status lq_accepted_parse(const char *lines, struct lq_diags *diags,
+                                 struct lq_array *out) LQ_CHECK;
+
+struct lq_vhost_lint {
+    const struct lq_queue_graph *graph; /* the report points into it */
+    const struct lq_matcher *matcher;
+    struct lq_version version;
+    const char *file;         /* of the definitions; NULL: from a broker */
+    struct lq_array accepted; /* struct lq_accepted */
+    /* Private to this folder. */
+    struct lq_array findings; /* struct lq_lint_finding */
+    uint64_t *reported;       /* for each queue, a bit for each code */
+};
+
+/* Runs all checks, in the arena of the graph. LQ_OK or LQ_NOMEM. */
+enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
+                             struct lq_lint_report *out) LQ_CHECK;
+
+/* The rest is private to this folder. */
+
+/* Whether a queue has a finding with that code. */
+bool lq_vhost_reported(const struct lq_vhost_lint *lint,
+                       const struct lq_queue_node *node,
+                       enum lq_lint_code code);
+
+/* Adds a finding, unless the queue has one with that code. Escapes the text. */
+void lq_vhost_report(struct lq_vhost_lint *lint,
+                     const struct lq_queue_node *node, enum lq_lint_code code,
+                     const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+
+/* "x-expires = 5", or "expires = 5 in policy 'p'"; "" if it is not set. */
+const char *lq_vhost_setting(const struct lq_vhost_lint *lint,
+                             const struct lq_queue_node *node,
+                             const char *argument);
+
+/* The argument of the limit at which a queue drops its head, or NULL. */
+const char *lq_vhost_drops_head(const struct lq_queue_node *node);
+
+/* Whether at-least-once dead-lettering is in effect. */
+bool lq_vhost_at_least_once(const struct lq_queue_node *node);
+
+/* Describes the delivery limit in effect, which may be the default; or NULL. */
+const char *lq_vhost_delivery_limit(const struct lq_vhost_lint *lint,
+                                    const struct lq_queue_node *node);
+
+/* Whether the type of a queue and the policies in force for it are known. */
+bool lq_vhost_is_known(const struct lq_queue_node *node);
+
+void lq_vhost_check_routes(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node);
+void lq_vhost_check_settings(struct lq_vhost_lint *lint,
+                             const struct lq_queue_node *node);
+void lq_vhost_check_policies(struct lq_vhost_lint *lint);
+
+#endif

@@ -1,0 +1,372 @@
+/* Checks the arguments and policies of each queue of a virtual host. */
+#include "lint/vhost.h"
+
+#include "base/text.h"
+
+#include <string.h>
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+const char *lq_vhost_setting(const struct lq_vhost_lint *lint,
+                             const struct lq_queue_node *node,
+                             const char *argument)
+{
+    const struct lq_effective set = lq_queue_setting(node, argument);
+
+    if (!set.value) {
+        return "";
+    }
+    return set.policy
+               ? lq_format(lint->graph->arena, "%s = %s in %spolicy '%s'",
+                           set.value->key, set.value->text,
+                           set.by_operator ? "operator " : "", set.policy->name)
+               : lq_format(lint->graph->arena, "%s = %s", argument,
+                           set.value->text);
+}
+
+static bool is_set_to(const struct lq_queue_node *node, const char *argument,
+                      const char *value)
+{
+    const char *const text = lq_queue_text(node, argument);
+
+    return text && lq_str_equal(text, value);
+}
+
+/* The argument of a length limit that is in force, or NULL. */
+static const char *length_limit(const struct lq_queue_node *node)
+{
+    static const char *const limits[] = {"x-max-length", "x-max-length-bytes"};
+
+    for (size_t i = 0; i < COUNT(limits); ++i) {
+        if (lq_queue_number(node, limits[i]) >= 0) {
+            return limits[i];
+        }
+    }
+    return NULL;
+}
+
+const char *lq_vhost_drops_head(const struct lq_queue_node *node)
+{
+    /* A quorum queue treats reject-publish-dlx as drop-head. */
+    const bool rejects = is_set_to(node, "x-overflow", "reject-publish") ||
+                         (is_set_to(node, "x-overflow", "reject-publish-dlx") &&
+                          !lq_queue_is(node, "quorum"));
+
+    return rejects ? NULL : length_limit(node);
+}
+
+static bool wants_at_least_once(const struct lq_queue_node *node)
+{
+    return node->exchange && lq_queue_is(node, "quorum") &&
+           is_set_to(node, "x-dead-letter-strategy", "at-least-once");
+}
+
+bool lq_vhost_at_least_once(const struct lq_queue_node *node)
+{
+    return wants_at_least_once(node) &&
+           is_set_to(node, "x-overflow", "reject-publish");
+}
+
+const char *lq_vhost_delivery_limit(const struct lq_vhost_lint *lint,
+                                    const struct lq_queue_node *node)
+{
+    static const char argument[] = "x-delivery-limit";
+    const bool old = lq_version_is_before(lint->version, 4, 0);
+
+    if (!lq_queue_is(node, "quorum")) {
+        return NULL;
+    }
+    if (!lq_queue_setting(node, argument).value) {
+        return old ? NULL : "20 by default from RabbitMQ 4.0";
+    }
+    /* Before 4.0, -1 is a limit that the first requeue exceeds. */
+    return old || lq_queue_number(node, argument) >= 0
+               ? lq_vhost_setting(lint, node, argument)
+               : NULL;
+}
+
+/* Whether a policy sets a key that the checks read. */
+static bool is_relevant(const struct lq_live_policy *policy)
+{
+    static const char *const prefixes[] = {"dead-letter-", "delivery-limit",
+                                           "expires",      "max-length",
+                                           "message-ttl",  "overflow"};
+
+    for (size_t i = 0; policy && i < policy->definition.count; ++i) {
+        for (size_t j = 0; j < COUNT(prefixes); ++j) {
+            if (strncmp(policy->definition.items[i].key, prefixes[j],
+                        strlen(prefixes[j])) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool is_open(const struct lq_winner *winner)
+{
+    return winner->doubtful || (winner->rival && (is_relevant(winner->policy) ||
+                                                  is_relevant(winner->rival)));
+}
+
+bool lq_vhost_is_known(const struct lq_queue_node *node)
+{
+    return !is_open(&node->policies.policy) &&
+           !is_open(&node->policies.operator_policy) &&
+           (node->type || !node->policies.policy.policy);
+}
+
+static void report_unknown(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node)
+{
+    const struct lq_winner *const winner =
+        is_open(&node->policies.policy) ? &node->policies.policy
+                                        : &node->policies.operator_policy;
+
+    if (!is_open(winner)) {
+        lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
+                        "the queue type is unknown: the queue has no "
+                        "x-queue-type, and may be older than the default type "
+                        "of the virtual host");
+    } else if (winner->doubtful) {
+        lq_vhost_report(
+            lint, node, LQ_LINT_UNKNOWN,
+            "not checked: it is unknown whether policy '%s' applies",
+            winner->doubtful->name);
+    } else {
+        lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
+                        "not checked: policies '%s' and '%s' have the same "
+                        "priority, and it is unknown which one applies",
+                        winner->policy->name, winner->rival->name);
+    }
+}
+
+/* Whether no other queue gets what this one dead-letters. */
+static bool is_last_stop(const struct lq_queue_node *node)
+{
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        if (edge->to != node) {
+            return false;
+        }
+    }
+    return node->out || node->routed != LQ_MATCH_UNKNOWN;
+}
+
+static void check_delivery_limit(struct lq_vhost_lint *lint,
+                                 const struct lq_queue_node *node)
+{
+    const bool is_dlq = node->purpose == LQ_PURPOSE_DLQ;
+    const char *const limit = (is_dlq ? is_last_stop(node) : !node->exchange)
+                                  ? lq_vhost_delivery_limit(lint, node)
+                                  : NULL;
+
+    if (limit && is_dlq && !lq_version_is_before(lint->version, 4, 0)) {
+        lq_vhost_report(lint, node, LQ_LINT_DELIVERY_LIMIT_DLQ,
+                        "this quorum dead-letter queue deletes a message that "
+                        "is read and requeued beyond the delivery limit (%s)",
+                        limit);
+    } else if (limit) {
+        lq_vhost_report(lint, node, LQ_LINT_DELIVERY_LIMIT_DROPS,
+                        "a message that exceeds the delivery limit (%s) is "
+                        "deleted: this quorum queue has no dead-letter %s",
+                        limit, node->exchange ? "queue" : "exchange");
+    }
+}
+
+static void check_strategy(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node)
+{
+    const struct lq_effective overflow = lq_queue_setting(node, "x-overflow");
+
+    if (wants_at_least_once(node) && !lq_vhost_at_least_once(node)) {
+        lq_vhost_report(
+            lint, node, LQ_LINT_AT_LEAST_ONCE_IGNORED,
+            "%s has no effect with %s: dead-lettering is at most once",
+            lq_vhost_setting(lint, node, "x-dead-letter-strategy"),
+            overflow.value ? lq_vhost_setting(lint, node, "x-overflow")
+                           : "the default overflow, drop-head");
+    }
+}
+
+static void check_expires(struct lq_vhost_lint *lint,
+                          const struct lq_queue_node *node, const char *kind)
+{
+    const struct lq_effective expires = lq_queue_setting(node, "x-expires");
+
+    if (expires.value) {
+        lq_vhost_report(
+            lint, node,
+            expires.policy ? LQ_LINT_POLICY_DELETES : LQ_LINT_QUEUE_EXPIRES,
+            "the broker deletes this %s queue with its messages when it is "
+            "unused (%s); arriving messages do not count as use",
+            kind, lq_vhost_setting(lint, node, "x-expires"));
+    }
+}
+
+static void check_dlq(struct lq_vhost_lint *lint,
+                      const struct lq_queue_node *node)
+{
+    const char *const limit = lq_vhost_drops_head(node);
+    struct lq_arena *const arena = lint->graph->arena;
+
+    check_expires(lint, node, "dead-letter");
+    if ((node->ttl < 0 && !limit) || !is_last_stop(node)) {
+        return;
+    }
+    lq_vhost_report(
+        lint, node, LQ_LINT_MESSAGES_DISCARDED,
+        "this dead-letter queue deletes %s%s%s",
+        node->ttl >= 0
+            ? lq_format(arena, "messages that expire (%s)",
+                        lq_vhost_setting(lint, node, "x-message-ttl"))
+            : "",
+        node->ttl >= 0 && limit ? ", and " : "",
+        limit ? lq_format(arena, "its oldest messages when it is full (%s)",
+                          lq_vhost_setting(lint, node, limit))
+              : "");
+}
+
+static void check_full_target(struct lq_vhost_lint *lint,
+                              const struct lq_queue_node *node)
+{
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        const char *const limit = length_limit(edge->to);
+
+        if (edge->certain && limit && lq_queue_is(edge->to, "classic") &&
+            is_set_to(edge->to, "x-overflow", "reject-publish")) {
+            lq_vhost_report(lint, node, LQ_LINT_LOSS_FULL_MAIN,
+                            "a message whose delay ends while '%s' is full "
+                            "(%s, reject-publish) is lost",
+                            edge->to->queue->name,
+                            lq_vhost_setting(lint, edge->to, limit));
+            return;
+        }
+    }
+}
+
+static void check_waiting(struct lq_vhost_lint *lint,
+                          const struct lq_queue_node *node)
+{
+    const char *const limit = lq_vhost_drops_head(node);
+
+    check_expires(lint, node, "waiting");
+    if (!lq_vhost_at_least_once(node)) {
+        check_full_target(lint, node);
+    }
+    if (limit) {
+        lq_vhost_report(lint, node, LQ_LINT_WAITING_DROPS_HEAD,
+                        "when this waiting queue is full (%s), its oldest "
+                        "messages leave before their delay ends",
+                        lq_vhost_setting(lint, node, limit));
+    }
+    if (node->queue->consumed || node->queue->consumers > 0) {
+        lq_vhost_report(lint, node, LQ_LINT_WAITING_CONSUMED,
+                        "this waiting queue has consumers, which get its "
+                        "messages before their delay ends");
+    }
+}
+
+static void check_delayed_retry(struct lq_vhost_lint *lint,
+                                const struct lq_queue_node *node)
+{
+    static const char *const arguments[] = {
+        "x-delayed-retry-type", "x-delayed-retry-min", "x-delayed-retry-max"};
+    const char *setting = "";
+
+    if (lq_version_is_from(lint->version, 4, 3) ||
+        is_set_to(node, arguments[0], "disabled")) {
+        return;
+    }
+    for (size_t i = 0; i < COUNT(arguments) && !*setting; ++i) {
+        setting = lq_vhost_setting(lint, node, arguments[i]);
+    }
+    if (*setting && lint->version.known) {
+        lq_vhost_report(lint, node, LQ_LINT_DELAYED_RETRY_IGNORED,
+                        "%s has no effect on RabbitMQ %u.%u: a requeued "
+                        "message is delivered again at once",
+                        setting, lint->version.major, lint->version.minor);
+    } else if (*setting) {
+        lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
+                        "%s needs RabbitMQ 4.3, and the broker's version is "
+                        "unknown: use '--broker-version'",
+                        setting);
+    }
+}
+
+void lq_vhost_check_settings(struct lq_vhost_lint *lint,
+                             const struct lq_queue_node *node)
+{
+    if (!lq_vhost_is_known(node) || !node->type) {
+        report_unknown(lint, node);
+    }
+    if (!lq_vhost_is_known(node)) {
+        return;
+    }
+    check_delivery_limit(lint, node);
+    check_strategy(lint, node);
+    check_delayed_retry(lint, node);
+    if (node->purpose == LQ_PURPOSE_DLQ) {
+        check_dlq(lint, node);
+    } else if (node->purpose == LQ_PURPOSE_WAITING) {
+        check_waiting(lint, node);
+    } else if ((node->hints & LQ_HINT_RETRY) && node->ttl >= 0 &&
+               !node->exchange) {
+        lq_vhost_report(lint, node, LQ_LINT_MESSAGES_DISCARDED,
+                        "messages that expire (%s) are deleted, not retried: "
+                        "the queue has no dead-letter exchange",
+                        lq_vhost_setting(lint, node, "x-message-ttl"));
+    }
+}
+
+/* Reports the queues of one type that a policy is for, but not applied to. */
+static void check_policy(struct lq_vhost_lint *lint,
+                         const struct lq_live_policy *policy,
+                         enum lq_target target)
+{
+    const struct lq_queue_graph *const graph = lint->graph;
+    const struct lq_matcher *const matcher = lint->matcher;
+    const char *const type = target == LQ_TARGET_QUORUM ? "quorum" : "classic";
+    const char *const key = lq_lint_unsupported(graph->live, policy, target);
+    void *pattern = NULL;
+
+    if (key) {
+        lq_arena_note(
+            graph->arena,
+            matcher->compile(matcher->context, policy->pattern, &pattern));
+    }
+    for (size_t i = 0; pattern && i < graph->count; ++i) {
+        const struct lq_queue_node *const node = &graph->nodes[i];
+        enum lq_match match = LQ_MATCH_NO;
+
+        if (!node->exchange && node->purpose != LQ_PURPOSE_DLQ &&
+            lq_queue_is(node, type)) {
+            lq_arena_note(graph->arena,
+                          matcher->match(matcher->context, pattern,
+                                         node->queue->name, &match));
+        }
+        if (match == LQ_MATCH_YES) {
+            lq_vhost_report(lint, node, LQ_LINT_POLICY_NOT_APPLIED,
+                            "the queue has no dead-letter exchange: policy "
+                            "'%s' matches, but is not applied, as %s queues do "
+                            "not support %s",
+                            policy->name, type, key);
+        }
+    }
+}
+
+void lq_vhost_check_policies(struct lq_vhost_lint *lint)
+{
+    const struct lq_array *const policies = &lint->graph->live->policies;
+
+    for (size_t i = 0; i < policies->count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(policies, i);
+
+        if (lq_live_argument(&policy->definition, "dead-letter-exchange")) {
+            check_policy(lint, policy, LQ_TARGET_CLASSIC);
+            check_policy(lint, policy, LQ_TARGET_QUORUM);
+        }
+    }
+}

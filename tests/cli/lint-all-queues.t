@@ -1,0 +1,162 @@
+#!/bin/bash
+#
+# lilyq lint --all-queues on definitions: findings, formats and options.
+
+. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+# shellcheck source=tests/lib/routes.sh
+. "$root/tests/lib/routes.sh"
+
+to='dead-letter-exchange= dead-letter-routing-key'
+
+lint() {
+    run "$lilyq" lint --all-queues --definitions rabbit.json "$@"
+}
+
+# reports FINDINGS NAME [OPTION...]
+reports() {
+    lint -o json "${@:3}"
+    is "$(jq '[.findings[] | select(.ignored == null) | "\(.code):\(.queue)"] |
+        join(" ")' "$out_file")" "\"$1\"" "$2"
+}
+
+# The same for the topology on standard input.
+finds() {
+    "$root/tests/lib/definitions" >rabbit.json
+    reports "$@"
+}
+
+edit() {
+    jq "$1" rabbit.json >edited.json && mv edited.json rabbit.json
+}
+
+check_route() {
+    finds "$4" "$1"
+}
+each_route check_route
+
+# --- sound topologies ---------------------------------------------------------
+
+for name in documented external overflow plain punctuation quorum shared; do
+    cp "$root/tests/data/plan/$name/definitions.json" rabbit.json
+    lint --fail-on note --ignore LQ001,LQ016
+    exits 0 "the plan '$name' has only the warnings of v2"
+done
+finds '' 'a delayed publish may reach all subscribers' <<END
+exchange events fanout
+queue delay.5m message-ttl=300000 dead-letter-exchange=events
+queue billing
+queue mail
+binding events - billing
+binding events - mail
+END
+finds '' "Spring Cloud Stream's DLQ with a TTL is a waiting queue" <<END
+exchange orders topic
+exchange DLX direct
+queue orders.billing dead-letter-exchange=DLX dead-letter-routing-key=orders.billing
+queue orders.billing.dlq message-ttl=5000 dead-letter-exchange=
+binding orders # orders.billing
+binding DLX orders.billing orders.billing.dlq
+END
+finds '' "Celery's delay levels are sound" <<END
+exchange celery_delayed_0 topic
+exchange celery_delayed_delivery topic
+queue celery_delayed_0 message-ttl=1000 dead-letter-exchange=celery_delayed_delivery
+queue celery
+binding celery_delayed_0 *.1.# celery_delayed_0
+binding celery_delayed_delivery #.celery celery
+END
+finds '' 'words count as a whole, and a stream does not dead-letter' <<END
+queue deadline message-ttl=5
+queue payment.failed max-length=5
+queue log queue-type=stream
+policy p ^log dead-letter-exchange=gone
+END
+
+# --- unknown ------------------------------------------------------------------
+
+finds LQ056:delay:1s "rascal's retries depend on a CC header" <<END
+exchange delay topic
+exchange retry topic
+queue invoice
+queue delay:1s message-ttl=1000 dead-letter-exchange=retry
+binding delay delay.1s delay:1s
+binding retry invoice.# invoice
+END
+finds LQ056:work 'two policies of one priority leave the route open' <<END
+queue work
+policy a . dead-letter-exchange=gone
+policy b . max-length=5
+END
+finds LQ056:work 'so does an exchange of a plugin' <<END
+exchange dlx x-custom
+queue work dead-letter-exchange=dlx
+queue parked
+binding dlx - parked
+END
+edit '.exchanges[0].type = "headers" | .bindings[0].arguments = {kind: "a"}'
+reports LQ056:work 'and a binding by headers'
+edit 'del(.exchanges, .bindings)'
+reports LQ056:work 'and a file with queues only'
+
+# --- settings -----------------------------------------------------------------
+
+finds 'LQ055:native LQ049:none' 'before 4.0, -1 is a limit and 20 is not' <<END
+queue native queue-type=quorum delayed-retry-min=5 $to=parked
+queue none queue-type=quorum delivery-limit=-1
+queue parked queue-type=quorum
+queue plain queue-type=quorum
+END
+reports 'LQ016:parked LQ049:plain' 'the option overrides the version' --broker-version 4.3
+edit 'del(.rabbit_version)'
+reports 'LQ056:native LQ016:parked LQ049:plain' 'which may be unknown'
+finds LQ050:work "a policy's overflow wins on a quorum queue" <<END
+queue work queue-type=quorum dead-letter-strategy=at-least-once overflow=reject-publish $to=parked
+queue parked
+policy p ^work overflow=drop-head
+END
+finds 'LQ048:work LQ040:work.dlq LQ052:work.dlq LQ001:work.wait LQ051:work.wait LQ053:work.wait' \
+    'all findings of a queue are listed' <<END
+queue work message-ttl=9000 max-length=5 overflow=reject-publish $to=work.wait
+queue work.wait message-ttl=5 expires=9 max-length-bytes=9 $to=work
+queue work.dlq max-length=5
+policy p dlq expires=9
+END
+
+# --- formats and options ------------------------------------------------------
+
+cp "$out_file" first.json
+ok 'the document fits its schema' /usr/bin/python3 -m jsonschema -i first.json \
+    "$root/man/lilyq-lint.schema.json"
+edit '.queues |= reverse'
+lint -o json
+same "$out_file" first.json 'the order of the input does not matter'
+lint
+exits 3 'an error fails'
+has "$out" "rabbit.json: error: LQ048 queue 'work': " 'the text names the queue'
+has "$out" "'work' -> 'work.wait' -> 'work'" 'and the cycle'
+lint -o junit
+is "$(grep -c '<testcase' "$out_file") $(grep -c '<failure' "$out_file")" '4 2' \
+    'JUnit has a test for each queue'
+lint -o github
+is "$(grep -c '^::.* file=rabbit.json' "$out_file")" 6 'GitHub gets each finding'
+lint -o sarif --ignore LQ048 --ignore 'LQ040,LQ052:*.dlq'
+exits 0 'accepted errors do not fail'
+is "$(jq -c '[.runs[0].results[] | select(.suppressions) |
+    .locations[0].logicalLocations[0].name]' "$out_file")" \
+    '["work","work.dlq","work.dlq"]' 'SARIF has them as suppressed'
+lint --ignore LQ040 --ignore LQ048:other
+exits 3 'accepting a finding of another queue hides nothing'
+has "$out" "LQ032 'LQ048:other' is ignored" 'and is reported'
+lint --ignore LQ999 --ignore LQ048:
+like "$status $out$err" "^2 .*'LQ999'.*'LQ048:'" 'all bad values are refused'
+lint --only work
+exits 2 'so are options for entries'
+run "$lilyq" lint --definitions rabbit.json
+like "$status $err" "^3 .*assuming '--all-queues'" 'definitions alone are enough'
+run "$lilyq" lint --all-queues
+like "$status $err" '^2 .*--management-url' 'but some source is needed'
+finds $'LQ047:a\\u001b[2J' 'JSON has a name as it is' <<<$'queue a\e[2J dead-letter-exchange=\e'
+lint
+hasnt "$out" $'\e' 'and text escapes it'
+
+done_testing

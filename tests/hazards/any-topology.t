@@ -1,0 +1,101 @@
+#!/bin/bash
+#
+# What lint --all-queues says of hand-made topologies is what the broker does.
+
+. "${BASH_SOURCE[0]%/*}/lib.sh"
+# shellcheck source=tests/lib/routes.sh
+. "$root/tests/lib/routes.sh"
+
+# Declares the topology on standard input in a new vhost.
+declare_topology() {
+    "$root/tests/lib/definitions" |
+        jq '{exchanges, queues, bindings, policies} | del(.[][].vhost)' >topology.json
+    new_vhost
+    api POST "definitions/$vhost" @topology.json || bail_out 'not declared'
+}
+
+findings() {
+    "$lilyq" lint -q --all-queues -o json --url "$url" \
+        --management-url "http://127.0.0.1:$BROKER_API_PORT" 2>/dev/null |
+        jq -r '[.findings[] | "\(.code):\(.queue)"] | join(" ")'
+}
+
+check_route() {
+    local names name counts=()
+    declare_topology
+    is "$(findings)" "$4" "$1: lint finds ${4:-nothing}"
+    mapfile -t names < <(jq -r '.queues[].name' topology.json)
+    for name in "${names[@]}"; do
+        counts+=("$(grep -cxF "$name" <<<"${3// /$'\n'}")")
+    done
+    messages publish in "$2" 1 >/dev/null
+    is "$(messages see work 1 drop)" 1 "$1: a message is rejected"
+    pause 0.3
+    holds "${counts[*]}" "$1: it ends in ${3:-no queue}" "${names[@]}"
+}
+each_route check_route
+
+to='dead-letter-exchange= dead-letter-routing-key'
+declare_topology <<END
+queue limited queue-type=quorum delivery-limit=1
+queue work queue-type=quorum delivery-limit=1 $to=work.wait
+queue work.wait message-ttl=50 $to=work
+END
+is "$(findings)" 'LQ049:limited LQ048:work' 'lint finds two delivery limits'
+for name in limited work; do
+    messages publish '' "$name" 1 >/dev/null
+    is "$(messages see "$name" 2 reject)" 2 "a message of $name is requeued twice"
+done
+pause 1
+holds '0 0 0' 'and both are gone' limited work work.wait
+
+once='queue-type=quorum message-ttl=50 dead-letter-strategy=at-least-once'
+declare_topology <<END
+queue drops $once $to=gone
+queue keeps $once $to=gone overflow=reject-publish
+END
+is "$(findings)" 'LQ047:drops LQ050:drops LQ047:keeps' 'lint finds the missing overflow'
+messages publish '' drops 1 >/dev/null
+messages publish '' keeps 1 >/dev/null
+pause 12 # two updates of a quorum queue's totals
+is "$(api GET "queues/$vhost?disable_stats=true&enable_queue_totals=true" |
+    jq -c 'sort_by(.name) | map(.messages)')" '[0,1]' \
+    'only with reject-publish does a queue keep an unroutable dead letter'
+
+declare_topology <<END
+queue work
+queue work.wait message-ttl=600000 max-length=2 $to=work
+queue work.dlq max-length=2
+END
+is "$(findings)" 'LQ052:work.dlq LQ053:work.wait' 'lint finds both length limits'
+messages publish '' work.wait 5 >/dev/null
+messages publish '' work.dlq 5 >/dev/null
+holds '3 2 2' 'three retries are early, three dead letters gone' work work.wait work.dlq
+is "$(messages gaps work.wait 1 reject)" 0 'a consumer gets a waiting message at once'
+
+declare_topology <<END
+queue work
+queue work.wait message-ttl=600000 expires=8000 $to=work
+END
+sends '1 acked, 0 nacked, 0 returned' 'a message waits' '' work.wait 1
+is "$(findings)" LQ051:work.wait 'lint finds x-expires'
+deadline=$((SECONDS + patience))
+while ((SECONDS < deadline)) && [[ $(messages publish '' work.wait 1) == 1* ]]; do
+    pause 1
+done
+holds '0 gone' 'the queue expires although messages arrive, and takes them along' \
+    work work.wait
+
+declare_topology <<END
+queue work queue-type=quorum delayed-retry-type=all delayed-retry-min=2000 $to=parked
+queue parked
+END
+messages publish '' work 1 >/dev/null
+if at_least 4.3; then
+    is "$(messages gaps work 1 reject) $(findings)" '2 ' 'delayed retry works'
+else
+    is "$(messages gaps work 1 reject) $(findings)" '0 LQ055:work' \
+        'delayed retry is ignored, and lint says so'
+fi
+
+done_testing
