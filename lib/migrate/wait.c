@@ -15,7 +15,7 @@
 #define BY_NAME_MILLIS 10000
 #define MAX_LATE_MOVES 3
 
-struct wait {
+struct drain_wait {
     const struct lq_stage *stage;
     struct lq_session *session;
     struct lq_depth *depths; /* by step */
@@ -37,7 +37,7 @@ static void notify(const struct lq_session *session, const char *text)
     }
 }
 
-static void begin(struct wait *wait)
+static void begin(struct drain_wait *wait)
 {
     const struct lq_stage *const stage = wait->stage;
     struct lq_arena *const arena = wait->session->diags->arena;
@@ -71,7 +71,7 @@ static void begin(struct wait *wait)
 }
 
 /* Moves what reached a queue after it was unbound, and finds out why. */
-static enum lq_status move_late(const struct wait *wait, size_t index)
+static enum lq_status move_late(const struct drain_wait *wait, size_t index)
 {
     struct lq_execution *const execution = wait->stage->execution;
     struct lq_step step = wait->stage->steps[index];
@@ -102,7 +102,7 @@ static enum lq_status move_late(const struct wait *wait, size_t index)
     return status;
 }
 
-static enum lq_status check_queue(struct wait *wait, size_t index)
+static enum lq_status check_queue(struct drain_wait *wait, size_t index)
 {
     const struct lq_step *const step = &wait->stage->steps[index];
     const struct lq_depth *const depth = &wait->depths[index];
@@ -129,7 +129,7 @@ static enum lq_status check_queue(struct wait *wait, size_t index)
 }
 
 /* `*busy` is the first queue that cannot be deleted yet, or NULL. */
-static enum lq_status poll_queues(struct wait *wait,
+static enum lq_status poll_queues(struct drain_wait *wait,
                                   const struct lq_depth **busy)
 {
     enum lq_status status =
@@ -157,7 +157,8 @@ static enum lq_status poll_queues(struct wait *wait,
 }
 
 /* The user's timeout is for messages to leave, not for the proof of it. */
-static uint64_t deadline(const struct wait *wait, const struct lq_depth *busy)
+static uint64_t deadline(const struct drain_wait *wait,
+                         const struct lq_depth *busy)
 {
     const uint64_t timeout = wait->stage->execution->wait_millis;
 
@@ -171,7 +172,7 @@ static uint64_t deadline(const struct wait *wait, const struct lq_depth *busy)
     return wait->progressed + wait->delay_millis + HELD_MILLIS;
 }
 
-static enum lq_status give_up(const struct wait *wait,
+static enum lq_status give_up(const struct drain_wait *wait,
                               const struct lq_depth *busy)
 {
     const char *advice = "";
@@ -186,7 +187,7 @@ static enum lq_status give_up(const struct wait *wait,
         busy->queue, lq_depth_text(busy, wait->session->diags->arena), advice);
 }
 
-static enum lq_status pause_and_guard(struct wait *wait)
+static enum lq_status pause_and_guard(struct drain_wait *wait)
 {
     /* each poll asks about every queue */
     const enum lq_status status =
@@ -199,7 +200,7 @@ static enum lq_status pause_and_guard(struct wait *wait)
     return lq_guard_bindings(wait->stage);
 }
 
-static enum lq_status run_wait(struct wait *wait)
+static enum lq_status run_wait(struct drain_wait *wait)
 {
     const struct lq_depth *busy = NULL;
     enum lq_status status = poll_queues(wait, &busy);
@@ -224,16 +225,16 @@ enum lq_status lq_wait_until_empty(const struct lq_stage *stage)
 {
     struct lq_session *const session = stage->execution->session;
     const uint64_t now = lq_now_millis();
-    struct wait wait = {.stage = stage,
-                        .session = session,
-                        .depths =
-                            lq_alloc_array(session->diags->arena, stage->count,
-                                           sizeof(*wait.depths)),
-                        .drains = stage->steps->kind == LQ_STEP_DRAIN,
-                        .lowest = UINT64_MAX,
-                        .began = now,
-                        .progressed = now,
-                        .guarded = now};
+    struct drain_wait wait = {.stage = stage,
+                              .session = session,
+                              .depths = lq_alloc_array(session->diags->arena,
+                                                       stage->count,
+                                                       sizeof(*wait.depths)),
+                              .drains = stage->steps->kind == LQ_STEP_DRAIN,
+                              .lowest = UINT64_MAX,
+                              .began = now,
+                              .progressed = now,
+                              .guarded = now};
     enum lq_status status = LQ_OK;
 
     if (!wait.depths) {

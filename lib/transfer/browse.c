@@ -295,7 +295,8 @@ enum lq_status lq_browse_collect(struct lq_browse *browse)
     while (status == LQ_OK && more && must_continue(browse)) {
         const uint64_t began = lq_now_millis();
 
-        size = least(least(size, queue->stats.ready - browse->looked), most);
+        size = least(least(size, (size_t)queue->stats.ready - browse->looked),
+                     most);
         status = read_batch(browse, size, &more);
         size = next_size(browse, size, began);
     }
