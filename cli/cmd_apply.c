@@ -321,9 +321,6 @@ static enum exit_code print_report(struct invocation *invocation)
                       columns);
         at += length;
     }
-    if (invocation->arena->failed) {
-        status = LILYQ_NOMEM;
-    }
     return rendering_end(invocation, status, &output);
 }
 

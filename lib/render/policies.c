@@ -244,12 +244,12 @@ static void write_terms(struct lq_writer *writer, const char *margin)
         "  x-delivery-count counts, and messages that wait fill the queue "
         "itself",
         "gained: one queue, without retry exchange and buckets; nothing is",
-        "  published to hand a message on, so no crash can double it there",
+        "  republished for a retry, so no crash can duplicate a message there",
         "how: basic.reject with requeue, or a connection that ends, is an "
         "attempt;",
         "  basic.nack with requeue waits for the first delay and is not "
         "counted,",
-        "  so it can go on for ever",
+        "  so it can repeat for ever",
     };
 
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); ++i) {

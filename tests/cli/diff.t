@@ -387,7 +387,7 @@ run "$lilyq" diff --definitions many.json many.ini
 exits 0 'large definitions are read'
 jq '.queues |= map(.arguments["x-max-length"] += 1)' many.json >more.json
 run "$lilyq" diff --definitions more.json many.ini
-is "$(tail -n 1 <<<"$out" | cut -d : -f 1)" '  ~ 2700' \
+is "$(tail -n 1 <<<"$out" | cut -d : -f 1)" '  ~ 2700 queues' \
     'and differences in all of them are advised on once'
 
 # Files that are not definitions.
@@ -463,11 +463,11 @@ printf '%s\n' '[queue:two]' 'exchange_name = shared' 'routing_key = two' \
     jq '. + {policies: [], parameters: []}' >shared.json
 run "$lilyq" diff --definitions shared.json one.ini two.ini
 exits 0 'all files of a virtual host together are in sync with it'
-run "$lilyq" diff --definitions shared.json one.ini
+run "$lilyq" diff --owns-vhost --definitions shared.json one.ini
 exits 3 "with one file alone, the other's resources look left behind"
 is "$(grep -c '^  - [0-9]' <<<"$out")" 7 'in seven ways'
 is "$(grep '^  - [0-9]' <<<"$out" |
-    grep -vcE 'unless another file has it|add the file that does')" 0 \
+    grep -vcE 'unless another file has|add the file that has')" 0 \
     'and all advice about them mentions other files'
 
 # --- the example of the README ---------------------------------------------------------

@@ -78,7 +78,7 @@ static void rejects_what_no_broker_has(void **state)
         {NULL,
          {LILYQ_CONSUMER, "a\xff"},
          "a user's name must be UTF-8 and not empty, not 'a\\xff'"},
-        {NULL, {(enum lilyq_role)5, NULL}, "no role has number 5"},
+        {NULL, {(enum lilyq_role)6, NULL}, "no role has number 6"},
         {NULL, {(enum lilyq_role) - 1, NULL}, "no role has number -1"},
     };
 

@@ -1,0 +1,39 @@
+#!/bin/bash
+#
+# A user with the permissions of the role migrator can migrate and prune, and
+# cannot touch another topology.
+
+. "${BASH_SOURCE[0]%/*}/lib.sh"
+
+queue orders.paid 'retry_attempts = 2' >old.ini
+queue orders.paid 'retry_attempts = 1' | sed 's/^\(retention.*\) = /&9/' >new.ini
+
+new_vhost
+admin_url=amqp://$BROKER_USER:$BROKER_PASSWORD@${url#*@}
+apply -q old.ini
+amqp-publish -u "$admin_url" -p -e orders -r orders.paid -b main
+amqp-publish -u "$admin_url" -p -e orders.dlx.v2 -r orders.paid -b dead
+mapfile -t patterns < <("$lilyq" permissions --role migrator new.ini |
+    jq -r '.permissions[0] | .configure, .write, .read')
+new_user migrator "${patterns[@]}"
+api PUT "users/$user" "{\"password\":\"$user_password\",\"tags\":\"management\"}"
+
+as_migrator() {
+    LILYQ_PASSWORD=$user_password run "$lilyq" "$@" --url "$user_url" \
+        --management-url "http://127.0.0.1:$BROKER_API_PORT"
+}
+
+as_migrator migrate new.ini
+exits 0 'the migrator replaces every queue'
+as_migrator prune --expect 1 new.ini
+exits 0 'and prunes a bucket that its file does not have'
+as_migrator diff new.ini
+exits 0 'which leaves no drift'
+is "$(amqp-get -u "$admin_url" -q orders.paid) $(amqp-get -u "$admin_url" -q orders.paid.dlq.v2)" \
+    'main dead' 'and every message'
+
+queue orders.paid.late >other.ini
+as_migrator apply other.ini
+has "$err" 'needs permission to configure' "another entry's queues are out of reach"
+
+done_testing

@@ -1,0 +1,84 @@
+#!/bin/bash
+#
+# apply --policies never makes a queue discard the dead letters that it holds.
+
+. "${BASH_SOURCE[0]%/*}/lib.sh"
+
+management=(--management-url "http://127.0.0.1:$BROKER_API_PORT")
+
+# The name is long, so that few such entries fit in one pattern.
+filler() {
+    queue "$(sha512sum <<<"$1" | cut -c1-128)" 'queue_type = quorum'
+}
+
+name=$(printf 'q%.0s' {1..150})
+bucket=$name.retry.v2.200ms
+
+ours() {
+    queue "$name" "queue_type = $1" "retry_attempts = $2" 'retry_backoff_millis = 100'
+}
+
+publish() {
+    seq "$1" | amqp-publish -u "amqp://$BROKER_USER:$BROKER_PASSWORD@${url#*@}" \
+        -l -p -r "$bucket"
+}
+
+# holds COUNT: waits until the bucket has so many messages, none of them ready.
+holds() {
+    local -r deadline=$((SECONDS + patience))
+    until api GET "queues/$vhost?disable_stats=true&enable_queue_totals=true" |
+        jq -e --arg name "$bucket" --argjson count "$1" \
+            'any(.name == $name and .messages_ready == 0 and .messages == $count)' >found; do
+        ((SECONDS < deadline)) || return
+        pause 0.5
+    done
+}
+
+policies_of_bucket() {
+    api GET "policies/$vhost" | jq -r --arg name "$bucket" \
+        '.[] | select(.pattern as $pattern | $name | test($pattern)).name'
+}
+
+for i in {1..6}; do filler "$i"; done >six.ini
+filler 7 >seventh.ini
+ours quorum 2 >old.ini
+ours quorum 1 >fewer.ini
+ours classic 1 >classic.ini
+other=$(sed -n '1s/^\[queue:\(.*\)\]/\1/p' six.ini)
+
+# Only the other entry is applied, so that the bucket's target stays missing.
+update() {
+    apply -q --policies "${management[@]}" --only "$other" six.ini "$@"
+}
+
+new_vhost
+apply -q --policies "${management[@]}" --only "$name" six.ini old.ini
+((status == 0)) || bail_out "cannot apply: $err"
+api DELETE "queues/$vhost/$name"
+publish 1
+ok 'a bucket holds a message for its missing target' holds 1
+is "$(policies_of_bucket)" lilyq-at-least-once 'under the first policy'
+
+update seventh.ini old.ini
+exits 0 'another entry is added'
+is "$(policies_of_bucket)" lilyq-at-least-once-2 \
+    'which moves the bucket to the second policy, and leaves no temporary one'
+update seventh.ini fewer.ini
+exits 0 'the plan drops the bucket'
+update seventh.ini classic.ini
+exits 0 'the plan makes the entry classic'
+run "$lilyq" diff --policies --url "$url" "${management[@]}" --only "$other" \
+    six.ini seventh.ini classic.ini
+hasnt "$out" "policy 'lilyq-" 'diff agrees with these policies'
+publish 1
+ok 'the bucket has kept that message' holds 2
+
+new_vhost
+ours quorum 0 >plain.ini
+api PUT "policies/$vhost/archive" '{"pattern": "dlq", "priority": -1, "definition":
+    {"dead-letter-exchange": "archive", "dead-letter-strategy": "at-least-once"}}'
+apply --policies --dlq-retention 1d "${management[@]}" plain.ini
+exits 4 "another policy's at-least-once is not displaced"
+has "$err" 'which discards held messages' 'for that reason'
+
+done_testing
