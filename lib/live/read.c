@@ -275,7 +275,7 @@ struct lq_live_reader *lq_live_open(struct lq_live *live,
 
 struct lilyq_sink lq_live_sink(struct lq_live_reader *reader)
 {
-    return lq_json_stream_sink(reader->json);
+    return lq_json_stream_sink(reader ? reader->json : NULL);
 }
 
 enum lq_status lq_live_close(struct lq_live_reader *reader)
