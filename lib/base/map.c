@@ -16,14 +16,28 @@ void lq_map_init(struct lq_map *map, struct lq_arena *arena)
     *map = (struct lq_map){.arena = arena};
 }
 
+/* Multiplies by 2^64 divided by the golden ratio, and folds the high bits in.
+ */
+static uint64_t mix(uint64_t hash)
+{
+    hash *= UINT64_C(0x9e3779b97f4a7c15);
+    return hash ^ (hash >> 32);
+}
+
 static size_t hash_text(const char *text)
 {
-    uint64_t hash = UINT64_C(0xcbf29ce484222325);
+    size_t left = strlen(text);
+    uint64_t hash = 0;
+    uint64_t word = 0;
 
-    for (; *text; ++text) {
-        hash = (hash ^ (unsigned char)*text) * UINT64_C(0x100000001b3);
+    for (; left >= sizeof(word); left -= sizeof(word), text += sizeof(word)) {
+        memcpy(&word, text, sizeof(word));
+        hash = mix(hash ^ word);
     }
-    return (size_t)(hash ^ (hash >> 32));
+    for (word = 0; *text; ++text) {
+        word = word << 8 | (unsigned char)*text;
+    }
+    return (size_t)mix(mix(hash ^ word));
 }
 
 /* The slot that holds the key, or the free one where it belongs. */

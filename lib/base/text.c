@@ -160,6 +160,18 @@ size_t lq_utf8_encode(uint32_t code, char *out)
     return size;
 }
 
+char *lq_digits(uint64_t number, char out[LQ_DIGITS_BYTES])
+{
+    char *at = out + LQ_DIGITS_BYTES - 1;
+
+    *at = '\0';
+    do {
+        *--at = (char)('0' + number % 10);
+        number /= 10;
+    } while (number > 0);
+    return at;
+}
+
 size_t lq_ascii_length(const char *text, size_t length)
 {
     const uint64_t ones = UINT64_MAX / 0xff;

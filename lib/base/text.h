@@ -17,6 +17,14 @@ enum lq_number {
 /* Reads a whole text as decimal digits: no sign, blank or leftover. */
 enum lq_number lq_parse_u64(const char *text, uint64_t *out);
 
+#define LQ_DIGITS_BYTES 21 /* of the largest uint64, with a NUL */
+
+/*
+ * Writes a number in decimal at the end of `out`, and returns its first digit.
+ * Several times faster than printf.
+ */
+char *lq_digits(uint64_t number, char out[LQ_DIGITS_BYTES]);
+
 /*
  * Reads a whole text as a decimal fraction such as 0.25, 1, -0.0 or 2e-1,
  * whatever the locale. Infinity, NaN and hexadecimal are syntax errors.

@@ -1,8 +1,8 @@
 #include "base/writer.h"
 
-#include <inttypes.h>
+#include "base/text.h"
+
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 void lq_writer_init(struct lq_writer *writer, const struct lilyq_sink *sink)
@@ -71,8 +71,7 @@ void lq_write_texts(struct lq_writer *writer, ...)
 
 void lq_write_number(struct lq_writer *writer, uint64_t number)
 {
-    char digits[24];
+    char digits[LQ_DIGITS_BYTES];
 
-    (void)snprintf(digits, sizeof(digits), "%" PRIu64, number);
-    lq_write_text(writer, digits);
+    lq_write_text(writer, lq_digits(number, digits));
 }

@@ -22,34 +22,39 @@ static void free_text(struct dumped_text *text)
     }
 }
 
-static bool grow(struct dumped_text *text, size_t more)
+/* Not inlined, so that collect(), called for every token, stays cheap. */
+__attribute__((noinline)) static int
+grow_and_collect(const char *bytes, size_t length, struct dumped_text *text)
 {
-    const size_t capacity = 2 * text->capacity + more;
-    char *const bytes = malloc(capacity);
+    const size_t capacity = 2 * text->capacity + length;
+    char *const larger = malloc(capacity);
 
-    if (!bytes) {
+    if (!larger) {
         text->failed = true;
-        return false;
+        return -1;
     }
-    memcpy(bytes, text->bytes, text->length);
+    memcpy(larger, text->bytes, text->length);
+    memcpy(larger + text->length, bytes, length);
     free_text(text);
-    text->bytes = bytes;
+    text->bytes = larger;
+    text->length += length;
     text->capacity = capacity;
-    return true;
+    return 0;
 }
 
 static int collect(const char *bytes, size_t length, void *data)
 {
     struct dumped_text *const text = data;
+    char *const to = text->bytes + text->length;
 
-    if (length >= text->capacity - text->length && !grow(text, length)) {
-        return -1;
+    if (text->length + length >= text->capacity) {
+        return grow_and_collect(bytes, length, text);
     }
+    text->length += length;
     if (length == 1) {
-        text->bytes[text->length++] = *bytes; /* two calls in three */
+        *to = *bytes;
     } else {
-        text->length += length;
-        memcpy(text->bytes + text->length - length, bytes, length);
+        memcpy(to, bytes, length);
     }
     return 0;
 }

@@ -26,16 +26,6 @@ static bool skip_one(const char **at, const char *end, const char *set)
     return found;
 }
 
-bool lq_number_needs_placeholder(const char *at, const char *end)
-{
-    const char *const digits = at + (*at == '-');
-    const char *rest = digits;
-
-    return skip_digits(&rest, end) &&
-           (rest < end || end - digits >= LQ_PLACEHOLDER_DIGITS ||
-            (*at == '-' && *digits == '0'));
-}
-
 static bool is_well_formed(const char *at, const char *end)
 {
     (void)skip_one(&at, end, "-");

@@ -9,11 +9,9 @@
 #include "base/buffer.h"
 #include "json/value.h"
 
-/* Whether a span is like a number, but not a short, plain integer. */
-bool lq_number_needs_placeholder(const char *at, const char *end);
-
 /*
- * Copies a text with LQ_PLACEHOLDER plus its offset for each such span. A
+ * Copies a text with LQ_PLACEHOLDER plus its offset for each span that
+ * lq_number_needs_placeholder(). A
  * malformed number becomes an invalid token as long as a placeholder.
  */
 void lq_numbers_replace(const char *text, const char *end,

@@ -16,10 +16,7 @@ struct json_parser {
     const char *start; /* of the value */
     const char *stop;  /* the end of the value */
     const char *end;   /* of the text */
-    size_t longest;    /* bytes of the longest token */
-    size_t values;     /* at most */
-    size_t placeholders;
-    bool unclosed;
+    struct lq_span_tally tally;
 };
 
 /* Returns the first byte after an added prefix or a byte order mark. */
@@ -134,33 +131,17 @@ static enum lq_status report_syntax(const struct json_parser *parser,
 /* Finds the end of the value, and what loading it will take. */
 static void measure(struct json_parser *parser)
 {
-    const char *const end = parser->end;
     const char *at = parser->start;
-    int depth = 0;
 
+    if (parser->fragment->tally) {
+        parser->tally = *parser->fragment->tally;
+        parser->stop = parser->end;
+        return;
+    }
     do {
-        const enum lq_span kind = lq_span_kind(*at);
-        const char *next = at + 1;
-
-        if (kind == LQ_SPAN_WORD || kind == LQ_SPAN_STRING) {
-            next = lq_span_end(at, end);
-            if ((size_t)(next - at) > parser->longest) {
-                parser->longest = (size_t)(next - at);
-            }
-            parser->placeholders +=
-                kind == LQ_SPAN_WORD && lq_number_needs_placeholder(at, next);
-        } else if (kind == LQ_SPAN_COMMA) {
-            ++parser->values;
-        } else if (kind == LQ_SPAN_OPEN) {
-            ++parser->values;
-            ++depth;
-        } else if (kind == LQ_SPAN_CLOSE) {
-            --depth;
-        }
-        at = next;
-    } while (at < end && depth > 0);
+        at = lq_span_count(&parser->tally, at, parser->end);
+    } while (at < parser->end && parser->tally.depth > 0);
     parser->stop = at;
-    parser->unclosed = depth > 0;
 }
 
 /* Returns a new string with C0 80 for each NUL. */
@@ -204,17 +185,18 @@ static enum lq_status load(struct json_parser *parser, json_t **out)
     const size_t flags =
         JSON_ALLOW_NUL |
         (parser->flags & LQ_JSON_DUPLICATES ? 0 : JSON_REJECT_DUPLICATES);
-    struct lq_json_input input = {parser->start,
-                                  (size_t)(parser->stop - parser->start),
-                                  parser->longest, parser->unclosed};
+    struct lq_json_input input = {
+        parser->start, (size_t)(parser->stop - parser->start),
+        parser->tally.longest, parser->tally.depth > 0};
     struct lq_buffer copy = {.arena = &parser->scratch, .unmarked = true};
     enum lq_status status = LQ_OK;
     json_error_t error;
 
-    if (parser->placeholders > 0) {
+    if (parser->tally.placeholders > 0) {
         lq_numbers_replace(parser->start, parser->stop, &copy);
         input.text = lq_buffer_text(&copy);
         input.length = copy.length;
+        input.longest += LQ_PLACEHOLDER_DIGITS;
     }
     if (copy.failed) {
         return LQ_NOMEM;
@@ -223,7 +205,8 @@ static enum lq_status load(struct json_parser *parser, json_t **out)
     if (status == LQ_INVALID) {
         return report_syntax(parser, &error, input.length);
     }
-    if (parser->placeholders > 0 || memchr(input.text, '\\', input.length)) {
+    if (parser->tally.placeholders > 0 ||
+        memchr(input.text, '\\', input.length)) {
         *out = lq_json_map(*out, finish_scalar, parser);
     }
     return *out ? LQ_OK : LQ_NOMEM;
@@ -255,8 +238,8 @@ static enum lq_status parse(struct json_parser *parser, json_t **out)
         return lq_error(parser->diags, &file, "document must not be empty");
     }
     measure(parser);
-    if (parser->values > LQ_JSON_MAX_VALUES ||
-        parser->placeholders > LQ_JSON_MAX_VALUES) {
+    if (parser->tally.values > LQ_JSON_MAX_VALUES ||
+        parser->tally.placeholders > LQ_JSON_MAX_VALUES) {
         return lq_error(parser->diags, &file,
                         "document must have at most %zu values",
                         LQ_JSON_MAX_VALUES);
@@ -275,8 +258,7 @@ enum lq_status lq_json_parse_fragment(const struct lq_json_fragment *fragment,
     struct json_parser parser = {.fragment = fragment,
                                  .flags = flags,
                                  .diags = diags,
-                                 .end = fragment->text + fragment->length,
-                                 .longest = LQ_PLACEHOLDER_DIGITS};
+                                 .end = fragment->text + fragment->length};
     enum lq_status status = LQ_OK;
 
     *out = NULL;

@@ -49,12 +49,16 @@ enum lq_status lq_json_parse(const struct lq_json_source *source,
 json_t *lq_json_try(const char *text, size_t length, unsigned flags,
                     struct lq_arena *arena);
 
+struct lq_span_tally;
+
 /* A part of a document, completed to be a JSON text of its own. */
 struct lq_json_fragment {
     const char *text;
     size_t length;
     size_t prefix;         /* bytes at the start that were added */
     struct lq_place place; /* of the first byte after them */
+    /* Of the text, if it is known to end with its first value; else NULL. */
+    const struct lq_span_tally *tally;
 };
 
 /* Like lq_json_parse(), but the caller owns the result. For json/stream.c. */

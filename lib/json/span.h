@@ -68,4 +68,66 @@ static inline const char *lq_span_end(const char *at, const char *end)
     return at;
 }
 
+/* Whether a span is like a number, but not a short, plain integer. */
+static inline bool lq_number_needs_placeholder(const char *at, const char *end)
+{
+    const char *const digits = at + (*at == '-');
+    const char *rest = digits;
+
+    while (rest < end && *rest >= '0' && *rest <= '9') {
+        ++rest;
+    }
+    return rest > digits &&
+           (rest < end || end - digits >= LQ_PLACEHOLDER_DIGITS ||
+            (*at == '-' && *digits == '0'));
+}
+
+/* What parsing a text will take. */
+struct lq_span_tally {
+    size_t longest; /* bytes of the longest token */
+    size_t values;  /* at most */
+    size_t placeholders;
+    int depth; /* at the end */
+};
+
+/* Skips one space, as follows most commas and colons. */
+static inline const char *lq_span_skip_space(const char *at, const char *end)
+{
+    return at < end && *at == ' ' ? at + 1 : at;
+}
+
+/* Adds the span that begins at `at` to a tally; returns where to continue. */
+static inline const char *lq_span_count(struct lq_span_tally *tally,
+                                        const char *at, const char *end)
+{
+    const char *next = at + 1;
+
+    switch (lq_span_kind(*at)) {
+    case LQ_SPAN_COMMA:
+        ++tally->values;
+        return lq_span_skip_space(next, end);
+    case LQ_SPAN_BLANK:
+    case LQ_SPAN_COLON:
+        return lq_span_skip_space(next, end);
+    case LQ_SPAN_OPEN:
+        ++tally->values;
+        ++tally->depth;
+        return next;
+    case LQ_SPAN_CLOSE:
+        --tally->depth;
+        return next;
+    case LQ_SPAN_STRING:
+        next = lq_span_string_end(at, end);
+        break;
+    case LQ_SPAN_WORD:
+        next = lq_span_end(at, end);
+        tally->placeholders += lq_number_needs_placeholder(at, next);
+        break;
+    }
+    if ((size_t)(next - at) > tally->longest) {
+        tally->longest = (size_t)(next - at);
+    }
+    return next;
+}
+
 #endif

@@ -26,10 +26,11 @@ struct lq_json_stream {
     size_t total;           /* bytes fed */
     size_t scanned;         /* bytes of `text` searched for a comma */
     size_t awaited;         /* length of `text` at which the search resumes */
-    int depth;              /* at `scanned` */
-    char brackets[2];       /* the outermost ones that are open there */
-    size_t member;          /* position of the array that was split */
-    size_t index;           /* of its next element */
+    struct lq_span_tally tally; /* up to `scanned` */
+    size_t roots;               /* values begun at the top up to there */
+    char brackets[2];           /* the outermost ones that are open there */
+    size_t member;              /* position of the array that was split */
+    size_t index;               /* of its next element */
 };
 
 /* Passes on and removes the elements of an array; ignores any other value. */
@@ -57,16 +58,19 @@ static struct lq_json_fragment fragment_of(const struct lq_json_stream *stream)
 {
     return (struct lq_json_fragment){lq_buffer_text(&stream->text),
                                      stream->text.length, stream->prefix,
-                                     stream->place};
+                                     stream->place, NULL};
 }
 
 /* Parses `text` and drains its arrays. Returns a new reference, or NULL. */
 static json_t *parse_text(struct lq_json_stream *stream, bool unfinished)
 {
-    const struct lq_json_fragment fragment = fragment_of(stream);
+    struct lq_json_fragment fragment = fragment_of(stream);
+    struct lq_span_tally tally = stream->tally;
     json_t *document = NULL;
     size_t member = 0;
 
+    tally.depth = 0; /* split() has closed the brackets */
+    fragment.tally = unfinished && stream->roots == 1 ? &tally : NULL;
     stream->status = stream->arena.failed
                          ? LQ_NOMEM
                          : lq_json_parse_fragment(&fragment, stream->flags,
@@ -92,11 +96,13 @@ static void restart(struct lq_json_stream *stream, const json_t *document)
     text->length = 0;
     lq_json_dump(text, document, JSON_COMPACT);
     if (!text->failed) {
-        text->length -= (size_t)stream->depth;
+        text->length -= (size_t)stream->tally.depth;
     }
     lq_buffer_add(text, "0,");
     stream->prefix = text->length;
-    stream->scanned = text->length;
+    stream->scanned = 0;
+    stream->tally = (struct lq_span_tally){0};
+    stream->roots = 0;
     lq_buffer_add_bytes(text, stream->spare.bytes, stream->spare.length);
     stream->status = lq_arena_status(&stream->arena, LQ_OK);
 }
@@ -111,7 +117,7 @@ static void split(struct lq_json_stream *stream)
     lq_buffer_add_bytes(&stream->spare, text->bytes + stream->scanned,
                         text->length - stream->scanned);
     text->length = stream->scanned;
-    lq_buffer_add(text, stream->depth == 1 ? "0]" : "0]}");
+    lq_buffer_add(text, stream->tally.depth == 1 ? "0]" : "0]}");
     document = parse_text(stream, true);
     if (stream->status == LQ_OK) {
         restart(stream, document);
@@ -123,17 +129,20 @@ static void split(struct lq_json_stream *stream)
 static bool is_in_outer_array(const struct lq_json_stream *stream)
 {
     return stream->brackets[0] == '['
-               ? stream->depth == 1
-               : stream->depth == 2 && stream->brackets[1] == '[' &&
+               ? stream->tally.depth == 1
+               : stream->tally.depth == 2 && stream->brackets[1] == '[' &&
                      !(stream->flags & LQ_JSON_DUPLICATES);
 }
 
-static void open_bracket(struct lq_json_stream *stream, char bracket)
+/* Notes a span at one of the two outer levels, by its first byte. */
+static void note_outer(struct lq_json_stream *stream, int depth, char first)
 {
-    if (stream->depth == 0 || stream->depth == 1) {
-        stream->brackets[stream->depth] = bracket;
+    if (depth <= 0 && lq_span_kind(first) != LQ_SPAN_BLANK) {
+        ++stream->roots;
     }
-    ++stream->depth;
+    if (depth >= 0 && lq_span_kind(first) == LQ_SPAN_OPEN) {
+        stream->brackets[depth] = first;
+    }
 }
 
 /*
@@ -150,19 +159,19 @@ static bool find_split(struct lq_json_stream *stream)
     const char *at = text + stream->scanned;
 
     while (at < end) {
-        const enum lq_span kind = lq_span_kind(*at);
-        const char *const next =
-            kind == LQ_SPAN_STRING ? lq_span_string_end(at, end) : at + 1;
+        const int depth = stream->tally.depth;
+        const char *const next = lq_span_count(&stream->tally, at, end);
 
         if (next == end) {
+            stream->tally.depth =
+                depth; /* it may be unfinished: count it again */
             break;
         }
-        if (kind == LQ_SPAN_OPEN) {
-            open_bracket(stream, *at);
-        } else if (kind == LQ_SPAN_CLOSE) {
-            --stream->depth;
-        } else if (kind == LQ_SPAN_COMMA && (size_t)(at - text) >= least &&
-                   is_in_outer_array(stream)) {
+        if (depth < 2) {
+            note_outer(stream, depth, *at);
+        }
+        if (depth <= 2 && *at == ',' && (size_t)(at - text) >= least &&
+            is_in_outer_array(stream)) {
             stream->scanned = (size_t)(next - text);
             stream->awaited = 0;
             return true;

@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -90,7 +89,8 @@ json_t *lq_json_string(const char *text)
 
 json_t *lq_json_literal(const char *digits, size_t length)
 {
-    char *const tagged = malloc(length + 1);
+    char small[32];
+    char *const tagged = length < sizeof(small) ? small : malloc(length + 1);
     json_t *value = NULL;
 
     if (tagged) {
@@ -98,18 +98,21 @@ json_t *lq_json_literal(const char *digits, size_t length)
         memcpy(tagged + 1, digits, length);
         value = json_stringn_nocheck(tagged, length + 1);
     }
-    free(tagged);
+    if (tagged != small) {
+        free(tagged);
+    }
     return value;
 }
 
 json_t *lq_json_unsigned(uint64_t number)
 {
-    char digits[24];
+    char buffer[LQ_DIGITS_BYTES];
+    const char *digits = NULL;
 
     if (number <= INT64_MAX) {
         return json_integer((json_int_t)number);
     }
-    (void)snprintf(digits, sizeof(digits), "%" PRIu64, number);
+    digits = lq_digits(number, buffer);
     return lq_json_literal(digits, strlen(digits));
 }
 
@@ -134,9 +137,14 @@ const char *lq_json_as_literal(const json_t *value)
 
 const char *lq_json_as_digits(const json_t *value, struct lq_arena *arena)
 {
-    return json_is_integer(value) ? lq_format(arena, "%" JSON_INTEGER_FORMAT,
-                                              json_integer_value(value))
-                                  : lq_json_as_literal(value);
+    const json_int_t number = json_integer_value(value);
+    char digits[LQ_DIGITS_BYTES];
+
+    if (!json_is_integer(value)) {
+        return lq_json_as_literal(value);
+    }
+    return number < 0 ? lq_format(arena, "%" JSON_INTEGER_FORMAT, number)
+                      : lq_strdup(arena, lq_digits((uint64_t)number, digits));
 }
 
 bool lq_json_as_count(const json_t *value, uint64_t *out)

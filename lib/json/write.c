@@ -1,3 +1,8 @@
+/*
+ * Successive lines mostly have the same keys. So the object of a line is kept,
+ * and the next line overwrites its members for as long as the keys agree. This
+ * spares jansson most of its allocating and hashing.
+ */
 #include "json/write.h"
 
 #include <assert.h>
@@ -34,6 +39,7 @@ void lq_json_begin(struct lq_json *json, const struct lilyq_sink *sink)
     lq_arena_init(&json->arena);
     lq_buffer_init(&json->line, &json->arena);
     lq_write_text(&json->writer, "{");
+    json->root = NULL;
     json->depth = 0;
     json->first = true;
     json->indented = false;
@@ -41,9 +47,7 @@ void lq_json_begin(struct lq_json *json, const struct lilyq_sink *sink)
 
 enum lq_status lq_json_end(struct lq_json *json)
 {
-    if (json->depth > 0) {
-        json_decref(json->open[0]); /* the caller failed within a line */
-    }
+    json_decref(json->root);
     lq_arena_free(&json->arena);
     lq_write_text(&json->writer, "\n}\n");
     return lq_writer_end(&json->writer);
@@ -64,17 +68,48 @@ static void outdent(struct lq_json *json, const char *bracket)
     json->indented = false;
 }
 
+static void drop_stale(struct lq_json_level *level)
+{
+    while (level->stale) {
+        const char *const key = json_object_iter_key(level->stale);
+
+        level->stale = json_object_iter_next(level->value, level->stale);
+        (void)json_object_del(level->value, key);
+    }
+}
+
+/* Sets a member, or appends an element. Returns jansson's status. */
+static int put(struct lq_json_level *level, const char *key, json_t *value)
+{
+    void *const member = level->stale;
+
+    if (!key) {
+        return json_array_append_new(level->value, value);
+    }
+    if (member && strcmp(json_object_iter_key(member), key) == 0) {
+        level->stale = json_object_iter_next(level->value, member);
+        return json_object_iter_set_new(level->value, member, value);
+    }
+    drop_stale(level);
+    return json_object_set_new_nocheck(level->value, key, value);
+}
+
 /* Adds a value to the innermost open one. Returns it, or NULL on failure. */
 static json_t *insert(struct lq_json *json, const char *key, json_t *value)
 {
-    json_t *const parent = json->open[json->depth - 1];
-
-    if (key ? json_object_set_new_nocheck(parent, key, value)
-            : json_array_append_new(parent, value)) {
+    if (put(&json->open[json->depth - 1], key, value)) {
         lq_writer_fail(&json->writer, LQ_NOMEM);
         return NULL;
     }
     return value;
+}
+
+/* Returns what the last line had in the place of the next value, or NULL. */
+static json_t *predecessor(const struct lq_json *json)
+{
+    return json->depth > 0
+               ? json_object_iter_value(json->open[json->depth - 1].stale)
+               : json->root;
 }
 
 void lq_json_value(struct lq_json *json, const char *key, json_t *value)
@@ -94,14 +129,18 @@ static void push(struct lq_json *json, const char *key, json_t *value)
         value = insert(json, key, value);
     } else {
         begin_line(json, key);
+        json_decref(json->root);
+        json->root = value;
     }
-    json->open[json->depth++] = value;
+    json->open[json->depth++] =
+        (struct lq_json_level){value, json_object_iter(value)};
 }
 
 static void pop(struct lq_json *json)
 {
-    if (--json->depth == 0) {
-        write_value(json, json->open[0]);
+    drop_stale(&json->open[--json->depth]);
+    if (json->depth == 0) {
+        write_value(json, json_incref(json->root));
     }
 }
 
@@ -127,7 +166,10 @@ void lq_json_members_end(struct lq_json *json)
 
 void lq_json_object_begin(struct lq_json *json, const char *key)
 {
-    push(json, key, json_object());
+    json_t *const old = predecessor(json);
+    const bool reusable = json_is_object(old) && old->refcount == 1;
+
+    push(json, key, reusable ? json_incref(old) : json_object());
 }
 
 void lq_json_object_end(struct lq_json *json)
@@ -147,7 +189,12 @@ void lq_json_array_end(struct lq_json *json)
 
 void lq_json_text(struct lq_json *json, const char *key, const char *text)
 {
-    lq_json_value(json, key, lq_json_string(text));
+    json_t *const old = predecessor(json);
+    const char *const was = lq_json_as_text(old);
+    const bool same = was && text && strcmp(was, text) == 0 &&
+                      json_string_length(old) == strlen(text);
+
+    lq_json_value(json, key, same ? json_incref(old) : lq_json_string(text));
 }
 
 void lq_json_integer(struct lq_json *json, const char *key, int64_t number)
@@ -178,11 +225,7 @@ void lq_json_null(struct lq_json *json, const char *key)
 void lq_json_text_or_null(struct lq_json *json, const char *key,
                           const char *text)
 {
-    if (text) {
-        lq_json_text(json, key, text);
-    } else {
-        lq_json_null(json, key);
-    }
+    lq_json_text(json, key, text);
 }
 
 void lq_json_count_or_null(struct lq_json *json, const char *key,

@@ -12,6 +12,12 @@
 /* How many objects and arrays may be open within one line. */
 #define LQ_JSON_LINE_DEPTH 16
 
+/* An object or array that is being filled. */
+struct lq_json_level {
+    json_t *value;
+    void *stale; /* iterator: the members from here on are the last line's */
+};
+
 /*
  * Streams a JSON document, so that its size costs no memory. The document is
  * one object with a line for each member, and a line for each element of an
@@ -26,10 +32,11 @@ struct lq_json {
     struct lq_writer writer;
     struct lq_arena arena; /* of `line` */
     struct lq_buffer line;
-    json_t *open[LQ_JSON_LINE_DEPTH]; /* the first one owns the others */
-    unsigned depth;                   /* how many are open */
-    bool first;    /* no line was written yet at this indentation */
-    bool indented; /* lines are within a member of the document */
+    json_t *root; /* of the current line, or else of the last one */
+    struct lq_json_level open[LQ_JSON_LINE_DEPTH];
+    unsigned depth; /* how many are open */
+    bool first;     /* no line was written yet at this indentation */
+    bool indented;  /* lines are within a member of the document */
 };
 
 void lq_json_begin(struct lq_json *json, const struct lilyq_sink *sink);

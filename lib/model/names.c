@@ -148,18 +148,34 @@ const char *lq_name_join(struct lq_arena *arena, const char *root,
     return lq_format(arena, "%s%s", root, suffix);
 }
 
+/* Without printf, which would take most of the time of planning. */
+static const char *bucket_name(struct lq_arena *arena, const char *name,
+                               const char *infix, uint64_t delay_millis)
+{
+    char buffer[LQ_DIGITS_BYTES];
+    const char *const digits = lq_digits(delay_millis, buffer);
+    char *const text =
+        lq_alloc(arena, strlen(name) + strlen(infix) + strlen(digits) +
+                            sizeof(BUCKET_UNIT));
+
+    if (!text) {
+        return "";
+    }
+    (void)stpcpy(stpcpy(stpcpy(stpcpy(text, name), infix), digits),
+                 BUCKET_UNIT);
+    return text;
+}
+
 const char *lq_name_bucket_queue(struct lq_arena *arena, const char *name,
                                  uint64_t delay_millis)
 {
-    return lq_format(arena, "%s" BUCKET_INFIX "%" PRIu64 BUCKET_UNIT, name,
-                     delay_millis);
+    return bucket_name(arena, name, BUCKET_INFIX, delay_millis);
 }
 
 const char *lq_name_bucket_key(struct lq_arena *arena, const char *name,
                                uint64_t delay_millis)
 {
-    return lq_format(arena, "%s" BUCKET_KEY_INFIX "%" PRIu64 BUCKET_UNIT, name,
-                     delay_millis);
+    return bucket_name(arena, name, BUCKET_KEY_INFIX, delay_millis);
 }
 
 bool lq_name_is_road(const char *exchange)

@@ -81,6 +81,58 @@ static void lays_a_document_out_by_lines(void **state)
         "}\n");
 }
 
+/* Adds an object: a key for each letter; a capital holds the rest. */
+static void write_keys(struct lq_json *json, const char *keys)
+{
+    unsigned open = 1;
+
+    lq_json_object_begin(json, NULL);
+    for (const char *at = keys; *at; ++at) {
+        const char key[] = {*at, '\0'};
+
+        if (*at < 'a') {
+            lq_json_object_begin(json, key);
+            ++open;
+        } else {
+            lq_json_text(json, key, key);
+        }
+    }
+    while (open-- > 0) {
+        lq_json_object_end(json);
+    }
+}
+
+static void carries_nothing_over_from_the_line_before(void **state)
+{
+    static const char *const lines[] = {"abc", "ac",  "ca", "cXab",
+                                        "cXa", "cYb", "",   NULL};
+    struct lq_arena arena;
+    struct lq_buffer text = {.arena = &arena};
+    const struct lilyq_sink sink = {lq_buffer_write, &text};
+    struct lq_json json;
+
+    (void)state;
+    lq_arena_init(&arena);
+    lq_json_begin(&json, &sink);
+    lq_json_lines_begin(&json, "l");
+    for (size_t i = 0; lines[i]; ++i) {
+        write_keys(&json, lines[i]);
+    }
+    lq_json_lines_end(&json);
+    assert_int_equal(lq_json_end(&json), LQ_OK);
+    assert_string_equal(
+        lq_buffer_text(&text),
+        "{\n  \"l\": [\n"
+        "    {\"a\": \"a\", \"b\": \"b\", \"c\": \"c\"},\n"
+        "    {\"a\": \"a\", \"c\": \"c\"},\n"
+        "    {\"c\": \"c\", \"a\": \"a\"},\n"
+        "    {\"c\": \"c\", \"X\": {\"a\": \"a\", \"b\": \"b\"}},\n"
+        "    {\"c\": \"c\", \"X\": {\"a\": \"a\"}},\n"
+        "    {\"c\": \"c\", \"Y\": {\"b\": \"b\"}},\n"
+        "    {}\n  ]\n}\n");
+    lq_arena_free(&arena);
+}
+
 static void writes_whole_numbers_exactly(void **state)
 {
     struct fixture *const fixture = *state;
