@@ -1,9 +1,11 @@
 #include "api/steps.h"
 
+#include "base/buffer.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "migrate/execute.h"
+#include "migrate/saved_steps.h"
 
 #include <string.h>
 
@@ -54,6 +56,18 @@ static void keep(struct lq_steps_job *job)
                                    .steps = job->steps};
 }
 
+/* Returns the steps as a JSON document; "" when out of memory. */
+static const char *steps_json(const struct lq_steps_job *job)
+{
+    struct lq_arena *const arena = &job->run->arena;
+    struct lq_buffer buffer;
+    const struct lilyq_sink sink = {lq_buffer_write, &buffer};
+
+    lq_buffer_init(&buffer, arena);
+    lq_arena_note(arena, lq_steps_json_render(&job->run->steps, arena, &sink));
+    return lq_buffer_text(&buffer);
+}
+
 /* Compares the steps with those that the user has seen. */
 static enum lq_status compare(struct lq_steps_job *job)
 {
@@ -73,7 +87,7 @@ static enum lq_status compare(struct lq_steps_job *job)
     source = (struct lq_json_source){
         lq_printable(diags->arena, earlier->name, strlen(earlier->name)),
         text.bytes, text.length};
-    return status == LQ_OK ? lq_steps_match(&job->run->steps, &source, diags)
+    return status == LQ_OK ? lq_steps_match(steps_json(job), &source, diags)
                            : status;
 }
 

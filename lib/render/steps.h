@@ -5,7 +5,6 @@
 #include "base/diag.h"
 #include "lilyq.h"
 #include "migrate/step.h"
-#include "json/parse.h"
 
 /* Steps, and what they are for. */
 struct lq_steps_document {
@@ -37,15 +36,5 @@ enum lq_status lq_steps_text_render(const struct lq_steps_document *about,
 enum lq_status lq_steps_json_render(const struct lq_steps_document *about,
                                     struct lq_arena *arena,
                                     const struct lilyq_sink *sink) LQ_CHECK;
-
-/*
- * Whether the document that lq_steps_json_render() wrote at some earlier time
- * has the same steps, whatever their figures. LQ_OK; LQ_REFUSED, with an error
- * that says which step is the first to differ; LQ_INVALID for anything else
- * than such a document of the same command; LQ_NOMEM.
- */
-enum lq_status lq_steps_match(const struct lq_steps_document *about,
-                              const struct lq_json_source *earlier,
-                              struct lq_diags *diags) LQ_CHECK;
 
 #endif

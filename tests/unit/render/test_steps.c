@@ -2,6 +2,7 @@
 
 #include "base/buffer.h"
 #include "migrate/plan.h"
+#include "migrate/saved_steps.h"
 #include "plan/plan.h"
 
 #include "../migrate/world.h"
@@ -210,13 +211,10 @@ static enum lq_status match(struct fixture *fixture,
                             const struct lq_migration *migration,
                             const char *saved)
 {
-    const struct lq_steps_document document = {.command = "migrate",
-                                               .source = "http://host:15672",
-                                               .vhost = "/",
-                                               .steps = migration->steps};
     const struct lq_json_source source = {"saved.json", saved, strlen(saved)};
 
-    return lq_steps_match(&document, &source, &fixture->diags);
+    return lq_steps_match(render(fixture, migration, JSON), &source,
+                          &fixture->diags);
 }
 
 static void accepts_saved_steps_while_they_fit(void **state)

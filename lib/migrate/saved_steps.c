@@ -1,33 +1,10 @@
-#include "render/steps.h"
+#include "migrate/saved_steps.h"
 
-#include "base/buffer.h"
 #include "base/text.h"
 #include "json/check.h"
 #include "json/dump.h"
 
 #include <string.h>
-
-static int keep(void *data, const char *bytes, size_t length)
-{
-    lq_buffer_add_bytes(data, bytes, length);
-    return 0;
-}
-
-/* The steps as a document of its own. */
-static enum lq_status read_present(const struct lq_steps_document *about,
-                                   struct lq_diags *diags, json_t **out)
-{
-    struct lq_json_source source = {NULL, NULL, 0};
-    struct lq_buffer buffer;
-    const struct lilyq_sink sink = {keep, &buffer};
-    enum lq_status status = LQ_OK;
-
-    lq_buffer_init(&buffer, diags->arena);
-    status = lq_steps_json_render(about, diags->arena, &sink);
-    source.text = buffer.bytes;
-    source.length = buffer.length;
-    return status == LQ_OK ? lq_json_parse(&source, 0, diags, out) : status;
-}
 
 /* Members that may change without changing what a step does. */
 static bool is_remark(const char *key)
@@ -119,19 +96,20 @@ static enum lq_status compare(struct lq_json_check *check, const json_t *saved,
     return LQ_OK;
 }
 
-enum lq_status lq_steps_match(const struct lq_steps_document *about,
+enum lq_status lq_steps_match(const char *current,
                               const struct lq_json_source *earlier,
                               struct lq_diags *diags)
 {
     static const char *const members[] = {"format", "format_version", "command",
                                           "vhost"};
     struct lq_json_check check = {.diags = diags, .file = earlier->file};
+    const struct lq_json_source source = {NULL, current, strlen(current)};
     json_t *present = NULL;
     const json_t *steps = NULL;
 
     check.status = lq_json_parse(earlier, 0, diags, &check.document);
     if (check.status == LQ_OK) {
-        check.status = read_present(about, diags, &present);
+        check.status = lq_json_parse(&source, 0, diags, &present);
     }
     if (!lq_check_ok(&check) ||
         !lq_check_type(&check, check.document, JSON_OBJECT)) {
