@@ -47,6 +47,9 @@ static const char *fault_of(const char *bytes, size_t length)
 /* What an editor may have added to a secret without showing it, or NULL. */
 static const char *find_addition(const char *secret)
 {
+    if (*secret && strchr(" \t", secret[strlen(secret) - 1])) {
+        return "ends in a space or tab";
+    }
     if (strchr(secret, '\n')) {
         return "has more than one line";
     }

@@ -4,6 +4,7 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cfloat>
 #include <cmath>
 #include <cstdio>
@@ -195,6 +196,7 @@ void report_comments(const toml::table &root, std::string_view text,
 bool toml_shim_parse(const char *text, size_t length,
                      const toml_callbacks *callbacks)
 {
+    errno = 0;
     try {
         const std::string_view source(text, length);
         const toml::table root = toml::parse(source);
@@ -202,6 +204,9 @@ bool toml_shim_parse(const char *text, size_t length,
         report_values(root, *callbacks);
         report_comments(root, source, *callbacks);
     } catch (const toml::parse_error &error) {
+        if (errno == ENOMEM) {
+            return false; // a stream took std::bad_alloc for a bad number
+        }
         callbacks->error(callbacks->data, error.source().begin.line,
                          error.what());
     } catch (const std::exception &) {

@@ -70,15 +70,16 @@ static void take_error(void *data, unsigned line, const char *text)
     static const char preamble[] = "Error while parsing ";
     const struct toml_reader *const reader = data;
     const struct lq_place place = {.file = reader->file, .line = line};
-    const char *const saw = strstr(text, ", saw ");
-    const char *const quoted = saw ? saw : strstr(text, ": '");
+    const char *const cause =
+        text +
+        (strncmp(text, preamble, strlen(preamble)) == 0 ? strlen(preamble) : 0);
+    const char *const saw = strstr(cause, ", saw ");
+    const char *const cut = saw ? saw : strstr(cause, ": '");
 
-    if (strncmp(text, preamble, strlen(preamble)) == 0) {
-        text += strlen(preamble);
-    }
-    lq_error(reader->diags, &place, "invalid TOML: %s",
-             lq_printable(reader->diags->arena, text,
-                          quoted ? (size_t)(quoted - text) : strlen(text)));
+    lq_error(reader->diags, &place, "invalid TOML: %s%s",
+             lq_printable(reader->diags->arena, cause,
+                          cut ? (size_t)(cut - cause) : strlen(cause)),
+             cut && !saw ? strrchr(cut, '\'') + 1 : "");
 }
 
 /* Reports the first line that must not reach the parser, and returns false. */

@@ -2,10 +2,14 @@
 
 #include "base/text.h"
 #include "letter/line.h"
+#include "json/parse.h"
+#include "json/value.h"
 
 #include <string.h>
 
-#define JOURNAL "{\"format\":\"lilyq-journal\""
+#define JOURNAL_FORMAT "lilyq-journal"
+/* How lilyq begins a journal; also identifies a damaged header. */
+#define JOURNAL "{\"format\":\"" JOURNAL_FORMAT "\""
 
 /* A file of letters that is being read. */
 struct source_reading {
@@ -32,11 +36,29 @@ static enum lq_status find_entry(const struct lq_log_lines *lines,
     lq_arena_init(&scratch);
     lq_diags_init(&unheard, &scratch);
     status = lq_line_read(text, NULL, &unheard, &line);
-    if (status == LQ_OK && *line.queue) {
+    if (status == LQ_INVALID && lines->whole && unheard.items.count > 0) {
+        const struct lq_place place = {.file = lines->shown,
+                                       .line = (unsigned)lines->number};
+
+        lq_error(lines->diags, &place, "%s", lq_diags_at(&unheard, 0)->text);
+    } else if (status == LQ_INVALID) {
+        status = LQ_OK; /* an incomplete line is reported when it is skipped */
+    } else if (status == LQ_OK && *line.queue) {
         *out = lq_copy(arena, line.queue, strlen(line.queue));
     }
     lq_arena_free(&scratch);
-    return status == LQ_NOMEM ? LQ_NOMEM : lq_arena_status(arena, LQ_OK);
+    return lq_arena_status(arena, status);
+}
+
+/* Whether a line is the header of a journal, in any order of its members. */
+static bool is_journal_header(const struct lq_log_lines *lines)
+{
+    const json_t *const header =
+        strstr(lines->text, JOURNAL_FORMAT)
+            ? lq_json_try(lines->text, lines->length, 0, lines->diags->arena)
+            : NULL;
+
+    return lq_str_equal(lq_json_get_text(header, "format", ""), JOURNAL_FORMAT);
 }
 
 static enum lq_status look_at_first_line(struct lq_source *source,
@@ -55,8 +77,9 @@ static enum lq_status look_at_first_line(struct lq_source *source,
     if (status == LQ_OK) {
         status = lq_log_records_next(&lines, &more);
     }
-    source->is_journal = more && strncmp(lines.text + strspn(lines.text, " "),
-                                         JOURNAL, strlen(JOURNAL)) == 0;
+    source->is_journal =
+        more && (strncmp(lines.text, JOURNAL, strlen(JOURNAL)) == 0 ||
+                 is_journal_header(&lines));
     if (status == LQ_OK && more && !source->is_journal) {
         status = find_entry(&lines, &source->queue);
     }

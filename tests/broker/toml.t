@@ -6,10 +6,16 @@
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
 [[ ${TOML-} != no ]] || skip_all 'built with TOML=no'
-unset LILYQ_PASSWORD
 new_vhost
 new_user consumer '.*' '.*' '.*'
+unset LILYQ_PASSWORD
 address=127.0.0.1:$BROKER_PORT
+
+# record ARGUMENT...: runs lilyq, and keeps its output for no_password_shown.
+record() {
+    run "$lilyq" "$@"
+    printf '%s\n' "$out" "$err" >>"$seen"
+}
 
 # consumer LINE...: writes lily.toml; the first LINE is line 2.
 consumer() {
@@ -20,40 +26,40 @@ consumer() {
 
 fields=("hostname = '127.0.0.1'" "port = $BROKER_PORT" "vhost = '$vhost'" "username = '$user'")
 consumer "password = '$user_password'" "${fields[@]}"
-run "$lilyq" apply -v
+record apply -v
 exits 0 'apply needs nothing but lily.toml'
 is "$(api GET "queues/$vhost/q.dlq.v2" | jq -r .name)" q.dlq.v2 'and declares in its vhost'
-run "$lilyq" diff --url "amqp://$user@$address"
+record diff --url "amqp://$user@$address"
 like "$status $err" '^2 .*no password' 'its password goes to no other URL'
-run "$lilyq" diff --username other
+record diff --username other
 like "$status $err" '^2 .*no password' 'and to no other user'
-LILYQ_PASSWORD=$user_password run "$lilyq" diff --url "amqp://$user@$address"
+LILYQ_PASSWORD=$user_password record diff --url "amqp://$user@$address"
 exits 0 'its vhost is the default of a URL without one'
 
 consumer "password = '\${secret:mq}'" "${fields[@]}"
-run "$lilyq" diff
+record diff
 like "$status $err" '^2 .*lily.toml:2: .*secret.*--password-file' \
     'for a secret, the option that supplies the password is named'
 for encoding in UTF-8 UTF-16LE; do
     printf '\xef\xbb\xbf%s\r\n' "$user_password" | iconv -f UTF-8 -t "$encoding" >password
-    run "$lilyq" diff --password-file password
+    record diff --password-file password
     exits 0 "a password file may be $encoding with a byte order mark and CR LF"
 done
 consumer "password = '\${file:$PWD/password}'" "${fields[@]}"
-run "$lilyq" diff
+record diff
 exits 0 'a reference to a file is followed'
 
 whole="connection_string = 'amqp://$user:$user_password@$address/$vhost'"
 consumer "$whole"
-run "$lilyq" diff -v
+record diff -v
 exits 0 'connection_string is used'
 consumer "$whole" 'use_tls = true'
-run "$lilyq" diff
+record diff
 like "$status $err" '^2 .*must begin with amqps://' 'but not without the TLS that the file wants'
 consumer "connection_string = '\${secret:mq}'"
-run "$lilyq" diff
+record diff --password-file missing
 like "$status $err" '^2 .*lily.toml:2: .*--url' 'a secret URL is not replaced by localhost'
-LILYQ_PASSWORD=$user_password run "$lilyq" diff --url "amqp://$user@$address/$vhost"
+LILYQ_PASSWORD=$user_password record diff --url "amqp://$user@$address/$vhost"
 exits 0 'and does not matter with --url'
 
 no_password_shown

@@ -217,6 +217,7 @@ adds() {
         'and warns about it'
 }
 adds 'ends in CR' 'hush-cr\r' 'ends in a carriage return (CR)'
+adds 'ends in a space' 'hush-space \n' 'ends in a space or tab'
 adds 'has two lines' 'hush-one\nhush-two\n' 'has more than one line'
 for content in '' '\n'; do
     # shellcheck disable=SC2059 # an escape on purpose

@@ -46,7 +46,7 @@ write 'routing_key = orders.#'
 "$lilyq" plan -q -o definitions >definitions.json
 run "$lilyq" diff --definitions definitions.json
 has "$status $err" '0 lilyq.ini:2: warning:' 'diff warns too'
-run "$lilyq" apply --password-file missing
+run "$lilyq" apply --url not-a-url
 has "$err" 'lilyq.ini:2: warning:' 'apply warns before it connects'
 run "$lilyq" lint
 has "$out" LQ044 'lint has a finding'
