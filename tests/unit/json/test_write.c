@@ -240,6 +240,7 @@ static void tells_a_sink_that_refuses_amid_a_text(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
+        cmocka_unit_test(carries_nothing_over_from_the_line_before),
         cmocka_unit_test_setup_teardown(lays_a_document_out_by_lines, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(writes_whole_numbers_exactly, set_up,
