@@ -16,7 +16,7 @@ LINT_NEW_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev libjansson-dev clang clang-
 DEB_PACKAGES := $(BUILD_PACKAGES) build-essential debhelper
 DEB_LINT_PACKAGES := $(DEB_PACKAGES) lintian
 FUZZ_PACKAGES := $(BUILD_PACKAGES) clang libclang-rt-dev
-BENCH_PACKAGES := $(BUILD_PACKAGES)
+BENCH_PACKAGES := $(BUILD_PACKAGES) python3
 BENCH_BROKER_PACKAGES := $(BENCH_PACKAGES) rabbitmq-server curl jq openssl python3 \
 	python3-pika
 COVERAGE_PACKAGES := $(TEST_PACKAGES) gcovr

@@ -35,8 +35,7 @@ static void a_table_leaves_out_what_no_queue_shows(void **state)
         fixture->sheet.text,
         "QUEUE  TYPE     READY    %  CONSUMERS  NOTE\n"
         "a\"\\    classic      5  100          0  full: the broker refuses "
-        "more "
-        "letters\n"
+        "more messages\n"
         "b      classic      -    -          -  ACCESS_REFUSED\n");
 }
 
