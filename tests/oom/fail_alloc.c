@@ -4,6 +4,7 @@
  *
  *     FAIL_ALLOC_AT=N      the N-th allocation fails
  *     FAIL_ALLOC_REST=1    and so does every later one
+ *     FAIL_ALLOC_HTTP=1    libcurl is initialised before the counting begins
  *     FAIL_ALLOC_REPORT=F  a line is written to F when the N-th was reached
  *     FAIL_ALLOC_ALL=1     all of jansson's allocations count
  *
@@ -126,6 +127,17 @@ void *realloc(void *memory, size_t size)
     return fails() ? refuse() : __libc_realloc(memory, size);
 }
 
+/* OpenSSL 3.0 crashes if one of the allocations of its start-up fails. */
+static void initialise_libcurl(void)
+{
+    int (*initialise)(long);
+
+    *(void **)&initialise = dlsym(RTLD_DEFAULT, "curl_global_init");
+    if (!initialise || initialise(3 /* CURL_GLOBAL_DEFAULT */) != 0) {
+        abort();
+    }
+}
+
 static int counted_main(int argc, char **argv, char **envp)
 {
     const char *const at = getenv("FAIL_ALLOC_AT");
@@ -133,6 +145,9 @@ static int counted_main(int argc, char **argv, char **envp)
 
     if (!getenv("FAIL_ALLOC_ALL")) {
         (void)dl_iterate_phdr(find_jansson, NULL);
+    }
+    if (getenv("FAIL_ALLOC_HTTP")) {
+        initialise_libcurl();
     }
     report = getenv("FAIL_ALLOC_REPORT");
     fail_rest = rest && *rest;

@@ -6,6 +6,7 @@
 
 . "${BASH_SOURCE[0]%/*}/../http/lib.sh"
 
+export FAIL_ALLOC_HTTP=1
 shim=$build/fail_alloc.so
 [[ -e $shim ]] || bail_out "$shim is not built"
 export LILYQ_PASSWORD=$password
@@ -25,19 +26,17 @@ END
 
 # ends_well STATUS WANT: as without a failure, or with a message and no output. An
 # apply (5), after which nothing listens for AMQP, may have set something or not.
-# The C library itself gives up when there is none for the libraries being loaded.
 ends_well() {
     case $1,$2 in
-    3,3) cmp -s now.out all.out ;; # what loads with libcurl may grumble
-    127,*) [[ $(<now.err) == *'cannot allocate memory for thread-local data'* ]] ;;
+    3,3) cmp -s now.out all.out ;;
     [12],3) [[ -s now.err && ! -s now.out ]] ;;
     [125],5) [[ -s now.err ]] ;;
     *) false ;;
     esac
 }
 
-# sweep WANT COMMAND...: WANT is the exit status when there is memory. Thousands
-# of allocations are made in libraries that are loaded: every 29th will do.
+# sweep WANT COMMAND...: WANT is the exit status when there is memory. Most
+# allocations are libcurl's, which survey.t fails one by one: every fifth will do.
 sweep() {
     local -r want=$1
     shift
@@ -46,7 +45,7 @@ sweep() {
         --management-url "http://127.0.0.1:$port")
     "${command[@]}" >all.out 2>all.err
     is "$?" "$want" "$1 ends as it must when there is memory"
-    for ((n = 1; n <= 20000; n += 29)); do
+    for ((n = 1; n <= 20000; n += 5)); do
         : >reached
         code=0
         LD_PRELOAD=$shim FAIL_ALLOC_AT=$n FAIL_ALLOC_REPORT=reached \

@@ -6,17 +6,15 @@
 
 . "${BASH_SOURCE[0]%/*}/../http/lib.sh"
 
+export FAIL_ALLOC_HTTP=1
 shim=$build/fail_alloc.so
 [[ -e $shim ]] || bail_out "$shim is not built"
 
 # ends_well STATUS: like the run with memory enough, or in a failure that is
-# told; libcurl takes some of its own for a peer that cannot be reached. The C
-# library itself gives up when there is none for the libraries being loaded.
+# told; libcurl takes some of its own for a peer that cannot be reached.
 ends_well() {
     if (($1 == 0)); then
-        cmp -s now.out all.out # what loads with libcurl may grumble
-    elif (($1 == 127)); then
-        [[ $(<now.err) == *'cannot allocate memory for thread-local data'* ]]
+        cmp -s now.out all.out
     else
         (($1 >= io && $1 <= lost)) && [[ -s now.err && ! -s now.out ]]
     fi
@@ -46,8 +44,7 @@ sweep() {
     diag "$n allocations"
 }
 
-# thousands are made in libraries that are loaded: every eleventh will do
 peer good
-sweep 'a survey' 11 -p -f "$url" /
+sweep 'a survey' 1 -p -f "$url" /
 
 done_testing

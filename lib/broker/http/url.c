@@ -94,7 +94,8 @@ static enum lq_status get_parts(const struct lq_url *url, CURLU *handle,
 static enum lq_status report(const struct lq_url *url, CURLUcode code,
                              const char *host)
 {
-    if (code == CURLUE_OUT_OF_MEMORY) {
+    /* any text is a login: libcurl calls one bad if it cannot copy it */
+    if (code == CURLUE_OUT_OF_MEMORY || code == CURLUE_BAD_LOGIN) {
         return LQ_NOMEM;
     }
     if (code == CURLUE_BAD_PORT_NUMBER) {
