@@ -548,7 +548,7 @@ static enum lq_status try_once(struct route_search *search)
         status = lq_identity_verify(&check, search->broker, search->diags);
     }
     lq_identity_end(&check);
-    if (status != LQ_OK) {
+    if (status != LQ_OK && search->broker) {
         lq_amqp_close(search->broker);
         search->broker = NULL;
     }

@@ -4,6 +4,7 @@
  */
 #include "api_fixture.h"
 
+#include "../broker/same_broker.h"
 #include "../limit.h"
 #include "../still_clock.h"
 #include "base/clock.h"
@@ -355,7 +356,8 @@ static void tells_a_conflict_before_the_first_write(void **state)
     assert_int_equal(report.bindings.not_done, 5);
     /* this broker has every queue that it is asked for, temporary ones too */
     assert_int_equal(lilyq_problem_count(run), 2);
-    assert_non_null(strstr(lilyq_problem_at(run, 1)->text, "a migration is unfinished"));
+    assert_non_null(
+        strstr(lilyq_problem_at(run, 1)->text, "a migration is unfinished"));
     assert_int_equal(script.closes, 1);
     lilyq_free(run);
 }

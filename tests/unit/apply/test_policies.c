@@ -1,9 +1,11 @@
 /*
  * lilyq_apply() with policies, over a broker and a management API of the test's
- * own: lq_amqp_open(), lq_live_ask() and lq_management_*() are replaced here.
+ * own: lq_amqp_open(), lq_live_ask(), lq_identity_*() and lq_management_*() are
+ * replaced here.
  */
 #include "../api/api_fixture.h"
 
+#include "../broker/same_broker.h"
 #include "../limit.h"
 #include "broker/amqp/amqp.h"
 #include "live/source.h"
@@ -161,7 +163,8 @@ enum lq_status lq_management_accept(struct lq_management *management,
     return response->status >= 500 ? LQ_LOST : LQ_REFUSED;
 }
 
-enum lq_status lq_management_delete(struct lq_management *management, const char *path, struct lq_response *out)
+enum lq_status lq_management_delete(struct lq_management *management,
+                                    const char *path, struct lq_response *out)
 {
     (void)management;
     (void)out;
