@@ -10,6 +10,9 @@
 #define BUDGET_PER_BINDING 8
 #define BUDGET_PER_ROUTE 24
 
+/* How many bindings are still examined of a range that exceeds the budget. */
+#define SAMPLE_SIZE 3
+
 /* So few topic bindings are compared one by one. */
 #define SMALL_RANGE 2
 
@@ -328,7 +331,8 @@ static void examine(struct lq_router *router, struct binding_range range)
 {
     if (range.count > router->budget) {
         give_up(router);
-        return;
+        range.count =
+            router->budget < SAMPLE_SIZE ? router->budget : SAMPLE_SIZE;
     }
     router->budget -= range.count;
     for (size_t i = 0; i < range.count; ++i) {
@@ -389,9 +393,9 @@ static void expand_prefix(struct lq_router *router, struct topic_prefix prefix)
         examine(router, prefix.range);
     } else if (word) {
         push_prefix(router, descend(router, prefix.range, word), next);
-        if (wildcards) {
-            push_prefix(router, descend(router, prefix.range, "*"), next);
-        }
+    }
+    if (word && wildcards) {
+        push_prefix(router, descend(router, prefix.range, "*"), next);
     }
 }
 

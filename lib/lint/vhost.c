@@ -10,11 +10,12 @@ _Static_assert(LQ_LINT_CODE_COUNT <= 64, "each code needs a bit of `reported`");
 /* For codes whose own advice speaks of entries. */
 static const char *const advice[LQ_LINT_CODE_COUNT] = {
     [LQ_LINT_LOSS_FULL_MAIN] =
-        "make the waiting queue a quorum queue with at-least-once "
-        "dead-lettering, or keep the other queue far below its length limit",
+        ("make the waiting queue a quorum queue with at-least-once "
+         "dead-lettering, or keep the other queue far below its length limit"),
     [LQ_LINT_SHARED_ROUTING_KEY] =
-        "give each queue a waiting queue that gets only its messages, and that "
-        "dead-letters to the default exchange with the queue's name as key",
+        ("give each queue a waiting queue that gets only its messages, and "
+         "that "
+         "dead-letters to the default exchange with the queue's name as key"),
     [LQ_LINT_DELIVERY_LIMIT_DLQ] =
         "set delivery-limit to -1 for the dead-letter queue with a policy",
     [LQ_LINT_IGNORE_UNUSED] = "remove the option, or correct the queue name",

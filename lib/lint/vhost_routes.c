@@ -133,8 +133,7 @@ static const char *why_unknown(const struct lq_queue_graph *graph,
     }
     return node->worst_key.is_pattern
                ? "that depends on the routing key of the message"
-               : "that depends on the message, or on objects that are not "
-                 "listed";
+               : "the route cannot be followed to its end";
 }
 
 static void check_routed(struct lq_vhost_lint *lint,
