@@ -23,7 +23,7 @@ definitions after.json
 same after.json before.json 'and leave the broker as it was, to the byte'
 has "$err" "exchange 'orders': type is 'topic' there, plan says 'direct'" \
     'names the exchange of another type'
-like "$err" "queue 'q': x-[a-z-]+ is [^;]* there, plan says [^;]*; a queue cannot be changed in place: plan what is there, or " \
+like "$err" "queue 'q': x-[a-z-]+ is [^;]* there, plan says [^;]*; a queue cannot be changed in place: change the file to match, or " \
     'names a queue with other arguments'
 has "$err" "queue 'q.dlq.v2': durable is false there, plan says true" \
     'names a queue with other flags'
