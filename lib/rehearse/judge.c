@@ -188,7 +188,7 @@ static const char *stray_words(const struct lq_part *part,
         lq_bytes_equal(exchange, lq_bytes_of(logical->retry_exchange))) {
         return "a message that waits for its retry";
     }
-    return letter->replay_id.length > 0 ? "a replayed letter"
+    return letter->replay_id.length > 0 ? "a replayed message"
                                         : "a message that is retried";
 }
 

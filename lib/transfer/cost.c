@@ -24,7 +24,7 @@ const char *lq_requeue_cost_text(const struct lq_requeue_rules *rules,
                                  struct lq_arena *arena)
 {
     static const char why[] = "before RabbitMQ 4.3, a quorum queue counts "
-                              "each look as a delivery, and deletes a letter "
+                              "each read as a delivery, and deletes a message "
                               "at its delivery limit";
 
     if (!rules->limit_known) {
@@ -33,7 +33,7 @@ const char *lq_requeue_cost_text(const struct lq_requeue_rules *rules,
     return lq_format(arena, "%s, here %" PRId64 "; %s", why,
                      rules->delivery_limit,
                      lq_version_is_before(rules->broker, 4, 0)
-                         ? "without that limit, looking costs nothing"
+                         ? "without that limit, reading costs nothing"
                          : "the policy 'lilyq-dlq', which 'lilyq apply "
                            "--policies' sets, removes that limit");
 }

@@ -438,7 +438,7 @@ static enum lq_status poll_caller(struct lq_mover *mover)
         lq_mover_stop(mover, LILYQ_DLQ_BOUNCED, NULL);
     } else if ((before ^ *bounces) > before) {
         notify(mover,
-               lq_format(mover->arena, "letters that came back so far: %zu",
+               lq_format(mover->arena, "messages that came back so far: %zu",
                          *bounces));
     }
     if (status == LQ_REFUSED) {
@@ -463,7 +463,7 @@ static void pause_after_canary(struct lq_mover *mover)
     notify(mover, lq_format(mover->arena,
                             "replayed %s; waiting %" PRIu64
                             " s to see whether any come back",
-                            lq_counted(mover->arena, state->base, "letter"),
+                            lq_counted(mover->arena, state->base, "message"),
                             (mover->pace.canary_millis + 999) / 1000));
 }
 

@@ -128,7 +128,7 @@ if ! at_least 4.3; then
     sed '/^queue_type/d' lilyq.ini >former.ini
     run "$lilyq" dlq show --url "$url" quorum former.ini
     exits 4 'a quorum queue is known for one, though the plan has another type'
-    has "$err" 'a quorum queue counts each look' 'and its price is named'
+    has "$err" 'a quorum queue counts each read' 'and its price is named'
 fi
 
 no_password_shown

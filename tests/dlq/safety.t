@@ -3,7 +3,9 @@
 # Odd messages, edited files and failing reads cost no message.
 
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
+# shellcheck source=tests/broker/dead.sh
 . "$here/dead.sh"
+# shellcheck source=tests/broker/messages.sh
 . "$here/messages.sh"
 
 dead=orders.dlq.v2

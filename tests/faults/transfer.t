@@ -9,7 +9,9 @@ node_settings='management_agent.disable_metrics_collector = true
 frame_max = 262144'
 
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
+# shellcheck source=tests/broker/dead.sh
 . "$here/dead.sh"
+# shellcheck source=tests/broker/messages.sh
 . "$here/messages.sh"
 
 dead=orders.dlq.v2

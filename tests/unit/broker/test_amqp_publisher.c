@@ -319,6 +319,7 @@ static void refuses_what_no_frame_can_carry(void **state)
     struct amqp_fixture *const fixture = *state;
     size_t taken = 0;
 
+    fixture->peer.frame_max = 131072;
     memset(name, 'n', 256);
     messages[1].properties = (struct lq_bytes){properties, 131072 - 19};
     messages[2].routing_key = lq_bytes_of(name);
@@ -376,6 +377,7 @@ static void waits_for_a_peer_that_does_not_read(void **state)
     struct peer_rule rules[2] = {{.on = PEER_PUBLISH, .act = PEER_SLEEPS}};
     size_t sent = 0;
 
+    fixture->peer.frame_max = 131072;
     say_settled(&script, PEER_ACK, 41, 1);
     rules[1] = on(PEER_PUBLISH, &script);
     rules[1].skip = 39;

@@ -32,7 +32,7 @@ static const struct {
     {"one of 3.10 with a limit",
      {LQ_QUORUM, {true, 3, 10}, LIMIT(5)},
      {LQ_COST_SPENT, true, true},
-     "here 5; without that limit, looking costs nothing"},
+     "here 5; without that limit, reading costs nothing"},
     {"one of 4.0 as it comes",
      {LQ_QUORUM, {true, 4, 0}, LIMIT(LQ_DEFAULT_DELIVERY_LIMIT)},
      {LQ_COST_SPENT, true, true},

@@ -118,7 +118,7 @@ static void a_full_disk_is_told(void **state)
     assert_int_equal(status, LQ_IO);
     assert_string_equal(
         lq_diags_at(&diags, 0)->text,
-        "cannot keep letters in a temporary file: File too large");
+        "cannot keep messages in a temporary file: File too large");
 }
 
 int main(void)
