@@ -180,7 +180,8 @@ enum lilyq_status lilyq_broker_setting(struct lilyq *run, const char *key,
 bool lilyq_consumer_setting(struct lilyq *run, size_t index, const char *key,
                             struct lilyq_setting *out)
 {
-    const struct lq_consumer *const consumers = run->config.consumers.items;
+    const struct lq_consumer_settings *const consumers =
+        run->config.consumers.items;
     const struct lq_consumer_value *given = NULL;
 
     *out = (struct lilyq_setting){.kind = LILYQ_SETTING_ABSENT};

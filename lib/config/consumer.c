@@ -36,7 +36,7 @@ static const char *find_fault(const struct lq_consumer_key *key,
     return strlen(value->text) == value->length ? NULL : "free of NUL bytes";
 }
 
-void lq_consumer_check(const struct lq_consumer *consumer,
+void lq_consumer_check(const struct lq_consumer_settings *consumer,
                        struct lq_diags *diags)
 {
     for (size_t i = 0; i < LQ_CONSUMER_KEY_COUNT; ++i) {
@@ -54,7 +54,7 @@ void lq_consumer_check(const struct lq_consumer *consumer,
 }
 
 const struct lq_consumer_value *
-lq_consumer_get(const struct lq_consumer *consumer, const char *key)
+lq_consumer_get(const struct lq_consumer_settings *consumer, const char *key)
 {
     for (size_t i = 0; i < LQ_CONSUMER_KEY_COUNT; ++i) {
         const struct lq_consumer_value *const given = &consumer->values[i];

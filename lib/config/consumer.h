@@ -21,18 +21,18 @@ struct lq_consumer_value {
 };
 
 /* What one document says, in the order of lq_consumer_keys. */
-struct lq_consumer {
+struct lq_consumer_settings {
     struct lq_consumer_value values[LQ_CONSUMER_KEY_COUNT];
     const char *file;
     bool is_default; /* TOML; the values of JSON have never been used */
 };
 
 /* Reports values of the wrong type, without quoting them. */
-void lq_consumer_check(const struct lq_consumer *consumer,
+void lq_consumer_check(const struct lq_consumer_settings *consumer,
                        struct lq_diags *diags);
 
 /* The value of a key; NULL if it is absent or has the wrong type. */
 const struct lq_consumer_value *
-lq_consumer_get(const struct lq_consumer *consumer, const char *key);
+lq_consumer_get(const struct lq_consumer_settings *consumer, const char *key);
 
 #endif

@@ -316,7 +316,7 @@ static void read_consumer(const struct entry_reader *reader,
                           const json_t *table)
 {
     struct lq_arena *const arena = reader->diags->arena;
-    struct lq_consumer *const consumer =
+    struct lq_consumer_settings *const consumer =
         json_is_object(table) ? lq_array_push(&reader->config->consumers, arena)
                               : NULL;
 

@@ -16,7 +16,7 @@ void lq_config_init(struct lq_config *config)
     lq_array_init(&config->entries, sizeof(struct lq_entry));
     lq_array_init(&config->former_dlqs, sizeof(const char *));
     lq_array_init(&config->remarks, sizeof(struct lq_remark));
-    lq_array_init(&config->consumers, sizeof(struct lq_consumer));
+    lq_array_init(&config->consumers, sizeof(struct lq_consumer_settings));
 }
 
 const char *lq_broker_label(struct lq_arena *arena,

@@ -17,7 +17,7 @@ struct lq_config {
     struct lq_array former_dlqs;      /* const char *, from "lilyq:dlq NAME" */
     struct lq_broker_settings broker; /* [broker], then the environments */
     size_t environment_count;
-    struct lq_array consumers;     /* struct lq_consumer, in input order */
+    struct lq_array consumers; /* struct lq_consumer_settings, in input order */
     lilyq_toml_parser toml_parser; /* NULL: TOML is refused */
 };
 

@@ -154,7 +154,7 @@ static void locate_entry(const struct toml_reader *reader,
 }
 
 static void adopt_consumer(const struct toml_reader *reader,
-                           struct lq_consumer *consumer)
+                           struct lq_consumer_settings *consumer)
 {
     consumer->is_default = true;
     for (size_t i = 0; i < LQ_CONSUMER_KEY_COUNT; ++i) {
@@ -180,8 +180,9 @@ static void load_values(const struct toml_reader *reader)
         locate_entry(reader, (struct lq_entry *)config->entries.items + i);
     }
     if (consumer < config->consumers.count) {
-        adopt_consumer(reader, (struct lq_consumer *)config->consumers.items +
-                                   consumer);
+        adopt_consumer(reader,
+                       (struct lq_consumer_settings *)config->consumers.items +
+                           consumer);
     }
 }
 

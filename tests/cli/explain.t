@@ -330,7 +330,7 @@ done
 for option in --failure-ratio=0.1 --outage=1s --message-size=1; do
     refused "'${option%%=*}' needs '--rate'" "$option" orders.created
 done
-for bad in 50 50/ms 0/s 1e3/s 1,5/s 2000000/s '50 /s'; do
+for bad in 50 50/ms 0/s 1e3/s 1,5/s 2000000/s '5 0/s'; do
     refused "'--rate' must be a number of messages over s, m, h or d, such as 50/s or 3000/m, up to 1000000/s, not '$bad'" \
         --rate "$bad" orders.created
 done

@@ -35,7 +35,8 @@ means 'queue_type = quorum' 'Queue_Type = '{Quorum,'quorum# x','quorum; x'} \
     $'queue_type = \xe2\x80\x9cquorum\xe2\x80\x9d'
 means 'message_ttl_ms = 120000' 'message_ttl_ms = '{120_000,'2 m',2min,120S,'"2 minutes"'}
 means 'retention.main_max_bytes = 1073741824' \
-    'retention.main_max_bytes = '{'1 GiB',1Gi,1gib,1_024MiB,$'1\xc2\xa0GiB'}
+    'retention.main_max_bytes = '{'1 GiB',1Gi,1gib,1_024MiB} \
+    $'retention.main_max_bytes = 1\xc2\xa0GiB'
 means 'retry_jitter_ratio = 0.25' 'retry_jitter_ratio = '{.25,'0,25','"0.25" # x'}
 
 refuses 'message_ttl_ms = 100,000' 'thousands or a fraction'
