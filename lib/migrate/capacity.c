@@ -2,12 +2,10 @@
 
 #include "base/text.h"
 #include "migrate/limits.h"
+#include "transfer/inspect.h"
 
 #include <inttypes.h>
 #include <string.h>
-
-/* Messages with at most this TTL, a bucket's longest, may expire in a run. */
-#define EXPIRY_HORIZON_MILLIS 900000
 
 /* Filling a queue beyond its limit may requeue a message this often. */
 #define OVERFILL_DELIVERIES 4
@@ -124,7 +122,7 @@ static void add_sources(struct lq_flows *flows, struct dlx_target *target,
                 target->item &&
                 lq_limits_of_live(at->queue, flows->input->policies,
                                   flows->arena)
-                        .ttl_millis <= EXPIRY_HORIZON_MILLIS;
+                        .ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS;
             push(flows, &target->sources, backlog);
         }
     }
@@ -214,9 +212,9 @@ static void add_inflow(const struct lq_flows *flows, struct demand *demand,
     const struct lq_live_queue *const queue = source->queue;
     const struct lq_queue_limits limits =
         lq_limits_of_live(queue, flows->input->policies, flows->arena);
-    const uint64_t count = limits.ttl_millis <= EXPIRY_HORIZON_MILLIS
+    const uint64_t count = limits.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS
                                ? queue->messages
-                               : source->held;
+                               : source->held + source->expiring;
     const uint64_t awaited = source->is_moved ? source->held : count;
 
     add_amount(demand, &demand->inflow, source, count);

@@ -7,11 +7,12 @@
 /* What a queue holds. The message count is that of `queue`. */
 struct lq_backlog {
     struct lq_live_queue *queue;
-    bool is_own;     /* of a migrated entry, so that the user may read it */
-    bool is_deleted; /* by the migration */
-    bool is_moved;   /* lilyq publishes its messages again */
-    bool needs_size; /* its bytes count towards a replaced queue */
-    uint64_t held;   /* at-least-once dead letters among the messages */
+    bool is_own;       /* of a migrated entry, so that the user may read it */
+    bool is_deleted;   /* by the migration */
+    bool is_moved;     /* lilyq publishes its messages again */
+    bool needs_size;   /* its bytes count towards a replaced queue */
+    uint64_t held;     /* at-least-once dead letters among the messages */
+    uint64_t expiring; /* known to have a short expiration of their own */
     uint64_t property_bytes; /* 0: unknown */
 };
 

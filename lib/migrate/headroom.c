@@ -4,82 +4,91 @@
 #include "transfer/depth.h"
 
 /* Without a delivery for this long, the queue has no more. */
-#define SILENCE_MILLIS 1000
+#define SILENCE_MILLIS 300
 
-static enum lq_status fill(const struct lq_headroom *headroom,
-                           struct lq_consumer *consumer, unsigned prefetch)
+/* Receives up to `most` deliveries, waiting `millis` for each. */
+static enum lq_status receive(struct lq_headroom *headroom, size_t index,
+                              uint64_t most, uint64_t millis)
 {
     struct lq_delivery delivery = {.kind = LQ_DELIVERY};
-    struct lq_answer answer;
-    struct lq_queue_stats stats = {.ready = 0};
-    enum lq_status status =
-        lq_queue_stats_read(headroom->session, headroom->queue, &stats);
+    enum lq_status status = LQ_OK;
 
-    if (status == LQ_OK) {
-        status =
-            lq_consumer_start(consumer, headroom->queue, prefetch, &answer);
+    for (; status == LQ_OK && delivery.kind == LQ_DELIVERY && most > 0 &&
+           headroom->credit[index] > 0;
+         --most) {
+        status = lq_consumer_next(headroom->consumers[index],
+                                  lq_now_millis() + millis, &delivery);
+        headroom->credit[index] -=
+            status == LQ_OK && delivery.kind == LQ_DELIVERY;
     }
-    if (status == LQ_OK && answer.kind != LQ_DONE) {
-        return lq_session_refuse(
-            headroom->session,
-            "queue '%s' is full, and cannot be consumed to make room: %s",
-            headroom->queue, answer.shown ? answer.shown : "");
-    }
-    for (uint64_t left = stats.ready < prefetch ? stats.ready : prefetch;
-         status == LQ_OK && left > 0 && delivery.kind == LQ_DELIVERY; --left) {
-        status = lq_consumer_next(consumer, lq_now_millis() + SILENCE_MILLIS,
-                                  &delivery);
-        lq_consumer_heartbeat(headroom->session->consumer);
-    }
+    lq_consumer_heartbeat(headroom->consumers[index]);
     return status;
 }
 
 enum lq_status lq_headroom_add(struct lq_headroom *headroom, uint64_t messages)
 {
     struct lq_session *const session = headroom->session;
-    struct lq_consumer *consumer = NULL;
-    const enum lq_status status =
-        lq_consumer_open(&session->connection, session->diags, &consumer);
+    const unsigned prefetch =
+        messages < LQ_PREFETCH_MAX ? (unsigned)messages : LQ_PREFETCH_MAX;
+    const size_t index = headroom->count;
+    struct lq_queue_stats stats;
+    struct lq_answer answer;
+    enum lq_status status =
+        lq_queue_stats_read(session, headroom->queue, &stats);
 
-    if (status != LQ_OK) {
-        return status;
+    if (status == LQ_OK) {
+        status = lq_consumer_open(&session->connection, session->diags,
+                                  &headroom->consumers[index]);
     }
-    headroom->consumers[headroom->count++] = consumer;
-    return fill(headroom, consumer,
-                messages < LQ_PREFETCH_MAX ? (unsigned)messages
-                                           : LQ_PREFETCH_MAX);
-}
+    if (status == LQ_OK) {
+        headroom->credit[headroom->count++] = prefetch;
+        status = lq_consumer_start(headroom->consumers[index], headroom->queue,
+                                   prefetch, &answer);
+    }
+    if (status == LQ_OK && answer.kind != LQ_DONE) {
+        return lq_session_refuse(
+            session,
+            "queue '%s' is full, and cannot be consumed to make room: %s",
+            headroom->queue, answer.shown ? answer.shown : "");
+    }
+    for (uint64_t left = stats.ready; status == LQ_OK && left > 0; --left) {
+        const uint64_t credit = headroom->credit[index];
 
-enum lq_status lq_headroom_poll(const struct lq_headroom *headroom)
-{
-    enum lq_status status = LQ_OK;
-
-    for (size_t i = 0; i < headroom->count; ++i) {
-        struct lq_delivery delivery = {.kind = LQ_DELIVERY};
-
-        while (status == LQ_OK && delivery.kind == LQ_DELIVERY) {
-            status = lq_consumer_next(headroom->consumers[i], 0, &delivery);
+        status = receive(headroom, index, 1, SILENCE_MILLIS);
+        lq_consumer_heartbeat(session->consumer);
+        if (headroom->credit[index] == credit) {
+            break;
         }
     }
     return status;
 }
 
-/* A quorum queue would requeue deliveries in flight ahead of the others. */
-static enum lq_status cancel(const struct lq_session *session,
-                             struct lq_consumer *consumer)
+enum lq_status lq_headroom_poll(struct lq_headroom *headroom)
 {
-    const uint64_t until = lq_now_millis() + SILENCE_MILLIS;
-    struct lq_delivery delivery = {.kind = LQ_DELIVERY};
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < headroom->count && status == LQ_OK; ++i) {
+        status = receive(headroom, i, LQ_PREFETCH_MAX, 0);
+    }
+    return status;
+}
+
+/* A quorum queue would requeue deliveries in flight ahead of the others. */
+static enum lq_status cancel(struct lq_headroom *headroom, size_t index)
+{
     struct lq_surplus surplus;
     struct lq_answer answer;
     enum lq_status status = LQ_OK;
 
-    while (status == LQ_OK && delivery.kind == LQ_DELIVERY) {
-        status = lq_consumer_next(consumer, until, &delivery);
+    if (headroom->credit[index] > 0) {
+        status = lq_session_sleep(headroom->session, SILENCE_MILLIS);
     }
-    lq_consumer_heartbeat(session->consumer);
-    return status == LQ_OK ? lq_consumer_stop(consumer, &surplus, &answer)
-                           : status;
+    if (status == LQ_OK || status == LQ_REFUSED) { /* also when cancelled */
+        status = receive(headroom, index, LQ_PREFETCH_MAX, 0);
+    }
+    return status == LQ_OK
+               ? lq_consumer_stop(headroom->consumers[index], &surplus, &answer)
+               : status;
 }
 
 /* From 4.3 on a nack counts as no delivery; before, only closing keeps order.
@@ -107,7 +116,7 @@ enum lq_status lq_headroom_release(struct lq_headroom *headroom)
 
     /* all stop first, or one would get what another requeues */
     for (size_t i = 0; i < headroom->count && status == LQ_OK; ++i) {
-        status = cancel(headroom->session, headroom->consumers[i]);
+        status = cancel(headroom, i);
     }
     for (size_t i = 0; i < headroom->count; ++i) {
         if (status == LQ_OK) {

@@ -20,6 +20,7 @@ struct lq_headroom {
     struct lq_session *session;
     const char *queue; /* must not be auto-delete */
     struct lq_consumer *consumers[LQ_HEADROOM_CONSUMERS];
+    uint64_t credit[LQ_HEADROOM_CONSUMERS]; /* deliveries each may still get */
     size_t count;
 };
 
@@ -31,7 +32,7 @@ enum lq_status lq_headroom_add(struct lq_headroom *headroom,
                                uint64_t messages) LQ_CHECK;
 
 /* Receives deliveries and sends heartbeats, without waiting. */
-enum lq_status lq_headroom_poll(const struct lq_headroom *headroom) LQ_CHECK;
+enum lq_status lq_headroom_poll(struct lq_headroom *headroom) LQ_CHECK;
 
 /* Requeues all held messages, in order, and disconnects. */
 enum lq_status lq_headroom_release(struct lq_headroom *headroom) LQ_CHECK;

@@ -76,7 +76,7 @@ static enum lq_status prepare(void *data, struct lq_message *message,
 
 static enum lq_status poll_headroom(void *data)
 {
-    const struct move *const move = data;
+    struct move *const move = data;
 
     return lq_headroom_poll(&move->headroom);
 }

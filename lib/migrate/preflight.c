@@ -350,6 +350,7 @@ static enum lq_status inspect(struct lq_session *session,
     if (status != LQ_OK || found.messages == 0) {
         return status;
     }
+    backlog->expiring = found.expiring;
     /* held messages cannot be read, and count as average ones */
     queue->bytes = found.body_bytes * queue->messages / found.messages;
     backlog->property_bytes =

@@ -9,6 +9,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define SLICE_MILLIS 200
 #define SMALL_BYTES 4096 /* assumed within max_message_size */
@@ -28,6 +29,23 @@ static bool is_amqp10(const struct lq_message *message)
                            &field));
 }
 
+static bool expires_soon(const struct lq_message *message)
+{
+    struct lq_properties properties;
+    struct lq_bytes text = {NULL, 0};
+    char digits[UINT8_MAX + 1] = "";
+    uint64_t millis = 0;
+
+    if (lq_properties_read(message->properties, &properties)) {
+        text = lq_property_text(&properties, LQ_EXPIRATION);
+    }
+    if (text.length > 0) {
+        memcpy(digits, text.at, text.length); /* a short string */
+    }
+    return lq_parse_u64(digits, &millis) == LQ_NUMBER_OK &&
+           millis <= LQ_EXPIRY_HORIZON_MILLIS;
+}
+
 void lq_inspect_message(const struct lq_session *session,
                         const struct lq_message *message,
                         struct lq_inspection *inspection)
@@ -39,6 +57,7 @@ void lq_inspect_message(const struct lq_session *session,
         inspection->largest_body = message->body.length;
     }
     inspection->oversized += !lq_consumer_fits(session->consumer, message);
+    inspection->expiring += expires_soon(message);
     inspection->amqp10 += is_amqp10(message);
 }
 

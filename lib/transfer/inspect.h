@@ -9,6 +9,9 @@
     "a copy lacks the fields that AMQP 0-9-1 cannot carry, such as subject "   \
     "and group-sequence"
 
+/* Messages with at most this TTL, a bucket's longest, may expire in a run. */
+#define LQ_EXPIRY_HORIZON_MILLIS 900000
+
 /* A summary of messages. Zeroed at first. */
 struct lq_inspection {
     bool skipped; /* not read: it has consumers, or LQ_COST_SPENT */
@@ -17,6 +20,7 @@ struct lq_inspection {
     uint64_t property_bytes;
     uint64_t largest_body;
     uint64_t oversized; /* messages whose headers exceed frame_max */
+    uint64_t expiring;  /* messages whose expiration is within the horizon */
     uint64_t amqp10;    /* messages with signs of an AMQP 1.0 publisher */
 };
 

@@ -5,6 +5,8 @@ import json
 import signal
 import traceback
 
+import pika
+
 import broker
 from fixture import ApiRelay, entry, fixture
 
@@ -136,6 +138,15 @@ def counts_retries_that_the_statistics_lack(test):
     assert "holds 8 messages and gets 4 more" in result.stderr, result
 
 
+def counts_messages_that_expire_by_themselves(test):
+    plan = entry(limit=2000).replace("letter_max_messages = 1000", "letter_max_messages = 1")
+    test.run(entry(), "apply")
+    for millis in "600000", "600000", "86400000":
+        properties = pika.BasicProperties(expiration=millis)
+        test.vhost.channel.basic_publish("shop", "jobs", "0", properties)
+    assert "holds 0 messages and gets 2 more" in test.run(plan, "migrate", status=4).stderr
+
+
 def refuses_unacknowledged_messages(test):
     test.run(entry(), "apply")
     test.fill([0])
@@ -159,6 +170,7 @@ CASES = [
     (sets_policies_and_protects_temporary_queues,),
     (stays_within_max_queues,),
     (counts_retries_that_the_statistics_lack,),
+    (counts_messages_that_expire_by_themselves,),
     (refuses_unacknowledged_messages,),
 ]
 
