@@ -170,16 +170,26 @@ static enum lq_status delete_guarded(const struct lq_stage *stage)
                            : status;
 }
 
-static enum lq_status delete_queues(const struct lq_stage *stage)
+/* A quorum queue without a leader may report that it is empty. */
+static enum lq_status check_leaders(const struct lq_stage *stage)
 {
-    enum lq_status status = LQ_OK;
+    struct lq_session *const session = stage->execution->session;
+    const char **const queues =
+        lq_alloc_array(session->diags->arena, stage->count, sizeof(*queues));
+    size_t count = 0;
 
-    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+    for (size_t i = 0; queues && i < stage->count; ++i) {
         if (stage->steps[i].type == LQ_QUORUM) {
-            status = lq_leader_check(stage->execution->session,
-                                     stage->steps[i].name);
+            queues[count++] = stage->steps[i].name;
         }
     }
+    return queues ? lq_leader_check(session, queues, count) : LQ_NOMEM;
+}
+
+static enum lq_status delete_queues(const struct lq_stage *stage)
+{
+    enum lq_status status = check_leaders(stage);
+
     if (status == LQ_OK) {
         status = lq_wait_until_empty(stage);
     }

@@ -12,15 +12,31 @@
 #define PATIENCE_MILLIS 60000
 #define PAUSE_MILLIS 500
 
-/* Only a leader lets somebody consume its queue. */
-static enum lq_status find_leader(const struct lq_session *session,
-                                  const char *queue, bool *found)
+/* Only a leader answers a consumer: without one, this ends with LQ_LOST. */
+static enum lq_status consume_briefly(struct lq_consumer *consumer,
+                                      const char *queue)
+{
+    struct lq_surplus surplus = {.count = 0};
+    struct lq_answer answer;
+    enum lq_status status = lq_consumer_start(consumer, queue, 1, &answer);
+
+    if (status == LQ_OK) {
+        /* otherwise it would be counted for a moment longer */
+        status = lq_consumer_stop(consumer, &surplus, &answer);
+    }
+    return status == LQ_OK && surplus.count > 0
+               ? lq_consumer_let_go(consumer, &answer)
+               : status;
+}
+
+/* Counts the queues before the first one without a leader. */
+static enum lq_status count_led(const struct lq_session *session,
+                                const char *const *queues, size_t count,
+                                size_t *led)
 {
     struct lq_connection link = session->connection;
     struct lq_keepalive keepalive = {session, LQ_OK};
     struct lq_consumer *consumer = NULL;
-    struct lq_surplus surplus;
-    struct lq_answer answer;
     struct lq_arena scratch;
     struct lq_diags unheard;
     enum lq_status status = LQ_OK;
@@ -32,11 +48,10 @@ static enum lq_status find_leader(const struct lq_session *session,
     link.stop_data = &keepalive;
     status = lq_consumer_open(&link, &unheard, &consumer);
     if (status == LQ_OK) {
-        status = lq_consumer_start(consumer, queue, 1, &answer);
-        *found = status == LQ_OK;
-        if (*found) {
-            /* otherwise it would be counted for a moment longer */
-            status = lq_consumer_stop(consumer, &surplus, &answer);
+        while (status == LQ_OK && *led < count &&
+               !lq_keepalive_tick(&keepalive)) {
+            status = consume_briefly(consumer, queues[*led]);
+            *led += status == LQ_OK;
         }
         status = status == LQ_LOST ? LQ_OK : status;
         lq_consumer_close(consumer);
@@ -46,6 +61,16 @@ static enum lq_status find_leader(const struct lq_session *session,
         return keepalive.status;
     }
     return lq_session_is_cancelled(session) ? LQ_REFUSED : status;
+}
+
+static enum lq_status find_leader(const struct lq_session *session,
+                                  const char *queue, bool *found)
+{
+    size_t led = 0;
+    const enum lq_status status = count_led(session, &queue, 1, &led);
+
+    *found = led == 1;
+    return status;
 }
 
 static void tell_waiting(const struct lq_session *session, const char *queue)
@@ -93,12 +118,15 @@ enum lq_status lq_leader_settle(const struct lq_session *session)
     return lq_session_sleep(session, SETTLE_MILLIS);
 }
 
-enum lq_status lq_leader_check(struct lq_session *session, const char *queue)
+enum lq_status lq_leader_check(struct lq_session *session,
+                               const char *const *queues, size_t count)
 {
-    bool found = false;
-    const enum lq_status status = find_leader(session, queue, &found);
+    size_t led = 0;
+    const enum lq_status status =
+        count > 0 ? count_led(session, queues, count, &led) : LQ_OK;
 
-    return status == LQ_OK && !found ? refuse(session, queue) : status;
+    return status == LQ_OK && led < count ? refuse(session, queues[led])
+                                          : status;
 }
 
 /* Whether all members of a queue are up, from what the API says about it. */

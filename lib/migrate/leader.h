@@ -16,12 +16,13 @@
 enum lq_status lq_leader_settle(const struct lq_session *session) LQ_CHECK;
 
 /*
- * Makes sure that a quorum queue has a leader, which tells what it holds.
- * LQ_OK; LQ_REFUSED, with an error if it has none, or without one when the
+ * Makes sure that each of the quorum queues has a leader.
+ * LQ_OK; LQ_REFUSED, with an error if one has none, or without one when the
  * hooks say stop; LQ_LOST; LQ_NOMEM.
  */
 enum lq_status lq_leader_check(struct lq_session *session,
-                               const char *queue) LQ_CHECK;
+                               const char *const *queues,
+                               size_t count) LQ_CHECK;
 
 /*
  * Declares a queue once more if its broker forgot it, as above, before anything
