@@ -335,7 +335,7 @@ for bad in 50 50/ms 0/s 1e3/s 1,5/s 2000000/s '5 0/s'; do
         --rate "$bad" orders.created
 done
 refused "'--rate' must not be empty" --rate '' orders.created
-for bad in 90 1.5h 0s 366d 90S; do
+for bad in 90 1.5h 0s 366d 90M; do
     refused "'--outage' must be a whole number of ms, s, m, h, d or w, such as 90s, 15m or 2h, up to 365d, not '$bad'" \
         --rate 1/s --outage "$bad" orders.created
 done
