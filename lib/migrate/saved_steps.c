@@ -14,14 +14,14 @@ static bool is_remark(const char *key)
            lq_str_equal(key, "on_failure");
 }
 
-/* The first member of `now` that `then` has otherwise; NULL: none. */
-static const char *first_difference(const json_t *then, json_t *now)
+/* The first member of `object` that `other` has otherwise; NULL: none. */
+static const char *first_difference(const json_t *other, json_t *object)
 {
-    for (void *at = json_object_iter(now); at;
-         at = json_object_iter_next(now, at)) {
+    for (void *at = json_object_iter(object); at;
+         at = json_object_iter_next(object, at)) {
         const char *const key = json_object_iter_key(at);
 
-        if (!is_remark(key) && !json_equal(json_object_get(then, key),
+        if (!is_remark(key) && !json_equal(json_object_get(other, key),
                                            json_object_iter_value(at))) {
             return key;
         }
