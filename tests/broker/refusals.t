@@ -218,7 +218,7 @@ has "$err" "queue 'baz': the broker refuses: INTERNAL_ERROR - Cannot declare quo
 has "$err" "a quorum queue of another virtual host may have the same name on disk, where '_' joins virtual host and queue" \
     'and why'
 has "$err" '; fix what the broker refused, then apply again' 'and what comes first'
-hasnt "$err" 'completes it' 'no other run is said to complete it'
+hasnt "$err" 'apply again to resume' 'no other run is said to complete it'
 is "$(jq -r '.ending, .cause' <<<"$out")" $'partly\nrefused' 'and reported'
 is "$(jq -c '[.queues[] | [.name, .result]] | map(select(.[0] == "baz"))' <<<"$out")" \
     '[["baz","failed"]]' 'as failed'
