@@ -202,7 +202,7 @@ static enum exit_code lint(struct invocation *invocation,
         return code;
     }
     summarize(invocation, &findings);
-    input_tell_left_out(invocation, "judged");
+    input_tell_left_out(invocation, "checked");
     return count_from(&findings, least_grave(invocation)) > 0 ? EXIT_DRIFT
                                                               : EXIT_DONE;
 }

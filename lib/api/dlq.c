@@ -121,15 +121,39 @@ static enum lq_status list_asked(struct listing *listing)
     return status;
 }
 
+/*
+ * What a scan needs to know of a queue without an entry. An unknown type counts
+ * as quorum, where reading may cost a delivery. NULL: out of memory.
+ */
+static const struct lq_logical *describe(const struct lq_stock *row,
+                                         struct lq_arena *arena)
+{
+    struct lq_entry *const entry = lq_alloc(arena, sizeof(*entry));
+    struct lq_logical *const logical = lq_alloc(arena, sizeof(*logical));
+
+    if (!entry || !logical) {
+        return NULL;
+    }
+    entry->name = "";
+    entry->exchange_name = "";
+    entry->routing_key = "";
+    entry->queue_type = row->type && lq_str_equal(row->type, "classic")
+                            ? LQ_CLASSIC
+                            : LQ_QUORUM;
+    logical->entry = entry;
+    logical->dead_letter_queue = row->queue;
+    return logical;
+}
+
 /* Looks at letters of one queue. */
 static enum lq_status scan(struct lilyq *run, struct lq_look *look,
                            struct lq_stock *row)
 {
     struct lq_scan *const found = lq_alloc(&run->arena, sizeof(*found));
 
-    look->logical = row->logical;
+    look->logical = row->logical ? row->logical : describe(row, &run->arena);
     row->scan = found;
-    return found ? lq_scan_run(look, found) : LQ_NOMEM;
+    return found && look->logical ? lq_scan_run(look, found) : LQ_NOMEM;
 }
 
 /* Looks at letters of each queue that has some, by the same connections. */
@@ -146,8 +170,10 @@ static enum lq_status scan_all(const struct listing *listing, bool *declined)
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < run->stocks.count && status == LQ_OK; ++i) {
-        if (run->stocks.rows[i].logical &&
-            run->stocks.rows[i].ready.value > 0) {
+        const char *const type = run->stocks.rows[i].type;
+
+        if (run->stocks.rows[i].ready.value > 0 &&
+            !(type && lq_str_equal(type, "stream"))) {
             status =
                 look.session.consumer ? LQ_OK : lq_session_open(&look.session);
             if (status == LQ_OK) {

@@ -79,8 +79,9 @@ static void take_death(struct lq_letter *letter, const struct lq_field *entry,
         millis_of(read_u64(field.value.at), &millis)) {
         note_death(letter, millis);
     }
-    if (newest && lq_bytes_equal(text_of(entry->value, "queue"),
-                                 lq_bytes_of(main_queue))) {
+    if (newest &&
+        (!*main_queue || lq_bytes_equal(text_of(entry->value, "queue"),
+                                        lq_bytes_of(main_queue)))) {
         letter->reason = text_of(entry->value, "reason");
     }
 }

@@ -53,7 +53,7 @@ struct lq_letter {
 
 /*
  * Reads a message that was delivered from a dead-letter queue; `main_queue` is
- * the one that its letters come from.
+ * the one that its letters come from, or "" for any.
  */
 void lq_letter_read(const struct lq_message *message, const char *main_queue,
                     struct lq_letter *out);

@@ -63,6 +63,6 @@ has "$err" "lilyq migrate --only orders.paid" 'and migrate takes the same option
 run "$lilyq" lint --only orders.paid -o json
 is "$(jq -c '[.findings[].queue] | unique' "$out_file")" '["orders.paid"]' \
     'judges the entry'
-has "$err" 'lilyq: not judged: 2 other entries' 'and says that others are left out'
+has "$err" 'lilyq: not checked: 2 other entries' 'and says that others are left out'
 
 done_testing

@@ -73,6 +73,9 @@ like "$out" 'attic +classic +2 .* 50 .*billing, mail.*submit \(by name\)' \
 list --all-queues "${management[@]}" --fail-above 2 -o prometheus
 exits 0 'a queue at the threshold does not'
 has "$out" 'queue="attic",dead_letter_queue="attic"} 2' 'metrics have the count'
+list --all-queues "${management[@]}" --scan 9 -o json
+is "$(jq -c '.queues[0].scan | [.undated, .reasons]' "$out_file")" \
+    '[0,[{"reason":"expired","letters":2}]]' 'a scan reads the messages of all origins'
 list --all-queues
 like "$status $err" '^2 .*--management-url' 'AMQP alone cannot find queues'
 
