@@ -11,7 +11,7 @@
 #include "json/span.h"
 
 /* The least size of a fragment, and the most text that is added at once. */
-#define FRAGMENT_BYTES ((size_t)16 * 1024)
+#define FRAGMENT_BYTES ((size_t)8 * 1024)
 
 struct lq_json_stream {
     struct lq_json_handler handler;

@@ -39,7 +39,7 @@ static struct lq_live_argument argument_of(const char *key, const json_t *value,
         [JSON_ARRAY] = LQ_LIVE_LIST,  [JSON_OBJECT] = LQ_LIVE_TABLE,
     };
     struct lq_live_argument argument = {
-        .key = lq_strdup(arena, key),
+        .key = key,
         .type = types[lq_json_type(value)],
         .number = json_is_true(value) ? 1 : json_integer_value(value)};
 
@@ -88,18 +88,44 @@ static struct lq_live_arguments arguments_of(json_t *table,
                        sizeof(*out.items));
     for (void *at = json_object_iter(table); at && out.items;
          at = json_object_iter_next(table, at)) {
-        out.items[out.count++] = argument_of(json_object_iter_key(at),
-                                             json_object_iter_value(at), arena);
+        out.items[out.count++] =
+            argument_of(lq_strdup(arena, json_object_iter_key(at)),
+                        json_object_iter_value(at), arena);
     }
     for (size_t i = 0; i < json_array_size(table) && out.items; ++i) {
         const json_t *const pair = json_array_get(table, i);
 
-        out.items[out.count++] =
-            argument_of(json_string_value(json_array_get(pair, 0)),
-                        json_array_get(pair, 1), arena);
+        out.items[out.count++] = argument_of(
+            lq_strdup(arena, json_string_value(json_array_get(pair, 0))),
+            json_array_get(pair, 1), arena);
     }
     lq_live_order(&out);
     return out;
+}
+
+/*
+ * Reads a table that has the same keys as `model`, which saves copying and
+ * sorting them. False if its keys are others.
+ */
+static bool read_like(const json_t *table,
+                      const struct lq_live_arguments *model,
+                      struct lq_arena *arena, struct lq_live_arguments *out)
+{
+    if (model->count == 0 || json_object_size(table) != model->count) {
+        return false;
+    }
+    out->items = lq_alloc_array(arena, model->count, sizeof(*out->items));
+    for (size_t i = 0; i < model->count && out->items; ++i) {
+        const char *const key = model->items[i].key;
+        const json_t *const value = json_object_get(table, key);
+
+        /* a list of pairs can repeat a key */
+        if (!value || (i > 0 && lq_str_equal(key, model->items[i - 1].key))) {
+            return false;
+        }
+        out->items[out->count++] = argument_of(key, value, arena);
+    }
+    return true;
 }
 
 /*
@@ -119,7 +145,10 @@ take_arguments(struct lq_intake *intake, const json_t *object, const char *key)
         return out;
     }
     mark = lq_arena_mark(arena);
-    out = arguments_of(table, arena);
+    if (!read_like(table, &intake->last, arena, &out)) {
+        lq_arena_release(arena, &mark);
+        out = arguments_of(table, arena);
+    }
     if (intake->last.known && lq_live_arguments_equal(&out, &intake->last)) {
         lq_arena_release(arena, &mark);
         return intake->last;

@@ -14,15 +14,15 @@ static bool is_remark(const char *key)
            lq_str_equal(key, "on_failure");
 }
 
-/* The first member of `object` that `other` has otherwise; NULL: none. */
-static const char *first_difference(const json_t *other, json_t *object)
+/* The first member of `b` that `a` has otherwise; NULL: none. */
+static const char *first_difference(const json_t *a, json_t *b)
 {
-    for (void *at = json_object_iter(object); at;
-         at = json_object_iter_next(object, at)) {
+    for (void *at = json_object_iter(b); at;
+         at = json_object_iter_next(b, at)) {
         const char *const key = json_object_iter_key(at);
 
-        if (!is_remark(key) && !json_equal(json_object_get(other, key),
-                                           json_object_iter_value(at))) {
+        if (!is_remark(key) &&
+            !json_equal(json_object_get(a, key), json_object_iter_value(at))) {
             return key;
         }
     }

@@ -609,6 +609,23 @@ static void accepts_repeated_keys_and_nulls_from_the_api(void **state)
     assert_false(lq_live_queue(&live, "q")->arguments.known);
 }
 
+static void keeps_the_arguments_of_neighbours_apart(void **state)
+{
+    struct fixture *const fixture = *state;
+    struct lq_live live;
+
+    lq_live_init(&live, "/", &fixture->arena);
+    read_well(fixture, &live, LQ_DOCUMENT_QUEUES,
+              "[{\"name\":\"p\",\"arguments\":[[\"a\",1],[\"a\",1]]},"
+              "{\"name\":\"q\",\"arguments\":{\"a\":1,\"b\":\"x\"}},"
+              "{\"name\":\"r\",\"arguments\":{\"b\":\"y\",\"a\":1}},"
+              "{\"name\":\"s\",\"arguments\":{\"a\":1,\"c\":\"z\"}}]");
+    assert_string_equal(lq_live_text(lq_live_queue(&live, "q"), "b"), "x");
+    assert_string_equal(lq_live_text(lq_live_queue(&live, "r"), "b"), "y");
+    assert_string_equal(lq_live_text(lq_live_queue(&live, "s"), "c"), "z");
+    assert_null(lq_live_text(lq_live_queue(&live, "s"), "b"));
+}
+
 static void refuses_other_shapes_of_queues(void **state)
 {
     static const struct refusal refusals[] = {
@@ -762,6 +779,7 @@ int main(void)
         TEST(finds_the_only_virtual_host_of_a_document),
         TEST(refuses_to_choose_among_virtual_hosts),
         TEST(accepts_repeated_keys_and_nulls_from_the_api),
+        TEST(keeps_the_arguments_of_neighbours_apart),
         TEST(refuses_other_shapes_of_queues),
         TEST(refuses_other_shapes_of_exchanges),
         TEST(refuses_other_shapes_of_bindings),
