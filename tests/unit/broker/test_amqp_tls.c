@@ -200,8 +200,8 @@ static void publishes_messages_of_any_size(void **state)
     struct lq_publisher_event event = {.kind = LQ_NO_EVENT};
     size_t taken = 0;
 
-    fixture->peer.frame_max = 131072;
     prepare(fixture, &own);
+    fixture->peer.frame_max = 131072;
     fixture->peer.rules = &rule;
     fixture->peer.rule_count = 1;
     assert_true(peer_start(&fixture->peer));
