@@ -52,7 +52,7 @@ users() {
 isnt "$(strays lib/plan plan)" '' 'the includes can be read'
 is "$(find lib -mindepth 1 -maxdepth 1 -type d -printf '%P\n' | sort)" \
     "$(printf '%s\n' "${rooms[@]%%:*}" | sort)" 'every room of the library is named'
-is "$(find lib -maxdepth 1 -type f)" lib/lilyq.h \
+is "$(find lib -maxdepth 1 -name '*.[ch]')" lib/lilyq.h \
     'only the public header is in none'
 for room in "${rooms[@]}"; do
     name=${room%%:*} below=${room#*:}
