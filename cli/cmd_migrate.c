@@ -59,7 +59,11 @@ static enum exit_code settle_confirmation(struct invocation *invocation,
         steps_reviewed(invocation)) {
         return code;
     }
-    if (!report_can_ask(&invocation->reporter)) {
+    if (report_can_ask(&invocation->reporter)) {
+        stepping->agree = ask;
+        return EXIT_DONE;
+    }
+    if (option_text(invocation, &confirm_option)) {
         report_error(
             &invocation->reporter,
             "nobody can confirm without a terminal: save 'lilyq migrate "
@@ -67,7 +71,10 @@ static enum exit_code settle_confirmation(struct invocation *invocation,
             "'--steps'; or use '--no-confirm'");
         return EXIT_INVALID;
     }
-    stepping->agree = ask;
+    /* scripts for release 44a0f29 have this key for apply, and must work */
+    report_warning(&invocation->reporter,
+                   "'confirm = yes' is ignored without a terminal; '--steps' "
+                   "limits a migration to steps that were reviewed");
     return EXIT_DONE;
 }
 

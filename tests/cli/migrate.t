@@ -31,7 +31,9 @@ refuses "'--output' must be text or json, not 'tree'" -o tree
 refuses 'nobody can confirm without a terminal' --confirm
 refuses "needs '--policies'" --priority 1
 printf '[broker]\nconfirm = yes\n' | cat - lilyq.ini >confirm.ini
-refuses 'nobody can confirm without a terminal' confirm.ini
+run "$lilyq" migrate --url amqp://127.0.0.1:1 --management-url http://127.0.0.1:1 confirm.ini
+exits 1 'in a script, the key confirm does not keep a migration from connecting'
+has "$err" "'confirm = yes' is ignored without a terminal" 'and a warning says so'
 refuses "give its URL with '--management-url'" --no-confirm confirm.ini
 
 run "$lilyq" migrate --url amqp://127.0.0.1:1 --management-url http://127.0.0.1:1
