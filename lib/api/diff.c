@@ -187,14 +187,14 @@ compare_management(struct comparison *job,
     if (status == LQ_OK &&
         lq_diff_needs_figures(job->run->ranked, &live, &job->drift.diff)) {
         status = lq_live_persist_counting(&source, diags, &live);
-        management.stop = job->hooks->stop;
-        management.data = job->hooks->data;
-        if (status == LQ_OK && lq_live_has(&live, LQ_LIVE_HAS_FIGURES)) {
-            status = lq_totals_update_live(&management, diags, &live);
-        }
-        return status == LQ_OK ? compare(job, &live) : status;
     }
-    return status;
+    if (status != LQ_OK || !lq_live_has(&live, LQ_LIVE_HAS_FIGURES)) {
+        return status;
+    }
+    management.stop = job->hooks->stop;
+    management.data = job->hooks->data;
+    status = lq_totals_update_live(&management, diags, &live);
+    return status == LQ_OK ? compare(job, &live) : status;
 }
 
 static enum lq_status

@@ -32,11 +32,9 @@ static const struct question operator_policies = {
 static const struct question figures = {
     "queues", "?columns=name,vhost,messages,message_bytes,consumers",
     LQ_DOCUMENT_FIGURES};
-/* with totals, the state is asked of each queue and not taken from a cache */
+/* with totals, the state is asked of each queue */
 static const struct question states = {
-    "queues",
-    "?disable_stats=true&enable_queue_totals=true"
-    "&columns=name,vhost,state,members,online",
+    "queues", "?disable_stats=true&enable_queue_totals=true",
     LQ_DOCUMENT_FIGURES};
 /* the least that shows how many queues there are */
 static const struct question page = {

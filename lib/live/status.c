@@ -4,6 +4,13 @@
 #include "broker/url.h"
 #include "json/value.h"
 
+/*
+ * RabbitMQ 4.0 goes on listing a queue as running after its process has
+ * stopped. Up to so many queues in a plan, each quorum queue is asked, at a
+ * request each.
+ */
+#define ASK_EACH_MAX 100
+
 /* Takes one element of a list that the API returned. */
 typedef void visit_fn(const json_t *element, void *data);
 
@@ -142,6 +149,14 @@ static void warn_unknown(const char *first, size_t count,
  * A queue that the broker forgot in a crash is listed as running, with its last
  * leader. Only a leader emits statistics, so their absence is the only sign.
  */
+static bool is_in_doubt(const struct lq_live *live,
+                        const struct lq_topology *plan,
+                        const struct lq_live_queue *queue)
+{
+    return !queue->counted || queue->down ||
+           (plan->queue_count <= ASK_EACH_MAX && lq_live_is_before(live, 4, 3));
+}
+
 enum lq_status lq_live_ask_leaders(struct lq_management *management,
                                    const struct lq_topology *plan,
                                    struct lq_diags *diags, struct lq_live *live)
@@ -154,7 +169,7 @@ enum lq_status lq_live_ask_leaders(struct lq_management *management,
         struct lq_live_queue *const queue = find_quorum(live, &plan->queues[i]);
         enum lq_live_flag has_leader = LQ_LIVE_UNKNOWN;
 
-        if (!queue || (queue->counted && !queue->down)) {
+        if (!queue || !is_in_doubt(live, plan, queue)) {
             continue;
         }
         if (!lq_live_is_before(live, 3, 13)) {
@@ -162,7 +177,7 @@ enum lq_status lq_live_ask_leaders(struct lq_management *management,
         }
         if (has_leader != LQ_LIVE_UNKNOWN || queue->down) {
             queue->leaderless = has_leader != LQ_LIVE_YES;
-        } else if (unknown++ == 0) {
+        } else if (!queue->counted && unknown++ == 0) {
             first_unknown = queue->name;
         }
     }

@@ -75,7 +75,8 @@ is_clean() {
     then
         return
     fi
-    mapfile -t lines <now.err
+    # apply still says how it ended when it cannot print its report
+    mapfile -t lines < <(sed '${/^lilyq: nothing written to /d}' now.err)
     [[ $1 == 1 && ${#lines[@]} -gt 0 && ${lines[-1]} == 'lilyq: out of memory' ]]
 }
 

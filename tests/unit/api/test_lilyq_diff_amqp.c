@@ -6,6 +6,7 @@
 
 #include "../limit.h"
 #include "broker/amqp/amqp.h"
+#include "transfer/depth.h"
 
 /* What the broker does; set by each test. */
 static struct {
@@ -77,17 +78,27 @@ enum lq_status lq_amqp_open(const struct lq_connection *connection,
     static struct lq_broker broker = {.run = run_batch};
 
     (void)connection;
-    *out = &broker;
+    *out = script.open == LQ_OK ? &broker : NULL;
     return script.open == LQ_OK ||
                    lq_error(diags, NULL, "no way there") != LQ_NOMEM
                ? script.open
                : LQ_NOMEM;
 }
 
+enum lq_status
+lq_totals_update_live(const struct lq_management_settings *settings,
+                      struct lq_diags *diags, struct lq_live *live)
+{
+    (void)settings;
+    (void)diags;
+    (void)live;
+    fail_msg("a diff over AMQP asks no management API");
+    return LQ_REFUSED;
+}
+
 void lq_amqp_close(struct lq_broker *broker)
 {
-    assert_non_null(broker);
-    ++script.closes;
+    script.closes += broker != NULL;
 }
 
 static int reset(void **state)
