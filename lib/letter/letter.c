@@ -175,6 +175,7 @@ void lq_letter_read(const struct lq_message *message, const char *main_queue,
     out->attempt = count_of(headers, LQ_FAILED_ATTEMPT);
     out->replays = count_of(headers, LQ_REPLAY_COUNT);
     out->expires = out->properties.parts[LQ_EXPIRATION].length > 0;
+    lq_origin_read(headers, message->exchange, &out->origin);
     take_deaths(out, headers, main_queue);
     if (out->reason.length == 0) {
         out->reason = out->code;

@@ -2,6 +2,7 @@
 #ifndef LQ_LETTER_LETTER_H
 #define LQ_LETTER_LETTER_H
 
+#include "letter/origin.h"
 #include "letter/properties.h"
 #include "model/message.h"
 #include "model/table.h"
@@ -49,6 +50,7 @@ struct lq_letter {
     enum lq_age_source age_source;
     int64_t died_millis; /* since 1970, unless the source is unknown */
     bool expires;        /* it has an `expiration` */
+    struct lq_origin origin;
 };
 
 /*

@@ -1,0 +1,418 @@
+#include "letter/origin.h"
+
+#include "base/clock.h"
+#include "graph/naming.h"
+
+#include <string.h>
+
+#define NAME_MAX_BYTES 255 /* an AMQP short string */
+#define REMOVED_MAX 10
+
+/* The headers of one framework. NULL: it has no such header. */
+struct framework {
+    const char *name;
+    const char *marker; /* the header that identifies its messages */
+    bool nested;        /* all other names are fields of the marker's table */
+    bool queue_is_url;
+    const char *queue;
+    const char *exchange;
+    const char *routing_key;
+    const char *reason;
+    const char *type;
+    const char *time;
+    const char *id;
+    const char *zeroed;               /* a counter that a replay sets to 0 */
+    const char *removed[REMOVED_MAX]; /* by a replay; a final '*' is any text */
+};
+
+/* The first row that matches gives the origin; all that match are reset. */
+static const struct framework frameworks[] = {
+    /* A replay removes what a retry from ServiceControl removes. */
+    {.name = "nservicebus",
+     .marker = "NServiceBus.FailedQ",
+     .queue = "NServiceBus.FailedQ",
+     .reason = "NServiceBus.ExceptionInfo.Message",
+     .type = "NServiceBus.ExceptionInfo.ExceptionType",
+     .time = "NServiceBus.TimeOfFailure",
+     .id = "NServiceBus.MessageId",
+     .removed = {"NServiceBus.FailedQ", "NServiceBus.TimeOfFailure",
+                 "NServiceBus.ExceptionInfo.*", "NServiceBus.Retries",
+                 "NServiceBus.Retries.Timestamp",
+                 "NServiceBus.ProcessingMachine",
+                 "NServiceBus.ProcessingEndpoint", "$.diagnostics.hostid",
+                 "$.diagnostics.hostdisplayname"}},
+    /* MessageHeaders.cs. MT-Fault-Address is the sender's, and must stay. */
+    {.name = "masstransit",
+     .marker = "MT-Reason",
+     .queue_is_url = true,
+     .queue = "MT-Fault-InputAddress",
+     .reason = "MT-Fault-Message",
+     .type = "MT-Fault-ExceptionType",
+     .time = "MT-Fault-Timestamp",
+     .removed = {"MT-Reason", "MT-Redelivery-Count", "MT-Fault-InputAddress",
+                 "MT-Fault-Message*", "MT-Fault-ExceptionType",
+                 "MT-Fault-ConsumerType", "MT-Fault-Timestamp",
+                 "MT-Fault-StackTrace", "MT-Fault-RetryCount",
+                 "MT-Fault-RedeliveryCount"}},
+    /* RepublishMessageRecoverer, and MessageProperties.RETRY_COUNT. */
+    {.name = "spring",
+     .marker = "x-original-routingKey",
+     .exchange = "x-original-exchange",
+     .routing_key = "x-original-routingKey",
+     .reason = "x-exception-message",
+     .removed = {"x-original-exchange", "x-original-routingKey",
+                 "x-exception-message", "x-exception-stacktrace", "retry-count",
+                 "retry_count"}},
+    /* SubscriberError.js. Subscribers need the table's other fields to decrypt
+       the body and to restore the routing key. */
+    {.name = "rascal",
+     .marker = "rascal",
+     .nested = true,
+     .queue = "originalQueue",
+     .exchange = "originalExchange",
+     .routing_key = "originalRoutingKey",
+     .reason = "message",
+     .type = "code",
+     .removed = {"recovery", "error", "redeliveries"}},
+    /* Task message protocol 2. Only the broker records a failure. */
+    {.name = "celery", .marker = "task", .id = "id", .zeroed = "retries"},
+};
+
+#define FRAMEWORK_COUNT (sizeof(frameworks) / sizeof(frameworks[0]))
+
+static const struct lq_bytes absent = {NULL, 0};
+
+static bool equals(struct lq_bytes bytes, const char *text)
+{
+    return text && lq_bytes_equal(bytes, lq_bytes_of(text));
+}
+
+/* The value of a field of that type, as it is on the wire. */
+static struct lq_bytes find_value(struct lq_bytes table, const char *name,
+                                  enum lq_field_type type)
+{
+    struct lq_field field;
+
+    return lq_fields_find(table, name, &field) && field.type == type
+               ? field.value
+               : absent;
+}
+
+/* `at` is NULL if there is no such text. .NET clients may send byte arrays. */
+static struct lq_bytes find_text(struct lq_bytes table, const char *name)
+{
+    struct lq_field field;
+
+    if (!name || !lq_fields_find(table, name, &field) ||
+        (field.type != LQ_FIELD_LONG_STRING && field.type != LQ_FIELD_BYTES)) {
+        return absent;
+    }
+    return (struct lq_bytes){field.value.at + 4, field.value.length - 4};
+}
+
+static struct lq_bytes valid_name(struct lq_bytes text)
+{
+    return text.at && text.length <= NAME_MAX_BYTES &&
+                   !memchr(text.at, 0, text.length)
+               ? text
+               : absent;
+}
+
+static void set_route(struct lq_origin *origin, struct lq_bytes exchange,
+                      struct lq_bytes routing_key)
+{
+    if (valid_name(exchange).at && valid_name(routing_key).at) {
+        origin->has_route = true;
+        origin->exchange = exchange;
+        origin->routing_key = routing_key;
+    }
+}
+
+/* Returns the text before `separator`, and advances `rest` past it. */
+static struct lq_bytes split(struct lq_bytes *rest, char separator)
+{
+    const struct lq_bytes all = *rest;
+    const uint8_t *const end =
+        all.at ? memchr(all.at, separator, all.length) : NULL;
+    const size_t length = end ? (size_t)(end - all.at) : all.length;
+
+    *rest = end ? (struct lq_bytes){end + 1, all.length - length - 1} : absent;
+    return (struct lq_bytes){all.at, length};
+}
+
+/* rabbitmq://host/[vhost/]name, where ?queue=NAME overrides the name. */
+static struct lq_bytes queue_of_url(struct lq_bytes url)
+{
+    struct lq_bytes path = split(&url, '?');
+    struct lq_bytes name = absent;
+    size_t segments = 0;
+
+    while (url.at) {
+        struct lq_bytes parameter = split(&url, '&');
+
+        if (equals(split(&parameter, '='), "queue")) {
+            return parameter;
+        }
+    }
+    for (; path.at; ++segments) {
+        name = split(&path, '/');
+    }
+    return segments > 3 ? name : absent;
+}
+
+/* MassTransit moves messages through the exchanges Q_error and Q_skipped. */
+static struct lq_bytes queue_of_exchange(struct lq_bytes exchange)
+{
+    struct lq_bytes rest = exchange;
+    struct lq_bytes suffix = absent;
+
+    while (rest.at) {
+        suffix = split(&rest, '_');
+    }
+    if (suffix.length == exchange.length ||
+        !(equals(suffix, "error") || equals(suffix, "skipped"))) {
+        return absent;
+    }
+    return (struct lq_bytes){exchange.at, exchange.length - suffix.length - 1};
+}
+
+/* RFC 3339, or NServiceBus's "2026-04-29 22:06:16:406166 Z". */
+static bool parse_time(struct lq_bytes value, int64_t *millis)
+{
+    enum { FRACTION_AT = 19, ZONE_AT = 26 };
+    char text[48] = "";
+
+    if (!value.at || value.length >= sizeof(text)) {
+        return false;
+    }
+    memcpy(text, value.at, value.length);
+    if (text[FRACTION_AT] == ':' && text[ZONE_AT] == ' ') {
+        text[FRACTION_AT] = '.';
+        text[ZONE_AT] = '0';
+    }
+    return lq_time_parse(text, millis);
+}
+
+static bool is_recognised(const struct framework *row, struct lq_bytes headers)
+{
+    if (row->nested) {
+        return find_value(headers, row->marker, LQ_FIELD_TABLE).at != NULL;
+    }
+    if (row->zeroed) { /* "task" alone is too common a name */
+        return find_text(headers, row->marker).at &&
+               find_text(headers, row->id).at;
+    }
+    return find_text(headers, row->marker).at ||
+           find_text(headers, row->reason).at ||
+           find_text(headers, row->queue).at;
+}
+
+static void read_framework(const struct framework *row, struct lq_bytes headers,
+                           struct lq_bytes exchange, struct lq_origin *out)
+{
+    const struct lq_bytes table =
+        row->nested ? find_value(headers, row->marker, LQ_FIELD_TABLE)
+                    : headers;
+    const struct lq_bytes error =
+        row->nested ? find_value(table, "error", LQ_FIELD_TABLE) : headers;
+    struct lq_bytes queue = find_text(table, row->queue);
+
+    out->reason = find_text(error, row->reason);
+    if (row->queue_is_url) {
+        queue = queue.at ? queue_of_url(queue) : queue_of_exchange(exchange);
+        if (out->reason.length == 0) {
+            out->reason = find_text(table, row->marker);
+        }
+    }
+    out->source = row->name;
+    out->queue = valid_name(queue);
+    out->type = find_text(error, row->type);
+    out->id = find_text(table, row->id);
+    out->has_time =
+        parse_time(find_text(table, row->time), &out->failed_millis);
+    set_route(out, find_text(table, row->exchange),
+              find_text(table, row->routing_key));
+}
+
+/* Whether an x-death entry proves that its queue has consumers. */
+static bool is_rejection(struct lq_bytes entry)
+{
+    const struct lq_bytes reason = find_text(entry, "reason");
+
+    return equals(reason, "rejected") || equals(reason, "delivery_limit");
+}
+
+/* Expiry looks the same in a work queue: only the name tells them apart. */
+static bool is_wait(struct lq_bytes entry)
+{
+    const struct lq_bytes queue = valid_name(find_text(entry, "queue"));
+    char name[NAME_MAX_BYTES + 1] = "";
+
+    if (queue.at) {
+        memcpy(name, queue.at, queue.length);
+    }
+    return equals(find_text(entry, "reason"), "expired") &&
+           (lq_name_hints(name) & LQ_HINT_WAITING) != 0;
+}
+
+/*
+ * The x-death entry of the work queue: the newest rejection, else the newest
+ * entry that is not of a waiting queue. Brokers put the newest entry first.
+ */
+static struct lq_bytes find_work_entry(struct lq_bytes deaths)
+{
+    struct lq_fields list = lq_fields_of(deaths, false);
+    struct lq_bytes found = absent;
+    struct lq_field entry;
+
+    while (lq_fields_next(&list, &entry)) {
+        if (entry.type != LQ_FIELD_TABLE) {
+            continue;
+        }
+        if (is_rejection(entry.value)) {
+            return entry.value;
+        }
+        if (!found.at && !is_wait(entry.value)) {
+            found = entry.value;
+        }
+    }
+    return found;
+}
+
+/* Zeroed for an array that is empty or absent. */
+static struct lq_field first_element(struct lq_bytes array)
+{
+    struct lq_fields list = lq_fields_of(array, false);
+    struct lq_field first;
+
+    return lq_fields_next(&list, &first) ? first : (struct lq_field){.type = 0};
+}
+
+/* Whether an x-death entry is about the failure that `origin` describes. */
+static bool is_current(const struct lq_origin *origin, struct lq_bytes entry,
+                       bool newest)
+{
+    if (origin->queue.length == 0) {
+        return !origin->has_route || is_rejection(entry);
+    }
+    /* rascal's headers, which have no time, stay on a message that it forwards
+       to another work queue. A rejection there is the later failure. */
+    return lq_bytes_equal(origin->queue, find_text(entry, "queue")) ||
+           (!origin->has_time && newest && is_rejection(entry));
+}
+
+static void read_deaths(struct lq_bytes deaths, struct lq_origin *out)
+{
+    const struct lq_bytes entry = find_work_entry(deaths);
+    const struct lq_field newest = first_element(deaths);
+    const struct lq_field key =
+        first_element(find_value(entry, "routing-keys", LQ_FIELD_ARRAY));
+
+    if (entry.at && is_current(out, entry, entry.at == newest.value.at)) {
+        out->queue = valid_name(find_text(entry, "queue"));
+        out->broker_reason = find_text(entry, "reason");
+        if (!out->has_route) {
+            set_route(out, find_text(entry, "exchange"), lq_field_text(&key));
+        }
+    }
+    /* A message that was retried may since have expired in its work queue. */
+    if (newest.type == LQ_FIELD_TABLE &&
+        ((!entry.at && out->reason.length == 0) ||
+         lq_bytes_equal(find_text(newest.value, "queue"), out->queue))) {
+        out->broker_reason = find_text(newest.value, "reason");
+    }
+    if (out->reason.length == 0) {
+        out->reason = out->broker_reason;
+    }
+    if (!out->source) {
+        out->source = "x-death";
+    }
+}
+
+void lq_origin_read(struct lq_bytes headers, struct lq_bytes exchange,
+                    struct lq_origin *out)
+{
+    const struct lq_bytes deaths =
+        find_value(headers, "x-death", LQ_FIELD_ARRAY);
+
+    *out = (struct lq_origin){.source = NULL};
+    for (size_t i = 0; i < FRAMEWORK_COUNT; ++i) {
+        if (!is_recognised(&frameworks[i], headers)) {
+            continue;
+        }
+        out->frameworks |= 1U << i;
+        if (!out->source) {
+            read_framework(&frameworks[i], headers, exchange, out);
+        }
+    }
+    if (out->reason.length == 0) {
+        out->reason = out->type;
+    }
+    if (deaths.at) {
+        read_deaths(deaths, out);
+    }
+}
+
+static bool is_removed(const struct framework *row, struct lq_bytes name)
+{
+    for (size_t i = 0; i < REMOVED_MAX && row->removed[i]; ++i) {
+        const char *const pattern = row->removed[i];
+        const size_t length = strcspn(pattern, "*");
+
+        if ((pattern[length] ? name.length >= length : name.length == length) &&
+            memcmp(name.at, pattern, length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint8_t *copy_name_and_type(const struct lq_field *header, uint8_t *to)
+{
+    return lq_put_bytes(
+        to, (struct lq_bytes){header->whole.at,
+                              header->whole.length - header->value.length});
+}
+
+static uint8_t *copy_table(const struct framework *row,
+                           const struct lq_field *header, uint8_t *to)
+{
+    uint8_t *const table = copy_name_and_type(header, to);
+    uint8_t *end = table + 4;
+    struct lq_fields fields = lq_fields_of(header->value, true);
+    struct lq_field field;
+
+    while (lq_fields_next(&fields, &field)) {
+        if (!is_removed(row, field.name)) {
+            end = lq_put_bytes(end, field.whole);
+        }
+    }
+    (void)lq_put_u32(table, (uint32_t)(end - table) - 4);
+    return end;
+}
+
+uint8_t *lq_origin_copy_header(const struct lq_origin *origin,
+                               const struct lq_field *header, uint8_t *to)
+{
+    for (size_t i = 0; i < FRAMEWORK_COUNT; ++i) {
+        const struct framework *const row = &frameworks[i];
+        int64_t count = 0;
+
+        if (!(origin->frameworks & 1U << i)) {
+            continue;
+        }
+        if (row->nested && header->type == LQ_FIELD_TABLE &&
+            equals(header->name, row->marker)) {
+            return copy_table(row, header, to);
+        }
+        if (!row->nested && is_removed(row, header->name)) {
+            return to;
+        }
+        if (equals(header->name, row->zeroed) &&
+            lq_field_integer(header, &count)) {
+            memset(copy_name_and_type(header, to), 0, header->value.length);
+            return to + header->whole.length;
+        }
+    }
+    return lq_put_bytes(to, header->whole);
+}
