@@ -10,8 +10,8 @@ static const struct option_row file_option = {
     .metavar = "FILE",
     .help = "add the letters to this file, except those it already has"};
 
-static const struct option_row *const options[] = {&file_option, &option_input,
-                                                   &option_env, NULL};
+static const struct option_row *const options[] = {
+    &file_option, &option_dlq, &option_input, &option_env, NULL};
 
 static enum exit_code print(struct invocation *invocation)
 {
@@ -53,7 +53,7 @@ static enum exit_code run_command(struct invocation *invocation)
     enum exit_code code = EXIT_INVALID;
 
     if (asked.queue) {
-        code = input_plan(invocation);
+        code = input_dlq(invocation);
     }
     if (code == EXIT_DONE) {
         letters_ask(invocation, &asked);
@@ -78,7 +78,7 @@ const struct command cmd_dlq_export = {
         "read. If an export is interrupted, run it again to continue.",
     .examples =
         "  lilyq dlq export orders.created --output-file orders.jsonl\n",
-    .common = {"output-file", "reason", "limit"},
+    .common = {"dlq", "output-file", "reason", "limit"},
     .operands = OPERAND_QUEUE,
     .options = {options, letters_options, connection_options},
     .run = run_command,

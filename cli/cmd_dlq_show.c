@@ -14,8 +14,9 @@ static const struct option_row format_option =
 static const struct option_row body_option = {.name = "body",
                                               .help = "also show the bodies"};
 
-static const struct option_row *const options[] = {
-    &format_option, &option_input, &option_env, &body_option, NULL};
+static const struct option_row *const options[] = {&format_option, &option_dlq,
+                                                   &option_input,  &option_env,
+                                                   &body_option,   NULL};
 
 static void read_options(const struct invocation *invocation,
                          struct lilyq_look_options *out)
@@ -49,7 +50,7 @@ static enum exit_code run_command(struct invocation *invocation)
     enum exit_code code = EXIT_INVALID;
 
     if (asked.queue) {
-        code = input_plan(invocation);
+        code = input_dlq(invocation);
     }
     if (code == EXIT_DONE) {
         read_options(invocation, &asked);
@@ -75,7 +76,7 @@ const struct command cmd_dlq_show = {
              "order. If reading them has a cost on this broker, the command "
              "refuses unless you give --spend-delivery.",
     .examples = "  lilyq dlq show orders.created --after 1h --body\n",
-    .common = {"body", "reason", "limit"},
+    .common = {"dlq", "body", "reason", "limit"},
     .operands = OPERAND_QUEUE,
     .options = {options, letters_options, connection_options},
     .run = run_command,

@@ -42,6 +42,11 @@ const struct option_row option_only = {
     .metavar = "QUEUE",
     .help = "only this entry, with the exchanges that it shares with others; "
             "may be given several times"};
+const struct option_row option_dlq = {
+    .name = "dlq",
+    .kind = OPTION_TEXT,
+    .metavar = "NAME",
+    .help = "any dead-letter queue, by its name, in place of an entry"};
 const struct option_row option_definitions = {
     .name = "definitions",
     .kind = OPTION_INPUT_FILE,
@@ -211,6 +216,9 @@ const char *input_queue(struct invocation *invocation, const char *does)
 {
     struct options *const given = &invocation->options;
 
+    if (option_text(invocation, &option_dlq)) {
+        return "";
+    }
     if (given->operand_count == 0) {
         report_error(&invocation->reporter,
                      "no queue named: 'lilyq %s QUEUE' %s",
@@ -508,21 +516,37 @@ bool input_is_given(const struct invocation *invocation)
     return invocation->options.operand_count > 0 || exists(default_file());
 }
 
-enum exit_code input_all_queues(struct invocation *invocation)
+/* Starts a run that needs an entry file for its [broker] at most. */
+static enum exit_code start_without_entries(struct invocation *invocation)
 {
-    enum exit_code code = EXIT_DONE;
-
     if (input_is_given(invocation) &&
         !option_text(invocation, &option_definitions)) {
-        code = input_plan(invocation);
-    } else {
-        invocation->run = lilyq_new();
+        return input_plan(invocation);
     }
-    if (code == EXIT_DONE &&
-        (!invocation->run ||
-         lilyq_set_option_number(invocation->run, LILYQ_OPTION_ALL_QUEUES, 1) !=
-             LILYQ_OK)) {
-        return command_out_of_memory(invocation);
-    }
-    return code;
+    invocation->run = lilyq_new();
+    return invocation->run ? EXIT_DONE : command_out_of_memory(invocation);
+}
+
+enum exit_code input_all_queues(struct invocation *invocation)
+{
+    const enum exit_code code = start_without_entries(invocation);
+
+    return code == EXIT_DONE
+               ? input_conclude(invocation, lilyq_set_option_number(
+                                                invocation->run,
+                                                LILYQ_OPTION_ALL_QUEUES, 1))
+               : code;
+}
+
+enum exit_code input_dlq(struct invocation *invocation)
+{
+    const char *const name = option_text(invocation, &option_dlq);
+    const enum exit_code code =
+        name ? start_without_entries(invocation) : input_plan(invocation);
+
+    return code == EXIT_DONE && name
+               ? input_conclude(invocation,
+                                lilyq_set_option_text(invocation->run,
+                                                      LILYQ_OPTION_DLQ, name))
+               : code;
 }

@@ -19,6 +19,9 @@ extern const struct option_row option_only;
 /* An option of commands that read from a broker or from what it exported. */
 extern const struct option_row option_definitions;
 
+/* An option of commands that work on one dead-letter queue. */
+extern const struct option_row option_dlq;
+
 /* What messages call standard input. */
 #define STDIN_NAME "<stdin>"
 
@@ -38,6 +41,9 @@ bool input_is_given(const struct invocation *invocation);
  */
 enum exit_code input_all_queues(struct invocation *invocation);
 
+/* The same with LILYQ_OPTION_DLQ if '--dlq' is given; else input_plan(). */
+enum exit_code input_dlq(struct invocation *invocation);
+
 /*
  * Loads as much of the default file as is valid into a new run, and reports
  * nothing. False: out of memory.
@@ -47,7 +53,7 @@ bool input_load_default(struct invocation *invocation);
 /*
  * Takes the name of an entry from the operands, which leaves the files; NULL
  * after saying that there is none, and what naming one does, such as "explains
- * one entry".
+ * one entry". With '--dlq' it takes nothing, and returns "".
  */
 const char *input_queue(struct invocation *invocation, const char *does);
 

@@ -96,6 +96,12 @@ enum lilyq_option {
     LILYQ_OPTION_ALL_QUEUES,
     /* text: findings to accept then, as lines of "CODE[,CODE...][:QUEUE]" */
     LILYQ_OPTION_LINT_IGNORE,
+    /* text: the name of a dead-letter queue to use in place of an entry */
+    LILYQ_OPTION_DLQ,
+    /* text: the queue that a replay from that queue sends all messages to */
+    LILYQ_OPTION_TO_QUEUE,
+    /* 0 or 1: replay messages of an entry even if Lily would refuse them */
+    LILYQ_OPTION_ALLOW_REFUSED,
 };
 
 /*
@@ -124,6 +130,10 @@ enum lilyq_info {
      * "in-service" (temporary queues are left) or "failed"
      */
     LILYQ_INFO_ROLLBACK,
+    /* text: the destinations of a replay with LILYQ_OPTION_DLQ, one per line */
+    LILYQ_INFO_DESTINATIONS,
+    /* number: the selected messages for which it found no destination */
+    LILYQ_INFO_NOT_RETURNED_COUNT,
 };
 
 /*

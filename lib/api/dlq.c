@@ -6,6 +6,7 @@
 #include "broker/route.h"
 #include "compare/unfinished.h"
 #include "dlq/discover.h"
+#include "dlq/queue.h"
 #include "live/source.h"
 #include "policy/pcre.h"
 #include "render/dlq.h"
@@ -121,37 +122,15 @@ static enum lq_status list_asked(struct listing *listing)
     return status;
 }
 
-/*
- * What a scan needs to know of a queue without an entry. An unknown type counts
- * as quorum, where reading may cost a delivery. NULL: out of memory.
- */
-static const struct lq_logical *describe(const struct lq_stock *row,
-                                         struct lq_arena *arena)
-{
-    struct lq_entry *const entry = lq_alloc(arena, sizeof(*entry));
-    struct lq_logical *const logical = lq_alloc(arena, sizeof(*logical));
-
-    if (!entry || !logical) {
-        return NULL;
-    }
-    entry->name = "";
-    entry->exchange_name = "";
-    entry->routing_key = "";
-    entry->queue_type = row->type && lq_str_equal(row->type, "classic")
-                            ? LQ_CLASSIC
-                            : LQ_QUORUM;
-    logical->entry = entry;
-    logical->dead_letter_queue = row->queue;
-    return logical;
-}
-
 /* Looks at letters of one queue. */
 static enum lq_status scan(struct lilyq *run, struct lq_look *look,
                            struct lq_stock *row)
 {
     struct lq_scan *const found = lq_alloc(&run->arena, sizeof(*found));
 
-    look->logical = row->logical ? row->logical : describe(row, &run->arena);
+    look->logical = row->logical
+                        ? row->logical
+                        : lq_dlq_describe(row->queue, row->type, &run->arena);
     row->scan = found;
     return found && look->logical ? lq_scan_run(look, found) : LQ_NOMEM;
 }

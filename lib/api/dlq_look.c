@@ -2,15 +2,29 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "dlq/queue.h"
 
 #include <string.h>
+
+enum lq_status lq_session_dlq(struct lilyq *run, const char *entry,
+                              const struct lq_logical **out)
+{
+    const char *const name = lq_option_text(run, LILYQ_OPTION_DLQ);
+
+    if (name) {
+        *out = lq_dlq_describe(name, NULL, &run->arena);
+        return *out ? lq_queue_name_check(name, &run->diags) : LQ_NOMEM;
+    }
+    return run->topology
+               ? lq_session_entry(run, entry, out)
+               : lq_error(&run->diags, NULL, "there is no plan to work with");
+}
 
 static enum lq_status begin(struct lilyq *run,
                             const struct lilyq_look_options *options,
                             struct lq_look *look)
 {
-    enum lq_status status =
-        lq_session_entry(run, options->queue, &look->logical);
+    enum lq_status status = lq_session_dlq(run, options->queue, &look->logical);
 
     if (status == LQ_OK) {
         status = lq_select_read(&options->letters, lq_unix_millis(),

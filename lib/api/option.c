@@ -29,6 +29,9 @@ static const struct option_spec options[] = {
     NUMBER(LILYQ_OPTION_PRUNE_ONLY, 1),
     NUMBER(LILYQ_OPTION_ALL_QUEUES, 1),
     TEXT(LILYQ_OPTION_LINT_IGNORE, NULL),
+    TEXT(LILYQ_OPTION_DLQ, NULL),
+    TEXT(LILYQ_OPTION_TO_QUEUE, NULL),
+    NUMBER(LILYQ_OPTION_ALLOW_REFUSED, 1),
 };
 
 #define OPTION_COUNT (sizeof(options) / sizeof(options[0]))

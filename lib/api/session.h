@@ -59,6 +59,7 @@ struct lilyq {
     struct lq_verdict verdict;
     struct lilyq_dlq_report dlq_report; /* of the last run on dead letters;
                                           zeroed when there was none */
+    const struct lq_targets *targets;   /* of that run; NULL: it has none */
     const struct lq_policy_wants *migrate_policies; /* NULL: none */
     struct lq_steps_document steps; /* the same of migrate or prune */
     const char *imported;           /* what lilyq_import() wrote, or NULL */
@@ -102,6 +103,10 @@ enum lq_status lq_session_vhost(const char *vhost, struct lq_diags *diags,
  */
 enum lq_status lq_session_entry(struct lilyq *run, const char *name,
                                 const struct lq_logical **out) LQ_CHECK;
+
+/* The same, unless LILYQ_OPTION_DLQ names a queue: see lq_dlq_describe(). */
+enum lq_status lq_session_dlq(struct lilyq *run, const char *entry,
+                              const struct lq_logical **out) LQ_CHECK;
 
 /*
  * Compares the plan, of which there must be one, with what is live, as

@@ -1,7 +1,51 @@
 #include "dlq/queue.h"
 
+#include "base/text.h"
 #include "compare/unfinished.h"
 #include "model/names.h"
+
+#include <string.h>
+
+const struct lq_logical *lq_dlq_describe(const char *name, const char *type,
+                                         struct lq_arena *arena)
+{
+    struct lq_entry *const entry = lq_alloc(arena, sizeof(*entry));
+    struct lq_logical *const logical = lq_alloc(arena, sizeof(*logical));
+
+    if (!entry || !logical) {
+        return NULL;
+    }
+    entry->name = "";
+    entry->exchange_name = "";
+    entry->routing_key = "";
+    entry->queue_type =
+        type && lq_str_equal(type, "classic") ? LQ_CLASSIC : LQ_QUORUM;
+    logical->entry = entry;
+    logical->dead_letter_queue = name;
+    logical->dead_letter_exchange = "";
+    logical->dead_letter_routing_key = name;
+    return logical;
+}
+
+bool lq_is_queue_name(struct lq_bytes name)
+{
+    /* the broker strips line breaks, and would answer for another queue */
+    return name.length > 0 && name.length <= UINT8_MAX &&
+           !memchr(name.at, '\0', name.length) &&
+           !memchr(name.at, '\n', name.length) &&
+           !memchr(name.at, '\r', name.length) &&
+           lq_utf8_valid((const char *)name.at, name.length);
+}
+
+enum lq_status lq_queue_name_check(const char *name, struct lq_diags *diags)
+{
+    return lq_is_queue_name(lq_bytes_of(name))
+               ? LQ_OK
+               : lq_error(diags, NULL,
+                          "a queue name must be 1 to 255 bytes of UTF-8 on one "
+                          "line, not '%s'",
+                          lq_printable(diags->arena, name, strlen(name)));
+}
 
 enum lq_status lq_dlq_open(struct lq_session *session,
                            const struct lq_logical *logical,
@@ -12,8 +56,9 @@ enum lq_status lq_dlq_open(struct lq_session *session,
 
     if (status == LQ_OK && !out->stats.exists) {
         return lq_session_refuse(
-            session, "the broker has no queue '%s': 'lilyq apply' declares it",
-            out->name);
+            session, "the broker has no queue '%s': %s", out->name,
+            lq_dlq_has_entry(logical) ? "'lilyq apply' declares it"
+                                      : "see 'lilyq dlq list --all-queues'");
     }
     return status == LQ_OK ? lq_queue_check_cost(session, out) : status;
 }
@@ -50,7 +95,9 @@ enum lq_status lq_dlq_check_migration(struct lq_session *session,
         const char *const name =
             lq_name_join(session->diags->arena, queues[i], LQ_TEMPORARY_SUFFIX);
 
-        status = find_queue(session, name, &found);
+        if (*queues[i] && strlen(name) <= UINT8_MAX) {
+            status = find_queue(session, name, &found);
+        }
         lq_warn_temporary(name, found, session->diags);
     }
     return status;

@@ -42,7 +42,8 @@ json_t *lq_line_envelope(const struct lq_message *message);
 
 /* What a line says. */
 struct lq_letter_line {
-    const char *queue; /* the entry; "": not known */
+    const char *queue;             /* the entry; "": not known */
+    const char *dead_letter_queue; /* if it has no entry; else "" */
     struct lq_brief brief;
     bool has_message; /* the line has a letter; otherwise the rest is not set */
     struct lq_message message;

@@ -416,6 +416,7 @@ enum lq_status lq_line_read(struct lq_bytes text, const struct lq_place *place,
             lq_error(diags, place, "the line is not a JSON object"));
     }
     out->queue = text_of(line, "queue", diags->arena);
+    out->dead_letter_queue = text_of(line, "dead_letter_queue", diags->arena);
     out->brief = (struct lq_brief){text_of(line, "event_id", diags->arena),
                                    text_of(line, "reason", diags->arena),
                                    text_of(line, "digest", diags->arena)};

@@ -1,5 +1,6 @@
 #include "base/clock.h"
 #include "base/text.h"
+#include "dlq/queue.h"
 #include "explain/figure.h"
 #include "letter/line.h"
 #include "render/dlq.h"
@@ -301,7 +302,7 @@ enum lq_status lq_letters_json_render(const struct lq_letters *letters,
 struct letter_lines {
     struct lq_writer writer;
     struct lq_arena *arena;
-    const char *queue;
+    const struct lq_logical *logical;
     struct lq_export *known;
     size_t skipped;
 };
@@ -322,7 +323,12 @@ static enum lq_status write_line(struct letter_lines *lines,
         return LQ_OK;
     }
     lq_buffer_init(&buffer, lines->arena);
-    line = json_pack("{s:o}", "queue", lq_json_string(lines->queue));
+    line = json_pack("{s:o}", "queue",
+                     lq_json_string(lines->logical->entry->name));
+    if (!lq_dlq_has_entry(lines->logical)) {
+        line = lq_json_with(line, "dead_letter_queue",
+                            lq_json_string(lines->logical->dead_letter_queue));
+    }
     line = lq_line_with_brief(line, &brief);
     line = lq_json_with(line, "message", lq_line_message(&letter->message));
     lq_json_dump_line(&buffer, line);
@@ -336,9 +342,8 @@ enum lq_status lq_letters_lines_render(const struct lq_letters *letters,
 {
     struct lq_arena *const arena = letters->look->session.diags->arena;
     const struct lq_arena_mark mark = lq_arena_mark(arena);
-    struct letter_lines lines = {.arena = arena,
-                                 .queue = letters->look->logical->entry->name,
-                                 .known = known};
+    struct letter_lines lines = {
+        .arena = arena, .logical = letters->look->logical, .known = known};
     enum lq_status status = LQ_OK;
 
     lq_writer_init(&lines.writer, sink);
