@@ -2,7 +2,7 @@
 # tests/run sums them up.
 
 # Unit tests of base, model, plan, live, compare, lint, explain, letter and
-# policy link only jansson and libcrypto, but for those of its doors and what needs
+# policy link only jansson, libcrypto and zlib, but for those of its doors and what needs
 # them.
 PURE_TESTS := $(wildcard tests/unit/base/test_*.c tests/unit/plan/test_*.c \
 	tests/unit/compare/test_*.c tests/unit/live/test_*.c \
@@ -75,7 +75,7 @@ $(PEER_TESTS:%.c=$(BUILD)/%): $(PEER_PARTS:%.c=$(BUILD)/obj/%.o)
 $(PURE_BINARIES): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a
 	@mkdir -p $(@D)
 	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ -lcmocka \
-		$(shell $(PKG_CONFIG) --libs jansson libcrypto) -lm
+		$(shell $(PKG_CONFIG) --libs jansson libcrypto zlib) -lm
 
 $(LINKED_BINARIES): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a
 	@mkdir -p $(@D)

@@ -3,7 +3,7 @@
 
 TOML_PACKAGES := $(if $(filter no,$(TOML)),,g++ libtomlplusplus-dev)
 BUILD_PACKAGES := $(TOML_PACKAGES) gcc libc6-dev make pkgconf libinih-dev librabbitmq-dev \
-	libjansson-dev libssl-dev libcurl4-openssl-dev libpcre2-dev
+	libjansson-dev libssl-dev libcurl4-openssl-dev libpcre2-dev zlib1g-dev
 DEMO_PACKAGES := $(BUILD_PACKAGES) rabbitmq-server curl openssl
 TEST_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev rabbitmq-server amqp-tools \
 	ca-certificates clang curl openssl graphviz jq libclang-rt-dev lld locales-all mandoc \

@@ -13,7 +13,7 @@ rooms=(
     'live: broker model json base'
     'policy: live broker model json base'
     'graph: policy live broker model json base'
-    'letter: plan model json base'
+    'letter: graph plan model json base'
     'transfer: letter compare policy live broker model json base'
     'dlq: transfer letter compare graph policy live broker model json base'
     'compare: policy live broker model json base'
@@ -77,6 +77,8 @@ is "$(users 'curl/.*' 'lib/broker/http/[a-z_]*\.[ch]')" '' \
     'libcurl is used in broker/http/ only'
 is "$(users 'pcre2\.h' 'lib/policy/pcre\.c')" '' \
     'PCRE2 is used in policy/pcre.c only'
+is "$(users 'zlib\.h' 'lib/base/inflate\.c')" '' \
+    'zlib is used in base/inflate.c only'
 is "$(grep -rlE '"broker/(http|amqp)/(link|wire|carrier)\.h"' lib cli |
     grep -v '^lib/broker/\(http\|amqp\)/')" '' \
     'what the transports share stays in their rooms'
@@ -86,13 +88,13 @@ own='(sys|netinet|arpa)/[a-z]*\.h|assert\.h|ctype\.h|dirent\.h|errno\.h|fcntl\.h
 own+='|float\.h|getopt\.h|inttypes\.h|limits\.h|locale\.h|math\.h|netdb\.h'
 own+='|poll\.h|pthread\.h|pwd\.h|signal\.h|std[a-z]*\.h|string\.h|strings\.h|termios\.h'
 own+='|time\.h|unistd\.h'
-known="$own|jansson\.h|ini\.h|pcre2\.h|curl/curl\.h|openssl/[a-z0-9_]*\.h"
+known="$own|jansson\.h|ini\.h|pcre2\.h|zlib\.h|curl/curl\.h|openssl/[a-z0-9_]*\.h"
 known+='|(rabbitmq-c/|amqp)[a-z_]*\.h'
 is "$(grep -rn --include='*.[ch]' '^#include <' lib cli |
     grep -Ev "#include <($known)>")" '' 'no other library is used'
 is "$(grep -rn --include='*.[ch]' '^#include <' \
     lib/base lib/json lib/model lib/letter lib/plan lib/live lib/compare lib/lint lib/explain lib/render |
-    grep -Ev "^lib/base/(sha256|base64)\.c:|#include <($own|jansson\.h)>")" '' \
+    grep -Ev "^lib/base/(sha256|base64|inflate)\.c:|#include <($own|jansson\.h)>")" '' \
     'what plans, compares, judges and renders uses no library but jansson'
 
 # Who looks for a type finds one.
