@@ -162,6 +162,7 @@ void interrupt_catch(const struct reporter *reporter)
     prepare(reporter);
     catch_signal(SIGINT, (int)SA_RESETHAND);
     catch_signal(SIGTERM, (int)SA_RESETHAND);
+    catch_signal(SIGHUP, 0); /* a closed terminal may send it twice */
 }
 
 void interrupt_hold(const struct reporter *reporter)

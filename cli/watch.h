@@ -39,7 +39,7 @@ enum exit_code watch_outcome(struct invocation *invocation, struct watch *watch,
  * From here on, the first SIGINT or SIGTERM is remembered instead of ending
  * the program, and told at once; the second one ends it. Only for commands that
  * wait for a broker and poll interrupt_came(): those that only compute should
- * end at once.
+ * end at once. SIGHUP is always remembered.
  */
 void interrupt_catch(const struct reporter *reporter);
 
