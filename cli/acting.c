@@ -455,6 +455,9 @@ static enum exit_code act(struct invocation *invocation,
     enum exit_code printed = EXIT_DONE;
     enum exit_code code = connection_find(invocation, &target);
 
+    if (code == EXIT_DONE) {
+        code = letters_configure(invocation);
+    }
     if (code != EXIT_DONE) {
         return code;
     }

@@ -8,10 +8,11 @@ static const struct option_row file_option = {
     .name = "output-file",
     .kind = OPTION_FILE,
     .metavar = "FILE",
-    .help = "add the letters to this file, except those it already has"};
+    .help = "add the messages to this file, except those it already has"};
 
 static const struct option_row *const options[] = {
-    &file_option, &option_dlq, &option_input, &option_env, NULL};
+    &file_option, &option_dlq,        &option_input,
+    &option_env,  &option_read_audit, NULL};
 
 static enum exit_code print(struct invocation *invocation)
 {
@@ -37,10 +38,13 @@ static enum exit_code save(struct invocation *invocation, const char *path)
     if (status != LILYQ_OK) {
         return status == LILYQ_INVALID ? EXIT_INVALID : EXIT_FAILED;
     }
-    report_note(&invocation->reporter,
-                "%s added to '%s', which already had %zu of them",
-                words_count(arena, exported.added, "letter"),
-                words_shown(arena, path), exported.known);
+    report_note(&invocation->reporter, "%s added to '%s'%s",
+                words_count(arena, exported.added, "message"),
+                words_shown(arena, path),
+                exported.known > 0
+                    ? lq_format(arena, "; skipped %zu already in the file",
+                                exported.known)
+                    : "");
     return EXIT_DONE;
 }
 
@@ -70,12 +74,12 @@ const struct command cmd_dlq_export = {
     .name = "dlq export",
     .synopsis = "QUEUE [FILE...]",
     .summary = "copy dead-lettered messages to a file",
-    .about =
-        "Writes letters of the dead-letter queue of the entry QUEUE, each as a "
-        "line of JSON that has every property, every header with its type, and "
-        "the body. They stay in the queue as they are. The lines go to "
-        "standard output, or with --output-file to a file that only you may "
-        "read. If an export is interrupted, run it again to continue.",
+    .about = "Writes the messages in the dead-letter queue of the entry QUEUE, "
+             "or in the queue that --dlq names, each as a line of JSON that "
+             "has every property, every header with its type, and the body. "
+             "They stay in the queue as they are. The lines go to standard "
+             "output, or with --output-file to a file that only you may read. "
+             "To resume an interrupted export, run it again.",
     .examples =
         "  lilyq dlq export orders.created --output-file orders.jsonl\n",
     .common = {"dlq", "output-file", "reason", "limit"},

@@ -10,24 +10,27 @@ static const char *const formats[] = {
     [LILYQ_LETTERS_TEXT] = "text", [LILYQ_LETTERS_JSON] = "json", NULL};
 
 static const struct option_row format_option =
-    OPTION_FORM("letters", formats, "text");
-static const struct option_row body_option = {.name = "body",
-                                              .help = "also show the bodies"};
+    OPTION_FORM("messages", formats, "text");
+static const struct option_row body_option = {
+    .name = "body", .help = "also show the bodies, decompressed"};
 
-static const struct option_row *const options[] = {&format_option, &option_dlq,
-                                                   &option_input,  &option_env,
-                                                   &body_option,   NULL};
+static const struct option_row *const options[] = {
+    &format_option, &option_dlq,      &option_input,      &option_env,
+    &body_option,   &option_group_by, &option_read_audit, NULL};
 
 static void read_options(const struct invocation *invocation,
                          struct lilyq_look_options *out)
 {
+    const bool grouped = option_text(invocation, &option_group_by) != NULL;
+
     letters_ask(invocation, out);
-    if (!option_text(invocation, &option_limit)) {
+    if (!grouped && !option_text(invocation, &option_limit)) {
         out->letters.limit = SCREENFUL;
     }
     out->without_bodies =
-        option_number(invocation, &format_option) == LILYQ_LETTERS_TEXT &&
-        !option_text(invocation, &body_option);
+        grouped ||
+        (option_number(invocation, &format_option) == LILYQ_LETTERS_TEXT &&
+         !option_text(invocation, &body_option));
 }
 
 static enum exit_code print(struct invocation *invocation)
@@ -44,12 +47,13 @@ static enum exit_code print(struct invocation *invocation)
 
 static enum exit_code run_command(struct invocation *invocation)
 {
+    static const struct option_pair pair = {&option_group_by, &body_option};
     struct lilyq_look_options asked = {
         .queue = input_queue(invocation, "shows its dead letters")};
     struct lilyq_look look;
     enum exit_code code = EXIT_INVALID;
 
-    if (asked.queue) {
+    if (asked.queue && option_pairs_agree(invocation, &pair, 1)) {
         code = input_dlq(invocation);
     }
     if (code == EXIT_DONE) {
@@ -69,14 +73,15 @@ const struct command cmd_dlq_show = {
     .name = "dlq show",
     .synopsis = "QUEUE [FILE...]",
     .summary = "show dead-lettered messages and why they failed",
-    .about = "Shows letters of the dead-letter queue of the entry QUEUE, the "
-             "first 20 unless --limit says otherwise: why and when each died, "
-             "how often it failed, and whether a consumer would take it if it "
-             "were replayed. The letters stay in the queue, unchanged and in "
-             "order. If reading them has a cost on this broker, the command "
-             "refuses unless you give --spend-delivery.",
-    .examples = "  lilyq dlq show orders.created --after 1h --body\n",
-    .common = {"dlq", "body", "reason", "limit"},
+    .about = "Shows the first 20 messages in the dead-letter queue of the "
+             "entry QUEUE, or in the queue that --dlq names: where, why and "
+             "when each failed and, for an entry, whether a Lily consumer "
+             "would admit a replay. The messages stay in the queue, unchanged "
+             "and in order. If reading them has a cost on this broker, the "
+             "command refuses unless you give --spend-delivery.",
+    .examples = "  lilyq dlq show orders.created --after 1h --body\n"
+                "  lilyq dlq show --dlq orders_error --group-by reason\n",
+    .common = {"dlq", "group-by", "body", "reason", "limit"},
     .operands = OPERAND_QUEUE,
     .options = {options, letters_options, connection_options},
     .run = run_command,

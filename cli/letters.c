@@ -8,38 +8,55 @@ static const struct option_row event_id_option = {
     .name = "event-id",
     .kind = OPTION_LIST,
     .metavar = "UUID",
-    .help = "only letters with one of these event ids"};
+    .help = "only messages with one of these event ids"};
+static const struct option_row message_id_option = {
+    .name = "message-id",
+    .kind = OPTION_LIST,
+    .metavar = "ID",
+    .help = "only messages with one of these message ids"};
+static const struct option_row from_queue_option = {
+    .name = "from-queue",
+    .kind = OPTION_LIST,
+    .metavar = "NAME",
+    .help = "only messages that failed in one of these queues"};
+static const struct option_row header_option = {
+    .name = "header",
+    .kind = OPTION_LINES,
+    .metavar = "HEADER",
+    .help = "only messages with this header, given as NAME or NAME=VALUE"};
 static const struct option_row code_option = {
     .name = "code",
     .kind = OPTION_LIST,
     .metavar = "CODE",
-    .help = "only those that were last rejected with one of these codes"};
+    .help = "only messages that were last rejected with one of these codes"};
 static const struct option_row reason_option = {
     .name = "reason",
     .kind = OPTION_LIST,
     .metavar = "REASON",
-    .help = "only those that died for one of these reasons, such as expired"};
+    .help = "only messages that failed for one of these reasons, such as "
+            "expired or 'Timeout*'"};
 static const struct option_row kind_option = {
     .name = "kind",
     .kind = OPTION_LIST,
     .metavar = "KIND",
-    .help = "only those of these content kinds"};
+    .help = "only messages of these content kinds"};
 static const struct option_row schema_version_option = {
     .name = "schema-version",
     .kind = OPTION_LIST,
     .metavar = "NUMBER",
-    .help = "only those of these schema versions"};
+    .help = "only messages of these schema versions"};
 static const struct option_row before_option = {
     .name = "before",
     .kind = OPTION_TEXT,
     .metavar = "TIME",
-    .help = "only those that died before a time, such as 2026-12-01T07:00:00Z "
-            "or 90m, which is 90 minutes ago"};
+    .help =
+        "only messages that failed before a time, such as 2026-12-01T07:00:00Z "
+        "or 90m, which is 90 minutes ago"};
 static const struct option_row after_option = {
     .name = "after",
     .kind = OPTION_TEXT,
     .metavar = "TIME",
-    .help = "only those that died at that time or later"};
+    .help = "only messages that failed at that time or later"};
 static const struct option_row undated_option = {
     .name = "include-undated",
     .help = "with --before or --after, also those of unknown age"};
@@ -48,36 +65,73 @@ static const struct option_row min_attempt_option = {
     .kind = OPTION_NUMBER,
     .metavar = "NUMBER",
     .least = 1,
-    .help = "only those that failed at least this many times"};
+    .help = "only messages that failed at least this many times"};
 static const struct option_row match_option = {
     .name = "match",
     .kind = OPTION_TEXT,
     .metavar = "CONDITION",
-    .help = "only those whose JSON body has this value at this JSON pointer, "
-            "such as /order/country=DE"};
+    .help =
+        "only messages whose JSON body has this value at this JSON pointer, "
+        "such as /order/country=DE"};
 const struct option_row option_limit = {
     .name = "limit",
     .kind = OPTION_COUNT,
     .metavar = "NUMBER",
-    .help = "at most this many letters, the first ones; 0 means all"};
+    .help = "at most this many messages, the first ones; 0 means all"};
 const struct option_row option_spend_delivery = {
     .name = "spend-delivery",
-    .help = "read letters even if the broker counts that as a delivery, and "
-            "deletes a letter at its delivery limit"};
+    .help = "read messages even if the broker counts that as a delivery, and "
+            "deletes a message at its delivery limit"};
+const struct option_row option_read_audit = {
+    .name = "audit",
+    .kind = OPTION_FILE,
+    .metavar = "FILE",
+    .help = "record in this file who read which message bodies"};
 
-const struct option_row *const letters_options[] = {&event_id_option,
-                                                    &code_option,
-                                                    &reason_option,
-                                                    &kind_option,
-                                                    &schema_version_option,
-                                                    &before_option,
-                                                    &after_option,
-                                                    &undated_option,
-                                                    &min_attempt_option,
-                                                    &match_option,
-                                                    &option_limit,
-                                                    &option_spend_delivery,
-                                                    NULL};
+static const char *const group_keys[] = {"reason", "origin", NULL};
+
+const struct option_row option_group_by = {
+    .name = "group-by",
+    .kind = OPTION_CHOICE,
+    .metavar = "KEY",
+    .choices = group_keys,
+    .help = "count all messages by this key instead of listing them"};
+
+const struct option_row *const letters_options[] = {
+    &event_id_option,       &message_id_option,
+    &from_queue_option,     &header_option,
+    &code_option,           &reason_option,
+    &kind_option,           &schema_version_option,
+    &before_option,         &after_option,
+    &undated_option,        &min_attempt_option,
+    &match_option,          &option_limit,
+    &option_spend_delivery, NULL};
+
+enum exit_code letters_configure(struct invocation *invocation)
+{
+    static const struct {
+        const struct option_row *row;
+        enum lilyq_option option;
+    } texts[] = {{&from_queue_option, LILYQ_OPTION_FROM_QUEUES},
+                 {&message_id_option, LILYQ_OPTION_MESSAGE_IDS},
+                 {&header_option, LILYQ_OPTION_HEADERS},
+                 {&option_group_by, LILYQ_OPTION_GROUP_BY},
+                 {&option_read_audit, LILYQ_OPTION_READ_AUDIT}};
+
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); ++i) {
+        const struct option_row *const row = texts[i].row;
+        const char *text = option_text(invocation, row);
+
+        if (text && row->choices) {
+            text = row->choices[option_number(invocation, row)];
+        }
+        if (lilyq_set_option_text(invocation->run, texts[i].option, text) !=
+            LILYQ_OK) {
+            return command_out_of_memory(invocation);
+        }
+    }
+    return EXIT_DONE;
+}
 
 void letters_read(const struct invocation *invocation,
                   struct lilyq_letters *out)
@@ -136,8 +190,11 @@ enum exit_code letters_look(struct invocation *invocation,
     struct target target;
     struct watch watch;
     enum lilyq_status status = LILYQ_OK;
-    const enum exit_code code = connection_find(invocation, &target);
+    enum exit_code code = connection_find(invocation, &target);
 
+    if (code == EXIT_DONE) {
+        code = letters_configure(invocation);
+    }
     if (code != EXIT_DONE) {
         return code;
     }
@@ -148,14 +205,14 @@ enum exit_code letters_look(struct invocation *invocation,
     return letters_outcome(invocation, &watch, status, out->declined, done);
 }
 
-/* "20 of 4211 letters", "no letters" */
+/* "20 of 4211 messages", "no messages" */
 static const char *letters_words(struct lq_arena *arena,
                                  const struct lilyq_look *look)
 {
     return look->ready > 0
                ? lq_format(arena, "%zu of %s", look->chosen,
-                           words_count(arena, look->ready, "letter"))
-               : "no letters";
+                           words_count(arena, look->ready, "message"))
+               : "no messages";
 }
 
 void letters_report_undated(const struct invocation *invocation, size_t count)
@@ -164,7 +221,7 @@ void letters_report_undated(const struct invocation *invocation, size_t count)
         report_note(&invocation->reporter,
                     "left out %s of unknown age; '--include-undated' "
                     "includes them",
-                    words_count(invocation->arena, count, "letter"));
+                    words_count(invocation->arena, count, "message"));
     }
 }
 

@@ -9,6 +9,11 @@
 extern const struct option_row *const letters_options[];
 extern const struct option_row option_limit;
 extern const struct option_row option_spend_delivery;
+extern const struct option_row option_read_audit;
+extern const struct option_row option_group_by;
+
+/* Passes on those that are options of the run, once there is one. */
+enum exit_code letters_configure(struct invocation *invocation);
 
 /* What they say of letters; the library checks the texts. */
 void letters_read(const struct invocation *invocation,

@@ -103,8 +103,9 @@ enum exit_code rendering_end(struct invocation *invocation,
     if (status == LILYQ_INVALID) {
         return EXIT_INVALID;
     }
-    return output_close(output, &invocation->reporter) ? EXIT_DONE
-                                                       : EXIT_FAILED;
+    return output_close(output, &invocation->reporter) && status != LILYQ_IO
+               ? EXIT_DONE
+               : EXIT_FAILED;
 }
 
 static int write_error(void *data, const char *bytes, size_t length)

@@ -102,6 +102,16 @@ enum lilyq_option {
     LILYQ_OPTION_TO_QUEUE,
     /* 0 or 1: replay messages of an entry even if Lily would refuse them */
     LILYQ_OPTION_ALLOW_REFUSED,
+    /* text: selects messages by the queues they failed in, with commas */
+    LILYQ_OPTION_FROM_QUEUES,
+    /* text: selects messages by their message ids, with commas */
+    LILYQ_OPTION_MESSAGE_IDS,
+    /* text: selects messages by headers, as lines of "NAME" or "NAME=VALUE" */
+    LILYQ_OPTION_HEADERS,
+    /* text: lilyq_render_letters() counts by "reason" or "origin" */
+    LILYQ_OPTION_GROUP_BY,
+    /* text: the audit file that records the bodies read by a look */
+    LILYQ_OPTION_READ_AUDIT,
 };
 
 /*

@@ -13,6 +13,7 @@ static enum lq_status act(struct lilyq *run,
     enum lq_status status = LQ_OK;
 
     *job->report = (struct lilyq_dlq_report){.ending = LILYQ_DLQ_UNTOUCHED};
+    job->filters = lq_option_filters(run);
     job->session.settings = connection;
     job->session.diags = &run->diags;
     job->session.spend_delivery = job->options->spend_delivery;

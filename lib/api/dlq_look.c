@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "dlq/queue.h"
+#include "dlq/read_audit.h"
 
 #include <string.h>
 
@@ -24,11 +25,14 @@ static enum lq_status begin(struct lilyq *run,
                             const struct lilyq_look_options *options,
                             struct lq_look *look)
 {
+    const struct lq_filters filters = lq_option_filters(run);
     enum lq_status status = lq_session_dlq(run, options->queue, &look->logical);
 
     if (status == LQ_OK) {
         status = lq_select_read(&options->letters, lq_unix_millis(),
                                 &run->diags, &look->select);
+        status = lq_worse(status,
+                          lq_select_add(&look->select, &filters, &run->diags));
     }
     look->limit = options->letters.limit;
     look->bodiless = options->without_bodies;
@@ -90,6 +94,11 @@ enum lilyq_status lilyq_dlq_look(struct lilyq *run,
         status = lq_look_run(run->look);
         sum_up(run, run->look, out);
     }
+    if (status == LQ_OK) {
+        status = lq_read_audit_search(
+            &run->look->session, run->look->logical, &run->look->select,
+            lq_option_text(run, LILYQ_OPTION_READ_AUDIT));
+    }
     if (status != LQ_OK && run->look) {
         lq_look_close(run->look);
         run->look = NULL;
@@ -101,11 +110,11 @@ enum lilyq_status lilyq_dlq_look(struct lilyq *run,
 static enum lq_status check_look(struct lilyq *run, bool bodies)
 {
     if (!run->look) {
-        return lq_error(&run->diags, NULL, "no letters were looked at");
+        return lq_error(&run->diags, NULL, "no messages were read");
     }
     return bodies && run->look->bodiless
                ? lq_error(&run->diags, NULL,
-                          "the bodies of the letters were not kept")
+                          "the bodies of the messages were not kept")
                : LQ_OK;
 }
 
@@ -113,7 +122,8 @@ static enum lq_status render(struct lilyq *run,
                              enum lilyq_letters_format format, bool bodies,
                              const struct lilyq_sink *sink)
 {
-    const struct lq_letters letters = {run->look, lq_unix_millis(), bodies};
+    const struct lq_letters letters = {
+        .look = run->look, .now_millis = lq_unix_millis(), .bodies = bodies};
     size_t skipped = 0;
 
     switch (format) {
@@ -124,8 +134,28 @@ static enum lq_status render(struct lilyq *run,
     case LILYQ_LETTERS_LINES:
         return lq_letters_lines_render(&letters, NULL, &skipped, sink);
     }
-    return lq_error(&run->diags, NULL, "no format of letters has number %d",
+    return lq_error(&run->diags, NULL, "no format of messages has number %d",
                     (int)format);
+}
+
+static enum lq_status audit_bodies(struct lilyq *run, const char *verb)
+{
+    return lq_read_audit_bodies(lq_option_text(run, LILYQ_OPTION_READ_AUDIT),
+                                run->look, verb);
+}
+
+static enum lq_status render_groups(struct lilyq *run, bool as_json,
+                                    const struct lilyq_sink *sink)
+{
+    const struct lq_letters letters = {
+        .look = run->look,
+        .now_millis = lq_unix_millis(),
+        .group_by = lq_option_text(run, LILYQ_OPTION_GROUP_BY)};
+    const enum lq_status status = check_look(run, false);
+
+    return status == LQ_OK ? lq_groups_render(&letters, as_json, &run->arena,
+                                              lq_session_sink(run, sink))
+                           : status;
 }
 
 enum lilyq_status lilyq_render_letters(struct lilyq *run,
@@ -134,9 +164,18 @@ enum lilyq_status lilyq_render_letters(struct lilyq *run,
                                        const struct lilyq_sink *sink)
 {
     const size_t first = run->diags.items.count;
-    enum lq_status status =
-        check_look(run, bodies || format != LILYQ_LETTERS_TEXT);
+    const bool exports = format == LILYQ_LETTERS_LINES;
+    const bool as_json = format == LILYQ_LETTERS_JSON;
+    enum lq_status status = LQ_OK;
 
+    if (lq_option_text(run, LILYQ_OPTION_GROUP_BY) &&
+        (as_json || format == LILYQ_LETTERS_TEXT)) {
+        return lq_session_end(run, first, render_groups(run, as_json, sink));
+    }
+    status = check_look(run, bodies || format != LILYQ_LETTERS_TEXT);
+    if (status == LQ_OK && (bodies || exports)) {
+        status = audit_bodies(run, exports ? "export" : "show");
+    }
     if (status == LQ_OK) {
         status = render(run, format, bodies, lq_session_sink(run, sink));
     }
@@ -175,6 +214,9 @@ enum lilyq_status lilyq_export_letters(struct lilyq *run, const char *path,
     enum lq_status status = check_look(run, true);
 
     *out = (struct lilyq_exported){.added = 0};
+    if (status == LQ_OK) {
+        status = audit_bodies(run, "export");
+    }
     if (status == LQ_OK) {
         status = save(run, path, out);
     }

@@ -32,6 +32,11 @@ static const struct option_spec options[] = {
     TEXT(LILYQ_OPTION_DLQ, NULL),
     TEXT(LILYQ_OPTION_TO_QUEUE, NULL),
     NUMBER(LILYQ_OPTION_ALLOW_REFUSED, 1),
+    TEXT(LILYQ_OPTION_FROM_QUEUES, NULL),
+    TEXT(LILYQ_OPTION_MESSAGE_IDS, NULL),
+    TEXT(LILYQ_OPTION_HEADERS, NULL),
+    TEXT(LILYQ_OPTION_GROUP_BY, "reason|origin"),
+    TEXT(LILYQ_OPTION_READ_AUDIT, NULL),
 };
 
 #define OPTION_COUNT (sizeof(options) / sizeof(options[0]))
@@ -134,4 +139,11 @@ const char *lq_option_text(const struct lilyq *run, enum lilyq_option option)
 int64_t lq_option_number(const struct lilyq *run, enum lilyq_option option)
 {
     return run->options ? run->options[option].number : 0;
+}
+
+struct lq_filters lq_option_filters(const struct lilyq *run)
+{
+    return (struct lq_filters){lq_option_text(run, LILYQ_OPTION_FROM_QUEUES),
+                               lq_option_text(run, LILYQ_OPTION_MESSAGE_IDS),
+                               lq_option_text(run, LILYQ_OPTION_HEADERS)};
 }

@@ -23,6 +23,7 @@ struct note {
     size_t first;
     size_t count;
     int64_t unix_millis;
+    const char *result;
 };
 
 /* Like lq_json_with(), for a text; an empty or missing one is null. */
@@ -120,7 +121,21 @@ enum lq_status lq_audit_note(struct lq_audit *audit, enum lq_fate fate,
     if (!note) {
         return LQ_NOMEM;
     }
-    *note = (struct note){fate, first, count, lq_unix_millis()};
+    *note =
+        (struct note){fate, first, count, lq_unix_millis(), lq_fate_word(fate)};
+    return LQ_OK;
+}
+
+enum lq_status lq_audit_note_access(struct lq_audit *audit, const char *result,
+                                    size_t first, size_t count)
+{
+    struct note *const note = lq_array_push(&audit->notes, &audit->arena);
+
+    if (!note) {
+        return LQ_NOMEM;
+    }
+    *note =
+        (struct note){LQ_FATE_WAITING, first, count, lq_unix_millis(), result};
     return LQ_OK;
 }
 
@@ -190,9 +205,9 @@ static json_t *pack_line(const struct lq_audit *audit, const struct note *note,
     json_t *line = NULL;
 
     (void)lq_time_text(note->unix_millis, time);
-    line = json_pack("{s:s, s:s, s:I, s:I}", "time", time, "result",
-                     lq_fate_word(note->fate), "first", first + 1, "last",
-                     first + (json_int_t)note->count);
+    line =
+        json_pack("{s:s, s:s, s:I, s:I}", "time", time, "result", note->result,
+                  "first", first + 1, "last", first + (json_int_t)note->count);
     if (brief) {
         line = lq_line_with_brief(line, brief);
     }
@@ -225,7 +240,7 @@ static void add_lines(struct lq_audit *audit, struct lq_buffer *lines,
 {
     struct note one = *note;
 
-    if (note->fate == LQ_FATE_INTENDED) {
+    if (note->fate == LQ_FATE_INTENDED || !briefs) {
         add_line(audit, lines, note, NULL);
         return;
     }

@@ -40,6 +40,13 @@ enum lq_status lq_audit_note(struct lq_audit *audit, enum lq_fate fate,
                              size_t first, size_t count) LQ_CHECK;
 
 /*
+ * The same for bodies that were read; `result` is a constant. The note takes
+ * one line if lq_audit_write() gets no `briefs`.
+ */
+enum lq_status lq_audit_note_access(struct lq_audit *audit, const char *result,
+                                    size_t first, size_t count) LQ_CHECK;
+
+/*
  * Writes what was added; `briefs` are those of all letters. It is on the disk
  * within a second of further writing, or at once with `now`. LQ_OK, LQ_IO with
  * an error, or LQ_NOMEM.

@@ -5,6 +5,7 @@
 #include "dlq/discard.h"
 #include "dlq/preflight.h"
 #include "dlq/queue.h"
+#include "dlq/read_audit.h"
 #include "dlq/replay.h"
 #include "letter/digest.h"
 #include "transfer/inspect.h"
@@ -141,8 +142,10 @@ static enum lq_status read_choice(struct lq_dlq_job *job)
     enum lq_status status = LQ_OK;
 
     if (!options->resume) {
-        return lq_select_read(options->letters ? options->letters : &all,
-                              lq_unix_millis(), diags, &job->select);
+        status = lq_select_read(options->letters ? options->letters : &all,
+                                lq_unix_millis(), diags, &job->select);
+        return lq_worse(status,
+                        lq_select_add(&job->select, &job->filters, diags));
     }
     status = lq_resume_open(&job->resume, options->resume, &job->run, diags);
     if (status == LQ_OK) {
@@ -683,6 +686,10 @@ enum lq_status lq_dlq_job_run(struct lq_dlq_job *job)
 
     begin(job);
     status = look(job);
+    if (status == LQ_OK) {
+        status = lq_read_audit_search(&job->session, job->logical, &job->select,
+                                      job->options->audit);
+    }
     if (status == LQ_OK) {
         status = decide(job);
     }

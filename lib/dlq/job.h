@@ -21,6 +21,7 @@ struct lq_dlq_job {
     const struct lilyq_dlq_options *options;
     struct lq_session session; /* with what lq_session_open() needs */
     struct lilyq_dlq_report *report;
+    struct lq_filters filters; /* and this */
     struct lq_select select;
     struct lq_source source;    /* of a restore; the caller opens it */
     struct lq_resume resume;    /* of a resumed run */

@@ -36,7 +36,8 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     if (!verdict) {
         return LQ_NOMEM;
     }
-    *verdict = judge(look, message);
+    *verdict =
+        lq_dlq_has_entry(look->logical) ? judge(look, message) : LQ_ADMITTED;
     look->refused += *verdict != LQ_ADMITTED;
     *out =
         look->verdicts.count == look->limit ? LQ_CHOICE_ENOUGH : LQ_CHOICE_TAKE;
@@ -55,7 +56,7 @@ static enum lq_status lock(struct lq_session *session, const char *queue)
         hooks->notice(
             hooks->data,
             lq_format(session->diags->arena,
-                      "somebody else is working on queue '%s': the letters "
+                      "somebody else is working on queue '%s': the messages "
                       "that they hold are not shown",
                       queue));
     }

@@ -12,6 +12,7 @@ const char *lq_age_source_word(enum lq_age_source source)
 {
     static const char *const words[] = {[LQ_AGE_UNKNOWN] = "unknown",
                                         [LQ_AGE_X_DEATH] = "x-death",
+                                        [LQ_AGE_HEADER] = "header",
                                         [LQ_AGE_TIMESTAMP] = "timestamp",
                                         [LQ_AGE_EVENT_ID] = "event id"};
 
@@ -79,9 +80,10 @@ static void take_death(struct lq_letter *letter, const struct lq_field *entry,
         millis_of(read_u64(field.value.at), &millis)) {
         note_death(letter, millis);
     }
-    if (newest &&
-        (!*main_queue || lq_bytes_equal(text_of(entry->value, "queue"),
-                                        lq_bytes_of(main_queue)))) {
+    if (newest && *main_queue &&
+        lq_bytes_equal(text_of(entry->value, "queue"),
+                       lq_bytes_of(main_queue))) {
+        letter->origin.queue = text_of(entry->value, "queue");
         letter->reason = text_of(entry->value, "reason");
     }
 }
@@ -151,6 +153,31 @@ static void find_age(struct lq_letter *letter)
     }
 }
 
+/* Completes what the main queue's x-death entry does not tell. */
+static void apply_origin(struct lq_letter *letter, const char *main_queue)
+{
+    const struct lq_origin *const origin = &letter->origin;
+    const bool has_queue = origin->queue.length > 0;
+
+    if (letter->reason.length == 0 && letter->code.length > 0 &&
+        (*main_queue || !has_queue)) {
+        letter->reason = letter->code;
+        letter->origin.queue = lq_bytes_of(main_queue);
+    } else if (letter->reason.length == 0 &&
+               (!*main_queue || has_queue || origin->frameworks != 0)) {
+        letter->reason = origin->reason;
+    }
+    if (origin->has_time && (letter->age_source == LQ_AGE_UNKNOWN ||
+                             origin->failed_millis > letter->died_millis)) {
+        letter->age_source = LQ_AGE_HEADER;
+        letter->died_millis = origin->failed_millis;
+    }
+    letter->message_id = lq_property_text(&letter->properties, LQ_MESSAGE_ID);
+    if (letter->message_id.length == 0) {
+        letter->message_id = origin->id;
+    }
+}
+
 void lq_letter_read(const struct lq_message *message, const char *main_queue,
                     struct lq_letter *out)
 {
@@ -177,8 +204,6 @@ void lq_letter_read(const struct lq_message *message, const char *main_queue,
     out->expires = out->properties.parts[LQ_EXPIRATION].length > 0;
     lq_origin_read(headers, message->exchange, &out->origin);
     take_deaths(out, headers, main_queue);
-    if (out->reason.length == 0) {
-        out->reason = out->code;
-    }
+    apply_origin(out, main_queue);
     find_age(out);
 }

@@ -21,9 +21,16 @@
 enum lq_age_source {
     LQ_AGE_UNKNOWN,
     LQ_AGE_X_DEATH,   /* the newest time in it */
+    LQ_AGE_HEADER,    /* a framework's time of failure */
     LQ_AGE_TIMESTAMP, /* the property */
     LQ_AGE_EVENT_ID   /* a UUID of version 7 */
 };
+
+/* Whether the time is that of the failure, rather than of the publish. */
+static inline bool lq_age_is_exact(enum lq_age_source source)
+{
+    return source == LQ_AGE_X_DEATH || source == LQ_AGE_HEADER;
+}
 
 /*
  * All bytes are those of the message; a text that a letter does not have, or
@@ -44,13 +51,16 @@ struct lq_letter {
     int64_t replays; /* how often it was replayed */
     /*
      * Why it died: the reason of the newest x-death entry when that is of the
-     * main queue, else the rejection code; no bytes: not known.
+     * main queue, else the rejection code, else the origin's; no bytes: not
+     * known.
      */
     struct lq_bytes reason;
     enum lq_age_source age_source;
     int64_t died_millis; /* since 1970, unless the source is unknown */
     bool expires;        /* it has an `expiration` */
+    /* its queue is the main queue for a rejection by Lily */
     struct lq_origin origin;
+    struct lq_bytes message_id; /* the property, else the framework's id */
 };
 
 /*
@@ -60,7 +70,7 @@ struct lq_letter {
 void lq_letter_read(const struct lq_message *message, const char *main_queue,
                     struct lq_letter *out);
 
-/* "x-death", "timestamp", "event id" or "unknown". A constant. */
+/* "x-death", "header", "timestamp", "event id" or "unknown". A constant. */
 const char *lq_age_source_word(enum lq_age_source source);
 
 #endif

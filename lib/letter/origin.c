@@ -61,8 +61,8 @@ static const struct framework frameworks[] = {
      .routing_key = "x-original-routingKey",
      .reason = "x-exception-message",
      .removed = {"x-original-exchange", "x-original-routingKey",
-                 "x-exception-message", "x-exception-stacktrace", "retry-count",
-                 "retry_count"}},
+                 "x-exception-message", "x-exception-stacktrace",
+                 "retry-count"}},
     /* SubscriberError.js. Subscribers need the table's other fields to decrypt
        the body and to restore the routing key. */
     {.name = "rascal",

@@ -41,7 +41,7 @@ static size_t count_words(const char *list)
     return count;
 }
 
-/* Takes a list apart. */
+/* Takes a list apart. The whole list counts too: a text may have commas. */
 static void read_words(struct condition_reading *reading, const char *what,
                        const char *list, struct lq_words *out)
 {
@@ -65,19 +65,21 @@ static void read_words(struct condition_reading *reading, const char *what,
         }
         from += length + 1;
     }
+    if (count > 1) {
+        items[out->count++] = list;
+    }
 }
 
-static void read_event_ids(struct condition_reading *reading, const char *list,
-                           struct lq_select *out)
+static void read_set(struct condition_reading *reading, const char *what,
+                     const char *list, struct lq_map *out)
 {
     struct lq_words words;
     void *kept = NULL;
 
-    read_words(reading, "event ids", list, &words);
-    lq_map_init(&out->event_ids, reading->diags->arena);
-    out->by_event_id = words.count > 0;
+    read_words(reading, what, list, &words);
+    lq_map_init(out, reading->diags->arena);
     for (size_t i = 0; i < words.count && reading->status != LQ_NOMEM; ++i) {
-        if (lq_map_add(&out->event_ids, words.items[i], out, &kept) != LQ_OK) {
+        if (lq_map_add(out, words.items[i], out, &kept) != LQ_OK) {
             reading->status = LQ_NOMEM;
         }
     }
@@ -127,17 +129,32 @@ enum lq_status lq_select_read(const struct lilyq_letters *asked,
 
     *out = (struct lq_select){.include_undated = asked->include_undated,
                               .min_attempt = asked->min_attempt};
-    read_event_ids(&reading, asked->event_ids, out);
+    read_set(&reading, "event ids", asked->event_ids, &out->event_ids);
     read_words(&reading, "codes", asked->codes, &out->codes);
     read_words(&reading, "reasons", asked->reasons, &out->reasons);
     read_words(&reading, "kinds", asked->kinds, &out->kinds);
     read_words(&reading, "schema versions", asked->schema_versions,
                &out->schema_versions);
-    out->has_before = read_time(&reading, "the time before which letters died",
-                                asked->before, &out->before_millis);
-    out->has_after = read_time(&reading, "the time after which letters died",
+    out->has_before =
+        read_time(&reading, "the time before which messages failed",
+                  asked->before, &out->before_millis);
+    out->has_after = read_time(&reading, "the time after which messages failed",
                                asked->after, &out->after_millis);
     read_match(&reading, asked->match, out);
+    return lq_arena_status(diags->arena, reading.status);
+}
+
+enum lq_status lq_select_add(struct lq_select *select,
+                             const struct lq_filters *filters,
+                             struct lq_diags *diags)
+{
+    struct condition_reading reading = {
+        diags, 0,
+        lq_header_filter_read(filters->headers, diags, &select->headers)};
+
+    read_set(&reading, "queues", filters->from_queues, &select->from_queues);
+    read_set(&reading, "message ids", filters->message_ids,
+             &select->message_ids);
     return lq_arena_status(diags->arena, reading.status);
 }
 
@@ -151,20 +168,37 @@ static bool has_one(const struct lq_words *words, struct lq_bytes text)
     return words->count == 0;
 }
 
+/* A final '*' is any text: exception messages often end in an id. */
+static bool has_reason(const struct lq_words *words,
+                       const struct lq_letter *letter)
+{
+    for (size_t i = 0; i < words->count; ++i) {
+        const char *const word = words->items[i];
+        const size_t length = strlen(word) - 1;
+
+        if (word[length] == '*' && letter->reason.length > 0 &&
+            letter->reason.length >= length &&
+            memcmp(letter->reason.at, word, length) == 0) {
+            return true;
+        }
+    }
+    return has_one(words, letter->reason) ||
+           has_one(words, letter->origin.type);
+}
+
 /* The id may be any text: a consumer refuses letters because it is no UUID. */
-static bool is_event(const struct lq_select *select, struct lq_bytes id,
-                     struct lq_arena *arena)
+static bool is_in(const struct lq_map *set, struct lq_bytes id,
+                  struct lq_arena *arena)
 {
     const struct lq_arena_mark mark = lq_arena_mark(arena);
     const char *text = NULL;
     bool found = false;
 
-    if (!select->by_event_id || id.length == 0) {
-        return !select->by_event_id;
+    if (set->count == 0 || id.length == 0) {
+        return set->count == 0;
     }
     text = lq_strndup(arena, (const char *)id.at, id.length);
-    found = text && strlen(text) == id.length &&
-            lq_map_get(&select->event_ids, text);
+    found = text && strlen(text) == id.length && lq_map_get(set, text);
     lq_arena_release(arena, &mark);
     return found;
 }
@@ -235,12 +269,19 @@ static json_t *follow(json_t *node, const char *pointer, struct lq_arena *arena)
     return node;
 }
 
-static bool has_value(const struct lq_select *select, struct lq_bytes body,
+static bool has_value(struct lq_select *select, const struct lq_letter *letter,
                       struct lq_arena *arena)
 {
-    json_t *node =
-        lq_json_try((const char *)body.at, body.length, LQ_JSON_EXACT, arena);
+    struct lq_bytes body;
+    enum lq_body_state state = lq_body_read(letter, arena, &body);
+    json_t *node = NULL;
 
+    if (state < LQ_BODY_CORRUPT) {
+        node = lq_json_try((const char *)body.at, body.length, LQ_JSON_EXACT,
+                           arena);
+        state = node ? state : LQ_BODY_NOT_JSON;
+    }
+    ++select->bodies.counts[state];
     node = follow(node, select->pointer, arena);
     return node &&
            lq_str_equal(lq_json_as_text(node) ? lq_json_as_text(node)
@@ -248,7 +289,7 @@ static bool has_value(const struct lq_select *select, struct lq_bytes body,
                         select->value);
 }
 
-static bool has_match(const struct lq_select *select, struct lq_bytes body,
+static bool has_match(struct lq_select *select, const struct lq_letter *letter,
                       struct lq_arena *arena)
 {
     const struct lq_arena_mark mark = lq_arena_mark(arena);
@@ -257,21 +298,28 @@ static bool has_match(const struct lq_select *select, struct lq_bytes body,
     if (!select->pointer) {
         return true;
     }
-    found = has_value(select, body, arena) && !arena->failed;
+    found = has_value(select, letter, arena) && !arena->failed;
     lq_arena_release(arena, &mark);
     return found;
 }
 
-static bool is_meant(const struct lq_select *select,
-                     const struct lq_letter *letter, struct lq_arena *arena)
+static bool is_meant(struct lq_select *select, const struct lq_letter *letter,
+                     struct lq_arena *arena)
 {
-    return is_event(select, letter->event_id, arena) &&
+    const struct lq_bytes headers = letter->malformed
+                                        ? (struct lq_bytes){NULL, 0}
+                                        : letter->properties.parts[LQ_HEADERS];
+
+    return is_in(&select->event_ids, letter->event_id, arena) &&
+           is_in(&select->message_ids, letter->message_id, arena) &&
+           is_in(&select->from_queues, letter->origin.queue, arena) &&
+           lq_header_filter_matches(&select->headers, headers) &&
            has_one(&select->codes, letter->code) &&
-           has_one(&select->reasons, letter->reason) &&
+           has_reason(&select->reasons, letter) &&
            has_one(&select->kinds, letter->content_kind) &&
            has_one(&select->schema_versions, letter->schema_version) &&
            (uint64_t)letter->attempt >= select->min_attempt &&
-           has_match(select, letter->message.body, arena);
+           has_match(select, letter, arena);
 }
 
 bool lq_select_takes(struct lq_select *select, const struct lq_letter *letter,

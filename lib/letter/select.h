@@ -4,6 +4,8 @@
 
 #include "base/diag.h"
 #include "base/map.h"
+#include "letter/body.h"
+#include "letter/header_filter.h"
 #include "letter/letter.h"
 
 #include <stdbool.h>
@@ -18,8 +20,11 @@ struct lq_words {
 
 /* The conditions of a struct lilyq_letters, but for its limit. */
 struct lq_select {
-    bool by_event_id;
     struct lq_map event_ids; /* what they map to means nothing */
+    struct lq_map message_ids;
+    struct lq_map from_queues;
+    struct lq_header_filter headers;
+    struct lq_body_tally bodies; /* searched so far */
     struct lq_words codes;
     struct lq_words reasons;
     struct lq_words kinds;
@@ -44,6 +49,18 @@ struct lq_select {
 enum lq_status lq_select_read(const struct lilyq_letters *asked,
                               int64_t now_millis, struct lq_diags *diags,
                               struct lq_select *out) LQ_CHECK;
+
+/* The conditions that are options of the run; NULL: not given. */
+struct lq_filters {
+    const char *from_queues; /* separated by commas, like the next */
+    const char *message_ids;
+    const char *headers; /* lines of NAME or NAME=VALUE */
+};
+
+/* Adds conditions to those of lq_select_read(), and returns as that does. */
+enum lq_status lq_select_add(struct lq_select *select,
+                             const struct lq_filters *filters,
+                             struct lq_diags *diags) LQ_CHECK;
 
 /*
  * Whether a letter meets all conditions. A missing value meets no condition,

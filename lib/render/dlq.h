@@ -7,6 +7,7 @@
 #include "dlq/stock.h"
 #include "dlq/verify.h"
 #include "lilyq.h"
+#include "json/write.h"
 
 /* All return LQ_OK, LQ_IO (the sink refused) or LQ_NOMEM. */
 
@@ -36,11 +37,22 @@ lq_stock_prometheus_render(const struct lq_stock_list *list,
 /* Letters that were chosen. */
 struct lq_letters {
     struct lq_look *look;
-    int64_t now_millis; /* since 1970; ages are counted up to it */
-    bool bodies;        /* are shown; lines always have them */
+    int64_t now_millis;   /* since 1970; ages are counted up to it */
+    bool bodies;          /* are shown; lines always have them */
+    const char *group_by; /* "reason" or "origin", for lq_groups_render() */
 };
 
-/* A table, a line for each letter, with its body below it. */
+/* Begins a document with the members that describe the queue. */
+void lq_letters_json_begin(struct lq_json *json, const char *format,
+                           const struct lq_letters *letters,
+                           const struct lilyq_sink *sink);
+
+/* The largest groups as a table, or all (man/lilyq-dlq-groups.schema.json). */
+enum lq_status lq_groups_render(const struct lq_letters *letters, bool as_json,
+                                struct lq_arena *arena,
+                                const struct lilyq_sink *sink) LQ_CHECK;
+
+/* A table, a row for each letter, with its body below it. */
 enum lq_status lq_letters_text_render(const struct lq_letters *letters,
                                       struct lq_arena *arena,
                                       const struct lilyq_sink *sink) LQ_CHECK;

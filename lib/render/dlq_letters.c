@@ -1,41 +1,59 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "dlq/queue.h"
-#include "explain/figure.h"
 #include "letter/line.h"
 #include "render/dlq.h"
+#include "render/dlq_cell.h"
 #include "render/grid.h"
 #include "json/write.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#define CELL_MOST ((size_t)64)   /* bytes of a text that anyone may write */
+#define CELL_MOST ((size_t)64)   /* columns of a text that anyone may write */
 #define BODY_MOST ((size_t)4096) /* bytes of a body in a table */
 #define HEX_MOST ((size_t)24)    /* the same when it is no text */
 #define MARGIN "    "
 
-#define COLUMNS 9
+#define DETAIL_MARGIN "  "
+
+/* In the order in which they get room on the screen. */
+enum {
+    NUMBER,
+    ID,
+    AGE,
+    ORIGIN,
+    REASON,
+    SIZE,
+    ATTEMPT,
+    REPLAYS,
+    KIND,
+    VERDICT,
+    COLUMNS
+};
 
 static const struct lq_column columns[COLUMNS] = {
     {"#", .is_number = true, .stays = true},
-    {"EVENT ID", .stays = true},
+    {.head = "ID"},
     {"AGE", .is_number = true, .stays = true},
+    {.head = "ORIGIN"},
     {"REASON", .stays = true},
-    {"ATTEMPT", .is_number = true},
-    {.head = "VERSION/KIND"},
     {"SIZE", .is_number = true, .stays = true},
+    {"ATTEMPT", .is_number = true},
     {"REPLAYS", .is_number = true},
-    {"VERDICT", .stays = true},
+    {.head = "VERSION/KIND"},
+    {.head = "VERDICT"},
 };
 
-/* As much of a text as a line has room for. */
+/* What precedes a cell that is written below its row. */
+static const char *const labels[COLUMNS] = {"",         "id ",      "age ",
+                                            "from ",    "reason: ", "size ",
+                                            "attempt ", "replays ", "kind ",
+                                            ""};
+
 static const char *text_cell(struct lq_bytes text, struct lq_arena *arena)
 {
-    const size_t length = text.length < CELL_MOST ? text.length : CELL_MOST;
-
-    return length > 0 ? lq_printable(arena, (const char *)text.at, length)
-                      : LQ_CELL_UNKNOWN;
+    return lq_cell_text(text, CELL_MOST, arena);
 }
 
 static const char *count_cell(int64_t count, struct lq_arena *arena)
@@ -43,19 +61,16 @@ static const char *count_cell(int64_t count, struct lq_arena *arena)
     return count > 0 ? lq_format(arena, "%" PRId64, count) : LQ_CELL_UNKNOWN;
 }
 
-/* "3 h", or "~3 h" where no death is dated. */
-static const char *age_cell(const struct lq_letters *letters,
-                            const struct lq_letter *letter,
-                            struct lq_arena *arena)
+/* An entry's own queue goes without saying. */
+static const char *origin_cell(const struct lq_look *look,
+                               const struct lq_letter *letter,
+                               struct lq_arena *arena)
 {
-    const int64_t age = letters->now_millis - letter->died_millis;
+    const struct lq_bytes origin = lq_origin_label(letter, arena);
 
-    if (letter->malformed || letter->age_source == LQ_AGE_UNKNOWN) {
-        return "unknown";
-    }
-    return lq_format(arena, "%s%s",
-                     letter->age_source == LQ_AGE_X_DEATH ? "" : "~",
-                     lq_duration_about(age > 0 ? (uint64_t)age : 0).text);
+    return lq_bytes_equal(origin, lq_bytes_of(look->logical->entry->name))
+               ? LQ_CELL_UNKNOWN
+               : text_cell(origin, arena);
 }
 
 static const char *kind_cell(const struct lq_letter *letter,
@@ -63,7 +78,8 @@ static const char *kind_cell(const struct lq_letter *letter,
 {
     return letter->schema_version.length + letter->content_kind.length > 0
                ? lq_format(arena, "%s/%s",
-                           text_cell(letter->schema_version, arena),
+                           lq_cell_text(letter->schema_version, sizeof("65535"),
+                                        arena),
                            text_cell(letter->content_kind, arena))
                : LQ_CELL_UNKNOWN;
 }
@@ -78,16 +94,72 @@ static enum lq_status fill_row(const struct lq_letters *letters, size_t index,
     if (status != LQ_OK) {
         return status;
     }
-    cells[0] = lq_format(arena, "%zu", index + 1);
-    cells[1] = text_cell(letter->event_id, arena);
-    cells[2] = age_cell(letters, letter, arena);
-    cells[3] = text_cell(letter->reason, arena);
-    cells[4] = count_cell(letter->attempt, arena);
-    cells[5] = kind_cell(letter, arena);
-    cells[6] = lq_format(arena, "%zu", letter->message.body.length);
-    cells[7] = count_cell(letter->replays, arena);
-    cells[8] = lq_admission_words(lq_look_verdict(letters->look, index));
+    cells[NUMBER] = lq_format(arena, "%zu", index + 1);
+    cells[ID] = text_cell(letter->event_id.length > 0 ? letter->event_id
+                                                      : letter->message_id,
+                          arena);
+    cells[AGE] = lq_cell_age(letter->age_source,
+                             letters->now_millis - letter->died_millis, arena);
+    cells[ORIGIN] = origin_cell(letters->look, letter, arena);
+    cells[REASON] = text_cell(letter->reason, arena);
+    cells[SIZE] = lq_format(arena, "%zu", letter->message.body.length);
+    cells[ATTEMPT] = count_cell(letter->attempt, arena);
+    cells[REPLAYS] = count_cell(letter->replays, arena);
+    cells[KIND] = kind_cell(letter, arena);
+    cells[VERDICT] =
+        lq_dlq_has_entry(letters->look->logical)
+            ? lq_admission_words(lq_look_verdict(letters->look, index))
+            : LQ_CELL_UNKNOWN;
     return LQ_OK;
+}
+
+/* Hides the columns that the screen has no room for. */
+static void fit(struct lq_grid *grid)
+{
+    size_t used = 0;
+
+    for (size_t c = 0; c < COLUMNS; ++c) {
+        grid->shown[c] &= used + grid->widths[c] <= LQ_SCREEN_COLUMNS;
+        used += grid->shown[c] ? grid->widths[c] + 2 : 0;
+    }
+}
+
+/* Writes a text from the margin on, wrapped; returns its last line's width. */
+static size_t write_wrapped(struct lq_writer *writer, const char *text)
+{
+    const size_t room = LQ_SCREEN_COLUMNS - strlen(DETAIL_MARGIN);
+    size_t length = lq_line_length(text, room);
+
+    while (text[length]) {
+        lq_write_bytes(writer, text, length);
+        lq_write_text(writer, "\n" DETAIL_MARGIN);
+        text += length + 1;
+        length = lq_line_length(text, room);
+    }
+    lq_write_text(writer, text);
+    return lq_columns(text, length);
+}
+
+/* Writes the cells of hidden columns below their row. */
+static void write_details(struct lq_writer *writer, const struct lq_grid *grid,
+                          const char *const cells[COLUMNS])
+{
+    size_t used = 0;
+
+    for (size_t c = 0; c < COLUMNS; ++c) {
+        if (grid->shown[c] || lq_str_equal(cells[c], LQ_CELL_UNKNOWN)) {
+            continue;
+        }
+        if (used > 0 && used + 2 + strlen(labels[c]) + strlen(cells[c]) >
+                            LQ_SCREEN_COLUMNS) {
+            lq_write_text(writer, "\n");
+            used = 0;
+        }
+        lq_write_texts(writer, used > 0 ? "; " : DETAIL_MARGIN, labels[c],
+                       NULL);
+        used += 2 + strlen(labels[c]) + write_wrapped(writer, cells[c]);
+    }
+    lq_write_text(writer, used > 0 ? "\n" : "");
 }
 
 static enum lq_status measure(const struct lq_letters *letters,
@@ -167,6 +239,32 @@ static void write_body(struct lq_writer *writer, struct lq_bytes body,
     }
 }
 
+static enum lq_body_state write_decoded(struct lq_writer *writer,
+                                        const struct lq_letter *letter,
+                                        struct lq_arena *arena)
+{
+    struct lq_bytes body;
+    const enum lq_body_state state = lq_body_read(letter, arena, &body);
+
+    if (state != LQ_BODY_PLAIN) {
+        lq_write_texts(writer, DETAIL_MARGIN "body, ",
+                       lq_body_state_text(state), ":\n", NULL);
+    }
+    write_body(writer, body, arena);
+    return state;
+}
+
+static void warn_unreadable(const struct lq_letters *letters,
+                            const struct lq_body_tally *tally)
+{
+    struct lq_diags *const diags = letters->look->session.diags;
+    const char *const failures = lq_body_failures(tally, diags->arena);
+
+    if (failures) {
+        lq_warning(diags, NULL, "could not read %s", failures);
+    }
+}
+
 enum lq_status lq_letters_text_render(const struct lq_letters *letters,
                                       struct lq_arena *arena,
                                       const struct lilyq_sink *sink)
@@ -174,8 +272,10 @@ enum lq_status lq_letters_text_render(const struct lq_letters *letters,
     const struct lq_arena_mark mark = lq_arena_mark(arena);
     struct lq_grid grid = lq_grid_of(columns, COLUMNS);
     enum lq_status status = measure(letters, arena, &grid);
+    struct lq_body_tally tally = {{0}};
     struct lq_writer writer;
 
+    fit(&grid);
     lq_writer_init(&writer, sink);
     lq_grid_begin(&grid, &writer);
     for (size_t i = 0; i < lq_look_count(letters->look) && status == LQ_OK;
@@ -186,12 +286,14 @@ enum lq_status lq_letters_text_render(const struct lq_letters *letters,
         status = fill_row(letters, i, arena, &letter, cells);
         if (status == LQ_OK) {
             lq_grid_write(&grid, &writer, cells);
+            write_details(&writer, &grid, cells);
         }
         if (status == LQ_OK && letters->bodies) {
-            write_body(&writer, letter.message.body, arena);
+            ++tally.counts[write_decoded(&writer, &letter, arena)];
         }
         lq_arena_release(arena, &mark);
     }
+    warn_unreadable(letters, &tally);
     lq_writer_fail(&writer, status);
     return lq_writer_end(&writer);
 }
@@ -219,8 +321,55 @@ static void write_death(struct lq_json *json, const struct lq_letter *letter)
         lq_age_source_word(known ? letter->age_source : LQ_AGE_UNKNOWN));
 }
 
+/* An empty exchange is the default one, and an empty routing key is valid. */
+static void write_route(struct lq_json *json, const char *key,
+                        struct lq_bytes name, struct lq_arena *arena)
+{
+    lq_json_text_or_null(
+        json, key,
+        name.at ? lq_strndup(arena, (const char *)name.at, name.length) : NULL);
+}
+
+static void write_origin(struct lq_json *json, const struct lq_letter *letter,
+                         struct lq_arena *arena)
+{
+    lq_json_object_begin(json, "origin");
+    lq_json_text_or_null(json, "source", letter->origin.source);
+    write_text(json, "queue", letter->origin.queue, arena);
+    write_route(json, "exchange", letter->origin.exchange, arena);
+    write_route(json, "routing_key", letter->origin.routing_key, arena);
+    write_text(json, "error_type", letter->origin.type, arena);
+    lq_json_object_end(json);
+}
+
+/* "message" keeps the bytes that are in the queue. */
+static enum lq_body_state write_inflated(struct lq_json *json,
+                                         const struct lq_letter *letter,
+                                         struct lq_arena *arena)
+{
+    struct lq_message inflated = letter->message;
+    const enum lq_body_state state =
+        lq_body_read(letter, arena, &inflated.body);
+
+    if (state == LQ_BODY_INFLATED) {
+        json_t *const message = lq_line_message(&inflated);
+
+        lq_json_value(json, "decompressed_body",
+                      json_incref(json_object_get(message, "body")));
+        json_decref(message);
+    }
+    return state;
+}
+
+static const char *verdict_code(const struct lq_look *look, size_t index)
+{
+    return lq_dlq_has_entry(look->logical)
+               ? lq_admission_code(lq_look_verdict(look, index))
+               : "none";
+}
+
 static void write_letter(struct lq_json *json, const struct lq_letter *letter,
-                         enum lq_admission verdict, struct lq_arena *arena)
+                         const char *verdict, struct lq_arena *arena)
 {
     write_text(json, "event_id", letter->event_id, arena);
     write_death(json, letter);
@@ -231,7 +380,9 @@ static void write_letter(struct lq_json *json, const struct lq_letter *letter,
     write_text(json, "content_kind", letter->content_kind, arena);
     lq_json_count(json, "bytes", letter->message.body.length);
     lq_json_count(json, "replays", (uint64_t)letter->replays);
-    lq_json_text(json, "verdict", lq_admission_code(verdict));
+    lq_json_text(json, "verdict", verdict);
+    write_text(json, "message_id", letter->message_id, arena);
+    write_origin(json, letter, arena);
 }
 
 /* Its digest, and the message itself. */
@@ -253,21 +404,20 @@ static enum lq_status write_message(struct lq_json *json,
     return LQ_OK;
 }
 
-static void begin_document(struct lq_json *json,
+void lq_letters_json_begin(struct lq_json *json, const char *format,
                            const struct lq_letters *letters,
                            const struct lilyq_sink *sink)
 {
     const struct lq_look *const look = letters->look;
 
     lq_json_begin(json, sink);
-    lq_json_text(json, "format", "lilyq-dlq-show");
+    lq_json_text(json, "format", format);
     lq_json_count(json, "format_version", 1);
     lq_json_text(json, "source", look->session.address);
     lq_json_text(json, "vhost", look->session.connection.vhost);
     lq_json_text(json, "queue", look->logical->entry->name);
     lq_json_text(json, "dead_letter_queue", look->logical->dead_letter_queue);
     lq_json_count(json, "ready", look->queue.stats.ready);
-    lq_json_lines_begin(json, "letters");
 }
 
 enum lq_status lq_letters_json_render(const struct lq_letters *letters,
@@ -277,8 +427,10 @@ enum lq_status lq_letters_json_render(const struct lq_letters *letters,
     const struct lq_arena_mark mark = lq_arena_mark(arena);
     enum lq_status status = LQ_OK;
     struct lq_json json;
+    struct lq_body_tally tally = {{0}};
 
-    begin_document(&json, letters, sink);
+    lq_letters_json_begin(&json, "lilyq-dlq-show", letters, sink);
+    lq_json_lines_begin(&json, "letters");
     for (size_t i = 0; i < lq_look_count(letters->look) && status == LQ_OK;
          ++i) {
         struct lq_letter letter;
@@ -286,13 +438,16 @@ enum lq_status lq_letters_json_render(const struct lq_letters *letters,
         status = lq_look_read(letters->look, i, &letter);
         if (status == LQ_OK) {
             lq_json_object_begin(&json, NULL);
-            write_letter(&json, &letter, lq_look_verdict(letters->look, i),
-                         arena);
+            write_letter(&json, &letter, verdict_code(letters->look, i), arena);
             status = write_message(&json, letters, &letter, arena);
+            if (letters->bodies) {
+                ++tally.counts[write_inflated(&json, &letter, arena)];
+            }
             lq_json_object_end(&json);
         }
         lq_arena_release(arena, &mark);
     }
+    warn_unreadable(letters, &tally);
     lq_writer_fail(&json.writer, status);
     lq_json_lines_end(&json);
     return lq_json_end(&json);

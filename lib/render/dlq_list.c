@@ -135,7 +135,7 @@ static const char *oldest_text(struct lq_arena *arena,
     return scan->source == LQ_AGE_UNKNOWN
                ? "unknown"
                : lq_format(arena, "%s%s",
-                           scan->source == LQ_AGE_X_DEATH ? "" : "~",
+                           lq_age_is_exact(scan->source) ? "" : "~",
                            lq_duration_about(age > 0 ? (uint64_t)age : 0).text);
 }
 
