@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "compare/compare.h"
 #include "model/own.h"
+#include "policy/pcre.h"
 
 /* Allocates an item and adds a pointer to it; NULL: out of memory. */
 static void *add(struct lq_array *array, size_t size, struct lq_arena *arena)
@@ -88,18 +89,49 @@ static bool has_text(const struct lq_live_arguments *arguments, const char *key,
            lq_str_equal(found->text, text);
 }
 
-const char *lq_left_dead_letter_source(const struct lq_leftovers *left,
-                                       const char *exchange, const char *key)
+static bool may_be_key(struct lq_routing_key keys, const char *key)
 {
-    for (size_t i = 0; i < left->live->queues.count; ++i) {
-        const struct lq_live_queue *const queue =
-            lq_live_queue_at(left->live, i);
+    return keys.is_pattern
+               ? lq_topic_match(keys.text, LQ_EXACT_KEY(key)) != LQ_MATCH_NO
+               : lq_str_equal(keys.text, key);
+}
 
-        if (has_text(&queue->arguments, "x-dead-letter-exchange", exchange) &&
-            (!key ||
-             has_text(&queue->arguments, "x-dead-letter-routing-key", key)) &&
-            !lq_map_get(&left->queue_index, queue->name)) {
-            return queue->name;
+/* Whether dead letters reach their target without a further exchange. */
+static bool is_one_hop(const struct lq_live *live,
+                       const struct lq_queue_edge *edge)
+{
+    const struct lq_live_binding *at =
+        lq_live_bindings_to(live, edge->to->queue->name);
+
+    while (at && !(lq_str_equal(at->source, edge->from->exchange) &&
+                   may_be_key(edge->key, at->routing_key))) {
+        at = at->next;
+    }
+    return at || !*edge->from->exchange;
+}
+
+static bool may_pass(const struct lq_live *live,
+                     const struct lq_queue_edge *edge,
+                     const struct lq_binding *binding)
+{
+    return may_be_key(edge->key, binding->routing_key) &&
+           (lq_str_equal(edge->from->exchange, binding->source) ||
+            (*binding->source && !is_one_hop(live, edge)));
+}
+
+const char *lq_left_dead_letter_source(const struct lq_leftovers *left,
+                                       const struct lq_binding *binding)
+{
+    const struct lq_queue_node *const target =
+        lq_graph_node(&left->graph, binding->destination);
+    const struct lq_queue_edge *edge = target ? target->in : NULL;
+
+    for (; edge; edge = edge->next_in) {
+        const char *const source = edge->from->queue->name;
+
+        if (edge->from != target && !lq_map_get(&left->queue_index, source) &&
+            may_pass(left->live, edge, binding)) {
+            return source;
         }
     }
     return NULL;
@@ -166,11 +198,22 @@ static void keep_binding(struct lq_leftovers *left,
     }
 }
 
+static void add_unless_needed(struct lq_leftovers *left,
+                              const struct lq_binding *binding, const char *why)
+{
+    const char *const source = lq_left_dead_letter_source(left, binding);
+
+    if (source && !has_other_destination(left, binding)) {
+        keep_binding(left, binding, source);
+    } else {
+        add_binding(left, binding, why);
+    }
+}
+
 static void take_binding(struct lq_leftovers *left,
                          const struct lq_finding *finding)
 {
     const struct lq_binding *const binding = finding->binding;
-    const char *source = NULL;
 
     if (lq_live_is_bound(left->live, binding) == LQ_LIVE_NO) {
         return;
@@ -180,13 +223,7 @@ static void take_binding(struct lq_leftovers *left,
         keep_binding(left, binding, NULL);
         return;
     }
-    source =
-        lq_left_dead_letter_source(left, binding->source, binding->routing_key);
-    if (source && !has_other_destination(left, binding)) {
-        keep_binding(left, binding, source);
-    } else {
-        add_binding(left, binding, reason_of(finding));
-    }
+    add_unless_needed(left, binding, reason_of(finding));
 }
 
 /* Whether an exchange is a dead-letter or alternate exchange of what stays. */
@@ -211,7 +248,15 @@ static bool is_referenced(const struct lq_leftovers *left, const char *exchange)
             return true;
         }
     }
-    return lq_left_dead_letter_source(left, exchange, NULL) != NULL;
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        if (has_text(&queue->arguments, "x-dead-letter-exchange", exchange) &&
+            !lq_map_get(&left->queue_index, queue->name)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Whether an exchange has a binding that stays, or one that goes. */
@@ -250,7 +295,7 @@ static void take_v1_bindings(struct lq_leftovers *left, const char *exchange)
                                            .routing_key = at->routing_key,
                                            .role = queue->role,
                                            .logical = queue->logical};
-            add_binding(left, binding, queue->why);
+            add_unless_needed(left, binding, queue->why);
         }
     }
 }
@@ -408,6 +453,21 @@ bool lq_left_goes(const struct lq_leftovers *left,
     return ends || (way && binding->arguments.count == 0);
 }
 
+static enum lq_status build_graph(struct lq_leftovers *left)
+{
+    struct lq_pcre *pcre = NULL;
+    enum lq_status status = lq_pcre_open(left->arena, &pcre);
+
+    if (status == LQ_OK) {
+        const struct lq_matcher matcher = lq_pcre_matcher(pcre);
+
+        status = lq_queue_graph_build(left->live, &matcher, left->arena,
+                                      &left->graph);
+    }
+    lq_pcre_close(pcre);
+    return status;
+}
+
 enum lq_status lq_leftovers_find(struct lq_leftovers *left)
 {
     struct lq_diff diff = {.counts = {0}};
@@ -428,6 +488,9 @@ enum lq_status lq_leftovers_find(struct lq_leftovers *left)
             : lq_diff_unexpected(left->plan, left->live, left->arena, &diff);
     if (status == LQ_OK && left->before) {
         status = lq_own_init(&earlier, left->before, left->arena);
+    }
+    if (status == LQ_OK) {
+        status = build_graph(left);
     }
     if (status == LQ_OK) {
         /* What may go of each kind depends on the kinds before it. */

@@ -2,6 +2,7 @@
 #ifndef LQ_MIGRATE_LEFTOVER_H
 #define LQ_MIGRATE_LEFTOVER_H
 
+#include "graph/graph.h"
 #include "live/live.h"
 #include "model/topology.h"
 
@@ -56,6 +57,7 @@ struct lq_leftovers {
     struct lq_array bindings;  /* struct lq_left_binding * */
     struct lq_array exchanges; /* struct lq_left_exchange * */
     struct lq_array kept;      /* struct lq_kept_binding */
+    struct lq_queue_graph graph;
     struct lq_map queue_index;
     struct lq_map binding_index; /* the first to each queue */
     struct lq_map exchange_index;
@@ -69,11 +71,11 @@ bool lq_left_is_chosen(const struct lq_leftovers *left,
                        const struct lq_logical *logical);
 
 /*
- * Returns the name of a queue that stays and dead-letters to this exchange with
- * this key, or NULL. A NULL `key` matches any.
+ * Returns the name of a queue that stays and whose dead letters may pass this
+ * binding of a direct exchange, or NULL.
  */
 const char *lq_left_dead_letter_source(const struct lq_leftovers *left,
-                                       const char *exchange, const char *key);
+                                       const struct lq_binding *binding);
 
 const struct lq_left_queue *lq_left_queue_at(const struct lq_leftovers *left,
                                              size_t index);

@@ -200,8 +200,10 @@ static void check_queue(const struct pruner *pruner,
     const char *const name = shown(pruner, leaver->name);
     const char *const advice =
         live->messages > 0 ? advise(pruner, leaver) : NULL;
+    const struct lq_binding by_name = {
+        .source = "", .destination = leaver->name, .routing_key = leaver->name};
     const char *const source =
-        lq_left_dead_letter_source(&pruner->left, "", leaver->name);
+        lq_left_dead_letter_source(&pruner->left, &by_name);
 
     if (source) {
         refuse_dead_letter_target(pruner, leaver->name, source);

@@ -92,6 +92,38 @@ keeps_exchanges_that_others_name() {
     is "$(names exchanges shop)" 'shop shop.dlx.v2' 'alternate and dead-letter exchanges stay'
 }
 
+# needs_queue QUEUE NAME [ARGUMENT...]: tests that "theirs" keeps a queue from being deleted
+needs_queue() {
+    prune --dry-run "${@:3}"
+    has "$err" "cannot delete queue '$1': queue 'theirs' dead-letters to it" "$2"
+}
+
+follows_every_dead_letter_route() {
+    new_vhost
+    queue mail >lilyq.ini
+    { queue mail && on_shop cart; } >before.ini
+    apply -q before.ini
+    declare_queue theirs '{"durable":true}'
+    api PUT "policies/$vhost/theirs" '{"pattern":"^theirs","definition":
+        {"dead-letter-exchange":"shop.dlx.v2","dead-letter-routing-key":"cart"}}'
+    needs_queue cart.dlq.v2 'a route that a policy sets is kept' --against before.ini
+    api PUT "policies/$vhost/theirs" \
+        '{"pattern":"^theirs","definition":{"dead-letter-exchange":"shop.dlx.v2"}}'
+    add_binding amq.topic theirs 'bills.*'
+    prune --dry-run --against before.ini
+    exits 3 'dead letters that keep another key are no obstacle'
+    add_binding amq.topic theirs '*'
+    needs_queue cart.dlq.v2 'those that may have this key are' --against before.ini
+    declare_exchange hop '{"type":"direct","arguments":{"alternate-exchange":"shop.dlx.v2"}}'
+    dead_letter_to hop cart
+    needs_queue cart.dlq.v2 'so is a route through another exchange' --against before.ini
+    declare_exchange orders.dlx.v1 '{"type":"direct"}'
+    declare_queue mail.dlq.v1 '{"durable":true}'
+    add_binding orders.dlx.v1 mail.dlq.v1 mail
+    dead_letter_to orders.dlx.v1 mail
+    needs_queue mail.dlq.v1 'and one to a queue of v1'
+}
+
 prunes_only_named_entries() {
     local name
     new_vhost
@@ -120,6 +152,7 @@ prunes_only_named_entries() {
 keeps_keys_of_a_main_queue
 retires_an_entry_beside_others
 keeps_exchanges_that_others_name
+follows_every_dead_letter_route
 prunes_only_named_entries
 
 no_password_shown
