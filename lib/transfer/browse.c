@@ -199,7 +199,7 @@ static enum lq_status read_batch(struct lq_browse *browse, size_t size,
             silence_of(browse) >= CHECK_MILLIS) {
             status = check_silence(browse, more);
         }
-        if (hooks->progress) {
+        if (hooks->progress && browse->looked <= browse->queue->stats.ready) {
             hooks->progress(hooks->data, browse->looked,
                             (size_t)browse->queue->stats.ready);
         }
@@ -441,8 +441,49 @@ static size_t unsettled(const struct lq_browse *browse)
     return delivered - browse->acked - browse->rescue.copied;
 }
 
+/* Holds all ready messages, which then do not count towards a length limit. */
+static enum lq_status hold_rest(struct lq_browse *browse)
+{
+    struct lq_queue_stats stats;
+    enum lq_status status =
+        lq_queue_stats_read(browse->session, browse->queue->name, &stats);
+    const size_t end = browse->looked + (size_t)stats.ready;
+    bool more = true;
+
+    browse->failure = LQ_REFUSED; /* none of them is wanted */
+    while (status == LQ_OK && more && browse->looked < end) {
+        status = read_batch(
+            browse, least(end - browse->looked, QUORUM_BATCH_MAX), &more);
+    }
+    return status;
+}
+
+/*
+ * Dead-lettering can fill a quorum queue beyond its limit, so the copies may
+ * need room. With a delivery limit of 0, making room would endanger more.
+ */
+static enum lq_status copy_endangered(struct lq_browse *browse)
+{
+    struct lq_rescue *const rescue = &browse->rescue;
+    bool may_help = browse->queue->rules.delivery_limit > 0;
+    enum lq_status status = LQ_OK;
+
+    lq_rescue_copy(rescue);
+    while (status == LQ_OK && rescue->full && may_help) {
+        const size_t copied = rescue->copied;
+
+        status = hold_rest(browse);
+        if (status == LQ_OK) {
+            lq_rescue_copy(rescue);
+        }
+        may_help = rescue->copied > copied;
+    }
+    return status;
+}
+
 enum lq_status lq_browse_requeue(struct lq_browse *browse)
 {
+    const size_t looked = browse->looked;
     enum lq_requeue_end end = LQ_REQUEUE_FORCED;
     enum lq_status status = LQ_OK;
 
@@ -456,12 +497,15 @@ enum lq_status lq_browse_requeue(struct lq_browse *browse)
         status = receive(browse, 0); /* notices a lost connection */
     }
     if (status == LQ_OK && unsettled(browse) > 0) {
-        lq_rescue_copy(&browse->rescue);
-        status = requeue(browse, unsettled(browse), &end);
+        status = copy_endangered(browse);
+        if (status == LQ_OK) {
+            status = requeue(browse, unsettled(browse), &end);
+        }
     }
     if (unsettled(browse) > 0) {
         report_cost(browse, unsettled(browse), end == LQ_REQUEUE_FORCED);
     }
+    browse->looked = looked; /* without what was held to make room */
     /* refused: the broker has requeued them already */
     return lq_worse(status == LQ_REFUSED ? LQ_OK : status,
                     lq_rescue_finish(&browse->rescue, end));

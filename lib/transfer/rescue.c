@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "letter/line.h"
+#include "model/names.h"
 #include "transfer/mover.h"
 #include "transfer/republish.h"
 
@@ -186,17 +187,29 @@ static bool is_private(const struct lq_live *live,
     return alone;
 }
 
+/* Skips the bindings to the default exchange and to transfer exchanges. */
+static const struct lq_live_binding *
+first_declared(const struct lq_live_binding *binding)
+{
+    while (binding && (!*binding->source || lq_name_is_road(binding->source))) {
+        binding = binding->next;
+    }
+    return binding;
+}
+
 /* A queue's only binding keeps the exchange and the key of its messages. */
 static const struct lq_live_binding *find_route(const struct lq_rescue *rescue)
 {
     const struct lq_live *const live = &rescue->session->live;
     const struct lq_live_binding *const binding =
         rescue->session->surveyed && !rescue->by_name
-            ? lq_live_bindings_to(live, rescue->queue->name)
+            ? first_declared(lq_live_bindings_to(live, rescue->queue->name))
             : NULL;
 
-    return binding && !binding->next && is_private(live, binding) ? binding
-                                                                  : NULL;
+    return binding && !first_declared(binding->next) &&
+                   is_private(live, binding)
+               ? binding
+               : NULL;
 }
 
 static enum lq_status prepare(void *data, size_t index,
@@ -280,6 +293,12 @@ static void publish_copies(struct rescue_run *run)
     }
     lq_publisher_close(run->mover.publisher);
     lq_arena_note(diags->arena, status);
+}
+
+static void report_copies(const struct lq_rescue *rescue)
+{
+    struct lq_diags *const diags = rescue->session->diags;
+
     if (rescue->copied > 0) {
         lq_warning(
             diags, NULL,
@@ -288,15 +307,13 @@ static void publish_copies(struct rescue_run *run)
             lq_counted(diags->arena, rescue->copied, "message"),
             shown(rescue, rescue->queue->name));
     }
-    if (rescue->copied < run->mover.count) {
+    if (rescue->uncopied > 0) {
         lq_warning(
             diags, NULL,
             "cannot protect %s of queue '%s' from the delivery limit: %s",
-            lq_counted(diags->arena, run->mover.count - rescue->copied,
-                       "message"),
+            lq_counted(diags->arena, rescue->uncopied, "message"),
             shown(rescue, rescue->queue->name),
-            run->mover.reason ? run->mover.reason
-                              : "the broker accepts no copy");
+            rescue->reason ? rescue->reason : "the broker accepts no copy");
     }
 }
 
@@ -315,7 +332,6 @@ void lq_rescue_copy(struct lq_rescue *rescue)
             .data = &run,
             .hooks = &no_hooks,
             .arena = arena,
-            .keep_going = true,
             .pace = {.window = WINDOW, .flight = WINDOW, .until = LQ_NEVER}}};
 
     for (size_t i = 0; run.items && i < rescue->items.count; ++i) {
@@ -326,6 +342,9 @@ void lq_rescue_copy(struct lq_rescue *rescue)
     if (run.mover.count > 0) {
         publish_copies(&run);
     }
+    rescue->uncopied = run.mover.count - run.mover.counts.confirmed;
+    rescue->full = run.mover.stop == LILYQ_DLQ_FULL;
+    rescue->reason = run.mover.reason;
 }
 
 static bool is_deleted(const struct lq_rescue *rescue,
@@ -397,6 +416,7 @@ enum lq_status lq_rescue_finish(struct lq_rescue *rescue,
 {
     bool failed = false;
 
+    report_copies(rescue);
     for (size_t i = 0; i < rescue->items.count; ++i) {
         rescue->deleted += is_deleted(rescue, item_at(rescue, i), end);
     }

@@ -22,11 +22,14 @@ struct lq_rescue {
     struct lq_consumer *consumer;
     bool
         by_name; /* the surveyed bindings may be out of date: do not use them */
-    size_t copied;  /* by lq_rescue_copy() */
-    size_t deleted; /* by the broker; set by lq_rescue_finish() */
+    size_t copied;   /* by lq_rescue_copy() */
+    size_t uncopied; /* endangered messages that its last call left */
+    bool full;       /* because the queue rejected a copy */
+    size_t deleted;  /* by the broker; set by lq_rescue_finish() */
     /* Private. */
     struct lq_array items; /* messages near the limit, by delivery tag */
     struct lq_spill spill;
+    const char *reason; /* the broker's, for `uncopied`; or NULL */
     FILE *file;
     const char *path;
     bool incomplete; /* the file has messages that `items` lacks */
@@ -59,7 +62,7 @@ void lq_rescue_forget(struct lq_rescue *rescue, uint64_t tag);
 
 /*
  * Replaces the endangered messages by copies, even in a cancelled run. The
- * consumer must have ended. lq_rescue_finish() reports what a failure cost.
+ * consumer must have ended. May be repeated; lq_rescue_finish() reports.
  */
 void lq_rescue_copy(struct lq_rescue *rescue);
 
