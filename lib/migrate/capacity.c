@@ -10,12 +10,6 @@
 /* Filling a queue beyond its limit may requeue a message this often. */
 #define OVERFILL_DELIVERIES 4
 
-/* A list of the queues that have one dead-letter route. */
-struct dlx_source {
-    struct lq_live_queue *queue;
-    struct dlx_source *next;
-};
-
 /* A main queue or dead-letter queue of a migrated entry. */
 struct dlx_target {
     const struct lq_queue *planned;
@@ -71,26 +65,6 @@ static struct lq_backlog *backlog_of(struct lq_flows *flows, const char *name,
     return backlog;
 }
 
-static void index_source(struct lq_flows *flows, struct lq_live_queue *queue)
-{
-    const char *const exchange = lq_live_text(queue, "x-dead-letter-exchange");
-    const char *const key = lq_live_text(queue, "x-dead-letter-routing-key");
-    struct dlx_source *const source =
-        exchange && key ? lq_alloc(flows->arena, sizeof(*source)) : NULL;
-    struct dlx_source *first = NULL;
-
-    if (!source) {
-        return;
-    }
-    source->queue = queue;
-    first = lq_map_keep(&flows->sources,
-                        lq_binding_id(exchange, key, "", flows->arena), source);
-    if (first && first != source) {
-        source->next = first->next;
-        first->next = source;
-    }
-}
-
 static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
 {
     (void)lq_map_keep(&flows->replaced, item->planned[LQ_ORIGINAL]->name, item);
@@ -107,22 +81,23 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
     }
 }
 
-static void add_sources(struct lq_flows *flows, struct dlx_target *target,
-                        const char *exchange, const char *key)
+static void add_sources(struct lq_flows *flows, struct dlx_target *target)
 {
-    const struct dlx_source *at = lq_map_get(
-        &flows->sources, lq_binding_id(exchange, key, "", flows->arena));
+    const struct lq_queue_node *const node =
+        lq_graph_node(&flows->graph, target->planned->name);
+    const struct lq_queue_node *last = NULL;
 
-    for (; at; at = at->next) {
+    for (const struct lq_queue_edge *at = node->in; at; at = at->next_in) {
         struct lq_backlog *const backlog =
-            backlog_of(flows, at->queue->name, target->planned->logical);
+            at->from == last || at->from == node
+                ? NULL
+                : backlog_of(flows, at->from->queue->name,
+                             target->planned->logical);
 
+        last = at->from;
         if (backlog) {
-            backlog->needs_size |=
-                target->item &&
-                lq_limits_of_live(at->queue, flows->input->policies,
-                                  flows->arena)
-                        .ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS;
+            backlog->needs_size |= target->item && last->ttl >= 0 &&
+                                   last->ttl <= LQ_EXPIRY_HORIZON_MILLIS;
             push(flows, &target->sources, backlog);
         }
     }
@@ -130,8 +105,6 @@ static void add_sources(struct lq_flows *flows, struct dlx_target *target,
 
 static void add_target(struct lq_flows *flows, const struct lq_queue *planned)
 {
-    const struct lq_live_binding *at =
-        lq_live_bindings_to(flows->input->live, planned->name);
     struct dlx_target *const target =
         backlog_of(flows, planned->name, planned->logical)
             ? lq_array_push(&flows->targets, flows->arena)
@@ -143,12 +116,7 @@ static void add_target(struct lq_flows *flows, const struct lq_queue *planned)
     target->planned = planned;
     target->item = lq_map_get(&flows->replaced, planned->name);
     lq_array_init(&target->sources, sizeof(struct lq_backlog *));
-    add_sources(flows, target, "", planned->name);
-    for (; at; at = at->next) {
-        if (*at->source) {
-            add_sources(flows, target, at->source, at->routing_key);
-        }
-    }
+    add_sources(flows, target);
 }
 
 enum lq_status lq_flows_find(const struct lq_migration_input *input,
@@ -156,7 +124,7 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
                              struct lq_arena *arena, struct lq_flows *out)
 {
     struct lq_replaced *const *const items = migration->replaced.items;
-    struct lq_live_queue *const *const live = input->live->queues.items;
+    const struct lq_policies *const policies = input->policies;
     struct lq_map entries;
 
     *out = (struct lq_flows){.input = input, .arena = arena};
@@ -164,10 +132,10 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
     lq_array_init(&out->targets, sizeof(struct dlx_target));
     lq_map_init(&out->backlog_index, arena);
     lq_map_init(&out->replaced, arena);
-    lq_map_init(&out->sources, arena);
     lq_map_init(&entries, arena);
-    for (size_t i = 0; i < input->live->queues.count; ++i) {
-        index_source(out, live[i]);
+    if (lq_queue_graph_build(policies->live, policies->matcher, arena,
+                             &out->graph) != LQ_OK) {
+        return LQ_NOMEM;
     }
     for (size_t i = 0; i < migration->replaced.count; ++i) {
         add_replaced(out, items[i]);
@@ -221,7 +189,7 @@ static void add_inflow(const struct lq_flows *flows, struct demand *demand,
     demand->blocks |= awaited > 0 && source->is_deleted &&
                       (limits.at_least_once || source->held > 0);
     if (count > 0 && demand->target->item && demand->target->item->why &&
-        lq_str_equal(lq_live_text(queue, "x-dead-letter-exchange"), "")) {
+        lq_str_equal(lq_graph_node(&flows->graph, queue->name)->exchange, "")) {
         (void)lq_error(
             diags, NULL,
             "queue '%s' dead-letters to queue '%s' through the default "
@@ -321,6 +289,49 @@ static void check_lossy(const struct lq_flows *flows,
     }
 }
 
+/* The planned dead-letter queue of an entry. */
+static const struct lq_queue *
+dead_letter_queue_of(const struct lq_topology *plan,
+                     const struct lq_logical *logical)
+{
+    const struct lq_queue *queue = plan->queues;
+
+    while (queue->logical != logical || queue->role != LQ_ROLE_DEAD_LETTER) {
+        ++queue;
+    }
+    return queue;
+}
+
+/* A shorter TTL expires a main queue's backlog while consumers are stopped. */
+static void check_shorter_ttl(const struct lq_flows *flows,
+                              const struct demand *source,
+                              struct lq_diags *diags)
+{
+    const struct lq_queue *const queue = dead_letter_queue_of(
+        flows->input->plan, source->target->planned->logical);
+    const struct lq_live_queue *const live =
+        lq_live_queue(flows->input->live, queue->name);
+    const struct demand demand = {
+        .name = lq_printable(flows->arena, queue->name, strlen(queue->name)),
+        .after =
+            lq_limits_of_planned(queue, flows->input->policies, flows->arena),
+        .backlog = {live ? live->messages : 0, live ? live->bytes : 0, 0},
+        .inflow = {source->backlog.messages + source->inflow.messages,
+                   source->backlog.bytes + source->inflow.bytes, 0}};
+
+    if (demand.inflow.messages == 0 ||
+        (demand.after.quorum && !demand.after.drops_head)) {
+        return;
+    }
+    if (demand.backlog.messages + demand.inflow.messages >
+        demand.after.messages) {
+        refuse_excess(&demand, false, diags);
+    } else if (demand.backlog.bytes + demand.inflow.bytes >
+               demand.after.bytes) {
+        refuse_excess(&demand, true, diags);
+    }
+}
+
 static void check_target(const struct lq_flows *flows,
                          const struct dlx_target *target,
                          struct lq_diags *diags)
@@ -348,6 +359,11 @@ static void check_target(const struct lq_flows *flows,
         add_inflow(flows, &demand, sources[i], diags);
     }
     check_limits(&demand, diags);
+    if (target->planned->role == LQ_ROLE_MAIN &&
+        demand.after.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS &&
+        demand.after.ttl_millis < demand.before.ttl_millis) {
+        check_shorter_ttl(flows, &demand, diags);
+    }
     for (size_t i = 0; item && i < LQ_HOLDER_COUNT; ++i) {
         check_lossy(flows, &demand, item->planned[i], diags);
     }

@@ -2,6 +2,7 @@
 #ifndef LQ_MIGRATE_CAPACITY_H
 #define LQ_MIGRATE_CAPACITY_H
 
+#include "graph/graph.h"
 #include "migrate/plan.h"
 
 /* What a queue holds. The message count is that of `queue`. */
@@ -26,10 +27,10 @@ struct lq_flows {
     struct lq_array targets;
     struct lq_map backlog_index; /* by queue */
     struct lq_map replaced;      /* struct lq_replaced by queue */
-    struct lq_map sources;       /* of dead letters, by route */
+    struct lq_queue_graph graph;
 };
 
-/* LQ_OK or LQ_NOMEM. */
+/* `input->policies` must be set. LQ_OK or LQ_NOMEM. */
 enum lq_status lq_flows_find(const struct lq_migration_input *input,
                              const struct lq_migration *migration,
                              struct lq_arena *arena,

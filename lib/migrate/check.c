@@ -4,6 +4,7 @@
 #include "compare/answer.h"
 #include "compare/compare.h"
 #include "migrate/limits.h"
+#include "migrate/temporary.h"
 
 #include <string.h>
 
@@ -132,7 +133,7 @@ static void check_delay(const struct checker *checker,
     }
 }
 
-/* Refuses the value that a policy gives to a key of a temporary queue. */
+/* Refuses the value that a policy gives to a key of a new queue. */
 static void refuse_policy(const struct checker *checker,
                           const struct lq_queue *queue,
                           const struct lq_queue_limits *limits, const char *key)
@@ -143,11 +144,12 @@ static void refuse_policy(const struct checker *checker,
 
     if (effective.value) {
         (void)lq_error(checker->diags, NULL,
-                       "%s '%s' would set %s = %s for temporary queue '%s': "
+                       "%s '%s' would set %s = %s for %squeue '%s': "
                        "exclude that queue from the pattern",
                        effective.by_operator ? "operator policy" : "policy",
                        shown(checker, effective.policy->name), key,
                        shown(checker, effective.value->text),
+                       lq_is_temporary(queue->name) ? "temporary " : "",
                        shown(checker, queue->name));
     }
 }
@@ -191,6 +193,29 @@ static void check_policies(const struct checker *checker,
     }
 }
 
+/* A queue of another type may come under a policy that deletes its messages. */
+static void check_new_policies(const struct checker *checker,
+                               const struct lq_replaced *item)
+{
+    const struct lq_policies *const policies = checker->about->policies;
+    const struct lq_live_queue *const live = item->live[LQ_ORIGINAL];
+    const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
+    const struct lq_queue_limits before =
+        lq_limits_of_live(live, policies, checker->diags->arena);
+    const struct lq_queue_limits after =
+        lq_limits_of_planned(queue, policies, checker->diags->arena);
+
+    if (queue->role == LQ_ROLE_DEAD_LETTER && live->messages > 0 &&
+        after.ttl_millis < HARMLESS_MILLIS &&
+        after.ttl_millis < before.ttl_millis) {
+        refuse_policy(checker, queue, &after, "message-ttl");
+    }
+    if (after.expires_millis < HARMLESS_MILLIS &&
+        after.expires_millis < before.expires_millis) {
+        refuse_policy(checker, queue, &after, "expires");
+    }
+}
+
 static void check_queue(const struct checker *checker,
                         const struct lq_replaced *item)
 {
@@ -204,6 +229,7 @@ static void check_queue(const struct checker *checker,
         check_delay(checker, live);
     }
     check_policies(checker, item);
+    check_new_policies(checker, item);
 }
 
 /* Policies that are not shown may be harmless. */

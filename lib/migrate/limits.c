@@ -59,6 +59,7 @@ static struct lq_queue_limits resolve(struct declaration queue,
 {
     struct lq_queue_limits out = {.quorum = quorum};
     struct lq_argument overflow;
+    struct lq_argument retry;
 
     if (policies) {
         lq_arena_note(arena, lq_policies_find(policies,
@@ -72,6 +73,8 @@ static struct lq_queue_limits resolve(struct declaration queue,
     out.at_least_once = quorum && !out.drops_head &&
                         is_text(value_of(queue, &out, "x-dead-letter-strategy"),
                                 "at-least-once");
+    retry = value_of(queue, &out, "x-delayed-retry-type");
+    out.delays_requeues = is_text(retry, "all") || is_text(retry, "returned");
     out.messages = to_limit(value_of(queue, &out, "x-max-length"));
     out.bytes = to_limit(value_of(queue, &out, "x-max-length-bytes"));
     out.ttl_millis = to_limit(value_of(queue, &out, "x-message-ttl"));

@@ -9,8 +9,9 @@
 /* A number that is not set is LQ_UNLIMITED. */
 struct lq_queue_limits {
     bool quorum;
-    bool drops_head;    /* when full, instead of rejecting a publish */
-    bool at_least_once; /* holds dead letters until their target takes them */
+    bool drops_head;      /* when full, instead of rejecting a publish */
+    bool at_least_once;   /* holds dead letters until their target takes them */
+    bool delays_requeues; /* by delayed retry, even after a basic.nack */
     uint64_t messages;
     uint64_t bytes;
     uint64_t ttl_millis;

@@ -5,6 +5,7 @@
 #include "compare/answer.h"
 #include "migrate/demand.h"
 #include "migrate/exchange.h"
+#include "migrate/limits.h"
 #include "migrate/temporary.h"
 #include "transfer/delete.h"
 #include "transfer/inspect.h"
@@ -171,6 +172,28 @@ static enum lq_status check_permissions(struct lq_session *session,
     return status == LQ_OK ? run_probes(session, &requests) : status;
 }
 
+/*
+ * An empty queue publishes nothing until it is replaced. One probe shows before
+ * that whether transfer exchanges are writable, and a publisher can connect.
+ */
+static enum lq_status check_writable(struct lq_session *session,
+                                     const struct lq_migration *migration)
+{
+    struct lq_replaced *const *const items = migration->replaced.items;
+
+    for (size_t i = 0; i < migration->replaced.count; ++i) {
+        const struct lq_queue *const queue = items[i]->planned[LQ_TEMPORARY];
+        const char *const exchange =
+            lq_transfer_exchange_name(queue->name, session->diags->arena);
+
+        if (queue->role != LQ_ROLE_RETRY &&
+            !lq_live_exchange(&session->live, exchange)) {
+            return unless_refused(session, lq_probe_write(session, exchange));
+        }
+    }
+    return LQ_OK;
+}
+
 static enum lq_status refuse_transient(struct lq_session *session,
                                        const char *queue)
 {
@@ -199,7 +222,13 @@ enum lq_status lq_preflight_broker(struct lq_session *session,
         return LQ_OK;
     }
     status = check_alarms(session);
-    return status == LQ_OK ? check_permissions(session, migration) : status;
+    if (status == LQ_OK) {
+        status = check_permissions(session, migration);
+    }
+    /* an alarm would block the probe */
+    return status == LQ_OK && session->refused == 0
+               ? check_writable(session, migration)
+               : status;
 }
 
 static enum lq_status try_transient(struct lq_session *session,
@@ -264,19 +293,46 @@ static bool should_read_again(const struct counts *counts, uint64_t elapsed)
     return doubtful && elapsed < LQ_DEPTH_TIMEOUT_MILLIS;
 }
 
-static void take_depth(struct lq_session *session, struct lq_backlog *backlog,
-                       const struct lq_depth *depth)
+/* The statistics are older than `messages`: only their average size holds. */
+static void update_count(struct lq_live_queue *queue, uint64_t messages)
 {
-    struct lq_arena *const arena = session->diags->arena;
-    struct lq_live_queue *const queue = backlog->queue;
-    const uint64_t messages = depth->total.value;
-
-    /* the statistics are older: only their average size still holds */
     if (queue->messages != messages) {
         queue->bytes =
             queue->messages ? queue->bytes / queue->messages * messages : 0;
     }
     queue->messages = messages;
+}
+
+/* Counts the queues of others, which the user may not declare passively. */
+static enum lq_status count_others(struct lq_session *session,
+                                   const struct lq_flows *flows)
+{
+    struct lq_backlog *const *const all = flows->backlogs.items;
+    struct lq_map totals;
+    enum lq_status status = lq_session_open_management(session);
+
+    if (status == LQ_OK) {
+        status = lq_totals_read(session->management, session->connection.vhost,
+                                session->diags, &totals);
+    }
+    for (size_t i = 0; i < flows->backlogs.count && status == LQ_OK; ++i) {
+        const struct lq_count total =
+            lq_totals_of(&totals, all[i]->queue->name).messages;
+
+        if (!all[i]->is_own && total.known) {
+            update_count(all[i]->queue, total.value);
+        }
+    }
+    return status;
+}
+
+static void take_depth(struct lq_session *session, struct lq_backlog *backlog,
+                       const struct lq_depth *depth)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_live_queue *const queue = backlog->queue;
+
+    update_count(queue, depth->total.value);
     queue->consumers = depth->consumers;
     backlog->held = depth->held.value;
     if (backlog->is_deleted && depth->consumers > 0) {
@@ -324,10 +380,14 @@ enum lq_status lq_preflight_count(struct lq_session *session,
     for (size_t i = 0; i < counts.count && status == LQ_OK; ++i) {
         take_depth(session, counts.backlogs[i], &counts.depths[i]);
     }
+    if (status == LQ_OK && counts.count < flows->backlogs.count) {
+        status = count_others(session, flows);
+    }
     return unless_refused(session, status);
 }
 
-static bool should_inspect(const struct lq_backlog *backlog)
+static bool should_inspect(const struct lq_flows *flows,
+                           const struct lq_backlog *backlog)
 {
     const struct lq_live_queue *const queue = backlog->queue;
 
@@ -336,7 +396,9 @@ static bool should_inspect(const struct lq_backlog *backlog)
            (backlog->is_moved || (backlog->needs_size && backlog->is_own)) &&
            queue->auto_delete == LQ_LIVE_NO && queue->messages > 0 &&
            queue->messages <= MAX_INSPECTED_MESSAGES &&
-           queue->bytes <= MAX_INSPECTED_BYTES;
+           queue->bytes <= MAX_INSPECTED_BYTES &&
+           !lq_limits_of_live(queue, flows->input->policies, flows->arena)
+                .delays_requeues;
 }
 
 static enum lq_status inspect(struct lq_session *session,
@@ -366,7 +428,7 @@ enum lq_status lq_preflight_messages(struct lq_session *session,
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < flows->backlogs.count && status == LQ_OK; ++i) {
-        if (should_inspect(backlogs[i])) {
+        if (should_inspect(flows, backlogs[i])) {
             status = unless_refused(session, inspect(session, backlogs[i]));
         }
     }

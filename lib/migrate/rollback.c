@@ -1,7 +1,32 @@
 #include "migrate/rollback.h"
 
+#include "base/clock.h"
 #include "migrate/execute.h"
 #include "transfer/depth.h"
+
+/* The broker notices a broken connection within three heartbeats of 10 s. */
+#define STALE_LOCK_MILLIS 35000
+#define LOCK_POLL_MILLIS 250
+
+/* The failed run's own connection may still hold the lock. */
+static enum lq_status lock_again(struct lq_session *session, const char *queue,
+                                 const char *holder)
+{
+    const uint64_t until = lq_now_millis() + STALE_LOCK_MILLIS;
+    bool busy = true;
+    enum lq_status status = LQ_OK;
+
+    session->lock = NULL;
+    while (status == LQ_OK && busy && lq_now_millis() < until) {
+        status = lq_session_try_lock(session, queue, holder, &busy);
+        if (status == LQ_OK && busy) {
+            status = lq_session_sleep(session, LOCK_POLL_MILLIS);
+        }
+    }
+    return status == LQ_OK && !session->lock
+               ? lq_session_lock(session, queue, holder)
+               : status;
+}
 
 /* Locks the entries of the failed run, and no others are touched. */
 static enum lq_status claim_entries(const struct lq_rollback *rollback,
@@ -14,8 +39,8 @@ static enum lq_status claim_entries(const struct lq_rollback *rollback,
     for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
         chosen[entries[i] - rollback->plan->logicals] = true;
         if (rollback->lock_holder) {
-            status = lq_session_lock(session, entries[i]->dead_letter_queue,
-                                     rollback->lock_holder);
+            status = lock_again(session, entries[i]->dead_letter_queue,
+                                rollback->lock_holder);
         }
     }
     return status;

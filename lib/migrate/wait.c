@@ -77,6 +77,8 @@ static enum lq_status move_late(const struct drain_wait *wait, size_t index)
     struct lq_step step = wait->stage->steps[index];
     struct lq_queue_run *const run = lq_queue_run_of(execution, step.name);
     const uint64_t by_name = run->by_name;
+    /* delayed retries become ready one by one */
+    const bool expected = wait->depths[index].held.value > 0;
     enum lq_status status = lq_guard_bindings(wait->stage);
 
     step.to = step.partner;
@@ -92,7 +94,7 @@ static enum lq_status move_late(const struct drain_wait *wait, size_t index)
             "exchange, which cannot be redirected: stop that publisher first",
             step.name);
     }
-    if (status == LQ_OK && ++run->late_moves > MAX_LATE_MOVES) {
+    if (status == LQ_OK && !expected && ++run->late_moves > MAX_LATE_MOVES) {
         return lq_session_refuse(
             wait->session,
             "queue '%s' keeps getting messages although it is unbound: stop "
@@ -110,8 +112,9 @@ static enum lq_status check_queue(struct drain_wait *wait, size_t index)
     if (depth->fresh && depth->held.value > 0 && !wait->has_held &&
         !wait->stage->execution->rollback) {
         wait->has_held = true;
-        notify(wait->session, "waiting for the broker to deliver held dead "
-                              "letters, which takes up to 6 min");
+        notify(wait->session,
+               "waiting for the broker to deliver held dead "
+               "letters, which takes up to 6 min, or delayed retries");
     }
     if (wait->drains) {
         return LQ_OK;
@@ -178,7 +181,8 @@ static enum lq_status give_up(const struct drain_wait *wait,
     const char *advice = "";
 
     if (busy->held.value > 0) {
-        advice = "; make room in the queue that it dead-letters to";
+        advice = "; make room in the queue that it dead-letters to, or wait "
+                 "for delayed retries with '--drain-timeout'";
     } else if (busy->unacked.value > 0) {
         advice = "; stop the client that has not acknowledged them";
     }

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define ACCESS_REFUSED 403
 #define SLICE_MILLIS 200
 #define SMALL_BYTES 4096 /* assumed within max_message_size */
 /* No client can declare a queue of this name. */
@@ -137,6 +138,26 @@ static enum lq_status await_event(struct lq_session *session,
     return status;
 }
 
+/* Publishes one message on a connection of its own, and awaits the outcome. */
+static enum lq_status publish_probe(struct lq_session *session,
+                                    const struct lq_message *probe,
+                                    struct lq_publisher_event *out)
+{
+    struct lq_publisher *publisher = NULL;
+    size_t taken = 0;
+    enum lq_status status =
+        lq_publisher_open(&session->connection, session->diags, &publisher);
+
+    if (status == LQ_OK) {
+        status = lq_publisher_send(publisher, probe, 1, &taken);
+    }
+    if (status == LQ_OK) {
+        status = await_event(session, publisher, out);
+    }
+    lq_publisher_close(publisher);
+    return status;
+}
+
 /* The broker checks the size before the permission, so any user can ask. */
 enum lq_status lq_probe_message_size(struct lq_session *session, uint64_t size,
                                      uint64_t *limit)
@@ -145,22 +166,28 @@ enum lq_status lq_probe_message_size(struct lq_session *session, uint64_t size,
     const struct lq_message probe = {.routing_key = lq_bytes_of(NO_QUEUE),
                                      .body = {body, (size_t)size}};
     struct lq_publisher_event event = {.kind = LQ_NO_EVENT};
-    struct lq_publisher *publisher = NULL;
-    size_t taken = 0;
-    enum lq_status status = body ? lq_publisher_open(&session->connection,
-                                                     session->diags, &publisher)
-                                 : LQ_NOMEM;
+    const enum lq_status status =
+        body ? publish_probe(session, &probe, &event) : LQ_NOMEM;
 
-    if (status == LQ_OK) {
-        status = lq_publisher_send(publisher, &probe, 1, &taken);
-    }
     free(body);
-    if (status == LQ_OK) {
-        status = await_event(session, publisher, &event);
-    }
-    lq_publisher_close(publisher);
     *limit = lq_size_limit_in(event.text);
     return status;
+}
+
+/* The broker checks the permission before it looks the exchange up. */
+enum lq_status lq_probe_write(struct lq_session *session, const char *exchange)
+{
+    const struct lq_message probe = {.exchange = lq_bytes_of(exchange),
+                                     .routing_key = lq_bytes_of(NO_QUEUE)};
+    struct lq_publisher_event event = {.kind = LQ_NO_EVENT};
+    const enum lq_status status = publish_probe(session, &probe, &event);
+
+    return status == LQ_OK && event.code == ACCESS_REFUSED
+               ? lq_session_refuse(
+                     session,
+                     "exchange '%s': the user needs permission to write to it",
+                     exchange)
+               : status;
 }
 
 static void report(struct lq_session *session, const char *source, bool refuses,

@@ -40,6 +40,10 @@ enum lq_status lq_inspect_queue(struct lq_session *session, const char *queue,
 enum lq_status lq_probe_message_size(struct lq_session *session, uint64_t size,
                                      uint64_t *limit) LQ_CHECK;
 
+/* Refuses if the user may not publish to an exchange that is yet to be made. */
+enum lq_status lq_probe_write(struct lq_session *session,
+                              const char *exchange) LQ_CHECK;
+
 /*
  * Refuses if the broker would not accept one of the messages from `source`, a
  * queue or file. Warns of AMQP 1.0 fields that a move drops.

@@ -7,6 +7,7 @@ import socket
 import socketserver
 import tempfile
 import threading
+import time
 
 import pika
 
@@ -14,10 +15,10 @@ import broker
 import program
 
 
-def entry(name="jobs", limit=1000, **keys):
+def entry(name="jobs", limit=1000, dlq_limit=1000, **keys):
     """Return an entry whose routing key is its name and whose main queue has that limit."""
     keys = {"exchange_name": "shop", "routing_key": name, **keys}
-    for role, messages in (("main", limit), ("retry_bucket", 1000), ("dead_letter", 1000)):
+    for role, messages in (("main", limit), ("retry_bucket", 1000), ("dead_letter", dlq_limit)):
         keys[f"retention.{role}_max_messages"] = messages
         keys[f"retention.{role}_max_bytes"] = "1GiB"
     return f"[queue:{name}]\n" + "".join(f"{key} = {value}\n" for key, value in keys.items())
@@ -30,25 +31,38 @@ def publish(channel, number, exchange="shop", key="jobs"):
     channel.basic_publish(exchange, key, str(number), properties, mandatory=True)
 
 
-class ApiRelay(socketserver.ThreadingTCPServer):
-    """Forwards to the management API until `cut` is set."""
+class Relay(socketserver.ThreadingTCPServer):
+    """Forwards to a port of the broker, except while `cut` is set."""
 
     daemon_threads = True
 
-    def __init__(self):
+    def __init__(self, setting):
         super().__init__((broker.HOST, 0), None)
-        self.url = f"http://{broker.HOST}:{self.server_address[1]}"
+        self.target = (broker.HOST, int(broker.setting(setting)))
+        self.port = self.server_address[1]
         self.cut = threading.Event()
+        self.clients = []
+        self.linger = 0  # seconds until the broker learns that a client is gone
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def finish_request(self, request, client_address):
-        with socket.create_connection((broker.HOST, int(broker.setting("API_PORT")))) as api:
-            while True:
-                source = select.select([request, api], [], [])[0][0]
-                data = source.recv(65536)
-                if not data or self.cut.is_set():
-                    return
-                (api if source is request else request).sendall(data)
+        self.clients.append(request)
+        with socket.create_connection(self.target) as server:
+            with contextlib.suppress(OSError):
+                while True:
+                    source = select.select([request, server], [], [])[0][0]
+                    data = source.recv(65536)
+                    if not data or self.cut.is_set():
+                        break
+                    (server if source is request else request).sendall(data)
+            time.sleep(self.linger)
+
+    def drop_clients(self):
+        """Close the present connections, at first on the clients' side only."""
+        self.linger = 6
+        for client in list(self.clients):
+            with contextlib.suppress(OSError):
+                client.shutdown(socket.SHUT_RDWR)
 
 
 class Fixture:
@@ -59,10 +73,10 @@ class Fixture:
         self.lilyq = program.Lilyq(vhost, directory)
         self.file = pathlib.Path(directory, "lilyq.ini")
 
-    def run(self, plan, *arguments, status=0):
+    def run(self, plan, *arguments, status=0, port=None):
         """Run a command on a plan, and check its exit status."""
         self.file.write_text(plan)
-        result = self.lilyq.run(*arguments)
+        result = self.lilyq.run(*arguments, port=port)
         assert result.status == status, result
         return result
 
@@ -70,6 +84,11 @@ class Fixture:
         """Publish a message for each number."""
         for number in numbers:
             publish(self.vhost.channel, number, exchange, key)
+
+    def set_policy(self, pattern, definition):
+        """Set somebody else's policy for queues."""
+        broker.api("PUT", f"policies/{self.vhost.name}/theirs",
+                   {"pattern": pattern, "definition": definition, "apply-to": "queues"})
 
     def take(self, queue="jobs"):
         """Empty a queue, and return the numbers of its messages in order."""

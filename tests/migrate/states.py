@@ -3,12 +3,13 @@
 import concurrent.futures
 import json
 import signal
+import time
 import traceback
 
 import pika
 
 import broker
-from fixture import ApiRelay, entry, fixture
+from fixture import Relay, entry, fixture
 
 TEMPORARY = "jobs.lilyq-migrate"
 
@@ -63,11 +64,12 @@ def rolls_back_for_a_publisher_by_name(test):
     assert sorted(test.take()) == [*range(10), *confirmed]
 
 
-def assert_rolls_back(test, disturb):
+def assert_rolls_back(test, disturb, port=None):
     test.run(entry(queue_type="quorum"), "apply")
     test.fill(range(10))
     test.once_unbound(disturb)
-    result = test.run(entry(limit=2000, queue_type="quorum"), "migrate", "-o", "json", status=5)
+    result = test.run(entry(limit=2000, queue_type="quorum"), "migrate", "-o", "json",
+                      status=5, port=port)
     assert json.loads(result.stdout)["rollback"] == "complete", result
     test.assert_in_service()
     assert test.take() == list(range(10))
@@ -78,17 +80,17 @@ def keeps_a_binding_that_appears_meanwhile(test):
     assert ("amq.topic", "#", "jobs") in test.vhost.topology().bindings
 
 
-def rolls_back_when_interrupted(test):
-    assert_rolls_back(test, lambda: test.lilyq.process.send_signal(signal.SIGTERM))
+def rolls_back_when_interrupted(test, name):
+    assert_rolls_back(test, lambda: test.lilyq.process.send_signal(signal.Signals[name]))
 
 
 def rolls_back_without_the_management_api(test):
-    relay = ApiRelay()
+    relay = Relay("API_PORT")
     test.run(entry(queue_type="quorum"), "apply")
     test.fill(range(10))
     test.once_unbound(relay.cut.set)
     result = test.run(entry(limit=2000, queue_type="quorum"), "migrate",
-                      "--management-url", relay.url, status=5)
+                      "--management-url", f"http://{broker.HOST}:{relay.port}", status=5)
     assert "in service, but temporary queues are left" in result.last_line, result
     test.fill([10])
     assert test.take() == list(range(11)) and test.take(TEMPORARY) == []
@@ -139,7 +141,7 @@ def counts_retries_that_the_statistics_lack(test):
 
 
 def counts_messages_that_expire_by_themselves(test):
-    plan = entry(limit=2000).replace("letter_max_messages = 1000", "letter_max_messages = 1")
+    plan = entry(limit=2000, dlq_limit=1)
     test.run(entry(), "apply")
     for millis in "600000", "600000", "86400000":
         properties = pika.BasicProperties(expiration=millis)
@@ -155,6 +157,70 @@ def refuses_unacknowledged_messages(test):
     assert "1 unacknowledged message" in result.stderr, result
 
 
+def rolls_back_once_its_broken_connection_frees_the_lock(test):
+    relay = Relay("PORT")
+    assert_rolls_back(test, relay.drop_clients, relay.port)
+
+
+def counts_what_a_new_ttl_expires(test):
+    test.run(entry(dlq_limit=5), "apply")
+    test.fill(range(6))
+    result = test.run(entry(dlq_limit=5, message_ttl_ms=500), "migrate", status=4)
+    assert "'jobs.dlq.v2' holds 0 messages and gets 6 more" in result.stderr, result
+    test.run(entry(dlq_limit=6, message_ttl_ms=500), "migrate", "--dry-run", status=3)
+
+
+def counts_what_a_policy_dead_letters(test):
+    test.run(entry(), "apply")
+    test.set_policy("^wait$", {"dead-letter-exchange": "shop", "message-ttl": 600000})
+    test.vhost.channel.queue_declare("wait", durable=True)
+    test.vhost.channel.queue_bind("wait", "amq.direct", "jobs")
+    test.fill(range(6), "amq.direct")
+    assert "gets 6 more" in test.run(entry(limit=5), "migrate", status=4).stderr
+
+
+def refuses_a_type_whose_policy_deletes_messages(test, key):
+    test.run(entry(), "apply")
+    test.fill([0], "shop.dlx.v2")
+    # Classic queues ignore a policy that has a key of quorum queues.
+    test.set_policy("v2$", {key: 600000, "dead-letter-strategy": "at-most-once"})
+    result = test.run(entry(queue_type="quorum"), "migrate", status=4)
+    assert f"{key} = 600000 for queue 'jobs.dlq.v2'" in result.stderr, result
+
+
+def refuses_a_user_who_cannot_publish(test):
+    test.run(entry(), "apply")
+    broker.api("PUT", f"permissions/{test.vhost.name}/{broker.setting('USER')}",
+               {"configure": ".*", "read": ".*", "write": "^(shop|jobs)"})
+    assert "permission to write" in test.run(entry(limit=2000), "migrate", status=4).stderr
+
+
+def keeps_poison_messages_in_an_overfull_queue(test, *command):
+    test.set_policy("^jobs(.dlq.v2)?$", {"delivery-limit": 1})
+    test.run(entry(queue_type="quorum", dlq_limit=10), "apply")
+    test.fill(range(400))
+    channel = test.vhost.connect()
+    deliveries = channel.consume("jobs")
+    for _ in range(800):
+        channel.basic_reject(next(deliveries)[0].delivery_tag)
+    broker.wait_until(lambda: test.vhost.ready("jobs.dlq.v2") == 400, "all are dead-lettered")
+    broker.disconnect(channel)
+    for _ in range(2):
+        test.run(entry(queue_type="quorum"), *command)
+    assert sorted(test.take("jobs.dlq.v2")) == list(range(400))
+
+
+def waits_for_delayed_retries(test):
+    test.set_policy("^jobs$", {"delayed-retry-type": "all", "delayed-retry-min": 15000})
+    test.run(entry(queue_type="quorum"), "apply")
+    test.fill(range(10))
+    for _ in range(6):
+        test.vhost.channel.basic_reject(test.vhost.channel.basic_get("jobs")[0].delivery_tag)
+        time.sleep(1)
+    test.run(entry(limit=2000, queue_type="quorum"), "migrate")
+    assert sorted(test.take()) == list(range(10))
+
+
 CASES = [
     (finishes_a_migration_that_outgrew_the_limit, "classic"),
     (finishes_a_migration_that_outgrew_the_limit, "quorum"),
@@ -164,7 +230,9 @@ CASES = [
     (reports_the_order_of_a_reverted_migration,),
     (rolls_back_for_a_publisher_by_name,),
     (keeps_a_binding_that_appears_meanwhile,),
-    (rolls_back_when_interrupted,),
+    (rolls_back_when_interrupted, "SIGTERM"),
+    (rolls_back_when_interrupted, "SIGHUP"),
+    (rolls_back_once_its_broken_connection_frees_the_lock,),
     (rolls_back_without_the_management_api,),
     (keeps_the_route_of_a_delivery,),
     (sets_policies_and_protects_temporary_queues,),
@@ -172,7 +240,16 @@ CASES = [
     (counts_retries_that_the_statistics_lack,),
     (counts_messages_that_expire_by_themselves,),
     (refuses_unacknowledged_messages,),
+    (counts_what_a_new_ttl_expires,),
+    (counts_what_a_policy_dead_letters,),
+    (refuses_a_type_whose_policy_deletes_messages, "message-ttl"),
+    (refuses_a_type_whose_policy_deletes_messages, "expires"),
+    (refuses_a_user_who_cannot_publish,),
+    (keeps_poison_messages_in_an_overfull_queue, "migrate"),
+    (keeps_poison_messages_in_an_overfull_queue, "dlq", "show", "jobs", "--spend-delivery"),
 ]
+if broker.version() >= (4, 3):
+    CASES.append((waits_for_delayed_retries,))
 
 
 def failure_of(case):

@@ -8,5 +8,5 @@
 
 export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
 tap_done=true # states.py prints the plan
-LILYQ=$lilyq PYTHONPATH=$root/tests/conservation \
+LILYQ=$lilyq BROKER_VERSION=$release PYTHONPATH=$root/tests/conservation \
     /usr/bin/python3 -B "$root/tests/migrate/states.py"
