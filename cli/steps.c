@@ -89,7 +89,8 @@ static void report_rest(const struct invocation *invocation,
     }
     if (report->extras > 0) {
         report_note(reporter,
-                    "%s left by former plans: 'lilyq prune' deletes them",
+                    "%s left by former plans: 'lilyq prune' deletes them, "
+                    "bindings of main queues only with '--against'",
                     words_count(invocation->arena, report->extras, "resource"));
     }
 }

@@ -258,6 +258,36 @@ static enum lq_status check_head(struct lq_browse *browse, bool *more)
         rules->limit_known ? "" : " (assumed without '--management-url')");
 }
 
+/*
+ * The broker deletes each message past the limit that is read and not copied.
+ * So the first ones are copied at once, and reading ends if that fails.
+ */
+static enum lq_status check_copies(struct lq_browse *browse)
+{
+    const struct lq_queue_info *const queue = browse->queue;
+    struct lq_rescue *const rescue = &browse->rescue;
+
+    if (!browse->read_only || browse->session->spend_delivery ||
+        !has_limit(queue) ||
+        browse->highest_count <= queue->rules.delivery_limit ||
+        rescue->copied > 0) {
+        return LQ_OK;
+    }
+    lq_rescue_copy(rescue);
+    if (rescue->uncopied == 0 || rescue->full) {
+        return LQ_OK;
+    }
+    return lq_session_refuse(
+        browse->session,
+        "stopped reading queue '%s', whose messages are past the delivery "
+        "limit%s; "
+        "remove the limit, or read as a user who may publish to the queue",
+        queue->name,
+        queue->rules.limit_known
+            ? ""
+            : " (assumed: if there is none, use '--spend-delivery')");
+}
+
 static void begin(struct lq_browse *browse)
 {
     if (!browse->consumer) {
@@ -297,7 +327,10 @@ enum lq_status lq_browse_collect(struct lq_browse *browse)
 
         size = least(least(size, (size_t)queue->stats.ready - browse->looked),
                      most);
-        status = read_batch(browse, size, &more);
+        status = check_copies(browse);
+        if (status == LQ_OK) {
+            status = read_batch(browse, size, &more);
+        }
         size = next_size(browse, size, began);
     }
     return status == LQ_OK ? browse->failure : status;

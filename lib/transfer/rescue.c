@@ -26,6 +26,7 @@ struct rescue_run {
     struct rescue_item **items;
     struct lq_mover mover;
     const struct lq_live_binding *route; /* NULL: the default exchange */
+    bool as_delivered; /* instead: each message's own exchange and key */
 };
 
 static struct rescue_item *item_at(const struct lq_rescue *rescue, size_t index)
@@ -226,9 +227,11 @@ static enum lq_status prepare(void *data, size_t index,
         return status;
     }
     lq_message_copy(out, scratch);
-    out->exchange = lq_bytes_of(run->route ? run->route->source : "");
-    out->routing_key =
-        lq_bytes_of(run->route ? run->route->routing_key : rescue->queue->name);
+    if (!run->as_delivered) {
+        out->exchange = lq_bytes_of(run->route ? run->route->source : "");
+        out->routing_key = lq_bytes_of(run->route ? run->route->routing_key
+                                                  : rescue->queue->name);
+    }
     if (!scratch->failed) {
         (void)lq_republish(&how, out, scratch);
     }
@@ -292,7 +295,16 @@ static void publish_copies(struct rescue_run *run)
         status = lq_mover_run(&run->mover);
     }
     lq_publisher_close(run->mover.publisher);
+    run->mover.publisher = NULL;
     lq_arena_note(diags->arena, status);
+}
+
+/* An operator may write to the dead-letter exchange, not to the default one. */
+static bool needs_other_route(const struct rescue_run *run)
+{
+    return !run->route && !run->rescue->by_name &&
+           run->mover.counts.confirmed == 0 && run->mover.reason &&
+           strstr(run->mover.reason, "ACCESS_REFUSED");
 }
 
 static void report_copies(const struct lq_rescue *rescue)
@@ -306,6 +318,16 @@ static void report_copies(const struct lq_rescue *rescue)
             "count, as the broker deletes messages at the delivery limit",
             lq_counted(diags->arena, rescue->copied, "message"),
             shown(rescue, rescue->queue->name));
+    }
+    if (rescue->as_delivered) {
+        lq_warning(diags, NULL,
+                   "without permission to write to 'amq.default', the copies "
+                   "took the route of the originals: any other queue on that "
+                   "route got duplicates");
+    }
+    if (rescue->doubtful > 0) {
+        lq_warning(diags, NULL, "up to %s may be duplicated",
+                   lq_counted(diags->arena, rescue->doubtful, "message"));
     }
     if (rescue->uncopied > 0) {
         lq_warning(
@@ -342,6 +364,13 @@ void lq_rescue_copy(struct lq_rescue *rescue)
     if (run.mover.count > 0) {
         publish_copies(&run);
     }
+    if (needs_other_route(&run)) {
+        run.as_delivered = true;
+        publish_copies(&run);
+        rescue->as_delivered |= run.mover.counts.confirmed > 0;
+    }
+    rescue->doubtful +=
+        run.mover.stop == LILYQ_DLQ_FULL ? run.mover.counts.doubtful : 0;
     rescue->uncopied = run.mover.count - run.mover.counts.confirmed;
     rescue->full = run.mover.stop == LILYQ_DLQ_FULL;
     rescue->reason = run.mover.reason;

@@ -30,6 +30,8 @@ struct lq_rescue {
     struct lq_array items; /* messages near the limit, by delivery tag */
     struct lq_spill spill;
     const char *reason; /* the broker's, for `uncopied`; or NULL */
+    size_t doubtful;    /* copies that were neither confirmed nor rejected */
+    bool as_delivered;  /* copies went to the exchanges of their deliveries */
     FILE *file;
     const char *path;
     bool incomplete; /* the file has messages that `items` lacks */

@@ -131,6 +131,23 @@ allow "$BROKER_USER" '.*' '.*' '.*'
 dlq restore --expect 1 --queue orders lilyq-rescue-*
 is "$(messages await $dead 1)" 1 'the message comes back from its file'
 
+if at_least 4.3; then
+    messages take $dead 1 >/dev/null
+    messages put orders 3
+    messages reject orders 9
+    messages await $dead 3 >/dev/null
+    allow "$BROKER_USER" '.*' '' '.*'
+    dlq show -m orders
+    has "$err" 'stopped reading' 'a read that cannot copy ends at the first such message'
+    is "$(messages await $dead 2)" 2 'and the others stay'
+    api POST "bindings/$vhost/e/amq.direct/q/$dead" '{"routing_key":"second"}'
+    allow "$BROKER_USER" '.*' '^orders' '.*'
+    dlq show -m orders
+    exits 0 'copies need no permission for the default exchange'
+    has "$err" 'the copies took the route of the originals' 'a warning says which way they went'
+    allow "$BROKER_USER" '.*' '.*' '.*'
+fi
+
 if at_least 4.0; then
     policy limit '^orders' '{"delivery-limit":-1,"consumer-timeout":300000}'
     dlq replay -m --dry-run --rate 6/h --allow-no-consumer orders
