@@ -64,7 +64,7 @@ SAN_SCRIPTS = ASAN_OPTIONS=$(ASAN_WANTS):detect_leaks=0 \
 SAN_MAKE = $(MAKE) BUILD=$(SAN) CC=clang SANITIZE='$(SAN_FLAGS)' CFLAGS='-O0 -g1' \
 	LDFLAGS='-no-pie -fuse-ld=lld' $(SAN)/lilyq
 
-.PHONY: check check-brokers check-built check-conservation check-faults check-hazards check-san check-valgrind coverage units
+.PHONY: check check-brokers check-built check-conservation check-faults check-frameworks check-hazards check-san check-valgrind coverage units
 
 units: $(UNIT_BINARIES) $(DRIVERS)
 
@@ -127,6 +127,13 @@ check-brokers: ## run the broker tests on BROKERS="3.10 4.0 newest"
 	$(MAKE) -j$(JOBS) all $(DRIVERS)
 	JOBS=$(JOBS) tests/broker/versions $(BUILD) $(BROKERS) -- \
 		$(BROKER_SCRIPTS) $(CLUSTER_SCRIPTS)
+
+check-frameworks: ## replay the failed tasks of real Celery and rascal workers
+	.mk/packages $(FRAMEWORK_PACKAGES)
+	npm install --prefix $(BUILD)/frameworks --ignore-scripts --no-audit --no-fund \
+		rascal@21.0.1 amqplib@0.10.9
+	$(MAKE) -j$(JOBS) $(BUILD)/lilyq
+	tests/broker/versions $(BUILD) 3.10 newest -- tests/frameworks/workers.t
 
 # A hundred scenarios take about two minutes on each version.
 SCENARIOS ?= 100

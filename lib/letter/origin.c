@@ -82,9 +82,11 @@ static const struct framework frameworks[] = {
 
 static const struct lq_bytes absent = {NULL, 0};
 
+/* `text` is NULL or not empty. */
 static bool equals(struct lq_bytes bytes, const char *text)
 {
-    return text && lq_bytes_equal(bytes, lq_bytes_of(text));
+    return text && bytes.length > 0 && bytes.at[0] == (uint8_t)text[0] &&
+           lq_bytes_equal(bytes, lq_bytes_of(text));
 }
 
 /* The value of a field of that type, as it is on the wire. */
@@ -193,18 +195,35 @@ static bool parse_time(struct lq_bytes value, int64_t *millis)
     return lq_time_parse(text, millis);
 }
 
-static bool is_recognised(const struct framework *row, struct lq_bytes headers)
+static bool identifies(const struct framework *row,
+                       const struct lq_field *header, struct lq_bytes headers)
 {
     if (row->nested) {
-        return find_value(headers, row->marker, LQ_FIELD_TABLE).at != NULL;
+        return header->type == LQ_FIELD_TABLE &&
+               equals(header->name, row->marker);
     }
     if (row->zeroed) { /* "task" alone is too common a name */
-        return find_text(headers, row->marker).at &&
+        return equals(header->name, row->marker) &&
                find_text(headers, row->id).at;
     }
-    return find_text(headers, row->marker).at ||
-           find_text(headers, row->reason).at ||
-           find_text(headers, row->queue).at;
+    return equals(header->name, row->marker) ||
+           equals(header->name, row->reason) ||
+           equals(header->name, row->queue);
+}
+
+/* Returns a bit for each row that matches. One pass: every message needs it. */
+static unsigned find_frameworks(struct lq_bytes headers)
+{
+    struct lq_fields fields = lq_fields_of(headers, true);
+    struct lq_field header;
+    unsigned found = 0;
+
+    while (lq_fields_next(&fields, &header)) {
+        for (size_t i = 0; i < FRAMEWORK_COUNT; ++i) {
+            found |= identifies(&frameworks[i], &header, headers) ? 1U << i : 0;
+        }
+    }
+    return found;
 }
 
 static void read_framework(const struct framework *row, struct lq_bytes headers,
@@ -335,13 +354,9 @@ void lq_origin_read(struct lq_bytes headers, struct lq_bytes exchange,
     const struct lq_bytes deaths =
         find_value(headers, "x-death", LQ_FIELD_ARRAY);
 
-    *out = (struct lq_origin){.source = NULL};
-    for (size_t i = 0; i < FRAMEWORK_COUNT; ++i) {
-        if (!is_recognised(&frameworks[i], headers)) {
-            continue;
-        }
-        out->frameworks |= 1U << i;
-        if (!out->source) {
+    *out = (struct lq_origin){.frameworks = find_frameworks(headers)};
+    for (size_t i = 0; i < FRAMEWORK_COUNT && !out->source; ++i) {
+        if (out->frameworks & 1U << i) {
             read_framework(&frameworks[i], headers, exchange, out);
         }
     }

@@ -13,6 +13,7 @@ struct condition_reading {
     struct lq_diags *diags;
     int64_t now_millis;
     enum lq_status status;
+    bool prose; /* a comma before a space separates nothing */
 };
 
 static const char *shown(const struct condition_reading *reading,
@@ -30,12 +31,22 @@ static void refuse(struct condition_reading *reading, const char *what,
                           wanted, shown(reading, text)));
 }
 
-static size_t count_words(const char *list)
+static size_t word_length(const char *text, bool prose)
+{
+    size_t length = strcspn(text, ",");
+
+    while (prose && text[length] && text[length + 1] == ' ') {
+        length += 1 + strcspn(text + length + 1, ",");
+    }
+    return length;
+}
+
+static size_t count_words(const char *list, bool prose)
 {
     size_t count = 1;
 
-    while ((list = strchr(list, ','))) {
-        ++list;
+    while (list[word_length(list, prose)]) {
+        list += word_length(list, prose) + 1;
         ++count;
     }
     return count;
@@ -46,7 +57,7 @@ static void read_words(struct condition_reading *reading, const char *what,
                        const char *list, struct lq_words *out)
 {
     struct lq_arena *const arena = reading->diags->arena;
-    const size_t count = list ? count_words(list) : 0;
+    const size_t count = list ? count_words(list, reading->prose) : 0;
     const char **const items = lq_alloc_array(arena, count + 1, sizeof(*items));
     const char *from = list;
 
@@ -56,7 +67,7 @@ static void read_words(struct condition_reading *reading, const char *what,
         return;
     }
     while (out->count < count) {
-        const size_t length = strcspn(from, ",");
+        const size_t length = word_length(from, reading->prose);
 
         items[out->count++] = lq_strndup(arena, from, length);
         if (length == 0) {
@@ -125,13 +136,15 @@ enum lq_status lq_select_read(const struct lilyq_letters *asked,
                               int64_t now_millis, struct lq_diags *diags,
                               struct lq_select *out)
 {
-    struct condition_reading reading = {diags, now_millis, LQ_OK};
+    struct condition_reading reading = {diags, now_millis, LQ_OK, false};
 
     *out = (struct lq_select){.include_undated = asked->include_undated,
                               .min_attempt = asked->min_attempt};
     read_set(&reading, "event ids", asked->event_ids, &out->event_ids);
     read_words(&reading, "codes", asked->codes, &out->codes);
+    reading.prose = true;
     read_words(&reading, "reasons", asked->reasons, &out->reasons);
+    reading.prose = false;
     read_words(&reading, "kinds", asked->kinds, &out->kinds);
     read_words(&reading, "schema versions", asked->schema_versions,
                &out->schema_versions);
@@ -150,7 +163,8 @@ enum lq_status lq_select_add(struct lq_select *select,
 {
     struct condition_reading reading = {
         diags, 0,
-        lq_header_filter_read(filters->headers, diags, &select->headers)};
+        lq_header_filter_read(filters->headers, diags, &select->headers),
+        false};
 
     read_set(&reading, "queues", filters->from_queues, &select->from_queues);
     read_set(&reading, "message ids", filters->message_ids,

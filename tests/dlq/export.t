@@ -43,10 +43,10 @@ is "$(stat -c %a some.jsonl)" 600 'that only its owner may read'
 head -c 400 whole.jsonl >>some.jsonl
 export_to some.jsonl
 exits 0 'an export that died half-way goes on'
-has "$err" "16 letters added to 'some.jsonl', which already had 5 of them" 'with what is missing'
+has "$err" "16 messages added to 'some.jsonl'; skipped 5 already in the file" 'with what is missing'
 ok 'and the file has all of them, twins too' cmp whole.jsonl some.jsonl
 export_to some.jsonl
-has "$err" '0 letters added' 'once it has all, none is added'
+has "$err" '0 messages added' 'once it has all, none is added'
 
 export_to lilyq.ini
 exits 2 'nothing is added to a file of another kind'

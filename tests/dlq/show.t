@@ -34,7 +34,7 @@ is "$err" "lilyq: the broker has no queue 'orders.created.dlq.v2': 'lilyq apply'
 apply -q
 show orders.created
 exits 0 'an empty queue is no failure'
-has "$err" "no letters in queue 'orders.created.dlq.v2'" 'and has none'
+has "$err" "no messages in queue 'orders.created.dlq.v2'" 'and has none'
 
 # shellcheck disable=SC2016 # jq's
 letters 0 30 '
@@ -46,38 +46,45 @@ letters 0 30 '
     else . end' | put orders.created
 show orders.created --limit 6 --body
 exits 0 'letters are shown'
-is "$(sed -E 's/~[0-9]+ d/~ d/; s/ +/ /g' <<<"$out")" '# EVENT ID AGE REASON ATTEMPT VERSION/KIND SIZE REPLAYS VERDICT
-1 5ac1e9a0-0000-4000-8000-000000000000 unknown CARD_DECLINED 4 1/order-created 11 - would be admitted
+is "$(sed -E 's/~[0-9]+ d/~ d/; s/ +/ /g' <<<"$out")" '# ID AGE REASON SIZE ATTEMPT
+1 5ac1e9a0-0000-4000-8000-000000000000 unknown CARD_DECLINED 11 4
+ kind 1/order-created; would be admitted
  {"order":0}
-2 5ac1e9a0-0000-4000-8000-000000000001 ~ d OUT_OF_STOCK 4 1/order-created 11 - would be admitted
+2 5ac1e9a0-0000-4000-8000-000000000001 ~ d OUT_OF_STOCK 11 4
+ kind 1/order-created; would be admitted
  {"order":1}
-3 - unknown CARD_DECLINED 4 1/order-created 11 - refused again: x-lily-event-id is missing
+3 - unknown CARD_DECLINED 11 4
+ kind 1/order-created; refused again: x-lily-event-id is missing
  {"order":2}
-4 5ac1e9a0-0000-4000-8000-000000000003 unknown OUT_OF_STOCK 4 1/order-created 32 - would be admitted
+4 5ac1e9a0-0000-4000-8000-000000000003 unknown OUT_OF_STOCK 32 4
+ kind 1/order-created; would be admitted
  {"order": 3,
  "to": "\x1b[2JKöln"}
-5 5ac1e9a0-0000-4000-8000-000000000004 unknown CARD_DECLINED 4 1/order-created 3 - would be admitted
+5 5ac1e9a0-0000-4000-8000-000000000004 unknown CARD_DECLINED 3 4
+ kind 1/order-created; would be admitted
  hex 00 ff fe
-6 5ac1e9a0-0000-4000-8000-000000000005 unknown OUT_OF_STOCK 4 1/order-created 11 2 would be admitted
+6 5ac1e9a0-0000-4000-8000-000000000005 unknown OUT_OF_STOCK 11 4
+ replays 2; kind 1/order-created; would be admitted
  {"order":5}' 'with all that they say'
-is "$err" "lilyq: 6 of 30 letters in queue 'orders.created.dlq.v2' of 127.0.0.1:$BROKER_PORT vhost '$vhost'; 1 would be refused again" \
+is "$err" "lilyq: 6 of 30 messages in queue 'orders.created.dlq.v2' of 127.0.0.1:$BROKER_PORT vhost '$vhost'; 1 would be refused again" \
     'and how many there are'
 show orders.created
-is "$(wc -l <<<"$out")" 21 'twenty fill a screen'
+is "$(grep -c admitted <<<"$out") $(grep -c refused <<<"$out")" '19 1' 'twenty are shown'
+is "$(awk 'length > 80' <<<"$out")" '' 'in 80 columns'
 show orders.created --limit 0
-is "$(wc -l <<<"$out")" 31 'unless more are wanted'
+is "$(grep -c order-created <<<"$out")" 30 'unless more are wanted'
 for bodies in '' -w; do
     # shellcheck disable=SC2086 # none or one word
     "$build/tests/broker/look" $bodies "$url" orders.created >"table$bodies" 2>"problems$bodies"
     ok "the table needs no bodies ${bodies:-(kept)}" cmp "$out_file" "table$bodies"
 done
-is "$(cat problems problems-w)" "$(yes 'the bodies of the letters were not kept' | head -n 4)" \
+is "$(cat problems problems-w)" "$(yes 'the bodies of the messages were not kept' | head -n 4)" \
     'anything else does, and says so'
 
 is "$(ids --code OUT_OF_STOCK --match /order=7)" 7 'conditions choose among them'
 is "$(ids --before 2024-01-01)" 1 'by what is known of their age'
 show orders.created --code OUT_OF_STOCK --after 1h
-has "$err" "lilyq: left out 14 letters of unknown age; '--include-undated' includes them" \
+has "$err" "lilyq: left out 14 messages of unknown age; '--include-undated' includes them" \
     'and the others are counted'
 is "$(ids --min-attempt 5)" '' 'perhaps none'
 show -m orders.created -o json --body

@@ -243,7 +243,7 @@ static void says_what_a_text_must_be(void **state)
          "codes must be texts with commas between them, not 'A,,B'"},
         {{.kinds = ""}, "kinds must be texts with commas between them, not ''"},
         {{.before = "noon"},
-         "the time before which letters died must be a time such as "
+         "the time before which messages failed must be a time such as "
          "2026-12-01T07:00:00Z, a date, or how long ago it was, such as 90m, "
          "not 'noon'"},
         {{.match = "id=1"},
