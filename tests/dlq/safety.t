@@ -140,8 +140,8 @@ if at_least 4.3; then
     dlq show -m orders
     has "$err" 'stopped reading' 'a read that cannot copy ends at the first such message'
     is "$(messages await $dead 2)" 2 'and the others stay'
-    api POST "bindings/$vhost/e/amq.direct/q/$dead" '{"routing_key":"second"}'
     allow "$BROKER_USER" '.*' '^orders' '.*'
+    api POST "bindings/$vhost/e/amq.direct/q/$dead" '{"routing_key":"second"}'
     dlq show -m orders
     exits 0 'copies need no permission for the default exchange'
     has "$err" 'the copies took the route of the originals' 'a warning says which way they went'
