@@ -22,30 +22,30 @@ static const struct option_row expect_option = {
     .name = "expect",
     .kind = OPTION_TEXT,
     .metavar = "COUNT",
-    .help = "how many letters you expect; if the number differs, nothing is "
-            "done"};
+    .help =
+        "how many messages you expect; if the number differs, nothing is done"};
 static const struct option_row dry_run_option = {
     .name = "dry-run",
     .letter = 'n',
     .help = "check everything but change nothing; exit with 3 if there are "
-            "letters to act on"};
+            "messages to act on"};
 static const struct option_row window_option = {
     .name = "window",
     .kind = OPTION_TEXT,
     .metavar = "NUMBER",
     .preset = "1024",
-    .help = "how many letters may be in doubt if the run is killed"};
+    .help = "how many messages may be in doubt if the run is killed"};
 static const struct option_row journal_option = {
     .name = "journal",
     .kind = OPTION_FILE,
     .metavar = "FILE",
-    .help = "new file that records what happens to each letter (by default "
+    .help = "new file that records what happens to each message (by default "
             "lilyq-VERB-RUN.jsonl)"};
 static const struct option_row resume_option = {
     .name = "resume",
     .kind = OPTION_FILE,
     .metavar = "JOURNAL",
-    .help = "finish the run that wrote this journal, with the same letters"};
+    .help = "finish the run that wrote this journal, with the same messages"};
 static const struct option_row audit_option = {
     .name = "audit",
     .kind = OPTION_FILE,
@@ -54,24 +54,17 @@ static const struct option_row audit_option = {
             "next to the journal)"};
 static const struct option_row no_lock_option = {
     .name = "no-lock",
-    .help = "run even if somebody else may be working on the same letters"};
+    .help = "run even if somebody else may be working on the same messages"};
 
-const struct option_row *const acting_options[] = {&format_option,
-                                                   &option_input,
-                                                   &option_env,
-                                                   &expect_option,
-                                                   &dry_run_option,
-                                                   &window_option,
-                                                   &journal_option,
-                                                   &resume_option,
-                                                   &audit_option,
-                                                   &no_lock_option,
-                                                   NULL};
+const struct option_row *const acting_options[] = {
+    &format_option, &option_dlq,     &option_input,   &option_env,
+    &expect_option, &dry_run_option, &window_option,  &journal_option,
+    &resume_option, &audit_option,   &no_lock_option, NULL};
 
 /* Somebody at a terminal who is asked. */
 struct prompt {
     struct watch watch; /* first: its hooks have the data of both */
-    const struct invocation *invocation;
+    struct invocation *invocation;
     const char *verb;
     bool asked;
 };
@@ -97,20 +90,59 @@ bool acting_count(const struct invocation *invocation,
 
 static const char *letters(struct lq_arena *arena, size_t count)
 {
-    return words_count(arena, count, "letter");
+    return words_count(arena, count, "message");
 }
 
 /* With fewer letters, the whole run is a canary. */
 #define CANARY 10
 
-static void put_unproven(struct lq_arena *arena,
-                         const struct lilyq_intent *intent)
+/* Lists the queues that a replay with '--dlq' publishes to. */
+static void list_destinations(const struct invocation *invocation)
 {
+    const char *lines = NULL;
+
+    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_DESTINATIONS, &lines);
+    while (lines && *lines) {
+        const size_t length = strcspn(lines, "\n");
+
+        report_paragraph(&invocation->reporter, "  %.*s", (int)length, lines);
+        lines += length + 1;
+    }
+}
+
+static size_t count_not_returned(const struct invocation *invocation)
+{
+    int64_t count = 0;
+
+    (void)lilyq_get_info_number(invocation->run, LILYQ_INFO_NOT_RETURNED_COUNT,
+                                &count);
+    return count > 0 ? (size_t)count : 0;
+}
+
+static void describe_move(const struct invocation *invocation,
+                          const struct lilyq_intent *intent)
+{
+    const struct reporter *const reporter = &invocation->reporter;
+    struct lq_arena *const arena = invocation->arena;
+    const char *const pace = intent->millis > 0
+                                 ? lq_format(arena, " in about %s",
+                                             words_time(arena, intent->millis))
+                                 : "";
+
+    report_paragraph(reporter, "This moves %s from %s to %s%s.",
+                     letters(arena, intent->letters), intent->from, intent->to,
+                     pace);
+    list_destinations(invocation);
+    report_paragraph(
+        reporter,
+        "If lilyq is killed, up to %zu of them may be delivered twice.",
+        intent->letters < intent->window ? intent->letters : intent->window);
     if (intent->unproven > CANARY) {
-        fprintf(stderr,
-                "If the consumer still fails, %s will have been replayed "
-                "before the first is back; '--canary %d' tries a few first.\n",
-                letters(arena, intent->unproven), CANARY);
+        report_paragraph(
+            reporter,
+            "If the consumer still fails, %s will have been replayed before "
+            "the first is back; '--canary %d' tries a few first.",
+            letters(arena, intent->unproven), CANARY);
     }
 }
 
@@ -118,41 +150,29 @@ static void put_unproven(struct lq_arena *arena,
 static void put(const struct prompt *question,
                 const struct lilyq_intent *intent)
 {
+    const struct reporter *const reporter = &question->invocation->reporter;
     struct lq_arena *const arena = question->invocation->arena;
-    const size_t window =
-        intent->letters < intent->window ? intent->letters : intent->window;
-    const char *const pace = intent->millis > 0
-                                 ? lq_format(arena, " in about %s",
-                                             words_time(arena, intent->millis))
-                                 : "";
 
-    report_transient(&question->invocation->reporter, "");
+    report_transient(reporter, "");
+    input_show_problems(question->invocation);
     if (intent->refused > 0) {
-        fprintf(stderr, "%s would be refused again and will stay.\n",
-                letters(arena, intent->refused));
+        report_paragraph(reporter, "%s would be refused again and will stay.",
+                         letters(arena, intent->refused));
     }
     if (intent->to) {
-        fprintf(stderr,
-                "This moves %s from %s to %s%s.%s If it is killed, up to %zu "
-                "of them may be delivered twice.\n",
-                letters(arena, intent->letters), intent->from, intent->to, pace,
-                strcmp(question->verb, "replay") == 0
-                    ? " The consumer would admit them."
-                    : "",
-                window);
+        describe_move(question->invocation, intent);
     } else {
-        fprintf(stderr,
-                "This deletes %s from %s. The journal keeps them, so that "
-                "'lilyq dlq restore' can bring them back.\n",
-                letters(arena, intent->letters), intent->from);
+        report_paragraph(reporter,
+                         "This deletes %s from %s. The journal keeps a copy "
+                         "for 'lilyq dlq restore'.",
+                         letters(arena, intent->letters), intent->from);
     }
-    put_unproven(arena, intent);
     if (intent->others > 0) {
-        fprintf(stderr, "%s will stay.\n",
-                words_count(arena, intent->others, "other letter"));
+        report_paragraph(reporter, "%s will stay.",
+                         words_count(arena, intent->others, "other message"));
     }
     fprintf(stderr,
-            "To %s, type the number of letters; to cancel, press Enter: ",
+            "To %s, type the number of messages; to cancel, press Enter: ",
             question->verb);
     (void)fflush(stderr); /* the line has no end */
 }
@@ -224,16 +244,17 @@ static bool read_options(const struct invocation *invocation,
         !report_can_ask(&invocation->reporter)) {
         report_error(&invocation->reporter,
                      "'--expect COUNT' is required without a terminal; "
-                     "'--dry-run' counts the letters");
+                     "'--dry-run' counts the messages");
         return false;
     }
     return true;
 }
 
 /* Why a run stopped early. */
-static const char *reason_of(struct lq_arena *arena,
+static const char *reason_of(const struct invocation *invocation,
                              const struct lilyq_dlq_report *report)
 {
+    struct lq_arena *const arena = invocation->arena;
     const char *const words = report->words ? report->words : "";
 
     switch (report->stop) {
@@ -245,21 +266,23 @@ static const char *reason_of(struct lq_arena *arena,
         return lq_format(arena, "%s came back, so the consumer still fails",
                          letters(arena, report->bounces));
     case LILYQ_DLQ_UNROUTED:
-        return lq_format(arena, "no queue takes the letters (%s)", words);
+        return lq_format(arena, "no queue takes the messages (%s)", words);
     case LILYQ_DLQ_FULL:
-        return lq_format(arena, "%s is full", report->to);
+        return lq_format(arena, "%s is full",
+                         option_text(invocation, &option_dlq) ? "a destination"
+                                                              : report->to);
     case LILYQ_DLQ_CLOSED:
         return *words ? lq_format(arena, "the broker closed the channel (%s)",
                                   words)
-                      : "the broker took back the letters";
+                      : "the broker requeued the messages";
     case LILYQ_DLQ_UNFIT:
-        return "a letter cannot be published";
+        return "a message cannot be published";
     case LILYQ_DLQ_LATE:
-        return "a broker lets letters be held for only 30 minutes";
+        return "the consumer timeout is about to expire";
     case LILYQ_DLQ_LOST:
         return "the connection was lost";
     case LILYQ_DLQ_RECORD:
-        return "the record cannot be written";
+        return "the journal or the audit cannot be written";
     }
     return "it failed";
 }
@@ -317,6 +340,11 @@ static void report_rest(const struct invocation *invocation,
                     "left %s in %s that the consumer would refuse again",
                     letters(arena, report->refused), report->from);
     }
+    if (count_not_returned(invocation) > 0) {
+        report_note(reporter, "left %s in %s; '--to-queue' names a destination",
+                    letters(arena, count_not_returned(invocation)),
+                    report->from);
+    }
     if (report->bounces > 0 && report->stop != LILYQ_DLQ_BOUNCED) {
         report_warning(reporter, "%s came back already",
                        letters(arena, report->bounces));
@@ -328,9 +356,10 @@ static void report_outlook(const struct invocation *invocation,
                            const struct acting *acting,
                            const struct lilyq_dlq_report *report)
 {
-    if (strcmp(acting->verb, "replay") == 0) {
+    if (strcmp(acting->verb, "replay") == 0 &&
+        !option_text(invocation, &option_dlq)) {
         report_note(&invocation->reporter,
-                    "a letter that fails again is back in %s after about %s",
+                    "a message that fails again is back in %s after about %s",
                     report->from,
                     words_time(invocation->arena, report->retry_millis));
     }
@@ -341,14 +370,16 @@ static enum exit_code conclude_empty(const struct invocation *invocation,
                                      const struct lilyq_dlq_report *report)
 {
     const struct reporter *const reporter = &invocation->reporter;
-    const char *const other = report->refused > 0 ? "other " : "";
+    const char *const other =
+        report->refused > 0 || count_not_returned(invocation) > 0 ? "other "
+                                                                  : "";
 
     if (option_text(invocation, &resume_option)) {
         report_note(reporter,
-                    "nothing to %s: no %sletters of that run are left",
+                    "nothing to %s: no %smessages of that run are left",
                     acting->verb, other);
     } else {
-        report_note(reporter, "nothing to %s: %s has no %smatching letters",
+        report_note(reporter, "nothing to %s: %s has no %smatching messages",
                     acting->verb, report->from, other);
     }
     return EXIT_DONE;
@@ -364,6 +395,7 @@ static enum exit_code conclude_dry(const struct invocation *invocation,
             ? "leave out '--dry-run'"
             : lq_format(arena, "use '--expect %zu'", report->chosen);
 
+    list_destinations(invocation);
     report_note(&invocation->reporter, "would %s %s from %s; to do it, %s",
                 acting->verb, letters(arena, report->chosen), report->from,
                 how);
@@ -413,7 +445,7 @@ static enum exit_code conclude(const struct invocation *invocation,
                     account(invocation, acting, report), report->journal);
         return EXIT_DONE;
     case LILYQ_DLQ_REFUSED:
-        report_error(reporter, "nothing %s; all letters are where they were",
+        report_error(reporter, "nothing %s; all messages are where they were",
                      acting->done);
         return EXIT_CONFLICT;
     case LILYQ_DLQ_DECLINED:
@@ -429,7 +461,7 @@ static enum exit_code conclude(const struct invocation *invocation,
     report_doubts(invocation, report);
     report_error(reporter, "%s, then stopped: %s; %s",
                  account(invocation, acting, report),
-                 reason_of(invocation->arena, report),
+                 reason_of(invocation, report),
                  advice(invocation->arena, report));
     return EXIT_PARTLY;
 }
@@ -494,6 +526,13 @@ enum exit_code acting_run(struct invocation *invocation,
         !read_options(invocation, &meant, &expected, options)) {
         return EXIT_INVALID;
     }
-    code = input_plan(invocation);
+    /* a file to restore may name its queue */
+    code = options->source && !options->queue &&
+                   !option_text(invocation, &option_dlq)
+               ? input_optional(invocation)
+               : input_dlq(invocation);
+    if (code == EXIT_DONE && acting->configure) {
+        code = acting->configure(invocation);
+    }
     return code == EXIT_DONE ? act(invocation, acting, options) : code;
 }

@@ -24,6 +24,8 @@ struct acting {
                              const struct lilyq_dlq_options *options,
                              const struct lilyq_hooks *hooks,
                              struct lilyq_dlq_report *out);
+    /* Sets the command's own options on the run. May be NULL. */
+    enum exit_code (*configure)(struct invocation *invocation);
 };
 
 /*

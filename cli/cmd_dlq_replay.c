@@ -12,7 +12,7 @@ static const struct option_row rate_option = {
     .name = "rate",
     .kind = OPTION_TEXT,
     .metavar = "RATE",
-    .help = "how fast: 50/s, 30/m or max; required for more than 100 letters"};
+    .help = "how fast: 50/s, 30/m or max; required for more than 100 messages"};
 static const struct option_row canary_option = {
     .name = "canary",
     .kind = OPTION_TEXT,
@@ -23,19 +23,19 @@ static const struct option_row max_bounces_option = {
     .kind = OPTION_TEXT,
     .metavar = "NUMBER",
     .preset = "1",
-    .help = "stop when this many letters have come back"};
+    .help = "stop when this many messages have come back"};
 static const struct option_row max_replays_option = {
     .name = "max-replays",
     .kind = OPTION_TEXT,
     .metavar = "NUMBER",
     .preset = "3",
-    .help = "refuse letters that were already replayed this many times"};
+    .help = "refuse messages that were already replayed this many times"};
 static const struct option_row skip_refused_option = {
     .name = "skip-refused",
-    .help = "leave out letters that the consumer would refuse again"};
+    .help = "leave out messages that the consumer would refuse again"};
 static const struct option_row fan_out_option = {
     .name = "allow-fan-out",
-    .help = "replay even if other queues get the letters, too"};
+    .help = "replay even if other queues get the messages, too"};
 static const struct option_row no_consumer_option = {
     .name = "allow-no-consumer",
     .help = "replay even if nobody consumes the main queue"};
@@ -45,26 +45,40 @@ static const struct option_row wait_for_room_option = {
 
 static const struct option_row continue_option = {
     .name = "continue",
-    .help = "give letters only the retries that they had left, instead of all "
+    .help = "give messages only the retries that they had left, instead of all "
             "of them"};
 static const struct option_row set_header_option = {
     .name = "set-header",
     .kind = OPTION_LINES,
     .metavar = "HEADER",
-    .help = "set this header in each letter, as NAME=VALUE; x-lily-event-id "
+    .help = "set this header in each message, as NAME=VALUE; x-lily-event-id "
             "only where it is missing"};
 
-static const struct option_row *const options[] = {&rate_option,
-                                                   &canary_option,
-                                                   &max_bounces_option,
-                                                   &max_replays_option,
-                                                   &skip_refused_option,
-                                                   &fan_out_option,
-                                                   &no_consumer_option,
-                                                   &wait_for_room_option,
-                                                   &continue_option,
-                                                   &set_header_option,
-                                                   NULL};
+static const struct option_row to_queue_option = {
+    .name = "to-queue",
+    .kind = OPTION_TEXT,
+    .metavar = "NAME",
+    .help =
+        "with --dlq, send every message to this queue, whatever its origin"};
+static const struct option_row canary_wait_option = {
+    .name = "canary-wait",
+    .kind = OPTION_TEXT,
+    .metavar = "DURATION",
+    .help = "how long to wait after the canary (by default, as long as the "
+            "known retries take)"};
+static const struct option_row allow_refused_option = {
+    .name = "allow-refused",
+    .help = "replay messages that Lily would refuse, for a consumer that does "
+            "not use Lily"};
+
+static const struct option_row *const options[] = {
+    &to_queue_option,      &rate_option,
+    &canary_option,        &canary_wait_option,
+    &max_bounces_option,   &max_replays_option,
+    &skip_refused_option,  &allow_refused_option,
+    &fan_out_option,       &no_consumer_option,
+    &wait_for_room_option, &continue_option,
+    &set_header_option,    NULL};
 
 static bool read_rate(const struct invocation *invocation,
                       struct lilyq_dlq_options *out)
@@ -74,13 +88,45 @@ static bool read_rate(const struct invocation *invocation,
     out->unpaced = text && strcmp(text, "max") == 0;
     return !text || out->unpaced || lq_parse_rate(text, &out->per_second) ||
            option_refuse(invocation, &rate_option,
-                         "letters in a time, such as 50/s or 30/m, or max");
+                         "messages in a time, such as 50/s or 30/m, or max");
+}
+
+static enum exit_code configure(struct invocation *invocation)
+{
+    static const struct option_pair pairs[] = {
+        {&allow_refused_option, &skip_refused_option},
+        {&option_dlq, &fan_out_option}};
+    static const struct option_row *const of_canary[] = {&canary_wait_option,
+                                                         NULL};
+    struct lilyq *const run = invocation->run;
+    enum lilyq_status status = LILYQ_OK;
+    uint64_t millis = 0;
+
+    if (!option_pairs_agree(invocation, pairs,
+                            sizeof(pairs) / sizeof(pairs[0])) ||
+        !option_duration(invocation, &canary_wait_option, 1, &millis) ||
+        (!option_text(invocation, &canary_option) &&
+         !options_absent(invocation, of_canary, "needs '--canary'"))) {
+        return EXIT_INVALID;
+    }
+    status = lilyq_set_option_text(run, LILYQ_OPTION_TO_QUEUE,
+                                   option_text(invocation, &to_queue_option));
+    if (status == LILYQ_OK) {
+        status = lilyq_set_option_number(
+            run, LILYQ_OPTION_ALLOW_REFUSED,
+            option_text(invocation, &allow_refused_option) != NULL);
+    }
+    if (status == LILYQ_OK) {
+        status = lilyq_set_option_number(run, LILYQ_OPTION_CANARY_MILLIS,
+                                         (int64_t)millis);
+    }
+    return input_conclude(invocation, status);
 }
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    static const struct acting replay = {"replay", "replayed",
-                                         lilyq_dlq_replay};
+    static const struct acting replay = {"replay", "replayed", lilyq_dlq_replay,
+                                         configure};
     struct lilyq_dlq_options wanted = {
         .queue = input_queue(invocation, "replays its dead letters"),
         .continues = option_text(invocation, &continue_option) != NULL,
@@ -108,22 +154,25 @@ const struct command cmd_dlq_replay = {
     .name = "dlq replay",
     .synopsis = "QUEUE [FILE...]",
     .summary = "send dead-lettered messages back to their consumer",
-    .about = "Publishes letters from the dead-letter queue of an entry to its "
-             "main exchange, as fresh events with the same ids and all their "
-             "retries. A letter leaves the dead-letter queue only after the "
-             "broker has confirmed its replay and the journal says so. None is "
-             "lost, however the run ends.\n"
-             "\n"
-             "It first checks whether a replay can work. If it finds a "
-             "problem, such as a missing consumer or letters that would be "
-             "refused again, it does nothing and exits with 4. It asks before "
-             "it starts; without a terminal, --expect gives the number of "
-             "letters. It stops as soon as letters come back.\n"
-             "\n"
-             "QUEUE is the name of an entry.",
+    .about =
+        "Publishes messages from the dead-letter queue of an entry to its main "
+        "exchange, as fresh events with the same ids and all their retries. A "
+        "message leaves the dead-letter queue only after the broker has "
+        "confirmed its replay and the journal says so. None is lost, however "
+        "the run ends.\n"
+        "\n"
+        "It first checks whether a replay can work. If it finds a problem, "
+        "such as a missing consumer or messages that would be refused again, "
+        "it does nothing and exits with 4. It asks before it starts; without a "
+        "terminal, --expect gives the number of messages. It stops as soon as "
+        "messages come back.\n"
+        "\n"
+        "QUEUE is the name of an entry. With --dlq, leave it out: each message "
+        "then returns to the queue that it failed in, and to no other.",
     .examples = "  lilyq dlq replay --expect 840 --canary 10 --rate 50/s "
-                "orders.created\n",
-    .common = {"dry-run", "expect", "rate", "canary", "resume"},
+                "orders.created\n"
+                "  lilyq dlq replay --dlq celery.dlq --dry-run\n",
+    .common = {"dlq", "dry-run", "expect", "rate", "canary", "resume"},
     .operands = OPERAND_QUEUE,
     .options = {acting_options, letters_options, options, connection_options},
     .run = run_command,

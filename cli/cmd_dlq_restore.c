@@ -1,12 +1,13 @@
 #include "acting.h"
 #include "command.h"
 #include "connection.h"
+#include "input.h"
 
 static const struct option_row queue_option = {
     .name = "queue",
     .kind = OPTION_TEXT,
     .metavar = "QUEUE",
-    .help = "the entry whose letters these are (by default, the one that the "
+    .help = "the entry whose messages these are (by default, the one that the "
             "file names)"};
 
 static const struct option_row *const options[] = {&queue_option, NULL};
@@ -14,11 +15,15 @@ static const struct option_row *const options[] = {&queue_option, NULL};
 static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct acting restore = {"restore", "restored",
-                                          lilyq_dlq_restore};
+                                          lilyq_dlq_restore, NULL};
+    static const struct option_pair pair = {&option_dlq, &queue_option};
     struct options *const given = &invocation->options;
     struct lilyq_dlq_options wanted = {
         .queue = option_text(invocation, &queue_option)};
 
+    if (!option_pairs_agree(invocation, &pair, 1)) {
+        return EXIT_INVALID;
+    }
     if (given->operand_count == 0) {
         report_error(&invocation->reporter,
                      "no journal given: use 'lilyq dlq restore JOURNAL'");
@@ -33,14 +38,14 @@ const struct command cmd_dlq_restore = {
     .name = "dlq restore",
     .synopsis = "JOURNAL [FILE...]",
     .summary = "return discarded messages to their dead-letter queue",
-    .about = "Puts letters that 'lilyq dlq discard' deleted back into their "
+    .about = "Returns messages that 'lilyq dlq discard' deleted to their "
              "dead-letter queue, as they were. It also reads the files of "
              "'lilyq dlq export'.\n"
              "\n"
              "JOURNAL is the file that the discard named.",
     .examples =
         "  lilyq dlq restore --expect 12 lilyq-discard-0190a5c2.jsonl\n",
-    .common = {"dry-run", "expect"},
+    .common = {"dlq", "dry-run", "expect"},
     .operands = OPERAND_FILES,
     .options = {acting_options, options, connection_options},
     .run = run_command,

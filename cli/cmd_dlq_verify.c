@@ -118,7 +118,7 @@ const struct command cmd_dlq_verify = {
     .synopsis = "[FILE]",
     .summary = "check that nobody has changed the audit log",
     .about = "Finds lines that were changed, removed or inserted in an audit, "
-             "the record of who did what to which letter. Each line has the "
+             "the record of who did what to which message. Each line has the "
              "hash of the one before it. Nothing in the file proves the last "
              "line, so the command prints its hash: keep it elsewhere.\n"
              "\n"

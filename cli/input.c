@@ -516,8 +516,7 @@ bool input_is_given(const struct invocation *invocation)
     return invocation->options.operand_count > 0 || exists(default_file());
 }
 
-/* Starts a run that needs an entry file for its [broker] at most. */
-static enum exit_code start_without_entries(struct invocation *invocation)
+enum exit_code input_optional(struct invocation *invocation)
 {
     if (input_is_given(invocation) &&
         !option_text(invocation, &option_definitions)) {
@@ -529,7 +528,7 @@ static enum exit_code start_without_entries(struct invocation *invocation)
 
 enum exit_code input_all_queues(struct invocation *invocation)
 {
-    const enum exit_code code = start_without_entries(invocation);
+    const enum exit_code code = input_optional(invocation);
 
     return code == EXIT_DONE
                ? input_conclude(invocation, lilyq_set_option_number(
@@ -542,7 +541,7 @@ enum exit_code input_dlq(struct invocation *invocation)
 {
     const char *const name = option_text(invocation, &option_dlq);
     const enum exit_code code =
-        name ? start_without_entries(invocation) : input_plan(invocation);
+        name ? input_optional(invocation) : input_plan(invocation);
 
     return code == EXIT_DONE && name
                ? input_conclude(invocation,

@@ -32,6 +32,9 @@ extern const struct option_row option_dlq;
  */
 enum exit_code input_plan(struct invocation *invocation);
 
+/* The same if there is a file; otherwise starts a run without a plan. */
+enum exit_code input_optional(struct invocation *invocation);
+
 /* Whether a file is named, or the default file exists. */
 bool input_is_given(const struct invocation *invocation);
 

@@ -112,6 +112,8 @@ enum lilyq_option {
     LILYQ_OPTION_GROUP_BY,
     /* text: the audit file that records the bodies read by a look */
     LILYQ_OPTION_READ_AUDIT,
+    /* up to a day: the wait after a canary; default: the known retry time */
+    LILYQ_OPTION_CANARY_MILLIS,
 };
 
 /*

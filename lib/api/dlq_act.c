@@ -2,8 +2,64 @@
 
 #include "base/text.h"
 #include "dlq/job.h"
+#include "dlq/queue.h"
 
 #include <string.h>
+
+static enum lq_status read_replay_options(struct lilyq *run,
+                                          struct lq_dlq_job *job)
+{
+    const bool has_entry = lq_dlq_has_entry(job->logical);
+
+    job->to_queue = lq_option_text(run, LILYQ_OPTION_TO_QUEUE);
+    job->allow_refused = lq_option_number(run, LILYQ_OPTION_ALLOW_REFUSED) != 0;
+    job->canary_millis =
+        (uint64_t)lq_option_number(run, LILYQ_OPTION_CANARY_MILLIS);
+    if (has_entry && job->to_queue) {
+        return lq_error(&run->diags, NULL, "'--to-queue' needs '--dlq'");
+    }
+    if (!has_entry && job->options->continues) {
+        return lq_error(&run->diags, NULL,
+                        "'--continue' needs an entry, not '--dlq'");
+    }
+    return job->to_queue ? lq_queue_name_check(job->to_queue, &run->diags)
+                         : LQ_OK;
+}
+
+/* Makes problems of the diagnostics that are new since the last call. */
+static enum lilyq_status publish_problems(struct lilyq *run,
+                                          enum lq_status status)
+{
+    return lq_session_end(run, run->problems.count, status);
+}
+
+static enum lq_status publish_warnings(void *run)
+{
+    return (enum lq_status)publish_problems(run, LQ_OK);
+}
+
+/* Finds the queue to work on, and how its messages are routed. */
+static enum lq_status prepare(struct lilyq *run, struct lq_dlq_job *job)
+{
+    enum lq_status status = LQ_OK;
+
+    if (job->source.dlq) {
+        job->logical = lq_dlq_describe(job->source.dlq, NULL, &run->arena);
+        status = job->logical ? LQ_OK : LQ_NOMEM;
+    } else {
+        status = lq_session_dlq(run, job->options->queue, &job->logical);
+    }
+    if (status == LQ_OK && job->verb == LQ_VERB_REPLAY) {
+        status = read_replay_options(run, job);
+    }
+    if (status == LQ_OK && job->verb != LQ_VERB_DISCARD &&
+        !lq_dlq_has_entry(job->logical)) {
+        job->targets = lq_alloc(&run->arena, sizeof(*job->targets));
+        job->session.figures = true; /* for limits in bytes */
+    }
+    run->targets = job->verb == LQ_VERB_REPLAY ? job->targets : NULL;
+    return lq_arena_status(&run->arena, status);
+}
 
 static enum lq_status act(struct lilyq *run,
                           const struct lilyq_connection *connection,
@@ -14,16 +70,15 @@ static enum lq_status act(struct lilyq *run,
 
     *job->report = (struct lilyq_dlq_report){.ending = LILYQ_DLQ_UNTOUCHED};
     job->filters = lq_option_filters(run);
+    job->before_consent = publish_warnings;
+    job->data = run;
     job->session.settings = connection;
     job->session.diags = &run->diags;
     job->session.spend_delivery = job->options->spend_delivery;
     if (!job->session.hooks) {
         job->session.hooks = &no_hooks;
     }
-    if (!run->topology) {
-        return lq_error(&run->diags, NULL, "there is no plan to work with");
-    }
-    status = lq_session_entry(run, job->options->queue, &job->logical);
+    status = prepare(run, job);
     if (status == LQ_OK) {
         status = lq_dlq_job_run(job);
         job->report->undated = job->select.undated;
@@ -38,13 +93,13 @@ enum lilyq_status lilyq_dlq_replay(struct lilyq *run,
                                    const struct lilyq_hooks *hooks,
                                    struct lilyq_dlq_report *out)
 {
-    const size_t first = run->diags.items.count;
+
     struct lq_dlq_job job = {.verb = LQ_VERB_REPLAY,
                              .options = options,
                              .session = {.hooks = hooks},
                              .report = out};
 
-    return lq_session_end(run, first, act(run, connection, &job));
+    return publish_problems(run, act(run, connection, &job));
 }
 
 enum lilyq_status lilyq_dlq_discard(struct lilyq *run,
@@ -53,29 +108,40 @@ enum lilyq_status lilyq_dlq_discard(struct lilyq *run,
                                     const struct lilyq_hooks *hooks,
                                     struct lilyq_dlq_report *out)
 {
-    const size_t first = run->diags.items.count;
+
     struct lq_dlq_job job = {.verb = LQ_VERB_DISCARD,
                              .options = options,
                              .session = {.hooks = hooks},
                              .report = out};
 
-    return lq_session_end(run, first, act(run, connection, &job));
+    return publish_problems(run, act(run, connection, &job));
 }
 
 /* The entry that letters in a file are of. */
 static enum lq_status find_queue(struct lilyq *run, struct lq_source *source,
                                  struct lilyq_dlq_options *options)
 {
-    if (options->queue) {
+    if (options->queue || lq_option_text(run, LILYQ_OPTION_DLQ)) {
         source->queue = NULL;
+        source->dlq = NULL;
         return LQ_OK;
+    }
+    if (source->dlq) {
+        return lq_queue_name_check(source->dlq, &run->diags);
+    }
+    if (source->queue && !run->topology) {
+        return lq_error(
+            &run->diags, NULL,
+            "the messages belong to entry '%s': name its entry file, or a "
+            "queue with '--dlq'",
+            lq_printable(&run->arena, source->queue, strlen(source->queue)));
     }
     options->queue = source->queue;
     return options->queue
                ? LQ_OK
                : lq_error(&run->diags, NULL,
-                          "'%s' does not say whose letters it has: name the "
-                          "entry with '--queue'",
+                          "'%s' does not say where its messages belong: name "
+                          "the entry with '--queue', or the queue with '--dlq'",
                           lq_printable(&run->arena, source->path,
                                        strlen(source->path)));
 }
@@ -86,7 +152,7 @@ enum lilyq_status lilyq_dlq_restore(struct lilyq *run,
                                     const struct lilyq_hooks *hooks,
                                     struct lilyq_dlq_report *out)
 {
-    const size_t first = run->diags.items.count;
+
     struct lilyq_dlq_options named = *options;
     struct lq_dlq_job job = {.verb = LQ_VERB_RESTORE,
                              .options = &named,
@@ -100,8 +166,8 @@ enum lilyq_status lilyq_dlq_restore(struct lilyq *run,
     if (status == LQ_OK) {
         status = find_queue(run, &job.source, &named);
     }
-    return lq_session_end(
-        run, first, status == LQ_OK ? act(run, connection, &job) : status);
+    return publish_problems(run, status == LQ_OK ? act(run, connection, &job)
+                                                 : status);
 }
 
 enum lilyq_status lilyq_render_dlq_report(struct lilyq *run,
@@ -110,7 +176,8 @@ enum lilyq_status lilyq_render_dlq_report(struct lilyq *run,
     const size_t first = run->diags.items.count;
     const enum lq_status status =
         run->dlq_report.run
-            ? lq_dlq_report_render(&run->dlq_report, lq_session_sink(run, sink))
+            ? lq_dlq_report_render(&run->dlq_report, run->targets,
+                                   lq_session_sink(run, sink))
             : lq_error(&run->diags, NULL, "there was no run on dead letters");
 
     return lq_session_end(run, first, status);

@@ -194,7 +194,8 @@ static enum lq_status save(struct lilyq *run, const char *path,
     const struct lq_letters letters = {.look = run->look};
     struct lq_export file;
     const struct lilyq_sink sink = {write_log, &file.log};
-    enum lq_status status = lq_export_open(&file, path, &run->diags);
+    enum lq_status status =
+        lq_export_open(&file, path, run->look->queue.name, &run->diags);
 
     if (status == LQ_OK) {
         status = lq_letters_lines_render(&letters, &file, &out->known, &sink);

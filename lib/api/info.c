@@ -1,6 +1,8 @@
 /* The results of a run. A new one is an enum value and a row of `getters`. */
 #include "api/session.h"
 
+#include "dlq/targets.h"
+
 /* One of the two is set. It returns -1 or NULL for an unknown result. */
 struct info_getter {
     int64_t (*number)(const struct lilyq *run);
@@ -39,11 +41,23 @@ static const char *rollback(const struct lilyq *run)
     return run->steps.rollback;
 }
 
+static const char *destinations(const struct lilyq *run)
+{
+    return run->targets ? run->targets->summary : NULL;
+}
+
+static int64_t not_returned_count(const struct lilyq *run)
+{
+    return run->targets ? (int64_t)run->targets->not_returned : -1;
+}
+
 static const struct info_getter getters[] = {
     [LILYQ_INFO_WARNING_COUNT] = {.number = warning_count},
     [LILYQ_INFO_FIRST_ERROR] = {.text = first_error},
     [LILYQ_INFO_NEIGHBOUR_COUNT] = {.number = neighbour_count},
     [LILYQ_INFO_ROLLBACK] = {.text = rollback},
+    [LILYQ_INFO_DESTINATIONS] = {.text = destinations},
+    [LILYQ_INFO_NOT_RETURNED_COUNT] = {.number = not_returned_count},
 };
 
 static struct info_getter find_getter(enum lilyq_info info)

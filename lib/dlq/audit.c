@@ -55,7 +55,8 @@ static json_t *describe(const struct lq_run *run, struct lq_arena *arena)
 
     who = with_text(who, "run", run->id);
     who = with_text(who, "verb", run->verb);
-    who = with_text(who, "queue", run->queue);
+    who = lq_json_with(who, "queue",
+                       lq_json_string(run->queue ? run->queue : ""));
     who = with_text(who, "dead_letter_queue", run->dead_letter_queue);
     who = with_text(who, "exchange", run->exchange);
     who = with_text(who, "routing_key", run->routing_key);

@@ -1,5 +1,6 @@
 #include "dlq/export.h"
 
+#include "base/text.h"
 #include "letter/line.h"
 
 #include <string.h>
@@ -30,8 +31,8 @@ static enum lq_status refuse(struct lq_diags *diags,
                              const struct lq_place *place)
 {
     return lq_error(diags, place,
-                    "must be an exported letter: an export can only be added "
-                    "to a file of exported letters");
+                    "must be an exported message: an export can only be added "
+                    "to a file of exported messages");
 }
 
 /* Takes a whole line; the scratch arena has memory for it. */
@@ -52,6 +53,10 @@ static enum lq_status take_line(struct lq_export *file,
         &unheard, &line);
     if (status == LQ_INVALID || (status == LQ_OK && !line.has_message)) {
         return refuse(diags, &place);
+    }
+    if (status == LQ_OK && *line.dead_letter_queue &&
+        !lq_str_equal(line.dead_letter_queue, file->dlq)) {
+        return LQ_OK;
     }
     return status == LQ_OK ? note(file, line.brief.digest, diags->arena)
                            : status;
@@ -103,11 +108,12 @@ static bool is_file(const struct lq_export *file)
 }
 
 enum lq_status lq_export_open(struct lq_export *file, const char *path,
-                              struct lq_diags *diags)
+                              const char *dlq, struct lq_diags *diags)
 {
     struct lq_log_lines lines = {.file = NULL};
     enum lq_status status = lq_log_open(&file->log, path, LQ_LOG_ANY, diags);
 
+    file->dlq = dlq;
     lq_map_init(&file->letters, diags->arena);
     if (status != LQ_OK || !is_file(file)) {
         return status;

@@ -7,6 +7,8 @@
 
 struct lq_export {
     struct lq_log log;
+    const char
+        *dlq; /* lines that name another dead-letter queue do not count */
     struct lq_map letters; /* by digest: size_t *, how often the file has it */
 };
 
@@ -17,7 +19,7 @@ struct lq_export {
  * LQ_NOMEM. Close it in any case.
  */
 enum lq_status lq_export_open(struct lq_export *file, const char *path,
-                              struct lq_diags *diags) LQ_CHECK;
+                              const char *dlq, struct lq_diags *diags) LQ_CHECK;
 
 /*
  * Waits until what was written to the log is on the disk, and closes it. LQ_OK,

@@ -7,6 +7,7 @@
 #include "dlq/queue.h"
 #include "dlq/read_audit.h"
 #include "dlq/replay.h"
+#include "dlq/target_check.h"
 #include "letter/digest.h"
 #include "transfer/inspect.h"
 
@@ -39,9 +40,12 @@ static uint64_t max_replays_of(const struct lq_dlq_job *job)
  * would not. */
 static bool is_fit(struct lq_dlq_job *job, const struct lq_letter *letter)
 {
-    const enum lq_admission admission = lq_replay_judge(
-        &job->how, &letter->message,
-        job->logical->entry->max_message_size_bytes, &job->scratch);
+    const enum lq_admission admission =
+        job->how.any_framework && !letter->malformed
+            ? LQ_ADMITTED
+            : lq_replay_judge(&job->how, &letter->message,
+                              job->logical->entry->max_message_size_bytes,
+                              &job->scratch);
 
     if (admission == LQ_ADMITTED) {
         return true;
@@ -52,6 +56,24 @@ static bool is_fit(struct lq_dlq_job *job, const struct lq_letter *letter)
     return false;
 }
 
+/*
+ * Decides whether a selected message is acted on, and finds its route. `queue`
+ * overrides its origin unless it is NULL.
+ */
+static enum lq_status admit(struct lq_dlq_job *job, struct lq_letter *letter,
+                            const char *queue, bool *out)
+{
+    if (!job->targets) {
+        *out = job->verb != LQ_VERB_REPLAY || is_fit(job, letter) ||
+               !job->options->skip_refused;
+        return LQ_OK;
+    }
+    if (queue) {
+        letter->origin.queue = lq_bytes_of(queue);
+    }
+    return lq_targets_add(job->targets, letter, out);
+}
+
 /* Chooses the letters that match. */
 static enum lq_status choose(void *data, const struct lq_message *message,
                              enum lq_choice *out)
@@ -60,15 +82,18 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     const size_t limit =
         job->options->letters ? job->options->letters->limit : 0;
     struct lq_letter letter;
+    enum lq_status status = LQ_OK;
+    bool admitted = false;
 
     *out = LQ_CHOICE_PASS;
     lq_letter_read(message, job->logical->entry->name, &letter);
+    lq_routing_complete(job->graph, job->queue.name, &letter.origin);
     if (!lq_select_takes(&job->select, &letter, &job->scratch)) {
         return lq_arena_status(&job->scratch, LQ_OK);
     }
-    if (job->verb == LQ_VERB_REPLAY && !is_fit(job, &letter) &&
-        job->options->skip_refused) {
-        return lq_arena_status(&job->scratch, LQ_OK);
+    status = admit(job, &letter, job->to_queue, &admitted);
+    if (status != LQ_OK || !admitted) {
+        return lq_arena_status(&job->scratch, status);
     }
     job->worn += letter.replays >= (int64_t)max_replays_of(job);
     job->named += lq_replay_names(&job->how, &letter);
@@ -78,16 +103,58 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     return lq_arena_status(&job->scratch, LQ_OK);
 }
 
+/*
+ * Whether a message may only look like one that the earlier run acknowledged.
+ * Without an id nothing tells them apart, and acknowledging could lose it.
+ */
+static bool is_lookalike(const struct lq_dlq_job *job,
+                         const struct lq_letter *letter, size_t noted)
+{
+    return lq_resume_may_be_gone(&job->resume, noted) &&
+           letter->event_id.length == 0 && letter->origin.id.length == 0 &&
+           lq_property_text(&letter->properties, LQ_MESSAGE_ID).length == 0;
+}
+
+/* As admit(), for message `noted` of the journal. */
+static enum lq_status admit_again(struct lq_dlq_job *job,
+                                  const struct lq_message *message,
+                                  size_t noted, bool *out)
+{
+    const char *const queue =
+        lq_past_letter(&job->resume.past, noted)->brief.destination;
+    struct lq_letter letter;
+    enum lq_status status = LQ_OK;
+
+    lq_letter_read(message, job->logical->entry->name, &letter);
+    if (is_lookalike(job, &letter, noted)) {
+        ++job->lookalikes;
+        return LQ_OK;
+    }
+    if (lq_resume_is_moved(&job->resume, noted)) {
+        *out = true;
+        return job->targets ? lq_targets_skip(job->targets) : LQ_OK;
+    }
+    if (job->to_queue && queue && !lq_str_equal(job->to_queue, queue)) {
+        return lq_session_refuse(
+            &job->session,
+            "the journal is of a replay to queue '%s', not to '%s'", queue,
+            job->to_queue);
+    }
+    status = admit(job, &letter, queue, out);
+    job->bytes += *out ? message->body.length : 0;
+    return status;
+}
+
 /* Chooses the letters of the resumed run that are still there. */
 static enum lq_status choose_again(void *data, const struct lq_message *message,
                                    enum lq_choice *out)
 {
     struct lq_dlq_job *const job = data;
     char digest[LQ_SHA256_TEXT];
-    struct lq_letter letter;
+    enum lq_status status = LQ_OK;
     size_t noted = 0;
     size_t *slot = NULL;
-    bool stays = false;
+    bool admitted = false;
 
     *out = LQ_CHOICE_PASS;
     if (lq_digest(message, &job->scratch, digest) != LQ_OK) {
@@ -96,18 +163,16 @@ static enum lq_status choose_again(void *data, const struct lq_message *message,
     if (!lq_resume_find(&job->resume, digest, &noted)) {
         return LQ_OK;
     }
-    if (job->verb == LQ_VERB_REPLAY &&
-        !lq_resume_is_moved(&job->resume, noted)) {
-        lq_letter_read(message, job->logical->entry->name, &letter);
-        stays = !is_fit(job, &letter) && job->options->skip_refused;
-        job->bytes += stays ? 0 : message->body.length;
+    status = admit_again(job, message, noted, &admitted);
+    if (status != LQ_OK || !admitted) {
+        return lq_arena_status(&job->scratch, status);
     }
-    slot = stays ? NULL : lq_array_push(&job->noted, job->session.diags->arena);
+    slot = lq_array_push(&job->noted, job->session.diags->arena);
     if (slot) {
         *slot = noted;
         *out = LQ_CHOICE_TAKE;
     }
-    return lq_arena_status(&job->scratch, slot || stays ? LQ_OK : LQ_NOMEM);
+    return lq_arena_status(&job->scratch, slot ? LQ_OK : LQ_NOMEM);
 }
 
 /*
@@ -191,6 +256,57 @@ static enum lq_status lock(struct lq_dlq_job *job)
                            : status;
 }
 
+static enum lq_status open_routing(struct lq_dlq_job *job)
+{
+    const enum lq_status status = lq_routing_open(&job->session, &job->graph);
+
+    if (status != LQ_OK || !job->targets) {
+        return status;
+    }
+    lq_targets_init(job->targets, &job->session, job->graph,
+                    job->verb == LQ_VERB_REPLAY ? job->queue.name : NULL);
+    return job->to_queue ? lq_targets_require(job->targets, job->to_queue)
+                         : LQ_OK;
+}
+
+/* Routes a message of a file to the dead-letter queue, with the key it had. */
+static enum lq_status route_restored(struct lq_dlq_job *job, size_t index)
+{
+    struct lq_letter letter = {.malformed = false};
+    bool routed = false;
+    enum lq_status status =
+        lq_browse_read(&job->browse, index, &letter.message);
+
+    letter.origin =
+        (struct lq_origin){.has_route = true,
+                           .exchange = letter.message.exchange,
+                           .routing_key = letter.message.routing_key};
+    lq_consumer_heartbeat(job->session.consumer);
+    if (status == LQ_OK) {
+        status = admit(job, &letter, job->queue.name, &routed);
+    }
+    return status == LQ_OK && !routed
+               ? lq_targets_require(job->targets, job->queue.name)
+               : status;
+}
+
+static enum lq_status read_source(struct lq_dlq_job *job)
+{
+    enum lq_status status = LQ_OK;
+
+    job->browse.session = &job->session;
+    job->browse.queue = &job->queue;
+    job->browse.consumer = job->session.consumer;
+    job->browse.until = LQ_NEVER; /* nothing is held */
+    status = lq_source_take(&job->source, &job->browse,
+                            job->options->resume ? want_again : NULL, job);
+    for (size_t i = 0;
+         job->targets && i < job->browse.chosen.count && status == LQ_OK; ++i) {
+        status = route_restored(job, i);
+    }
+    return status;
+}
+
 static enum lq_status look(struct lq_dlq_job *job)
 {
     struct lq_session *const session = &job->session;
@@ -214,6 +330,9 @@ static enum lq_status look(struct lq_dlq_job *job)
                      ? lq_session_identify(session, job->queue.name)
                      : lock(job);
     }
+    if (status == LQ_OK && !lq_dlq_has_entry(job->logical)) {
+        status = open_routing(job);
+    }
     if (status == LQ_OK && options->resume) {
         status = lq_resume_await(&job->resume, session, &job->queue);
     }
@@ -225,12 +344,7 @@ static enum lq_status look(struct lq_dlq_job *job)
     job->report->waiting = (size_t)job->queue.stats.ready;
     job->how.user = session->connection.username;
     if (job->verb == LQ_VERB_RESTORE) {
-        job->browse.session = session;
-        job->browse.queue = &job->queue;
-        job->browse.consumer = session->consumer;
-        job->browse.until = LQ_NEVER; /* nothing is held */
-        return lq_source_take(&job->source, &job->browse,
-                              options->resume ? want_again : NULL, job);
+        return read_source(job);
     }
     job->browse = (struct lq_browse){
         .session = session,
@@ -251,7 +365,8 @@ static struct lq_pace pace_of(const struct lq_dlq_job *job)
         .per_second = options->per_second,
         .window = window_of(job),
         .canary = options->canary,
-        .canary_millis = job->report->retry_millis,
+        .canary_millis = job->canary_millis > 0 ? job->canary_millis
+                                                : job->report->retry_millis,
         .max_bounces = options->max_bounces > 0 ? options->max_bounces : 1,
         .wait_for_room = options->wait_for_room,
         .until = job->browse.until,
@@ -269,7 +384,7 @@ static enum lq_status check_count(struct lq_dlq_job *job)
                      &job->session,
                      "found %s instead of %zu: see what changed, "
                      "then use '--expect %zu'",
-                     lq_counted(job->session.diags->arena, count, "letter"),
+                     lq_counted(job->session.diags->arena, count, "message"),
                      *expected, count);
 }
 
@@ -277,6 +392,7 @@ static enum lq_status check_count(struct lq_dlq_job *job)
 static enum lq_status check_sizes(struct lq_dlq_job *job)
 {
     const struct lq_replay replay = {
+        .targets = job->targets,
         .how = &job->how,
         .restores = job->verb == LQ_VERB_REPLAY ? NULL : job->logical};
     const char *const source =
@@ -292,7 +408,7 @@ static enum lq_status check_sizes(struct lq_dlq_job *job)
         if (status != LQ_OK) {
             return status;
         }
-        if (lq_replay_build(&replay, &message, &job->scratch, &published)) {
+        if (lq_replay_build(&replay, i, &message, &job->scratch, &published)) {
             lq_inspect_message(&job->session, &published, &inspection);
         }
         lq_arena_release(&job->scratch, &mark);
@@ -312,7 +428,7 @@ static enum lq_status check(struct lq_dlq_job *job)
     const struct lilyq_dlq_options *const options = job->options;
     const struct lq_pace pace = pace_of(job);
     const struct lq_replay_load load = {
-        .entry = job->logical->entry,
+        .entry = job->targets ? NULL : job->logical->entry,
         .queue = &job->queue,
         .letters = job->browse.chosen.count,
         .bytes = job->bytes,
@@ -333,7 +449,9 @@ static enum lq_status check(struct lq_dlq_job *job)
         (status == LQ_OK || status == LQ_REFUSED)) {
         status = lq_replay_preflight(&job->session, &load);
     }
-    if (job->verb == LQ_VERB_RESTORE && load.letters > 0) {
+    if (job->targets && load.letters > 0) {
+        lq_targets_check(job->targets, options);
+    } else if (job->verb == LQ_VERB_RESTORE && load.letters > 0) {
         lq_restore_preflight(&job->session, job->logical);
     }
     if (status == LQ_OK || status == LQ_REFUSED) {
@@ -381,6 +499,7 @@ static enum lq_status ask(struct lq_dlq_job *job)
     if (job->options->expected || job->options->resume) {
         return LQ_OK;
     }
+    status = job->before_consent(job->data);
     while (status == LQ_OK && consent == LILYQ_UNDECIDED) {
         consent = job->options->consent
                       ? job->options->consent(hooks->data, &intent)
@@ -407,7 +526,9 @@ static enum lq_status add_letters(struct lq_dlq_job *job)
         status = lq_task_read(&job->tasks, i, &message);
         if (status == LQ_OK) {
             lq_letter_read(&message, job->logical->entry->name, &letter);
-            status = lq_ledger_add(job->tasks.ledger, &letter);
+            status = lq_ledger_add(
+                job->tasks.ledger, &letter,
+                job->targets ? lq_targets_route(job->targets, i)->queue : NULL);
         }
     }
     return status;
@@ -518,13 +639,17 @@ static enum lq_status replay(struct lq_dlq_job *job)
         .tasks = &job->tasks,
         .how = &job->how,
         .restores = job->verb == LQ_VERB_RESTORE ? job->logical : NULL,
+        .targets = job->targets,
         .move.pace = pace_of(job),
     };
     const bool finishes = options->resume && job->verb == LQ_VERB_REPLAY;
     enum lq_status status = finishes ? finish_moved(job) : LQ_OK;
 
+    if (status == LQ_OK && job->targets) {
+        status = lq_targets_declare(job->targets);
+    }
     if (status == LQ_OK) {
-        status = job->session.surveyed || options->continues
+        status = job->session.surveyed || job->targets || options->continues
                      ? lq_replay_run(&replay)
                      : replay_and_count(job, &replay);
         take_counts(job, &replay.move);
@@ -580,6 +705,25 @@ static enum lq_status act(struct lq_dlq_job *job)
     return status;
 }
 
+/* Reports where the chosen messages go, and which are left out. */
+static void summarize(struct lq_dlq_job *job)
+{
+    struct lq_diags *const diags = job->session.diags;
+
+    if (job->targets && job->targets->first) {
+        job->report->to = lq_targets_summarize(job->targets);
+        job->report->retry_millis = lq_targets_retry_millis(job->targets);
+    }
+    if (job->lookalikes > 0) {
+        lq_warning(diags, NULL,
+                   "left %s without an id in queue '%s': each is either a "
+                   "duplicate of a message that this run has handled, or a "
+                   "separate message with the same content",
+                   lq_counted(diags->arena, job->lookalikes, "message"),
+                   shown(job, job->queue.name));
+    }
+}
+
 /* Decides whether to act on the letters in hand. */
 static enum lq_status decide(struct lq_dlq_job *job)
 {
@@ -588,6 +732,7 @@ static enum lq_status decide(struct lq_dlq_job *job)
 
     report->chosen = job->browse.chosen.count;
     report->refused = job->options->skip_refused ? job->refused : 0;
+    summarize(job);
     status = check(job);
     if (status != LQ_OK) {
         return status;
@@ -641,6 +786,7 @@ static struct lilyq_dlq_report begin_report(const struct lq_dlq_job *job)
         .from = restores ? shown(job, job->source.path) : dead,
         .to = restores                       ? dead
               : job->verb == LQ_VERB_DISCARD ? NULL
+              : job->targets                 ? "their queues"
                                              : shown(job, logical->entry->name),
         .retry_millis = logical->max_wait_millis +
                         (logical->attempt_count + 1) * HANDLING_MILLIS,
@@ -660,6 +806,7 @@ static void begin(struct lq_dlq_job *job)
         .routing_key = job->logical->entry->routing_key,
         .run_id = job->run.id,
         .continues = job->options->continues ? job->logical : NULL,
+        .any_framework = job->allow_refused || job->targets,
     };
     name_files(job);
     *job->report = begin_report(job);

@@ -1,10 +1,11 @@
-/* A run on the dead letters of one entry, from the look to the report. */
+/* A run on the dead letters of one queue, from the look to the report. */
 #ifndef LQ_DLQ_JOB_H
 #define LQ_DLQ_JOB_H
 
 #include "dlq/resume.h"
 #include "dlq/run.h"
 #include "dlq/source.h"
+#include "dlq/targets.h"
 #include "dlq/task.h"
 #include "letter/replay.h"
 #include "letter/select.h"
@@ -16,12 +17,22 @@
 #include <stdint.h>
 
 struct lq_dlq_job {
-    enum lq_verb verb; /* the caller sets the first five */
+    enum lq_verb verb; /* the caller sets all up to `data` */
     const struct lq_logical *logical;
     const struct lilyq_dlq_options *options;
     struct lq_session session; /* with what lq_session_open() needs */
     struct lilyq_dlq_report *report;
-    struct lq_filters filters; /* and this */
+    struct lq_filters filters;
+    const char *to_queue;       /* in place of each message's origin; or NULL */
+    bool allow_refused;         /* the consumer does not use Lily */
+    uint64_t canary_millis;     /* 0: as long as the retries take */
+    struct lq_targets *targets; /* zeroed by the caller for a replay or restore
+                                   without an entry; else NULL */
+    enum lq_status (*before_consent)(void *data); /* lets warnings be shown */
+    void *data;
+    /* Set by the run, unless noted. */
+    const struct lq_queue_graph *graph; /* without an entry; may be NULL */
+    size_t lookalikes; /* left out of a resumed run: see is_lookalike() */
     struct lq_select select;
     struct lq_source source;    /* of a restore; the caller opens it */
     struct lq_resume resume;    /* of a resumed run */

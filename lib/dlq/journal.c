@@ -38,7 +38,7 @@ static const struct {
 } members[] = {
     {"run", offsetof(struct lq_run, id), false},
     {"verb", offsetof(struct lq_run, verb), false},
-    {"queue", offsetof(struct lq_run, queue), false},
+    {"queue", offsetof(struct lq_run, queue), true},
     {"dead_letter_queue", offsetof(struct lq_run, dead_letter_queue), false},
     {"exchange", offsetof(struct lq_run, exchange), true},
     {"routing_key", offsetof(struct lq_run, routing_key), true},
@@ -228,6 +228,7 @@ static bool take_letter(struct journal_reading *reading, const json_t *line)
     const char *const event_id = text_of(line, "event_id");
     const char *const reason = text_of(line, "reason");
     const char *const digest = text_of(line, "digest");
+    const char *const destination = text_of(line, "destination");
     struct lq_past_letter *letter = NULL;
 
     if (!event_id || !reason || !digest ||
@@ -236,9 +237,10 @@ static bool take_letter(struct journal_reading *reading, const json_t *line)
     }
     letter = lq_array_push(letters, arena);
     if (letter) {
-        letter->brief = (struct lq_brief){lq_strdup(arena, event_id),
-                                          lq_strdup(arena, reason),
-                                          lq_strdup(arena, digest)};
+        letter->brief = (struct lq_brief){
+            lq_strdup(arena, event_id), lq_strdup(arena, reason),
+            lq_strdup(arena, digest),
+            destination && *destination ? lq_strdup(arena, destination) : NULL};
         letter->fate = LQ_FATE_WAITING;
     }
     return true;

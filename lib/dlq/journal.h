@@ -14,9 +14,10 @@
 struct lq_run {
     const char *id;    /* a UUID */
     const char *verb;  /* "replay", "discard" or "restore" */
-    const char *queue; /* the logical queue */
+    const char *queue; /* the entry; NULL: the dead-letter queue has none */
     const char *dead_letter_queue;
-    const char *exchange; /* where its letters go; NULL: nowhere */
+    const char
+        *exchange; /* where its letters go; NULL: nowhere, or it varies */
     const char *routing_key;
     const char *broker; /* "host:5672" */
     const char *vhost;

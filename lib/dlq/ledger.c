@@ -117,7 +117,8 @@ enum lq_status lq_ledger_resume(const struct lq_past *past,
 }
 
 enum lq_status lq_ledger_add(struct lq_ledger *ledger,
-                             const struct lq_letter *letter)
+                             const struct lq_letter *letter,
+                             const char *destination)
 {
     struct lq_brief *const brief =
         lq_array_push(&ledger->briefs, &ledger->arena);
@@ -125,6 +126,7 @@ enum lq_status lq_ledger_add(struct lq_ledger *ledger,
 
     if (status == LQ_OK) {
         status = keep(ledger, lq_brief_of(letter, &ledger->arena, brief));
+        brief->destination = destination;
     }
     if (status == LQ_OK) {
         status = keep(ledger,

@@ -34,9 +34,13 @@ enum lq_status lq_ledger_resume(const struct lq_past *past,
                                 struct lq_diags *diags,
                                 struct lq_ledger **out) LQ_CHECK;
 
-/* Adds a letter that the run will act on. LQ_OK, LQ_IO or LQ_NOMEM. */
+/*
+ * Adds a letter that the run will act on; `destination`, as in struct lq_brief,
+ * is borrowed. LQ_OK, LQ_IO or LQ_NOMEM.
+ */
 enum lq_status lq_ledger_add(struct lq_ledger *ledger,
-                             const struct lq_letter *letter) LQ_CHECK;
+                             const struct lq_letter *letter,
+                             const char *destination) LQ_CHECK;
 
 /*
  * Notes what happened, or is about to happen, to `count` letters from `first`

@@ -15,7 +15,7 @@ static const char *shown(const struct lq_session *session, const char *name)
 
 static const char *counted(const struct lq_session *session, uint64_t letters)
 {
-    return lq_counted(session->diags->arena, letters, "letter");
+    return lq_counted(session->diags->arena, letters, "message");
 }
 
 /* Refusals are counted by the session; only a lack of memory ends the search.
@@ -98,22 +98,22 @@ static enum lq_status check_bindings(struct lq_session *session,
         if (is_main(entry, binding)) {
             bound = true;
         } else if (!load->allow_fan_out) {
-            status = goes_on(lq_session_refuse(
-                session,
-                "%s '%s' would get the letters as well: it is bound to "
-                "exchange '%s' with the key '%s'; '--allow-fan-out' permits "
-                "that",
-                binding->to_exchange ? "exchange" : "queue",
-                shown(session, binding->destination),
-                shown(session, entry->exchange_name),
-                shown(session, binding->routing_key)));
+            status = goes_on(
+                lq_session_refuse(session,
+                                  "%s '%s' would get the messages as well: it "
+                                  "is bound to exchange '%s' with the key "
+                                  "'%s'; '--allow-fan-out' permits that",
+                                  binding->to_exchange ? "exchange" : "queue",
+                                  shown(session, binding->destination),
+                                  shown(session, entry->exchange_name),
+                                  shown(session, binding->routing_key)));
         }
     }
     return bound || status != LQ_OK
                ? status
                : goes_on(lq_session_refuse(
                      session,
-                     "queue '%s' would get no letters: it is not bound to "
+                     "queue '%s' would get no messages: it is not bound to "
                      "exchange '%s' with the key '%s'; run 'lilyq apply'",
                      shown(session, entry->name),
                      shown(session, entry->exchange_name),
@@ -154,7 +154,8 @@ static enum lq_status check_letters(struct lq_session *session,
         status = goes_on(lq_session_refuse(
             session,
             "%zu of %s would be refused again, the first because %s; "
-            "'--skip-refused' leaves them where they are",
+            "'--skip-refused' leaves them where they are; if the consumer does "
+            "not use Lily, '--allow-refused' replays them",
             load->refused, counted(session, load->letters),
             reason_of(load->reason)));
     }
@@ -169,7 +170,7 @@ static enum lq_status check_letters(struct lq_session *session,
     if (load->named > 1 && status == LQ_OK) {
         status = goes_on(lq_session_refuse(
             session,
-            "%zu of %zu letters would get the same x-lily-event-id, and a "
+            "%zu of %zu messages would get the same x-lily-event-id, and a "
             "consumer that knows its events takes only one of them; '--limit "
             "1' replays one at a time",
             load->named, load->letters));
@@ -210,7 +211,7 @@ static enum lq_status check_room(struct lq_session *session,
                      session,
                      "queue '%s' has room for %" PRIu64
                      " bytes, not for the %" PRIu64
-                     " of these letters; '--wait-for-room' waits while it is "
+                     " of these messages; '--wait-for-room' waits while it is "
                      "full, '--limit' replays fewer",
                      shown(session, entry->name), entry->main_max_bytes,
                      load->bytes));
@@ -234,8 +235,8 @@ static enum lq_status check_main(struct lq_session *session,
     if (main.consumers == 0 && !load->allow_no_consumer) {
         status = goes_on(lq_session_refuse(
             session,
-            "queue '%s' has no consumer, so the letters would only wait there; "
-            "'--allow-no-consumer' permits that",
+            "queue '%s' has no consumer, so the messages would only wait "
+            "there; '--allow-no-consumer' permits that",
             shown(session, name)));
     }
     return status == LQ_OK ? check_room(session, load, &main) : status;
@@ -276,9 +277,9 @@ static enum lq_status check_pace(struct lq_session *session,
 enum lq_status lq_replay_preflight(struct lq_session *session,
                                    const struct lq_replay_load *load)
 {
-    enum lq_status status = check_main(session, load);
+    enum lq_status status = load->entry ? check_main(session, load) : LQ_OK;
 
-    if (status == LQ_OK) {
+    if (status == LQ_OK && load->entry) {
         status = check_routes(session, load);
     }
     if (status == LQ_OK) {

@@ -11,7 +11,7 @@
 
 /* What is to be replayed, and which risks are accepted. */
 struct lq_replay_load {
-    const struct lq_entry *entry;
+    const struct lq_entry *entry;      /* NULL: see dlq/target_check.h */
     const struct lq_queue_info *queue; /* the dead-letter queue */
     size_t letters;
     uint64_t bytes;           /* of their bodies */

@@ -7,9 +7,9 @@
    processor's time for each letter, and none is faster. */
 #define FLIGHT 256
 
-bool lq_replay_build(const struct lq_replay *replay,
-                     const struct lq_message *message, struct lq_arena *arena,
-                     struct lq_message *out)
+static bool rewrite(const struct lq_replay *replay,
+                    const struct lq_message *message, struct lq_arena *arena,
+                    struct lq_message *out)
 {
     const struct lq_republish how = {.user = replay->how->user,
                                      .drop_expiration = true};
@@ -21,6 +21,22 @@ bool lq_replay_build(const struct lq_replay *replay,
     out->exchange = lq_bytes_of(replay->restores->dead_letter_exchange);
     out->routing_key = lq_bytes_of(replay->restores->dead_letter_routing_key);
     return lq_republish(&how, out, arena);
+}
+
+bool lq_replay_build(const struct lq_replay *replay, size_t held,
+                     const struct lq_message *message, struct lq_arena *arena,
+                     struct lq_message *out)
+{
+    const bool built = rewrite(replay, message, arena, out);
+
+    if (replay->targets) {
+        const struct lq_target_route *const route =
+            lq_targets_route(replay->targets, held);
+
+        out->exchange = lq_bytes_of(route->exchange);
+        out->routing_key = lq_bytes_of(route->key);
+    }
+    return built;
 }
 
 static enum lq_status make(void *data, size_t letter, struct lq_arena *scratch,
@@ -40,7 +56,10 @@ static enum lq_status make(void *data, size_t letter, struct lq_arena *scratch,
         return LQ_NOMEM;
     }
     /* what is malformed was refused before */
-    return lq_replay_build(replay, &held, scratch, out) ? LQ_OK : LQ_NOMEM;
+    return lq_replay_build(replay, replay->tasks->items[letter].held, &held,
+                           scratch, out)
+               ? LQ_OK
+               : LQ_NOMEM;
 }
 
 static enum lq_status note(void *data, enum lq_outcome outcome, size_t first,

@@ -5,6 +5,7 @@
 #ifndef LQ_DLQ_REPLAY_H
 #define LQ_DLQ_REPLAY_H
 
+#include "dlq/targets.h"
 #include "dlq/task.h"
 #include "letter/replay.h"
 #include "transfer/mover.h"
@@ -16,6 +17,7 @@ struct lq_replay {
     const struct lq_logical *restores; /* instead, letters that are in a file go
                                           back to its dead-letter queue as they
                                           were; or NULL */
+    const struct lq_targets *targets; /* the routes; NULL: those of the entry */
     struct lq_mover move; /* the caller sets its pace; the rest is the result */
     size_t bounces;       /* zeroed at first */
     struct lq_browse watcher; /* sees what comes back; zeroed at first */
@@ -24,8 +26,8 @@ struct lq_replay {
 /* Gives back the letters of the tasks. As lq_mover_run(). */
 enum lq_status lq_replay_run(struct lq_replay *replay) LQ_CHECK;
 
-/* Builds what is published for a message; false if that is malformed. */
-bool lq_replay_build(const struct lq_replay *replay,
+/* Builds what is published for chosen message `held`; false: malformed. */
+bool lq_replay_build(const struct lq_replay *replay, size_t held,
                      const struct lq_message *message, struct lq_arena *arena,
                      struct lq_message *out);
 

@@ -39,16 +39,53 @@ static enum lq_status push(struct lq_resume *resume, size_t letter)
     return LQ_OK;
 }
 
-static enum lq_status push_all(struct lq_resume *resume, bool moved)
+bool lq_resume_may_be_gone(const struct lq_resume *resume, size_t letter)
+{
+    return lq_resume_is_moved(resume, letter) ||
+           (lq_past_letter(&resume->past, letter)->fate == LQ_FATE_INTENDED &&
+            lq_str_equal(resume->past.run.verb, "discard"));
+}
+
+/*
+ * Whether a message is found after those that are alike. Without an entry,
+ * their routing keys may differ, so a restore finds them in the order of its
+ * file.
+ */
+static bool comes_last(const struct lq_resume *resume, size_t letter)
+{
+    const struct lq_run *const run = &resume->past.run;
+
+    return lq_resume_may_be_gone(resume, letter) &&
+           (run->queue || !lq_str_equal(run->verb, "restore"));
+}
+
+static enum lq_status push_all(struct lq_resume *resume, bool last)
 {
     enum lq_status status = LQ_OK;
 
     for (size_t i = resume->past.letters.count; i-- > 0 && status == LQ_OK;) {
-        if (lq_resume_is_moved(resume, i) == moved) {
+        if (comes_last(resume, i) == last) {
             status = push(resume, i);
         }
     }
     return status;
+}
+
+/* What a run works on, as the user names it; printable. */
+static const char *subject_of(const struct lq_run *run, struct lq_arena *arena)
+{
+    const char *const name =
+        run->queue ? run->queue
+                   : lq_format(arena, "--dlq %s", run->dead_letter_queue);
+
+    return lq_printable(arena, name, strlen(name));
+}
+
+static bool is_same_subject(const struct lq_run *a, const struct lq_run *b)
+{
+    return a->queue ? b->queue && lq_str_equal(a->queue, b->queue)
+                    : !b->queue && lq_str_equal(a->dead_letter_queue,
+                                                b->dead_letter_queue);
 }
 
 static enum lq_status check_run(const struct lq_run *past,
@@ -62,13 +99,12 @@ static enum lq_status check_run(const struct lq_run *past,
         return lq_error(diags, NULL, "'%s' is the journal of a %s, not of a %s",
                         file, past->verb, run->verb);
     }
-    return lq_str_equal(past->queue, run->queue)
+    return is_same_subject(past, run)
                ? LQ_OK
                : lq_error(diags, NULL,
                           "'%s' is the journal of a run on '%s', not on '%s'",
-                          file,
-                          lq_printable(arena, past->queue, strlen(past->queue)),
-                          lq_printable(arena, run->queue, strlen(run->queue)));
+                          file, subject_of(past, arena),
+                          subject_of(run, arena));
 }
 
 enum lq_status lq_resume_open(struct lq_resume *resume, const char *path,
@@ -131,15 +167,12 @@ enum lq_status lq_resume_audit(const struct lq_resume *resume,
 }
 
 /* Letters that must still be in the queue, unless somebody else took them. */
-static size_t count_left(const struct lq_resume *resume, bool discards)
+static size_t count_left(const struct lq_resume *resume)
 {
     size_t count = 0;
 
     for (size_t i = 0; i < resume->past.letters.count; ++i) {
-        const enum lq_fate fate = lq_past_letter(&resume->past, i)->fate;
-
-        count += fate != LQ_FATE_CONFIRMED &&
-                 !(discards && fate == LQ_FATE_INTENDED);
+        count += !lq_resume_may_be_gone(resume, i);
     }
     return count;
 }
@@ -194,7 +227,7 @@ static enum lq_status await_letters(const struct lq_resume *resume,
                                     struct lq_queue_info *queue)
 {
     const bool discards = lq_str_equal(resume->past.run.verb, "discard");
-    const size_t left = count_left(resume, discards);
+    const size_t left = count_left(resume);
     /* even a letter that was moved, or was to be deleted, may still be there */
     const enum lq_status status = await(session, queue, left > 0 ? left : 1,
                                         patience(queue, left, discards));
@@ -206,7 +239,7 @@ static enum lq_status await_letters(const struct lq_resume *resume,
                      "there: try again once the queue has recovered, unless "
                      "somebody else has taken them",
                      queue->name,
-                     lq_counted(session->diags->arena, left, "letter"))
+                     lq_counted(session->diags->arena, left, "message"))
                : status;
 }
 

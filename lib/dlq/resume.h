@@ -34,6 +34,9 @@ enum lq_status lq_resume_open(struct lq_resume *resume, const char *path,
  */
 bool lq_resume_find(struct lq_resume *resume, const char *digest, size_t *out);
 
+/* Whether the earlier run may have acknowledged that message. */
+bool lq_resume_may_be_gone(const struct lq_resume *resume, size_t letter);
+
 /* Whether the audit lacks an outcome that the journal has. */
 bool lq_resume_is_unaudited(const struct lq_resume *resume);
 

@@ -4,6 +4,7 @@
 #include "dlq/run.h"
 
 #include "base/clock.h"
+#include "dlq/queue.h"
 
 #include <inttypes.h>
 #include <sys/random.h>
@@ -50,6 +51,11 @@ struct lq_run lq_run_new(enum lq_verb verb, const struct lq_logical *logical,
         run.exchange = logical->dead_letter_exchange;
         run.routing_key = logical->dead_letter_routing_key;
         break;
+    }
+    if (!lq_dlq_has_entry(logical)) {
+        run.queue = NULL;
+        run.exchange = NULL;
+        run.routing_key = NULL;
     }
     return run;
 }

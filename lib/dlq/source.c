@@ -22,9 +22,9 @@ struct source_reading {
     size_t letters;          /* so far */
 };
 
-/* Finds the entry that a line of an export names; NULL: none. */
+/* Finds the entry or the queue that a line of an export names. */
 static enum lq_status find_entry(const struct lq_log_lines *lines,
-                                 const char **out)
+                                 struct lq_source *source)
 {
     const struct lq_bytes text = {(const uint8_t *)lines->text, lines->length};
     struct lq_arena *const arena = lines->diags->arena;
@@ -44,7 +44,9 @@ static enum lq_status find_entry(const struct lq_log_lines *lines,
     } else if (status == LQ_INVALID) {
         status = LQ_OK; /* an incomplete line is reported when it is skipped */
     } else if (status == LQ_OK && *line.queue) {
-        *out = lq_copy(arena, line.queue, strlen(line.queue));
+        source->queue = lq_strdup(arena, line.queue);
+    } else if (status == LQ_OK && *line.dead_letter_queue) {
+        source->dlq = lq_strdup(arena, line.dead_letter_queue);
     }
     lq_arena_free(&scratch);
     return lq_arena_status(arena, status);
@@ -81,7 +83,7 @@ static enum lq_status look_at_first_line(struct lq_source *source,
         more && (strncmp(lines.text, JOURNAL, strlen(JOURNAL)) == 0 ||
                  is_journal_header(&lines));
     if (status == LQ_OK && more && !source->is_journal) {
-        status = find_entry(&lines, &source->queue);
+        status = find_entry(&lines, source);
     }
     lq_log_lines_close(&lines);
     return status;
@@ -94,12 +96,14 @@ enum lq_status lq_source_open(struct lq_source *source, const char *path,
 
     source->path = path;
     source->queue = NULL;
+    source->dlq = NULL;
     status = look_at_first_line(source, diags);
     if (status != LQ_OK || !source->is_journal) {
         return status;
     }
     status = lq_journal_read(path, diags, &source->past);
     source->queue = source->past.run.queue;
+    source->dlq = source->queue ? NULL : source->past.run.dead_letter_queue;
     return status == LQ_OK && !lq_str_equal(source->past.run.verb, "discard")
                ? lq_error(diags, NULL,
                           "'%s' is the journal of a %s, which deleted nothing",
@@ -167,8 +171,14 @@ static enum lq_status take_line(struct source_reading *reading)
     }
     if (status == LQ_OK && line.has_message && is_stray(reading, &line)) {
         status = lq_error(diags, &place,
-                          "the letter is not of the same entry as the first: "
+                          "the message is not of the same entry as the first: "
                           "name the entry for all of them with '--queue'");
+    } else if (status == LQ_OK && line.has_message && reading->source->dlq &&
+               !reading->source->is_journal &&
+               !lq_str_equal(line.dead_letter_queue, reading->source->dlq)) {
+        status = lq_error(diags, &place,
+                          "the message is not from the same queue as the "
+                          "first: name the queue for all of them with '--dlq'");
     } else if (status == LQ_OK && line.has_message) {
         status = keep(reading, &line);
     }
@@ -187,7 +197,7 @@ static void check_vhost(const struct lq_source *source,
 
     if (from && !lq_str_equal(from, to)) {
         lq_warning(session->diags, NULL,
-                   "'%s' has letters of vhost '%s', which go to vhost '%s'",
+                   "'%s' has messages of vhost '%s', which go to vhost '%s'",
                    lq_printable(arena, source->path, strlen(source->path)),
                    lq_printable(arena, from, strlen(from)),
                    lq_printable(arena, to, strlen(to)));

@@ -10,6 +10,7 @@
 struct lq_source {
     const char *path;
     const char *queue; /* the entry that all letters must be of; NULL: any */
+    const char *dlq;   /* the queue that the file names instead; or NULL */
     bool is_journal;   /* `past` is that of the run that discarded them */
     struct lq_past past;
 };

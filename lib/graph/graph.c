@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "graph/purpose.h"
+#include "model/names.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -147,7 +148,8 @@ static void collect_keys(const struct lq_queue_graph *graph,
         const struct lq_routing_key key =
             lq_binding_keys(graph->router, binding);
 
-        if (*binding->source && (patterns || !key.is_pattern)) {
+        if (*binding->source && !lq_name_is_road(binding->source) &&
+            (patterns || !key.is_pattern)) {
             add_key(graph, keys, key);
         }
     }

@@ -309,8 +309,8 @@ find_binding(const struct lq_import *import, const struct lq_station *station)
             best ? rank(import, station, at) - rank(import, station, best)
                  : (*at->source != '\0');
 
-        if (!*at->source) {
-            continue; /* every queue has that one */
+        if (!*at->source || lq_name_is_road(at->source)) {
+            continue; /* the default binding, or one of lilyq */
         }
         if (order == 0) {
             order = compare_bindings(best, at);
@@ -379,7 +379,8 @@ static void tell_others(struct lq_import *import, struct lq_import_entry *entry,
     size_t count = 0;
 
     for (; at; at = at->next) {
-        if (at != chosen && *at->source && !is_return(station, at)) {
+        if (at != chosen && *at->source && !lq_name_is_road(at->source) &&
+            !is_return(station, at)) {
             first = first && compare_bindings(first, at) < 0 ? first : at;
             ++count;
         }

@@ -37,7 +37,7 @@ enum lq_status lq_brief_of(const struct lq_letter *letter,
         return LQ_NOMEM;
     }
     *out = (struct lq_brief){cut(letter->event_id, arena),
-                             cut(letter->reason, arena), digest};
+                             cut(letter->reason, arena), digest, NULL};
     return lq_digest(&letter->message, arena, digest);
 }
 
@@ -50,6 +50,10 @@ json_t *lq_line_with_brief(json_t *object, const struct lq_brief *brief)
 {
     object = lq_json_with(object, "event_id", string_or_null(brief->event_id));
     object = lq_json_with(object, "reason", string_or_null(brief->reason));
+    if (brief->destination) {
+        object = lq_json_with(object, "destination",
+                              lq_json_string(brief->destination));
+    }
     return lq_json_with(object, "digest", string_or_null(brief->digest));
 }
 

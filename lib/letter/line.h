@@ -10,9 +10,10 @@
 
 /* What is written down about a letter wherever it is named. */
 struct lq_brief {
-    const char *event_id; /* "": it has none */
-    const char *reason;   /* why it died; "": not known */
-    const char *digest;   /* of lq_digest() */
+    const char *event_id;    /* "": it has none */
+    const char *reason;      /* why it died; "": not known */
+    const char *digest;      /* of lq_digest() */
+    const char *destination; /* the queue, in a run without an entry; or NULL */
 };
 
 /*
@@ -25,7 +26,7 @@ enum lq_status lq_brief_of(const struct lq_letter *letter,
 
 /*
  * Sets "event_id", "reason" and "digest", as lq_json_with() sets one member.
- * What is not known is null.
+ * What is not known is null. Sets "destination" if there is one.
  */
 json_t *lq_line_with_brief(json_t *object, const struct lq_brief *brief);
 

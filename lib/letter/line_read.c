@@ -381,7 +381,7 @@ static enum lq_status check_digest(const struct lq_letter_line *line,
         return status;
     }
     return lq_error(diags, place,
-                    "the letter was changed: its 'digest' does not match; "
+                    "the message was changed: its 'digest' does not match; "
                     "remove the 'digest' if the change is intended");
 }
 
@@ -419,7 +419,7 @@ enum lq_status lq_line_read(struct lq_bytes text, const struct lq_place *place,
     out->dead_letter_queue = text_of(line, "dead_letter_queue", diags->arena);
     out->brief = (struct lq_brief){text_of(line, "event_id", diags->arena),
                                    text_of(line, "reason", diags->arena),
-                                   text_of(line, "digest", diags->arena)};
+                                   text_of(line, "digest", diags->arena), NULL};
     out->has_message = json_object_get(line, "message") != NULL;
     return out->has_message ? read_message(line, place, diags, out) : LQ_OK;
 }

@@ -114,6 +114,7 @@ static bool copy_headers(const struct lq_replay_how *how,
                          int64_t *replays)
 {
     struct lq_fields fields = lq_fields_of(headers, true);
+    struct lq_origin origin = {.frameworks = 0};
     struct lq_extent extent;
     struct lq_field field;
 
@@ -123,11 +124,14 @@ static bool copy_headers(const struct lq_replay_how *how,
     if (!lq_table_measure(headers, &extent)) {
         return false;
     }
+    if (how->any_framework) {
+        lq_origin_read(headers, lq_bytes_of(""), &origin);
+    }
     while (lq_fields_next(&fields, &field)) {
         int64_t count = 0;
 
         if (stays(how, field.name)) {
-            *to = lq_put_bytes(*to, field.whole);
+            *to = lq_origin_copy_header(&origin, &field, *to);
         } else if (lq_bytes_equal(field.name, lq_bytes_of(LQ_REPLAY_COUNT)) &&
                    lq_field_integer(&field, &count) && count > 0 &&
                    count < INT32_MAX) {

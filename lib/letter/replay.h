@@ -36,6 +36,7 @@ struct lq_replay_how {
        x-lily-event-id, which a letter keeps if it has it */
     const struct lq_mend *mends;
     size_t mend_count;
+    bool any_framework; /* also reset what lq_origin_copy_header() resets */
 };
 
 /*

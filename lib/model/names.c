@@ -180,7 +180,9 @@ const char *lq_name_bucket_key(struct lq_arena *arena, const char *name,
 
 bool lq_name_is_road(const char *exchange)
 {
-    return strncmp(exchange, LQ_ROAD_PREFIX, strlen(LQ_ROAD_PREFIX)) == 0;
+    return strncmp(exchange, LQ_ROAD_PREFIX, strlen(LQ_ROAD_PREFIX)) == 0 ||
+           strncmp(exchange, LQ_REPLAY_EXCHANGE_PREFIX,
+                   strlen(LQ_REPLAY_EXCHANGE_PREFIX)) == 0;
 }
 
 bool lq_name_is_reserved(const char *name)

@@ -54,6 +54,9 @@ bool lq_event_id_valid(const char *text, size_t length);
 /* What precedes the name of an exchange by which messages move meanwhile. */
 #define LQ_ROAD_PREFIX "lilyq.migrate."
 
+/* The same for messages that are replayed or restored without an entry. */
+#define LQ_REPLAY_EXCHANGE_PREFIX "lilyq.replay."
+
 /* What v1 appended to an exchange_name, and to a queue's name. */
 #define LQ_V1_RETRY_SUFFIX ".retry.v1"
 #define LQ_V1_DEAD_LETTER_EXCHANGE_SUFFIX ".dlx.v1"

@@ -34,6 +34,7 @@ struct lq_exchange {
     enum lq_ownership ownership;
     enum lq_role role;
     const struct lq_logical *logical; /* where the name first appears */
+    bool for_replay; /* fanout and auto-delete instead; never in a plan */
 };
 
 /* Never exclusive. */

@@ -84,10 +84,11 @@ static enum lq_status add_exchanges_of(struct lq_draft *draft,
     const bool named = lq_entry_sound(entry, lq_field_bit(LQ_EXCHANGE_NAME));
     const struct lq_exchange exchanges[] = {
         {named ? entry->exchange_name : NULL, lq_owner(logical), LQ_ROLE_MAIN,
-         logical},
-        {logical->retry_exchange, lq_owner(logical), LQ_ROLE_RETRY, logical},
+         logical, false},
+        {logical->retry_exchange, lq_owner(logical), LQ_ROLE_RETRY, logical,
+         false},
         {logical->dead_letter_exchange, lq_owner(logical), LQ_ROLE_DEAD_LETTER,
-         logical},
+         logical, false},
     };
     enum lq_status status = LQ_OK;
 

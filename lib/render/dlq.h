@@ -78,8 +78,11 @@ enum lq_status lq_verdict_text_render(const struct lq_verdict *verdict,
 enum lq_status lq_verdict_json_render(const struct lq_verdict *verdict,
                                       const struct lilyq_sink *sink) LQ_CHECK;
 
-/* The lilyq-dlq-report document (man/lilyq-dlq-report.schema.json). */
+struct lq_targets;
+
+/* The document of man/lilyq-dlq-report.schema.json. `targets` may be NULL. */
 enum lq_status lq_dlq_report_render(const struct lilyq_dlq_report *report,
+                                    const struct lq_targets *targets,
                                     const struct lilyq_sink *sink) LQ_CHECK;
 
 #endif

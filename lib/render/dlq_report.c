@@ -1,5 +1,6 @@
 #include "render/dlq.h"
 
+#include "dlq/targets.h"
 #include "json/write.h"
 
 static const char *const endings[] = {
@@ -32,7 +33,42 @@ static void write_counts(struct lq_json *json,
     lq_json_object_end(json);
 }
 
+static void write_targets(struct lq_json *json,
+                          const struct lq_targets *targets)
+{
+    lq_json_array_begin(json, "destinations");
+    for (const struct lq_target_queue *at = targets->first; at; at = at->next) {
+        if (lq_target_is_used(at)) {
+            lq_json_object_begin(json, NULL);
+            lq_json_text(json, "queue", at->queue);
+            lq_json_count(json, "messages", at->messages);
+            lq_json_count(json, "routing_key_changed", at->rekeyed);
+            lq_json_text_or_null(json, "replay_exchange",
+                                 lq_target_exchange(at));
+            lq_json_object_end(json);
+        }
+    }
+    lq_json_array_end(json);
+}
+
+static void write_not_returned(struct lq_json *json,
+                               const struct lq_targets *targets)
+{
+    lq_json_array_begin(json, "not_returned");
+    for (const struct lq_target_queue *at = targets->first; at; at = at->next) {
+        if (at->obstacle != LQ_OBSTACLE_NONE && at->messages > 0) {
+            lq_json_object_begin(json, NULL);
+            lq_json_text_or_null(json, "queue", at->queue);
+            lq_json_count(json, "messages", at->messages);
+            lq_json_text(json, "reason", lq_obstacle_code(at->obstacle));
+            lq_json_object_end(json);
+        }
+    }
+    lq_json_array_end(json);
+}
+
 enum lq_status lq_dlq_report_render(const struct lilyq_dlq_report *report,
+                                    const struct lq_targets *targets,
                                     const struct lilyq_sink *sink)
 {
     struct lq_json json;
@@ -50,6 +86,10 @@ enum lq_status lq_dlq_report_render(const struct lilyq_dlq_report *report,
     lq_json_text_or_null(&json, "stop", stops[report->stop]);
     lq_json_text_or_null(&json, "words", report->words);
     write_counts(&json, report);
+    if (targets) {
+        write_targets(&json, targets);
+        write_not_returned(&json, targets);
+    }
     lq_json_count(&json, "millis", report->millis);
     lq_json_count(&json, "retry_millis", report->retry_millis);
     lq_json_text_or_null(&json, "journal", report->journal);

@@ -138,10 +138,9 @@ static enum lq_status await_event(struct lq_session *session,
     return status;
 }
 
-/* Publishes one message on a connection of its own, and awaits the outcome. */
-static enum lq_status publish_probe(struct lq_session *session,
-                                    const struct lq_message *probe,
-                                    struct lq_publisher_event *out)
+enum lq_status lq_probe_publish(struct lq_session *session,
+                                const struct lq_message *probe,
+                                struct lq_publisher_event *out)
 {
     struct lq_publisher *publisher = NULL;
     size_t taken = 0;
@@ -167,7 +166,7 @@ enum lq_status lq_probe_message_size(struct lq_session *session, uint64_t size,
                                      .body = {body, (size_t)size}};
     struct lq_publisher_event event = {.kind = LQ_NO_EVENT};
     const enum lq_status status =
-        body ? publish_probe(session, &probe, &event) : LQ_NOMEM;
+        body ? lq_probe_publish(session, &probe, &event) : LQ_NOMEM;
 
     free(body);
     *limit = lq_size_limit_in(event.text);
@@ -180,7 +179,7 @@ enum lq_status lq_probe_write(struct lq_session *session, const char *exchange)
     const struct lq_message probe = {.exchange = lq_bytes_of(exchange),
                                      .routing_key = lq_bytes_of(NO_QUEUE)};
     struct lq_publisher_event event = {.kind = LQ_NO_EVENT};
-    const enum lq_status status = publish_probe(session, &probe, &event);
+    const enum lq_status status = lq_probe_publish(session, &probe, &event);
 
     return status == LQ_OK && event.code == ACCESS_REFUSED
                ? lq_session_refuse(

@@ -33,6 +33,11 @@ void lq_inspect_message(const struct lq_session *session,
 enum lq_status lq_inspect_queue(struct lq_session *session, const char *queue,
                                 struct lq_inspection *out) LQ_CHECK;
 
+/* Publishes on a new connection, and awaits the outcome in a zeroed `out`. */
+enum lq_status lq_probe_publish(struct lq_session *session,
+                                const struct lq_message *probe,
+                                struct lq_publisher_event *out) LQ_CHECK;
+
 /*
  * Asks whether the broker accepts a body of `size` bytes, by publishing one
  * that reaches no queue. `*limit` is max_message_size if not, else UINT64_MAX.

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #define TYPE_ARGUMENT "x-queue-type"
-#define ARGUMENTS_MOST 16 /* of a queue whose type is probed */
+#define ARGUMENTS_MOST 24 /* of a queue whose type is probed */
 #define DEFAULT_CONSUMER_TIMEOUT_MILLIS (UINT64_C(30) * 60 * 1000)
 
 /* The value in force of an argument "x-KEY" and the policy key "KEY". */
@@ -119,34 +119,87 @@ static enum lq_status compare(struct lq_session *session,
     return status == LQ_INVALID ? LQ_OK : status;
 }
 
-/*
- * Asks for the type of a queue without the management API. A
- * broker names one difference at a time, so the declaration takes over each
- * until it is the type's turn. `*type` stays for a user who may not declare.
- */
-static enum lq_status find_type(struct lq_session *session, const char *name,
-                                const char **type)
-{
-    struct lq_argument arguments[ARGUMENTS_MOST] = {
-        {.key = TYPE_ARGUMENT, .type = LQ_LONGSTR, .text = *type}};
-    struct lq_queue queue = {.name = name,
-                             .durable = true,
-                             .arguments = arguments,
-                             .argument_count = 1};
-    struct lq_difference difference;
-    enum lq_status status = compare(session, &queue, &difference);
+/* A declaration that becomes more like an existing queue with each answer. */
+struct queue_probe {
+    struct lq_argument arguments[ARGUMENTS_MOST]; /* the type is the first */
+    struct lq_queue queue;
+    size_t count;
+};
 
-    while (status == LQ_OK && difference.field && difference.there.value &&
-           !lq_str_equal(difference.field, TYPE_ARGUMENT) &&
-           queue.argument_count < ARGUMENTS_MOST) {
-        arguments[queue.argument_count++] = adopt(&difference);
-        status = compare(session, &queue, &difference);
+/* False if the difference tells nothing more. */
+static bool adapt(struct queue_probe *probe,
+                  const struct lq_difference *difference)
+{
+    const char *const field = difference->field;
+    const char *const value = difference->there.value;
+
+    if (!field || (!value && !difference->there.known)) {
+        return false;
     }
-    if (status == LQ_OK && difference.field && difference.there.value &&
-        lq_str_equal(difference.field, TYPE_ARGUMENT)) {
-        *type = difference.there.value;
+    if (lq_str_equal(field, TYPE_ARGUMENT)) {
+        probe->arguments[0].text = value ? value : "classic";
+        /* a queue that was declared without a type must be compared so */
+        probe->queue.arguments = probe->arguments + !value;
+        probe->queue.argument_count = probe->count - !value;
+    } else if (lq_str_equal(field, "durable")) {
+        probe->queue.durable = false;
+    } else if (lq_str_equal(field, "auto_delete")) {
+        probe->queue.auto_delete = true;
+    } else if (value) {
+        probe->arguments[probe->count++] = adopt(difference);
+        ++probe->queue.argument_count;
+    } else {
+        return false;
     }
+    return true;
+}
+
+/*
+ * Asks for the arguments of a queue without the management API. A broker names
+ * one difference at a time, so the declaration takes over each. A user who may
+ * not declare learns nothing, and the type remains the assumed one.
+ */
+static enum lq_status probe_queue(struct lq_session *session, const char *name,
+                                  enum lq_queue_type assumed,
+                                  struct queue_probe *probe)
+{
+    struct lq_difference difference;
+    enum lq_status status = LQ_OK;
+    size_t rounds = 0;
+
+    *probe = (struct queue_probe){
+        .arguments = {{.key = TYPE_ARGUMENT,
+                       .type = LQ_LONGSTR,
+                       .text = assumed == LQ_CLASSIC ? "classic" : "quorum"}},
+        .queue = {.name = name,
+                  .durable = true,
+                  .arguments = probe->arguments,
+                  .argument_count = 1},
+        .count = 1};
+    do {
+        status = compare(session, &probe->queue, &difference);
+    } while (status == LQ_OK && ++rounds < ARGUMENTS_MOST &&
+             adapt(probe, &difference));
     return status;
+}
+
+static struct lq_queue_settings settings_of(const struct queue_probe *probe)
+{
+    struct lq_queue_settings settings = {.max_length = -1, .max_bytes = -1};
+
+    for (size_t i = 0; i < probe->count; ++i) {
+        const struct lq_argument *const argument = &probe->arguments[i];
+        const int64_t number = (int64_t)strtoll(argument->text, NULL, 10);
+
+        if (lq_str_equal(argument->key, "x-max-length")) {
+            settings.max_length = number;
+        } else if (lq_str_equal(argument->key, "x-max-length-bytes")) {
+            settings.max_bytes = number;
+        } else if (lq_str_equal(argument->key, "x-overflow")) {
+            settings.overflow = argument->text;
+        }
+    }
+    return settings;
 }
 
 enum lq_status lq_queue_info_read(struct lq_session *session, const char *name,
@@ -155,7 +208,8 @@ enum lq_status lq_queue_info_read(struct lq_session *session, const char *name,
 {
     const struct lq_live_queue *const queue =
         session->surveyed ? lq_live_queue(&session->live, name) : NULL;
-    const char *type = assumed == LQ_CLASSIC ? "classic" : "quorum";
+    struct queue_probe probe = {.count = 0};
+    const char *type = NULL;
     enum lq_status status = LQ_OK;
 
     *out = (struct lq_queue_info){
@@ -172,8 +226,10 @@ enum lq_status lq_queue_info_read(struct lq_session *session, const char *name,
     if (queue && queue->type) {
         type = queue->type;
     } else {
-        status = find_type(session, name, &type);
+        status = probe_queue(session, name, assumed, &probe);
+        type = probe.arguments[0].text;
     }
+    out->probed = settings_of(&probe);
     if (status == LQ_OK && lq_str_equal(type, "stream")) {
         return lq_session_refuse(
             session,

@@ -105,9 +105,10 @@ static int send_exchange(struct lq_link *link, amqp_channel_t channel,
 {
     amqp_exchange_declare_t method = {
         .exchange = bytes_of(exchange->name),
-        .type = bytes_of("direct"),
+        .type = bytes_of(exchange->for_replay ? "fanout" : "direct"),
         .passive = passive,
         .durable = true,
+        .auto_delete = exchange->for_replay,
     };
 
     return amqp_send_method(link->state, channel, AMQP_EXCHANGE_DECLARE_METHOD,

@@ -45,7 +45,7 @@ static void add_letter(struct fixture *fixture, const char *body)
     put_end(&wire, 6);
     message = message_of(&wire, body);
     lq_letter_read(&message, "orders", &letter);
-    assert_int_equal(lq_ledger_add(fixture->ledger, &letter), LQ_OK);
+    assert_int_equal(lq_ledger_add(fixture->ledger, &letter, NULL), LQ_OK);
 }
 
 static void open_ledger(struct fixture *fixture, size_t letters)

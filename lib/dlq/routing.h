@@ -1,0 +1,34 @@
+/* What the management API shows about the routes of a session's vhost. */
+#ifndef LQ_DLQ_ROUTING_H
+#define LQ_DLQ_ROUTING_H
+
+#include "graph/graph.h"
+#include "letter/origin.h"
+#include "transfer/session.h"
+
+/* `*out` is NULL for a session without the API. LQ_OK or LQ_NOMEM. */
+enum lq_status lq_routing_open(const struct lq_session *session,
+                               const struct lq_queue_graph **out) LQ_CHECK;
+
+/* Whether a route is known to reach that queue alone. `graph` may be NULL. */
+bool lq_routing_reaches_only(const struct lq_queue_graph *graph,
+                             const char *exchange, const char *key,
+                             const char *queue);
+
+/*
+ * Sets the queue of an origin that has only a route, as Spring's has: the one
+ * queue that the route reaches, or of several, the one that `dlq` is named
+ * after. Otherwise the queue remains unknown. `graph` may be NULL.
+ */
+void lq_routing_complete(const struct lq_queue_graph *graph, const char *dlq,
+                         struct lq_origin *origin);
+
+/* An AMQP short string, terminated. */
+struct lq_short_text {
+    char text[UINT8_MAX + 1];
+};
+
+/* Longer input is cut. */
+struct lq_short_text lq_short_text_of(struct lq_bytes bytes);
+
+#endif

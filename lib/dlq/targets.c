@@ -1,0 +1,431 @@
+#include "dlq/targets.h"
+
+#include "base/buffer.h"
+#include "base/sha256.h"
+#include "base/text.h"
+#include "dlq/access.h"
+#include "dlq/queue.h"
+#include "model/names.h"
+
+#include <string.h>
+
+#define RESOURCE_LOCKED 405
+#define WARNINGS_MAX 20 /* about messages that are not returned */
+/* A passive declare finds these pseudo-queues, but they store nothing. */
+#define DIRECT_REPLY_TO "amq.rabbitmq.reply-to"
+
+static const struct {
+    const char *code;
+    const char *text; /* follows the name of the queue, if there is one */
+} obstacles[] = {
+    [LQ_OBSTACLE_UNKNOWN] = {"unknown", "the origin is unknown"},
+    [LQ_OBSTACLE_AMBIGUOUS] = {"ambiguous",
+                               "the headers name an exchange, but no queue"},
+    [LQ_OBSTACLE_MALFORMED] = {"malformed", "the headers are malformed"},
+    [LQ_OBSTACLE_MISSING] = {"missing", "does not exist"},
+    [LQ_OBSTACLE_EXCLUSIVE] = {"exclusive",
+                               "is exclusive to another connection"},
+    [LQ_OBSTACLE_SOURCE] = {"source", "is the dead-letter queue itself"},
+};
+
+const char *lq_obstacle_code(enum lq_obstacle obstacle)
+{
+    return obstacles[obstacle].code;
+}
+
+static struct lq_arena *arena_of(const struct lq_targets *targets)
+{
+    return targets->session->diags->arena;
+}
+
+void lq_targets_init(struct lq_targets *targets, struct lq_session *session,
+                     const struct lq_queue_graph *graph, const char *source)
+{
+    *targets = (struct lq_targets){.session = session,
+                                   .graph = graph,
+                                   .source = source,
+                                   .end = &targets->first};
+    lq_map_init(&targets->by_name, arena_of(targets));
+    lq_map_init(&targets->denials, arena_of(targets));
+    lq_map_init(&targets->texts, arena_of(targets));
+    lq_array_init(&targets->routes, sizeof(struct lq_target_route));
+}
+
+/* Returns a lasting copy; "" when out of memory. */
+static const char *intern(struct lq_targets *targets, struct lq_bytes bytes)
+{
+    const struct lq_short_text given = lq_short_text_of(bytes);
+    char *text = lq_map_get(&targets->texts, given.text);
+
+    if (!text) {
+        text = lq_copy(arena_of(targets), given.text, strlen(given.text));
+        text = text ? lq_map_keep(&targets->texts, text, text) : NULL;
+    }
+    return text ? text : "";
+}
+
+/* NULL: out of memory. */
+static struct lq_target_queue *
+append(struct lq_targets *targets, const char *queue, enum lq_obstacle obstacle)
+{
+    struct lq_target_queue *const target =
+        lq_alloc(arena_of(targets), sizeof(*target));
+
+    if (target) {
+        target->queue = queue;
+        target->obstacle = obstacle;
+        *targets->end = target;
+        targets->end = &target->next;
+    }
+    return target;
+}
+
+static enum lq_status examine(const struct lq_targets *targets,
+                              struct lq_target_queue *target)
+{
+    const struct lq_queue queue = {.name = target->queue};
+    struct lq_answer answer;
+    enum lq_status status = lq_access_request(
+        targets->session,
+        (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queue}}, &answer);
+
+    if (targets->source && lq_str_equal(queue.name, targets->source)) {
+        target->obstacle = LQ_OBSTACLE_SOURCE;
+    } else if (answer.code == RESOURCE_LOCKED) {
+        target->obstacle = LQ_OBSTACLE_EXCLUSIVE;
+    } else if (lq_is_missing_queue(&answer) ||
+               strncmp(queue.name, DIRECT_REPLY_TO, strlen(DIRECT_REPLY_TO)) ==
+                   0) {
+        target->obstacle = LQ_OBSTACLE_MISSING;
+    } else if (status == LQ_OK) {
+        status = lq_queue_info_read(targets->session, queue.name, LQ_QUORUM,
+                                    &target->info);
+    }
+    return status;
+}
+
+static enum lq_status find_named(struct lq_targets *targets, const char *queue,
+                                 struct lq_target_queue **out)
+{
+    *out = lq_map_get(&targets->by_name, queue);
+    if (*out) {
+        return LQ_OK;
+    }
+    *out = append(targets, queue, LQ_OBSTACLE_NONE);
+    return *out && *queue && lq_map_keep(&targets->by_name, queue, *out)
+               ? examine(targets, *out)
+               : LQ_NOMEM;
+}
+
+static enum lq_status find_target(struct lq_targets *targets,
+                                  const struct lq_letter *letter,
+                                  struct lq_target_queue **out)
+{
+    const struct lq_origin *const origin = &letter->origin;
+    enum lq_obstacle obstacle = LQ_OBSTACLE_UNKNOWN;
+
+    if (letter->malformed) {
+        obstacle = LQ_OBSTACLE_MALFORMED;
+    } else if (lq_is_queue_name(origin->queue)) {
+        return find_named(targets, intern(targets, origin->queue), out);
+    } else if (origin->exchange.length > 0) {
+        obstacle = LQ_OBSTACLE_AMBIGUOUS;
+    }
+    if (!targets->unnamed[obstacle]) {
+        targets->unnamed[obstacle] = append(targets, NULL, obstacle);
+    }
+    *out = targets->unnamed[obstacle];
+    return *out ? LQ_OK : LQ_NOMEM;
+}
+
+enum lq_status lq_targets_require(struct lq_targets *targets, const char *queue)
+{
+    struct lq_target_queue *target = NULL;
+    const enum lq_status status = find_named(targets, queue, &target);
+
+    return status == LQ_OK && target->obstacle != LQ_OBSTACLE_NONE
+               ? lq_session_refuse(targets->session, "queue '%s' %s", queue,
+                                   obstacles[target->obstacle].text)
+               : status;
+}
+
+/* As lq_access_publish(), once for each exchange. */
+static enum lq_status check_access(struct lq_targets *targets,
+                                   const struct lq_target_route *route,
+                                   const char **denial)
+{
+    char *known = lq_map_get(&targets->denials, route->exchange);
+    enum lq_status status = LQ_OK;
+
+    if (known) {
+        *denial = *known ? known : NULL;
+        return LQ_OK;
+    }
+    status = lq_access_publish(targets->session, route->exchange, route->key,
+                               denial);
+    known = *denial ? lq_copy(arena_of(targets), *denial, strlen(*denial))
+                    : lq_alloc(arena_of(targets), 1);
+    return known && lq_map_keep(&targets->denials, route->exchange, known)
+               ? status
+               : LQ_NOMEM;
+}
+
+static struct lq_binding binding_of(const struct lq_target_queue *target)
+{
+    return (struct lq_binding){.source = target->exchange,
+                               .destination = target->queue,
+                               .routing_key = ""};
+}
+
+/* Names the replay exchange, and finds out whether it can be used. */
+static enum lq_status plan_exchange(const struct lq_targets *targets,
+                                    struct lq_target_queue *target)
+{
+    const struct lq_queue_graph *const graph = targets->graph;
+    const struct lq_bytes name = lq_bytes_of(target->queue);
+    char digest[LQ_SHA256_TEXT];
+    struct lq_binding binding;
+
+    lq_sha256(&name, 1, digest);
+    target->exchange =
+        lq_format(arena_of(targets), LQ_REPLAY_EXCHANGE_PREFIX "%.16s", digest);
+    binding = binding_of(target);
+    if (graph && lq_live_is_source(graph->live, target->exchange) &&
+        !lq_routing_reaches_only(graph, target->exchange, "", target->queue)) {
+        return lq_session_refuse(targets->session,
+                                 "exchange '%s' must lead to queue '%s' alone: "
+                                 "delete its other bindings",
+                                 target->exchange, target->queue);
+    }
+    return *target->exchange
+               ? lq_access_declare(targets->session, &binding, &target->denial)
+               : LQ_NOMEM;
+}
+
+/* Sets `*found` if the exchange leads to the queue alone, and may be used. */
+static enum lq_status try_exchange(struct lq_targets *targets,
+                                   const char *exchange,
+                                   struct lq_target_route *route, bool *found)
+{
+    const char *denial = NULL;
+    enum lq_status status = LQ_OK;
+
+    if (lq_routing_reaches_only(targets->graph, exchange, route->key,
+                                route->queue)) {
+        route->exchange = exchange;
+        status = check_access(targets, route, &denial);
+        *found = !denial;
+    }
+    return status;
+}
+
+/* Without the permission for a replay exchange, the routing key is lost. */
+static enum lq_status route_by_name(struct lq_targets *targets,
+                                    struct lq_target_route *route)
+{
+    const char *denial = NULL;
+    enum lq_status status = LQ_OK;
+
+    route->exchange = "";
+    route->key = route->queue;
+    status = check_access(targets, route, &denial);
+    return status == LQ_OK && denial
+               ? lq_session_refuse(targets->session,
+                                   "no permission to publish to queue '%s': %s",
+                                   route->queue, denial)
+               : status;
+}
+
+/* Prefers the original exchange, then the default, then the replay exchange. */
+static enum lq_status find_route(struct lq_targets *targets,
+                                 struct lq_target_queue *target,
+                                 const struct lq_letter *letter,
+                                 struct lq_target_route *route)
+{
+    const struct lq_origin *const origin = &letter->origin;
+    /* Lily's consumers refuse deliveries from the default exchange */
+    const bool needs_exchange = targets->source && letter->event_id.length > 0;
+    enum lq_status status = LQ_OK;
+    bool found = false;
+
+    route->queue = target->queue;
+    route->key = origin->has_route ? intern(targets, origin->routing_key)
+                                   : target->queue;
+    if (origin->exchange.length > 0) {
+        status = try_exchange(targets, intern(targets, origin->exchange), route,
+                              &found);
+    }
+    if (status == LQ_OK && !found && !needs_exchange) {
+        status = try_exchange(targets, "", route, &found);
+    }
+    if (status == LQ_OK && !found && !target->exchange) {
+        status = plan_exchange(targets, target);
+    }
+    if (status != LQ_OK || found) {
+        return status;
+    }
+    route->exchange = target->exchange;
+    if (target->denial && needs_exchange) {
+        return lq_session_refuse(targets->session,
+                                 "no permission to publish to queue '%s': %s",
+                                 route->queue, target->denial);
+    }
+    return target->denial ? route_by_name(targets, route) : LQ_OK;
+}
+
+enum lq_status lq_targets_add(struct lq_targets *targets,
+                              const struct lq_letter *letter, bool *routed)
+{
+    struct lq_target_queue *target = NULL;
+    struct lq_target_route *route = NULL;
+    enum lq_status status = find_target(targets, letter, &target);
+
+    *routed = false;
+    if (status != LQ_OK) {
+        return status;
+    }
+    ++target->messages;
+    if (target->obstacle != LQ_OBSTACLE_NONE) {
+        ++targets->not_returned;
+        return LQ_OK;
+    }
+    route = lq_array_push(&targets->routes, arena_of(targets));
+    if (!route) {
+        return LQ_NOMEM;
+    }
+    status = find_route(targets, target, letter, route);
+    target->body_bytes += letter->message.body.length;
+    target->property_bytes += letter->message.properties.length;
+    target->rekeyed +=
+        !lq_bytes_equal(lq_bytes_of(route->key), letter->origin.routing_key);
+    *routed = status == LQ_OK;
+    return lq_arena_status(arena_of(targets), status);
+}
+
+enum lq_status lq_targets_skip(struct lq_targets *targets)
+{
+    struct lq_target_route *const route =
+        lq_array_push(&targets->routes, arena_of(targets));
+
+    if (!route) {
+        return LQ_NOMEM;
+    }
+    *route = (struct lq_target_route){"", "", ""};
+    return LQ_OK;
+}
+
+const struct lq_target_route *lq_targets_route(const struct lq_targets *targets,
+                                               size_t index)
+{
+    return (const struct lq_target_route *)targets->routes.items + index;
+}
+
+static enum lq_status declare(struct lq_session *session,
+                              const struct lq_target_queue *target)
+{
+    const struct lq_exchange exchange = {.name = target->exchange,
+                                         .for_replay = true};
+    const struct lq_binding binding = binding_of(target);
+    struct lq_answer answer;
+    enum lq_status status = lq_access_request(
+        session,
+        (struct lq_request){LQ_DECLARE_EXCHANGE, {.exchange = &exchange}},
+        &answer);
+
+    if (status == LQ_OK && answer.kind == LQ_DONE) {
+        status = lq_access_request(
+            session, (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}},
+            &answer);
+    }
+    return status == LQ_OK && answer.kind != LQ_DONE
+               ? lq_session_refuse(
+                     session, "cannot bind queue '%s' to exchange '%s': %s",
+                     target->queue, exchange.name,
+                     answer.text ? answer.text : "")
+               : status;
+}
+
+enum lq_status lq_targets_declare(const struct lq_targets *targets)
+{
+    enum lq_status status = LQ_OK;
+
+    for (const struct lq_target_queue *at = targets->first;
+         at && status == LQ_OK; at = at->next) {
+        if (lq_target_exchange(at)) {
+            status = declare(targets->session, at);
+        }
+    }
+    return status;
+}
+
+static const char *name_of(const struct lq_target_queue *target,
+                           struct lq_arena *arena)
+{
+    return lq_printable(arena, target->queue, strlen(target->queue));
+}
+
+static const char *describe(const struct lq_target_queue *target,
+                            struct lq_arena *arena)
+{
+    const char *const exchange = lq_target_exchange(target);
+
+    return lq_format(
+        arena, "%s to queue '%s'%s%s\n",
+        lq_counted(arena, target->messages, "message"), name_of(target, arena),
+        exchange ? lq_format(arena, " through exchange '%s'", exchange) : "",
+        target->rekeyed > 0
+            ? lq_format(arena, " (%zu with the queue's name as routing key)",
+                        target->rekeyed)
+            : "");
+}
+
+static void warn_not_returned(const struct lq_targets *targets)
+{
+    struct lq_arena *const arena = arena_of(targets);
+    size_t rest = targets->not_returned;
+    size_t warnings = 0;
+
+    for (const struct lq_target_queue *at = targets->first;
+         at && warnings < WARNINGS_MAX; at = at->next) {
+        if (at->obstacle == LQ_OBSTACLE_NONE) {
+            continue;
+        }
+        lq_warning(targets->session->diags, NULL, "%s not returned: %s%s%s",
+                   lq_counted(arena, at->messages, "message"),
+                   at->queue
+                       ? lq_format(arena, "queue '%s' ", name_of(at, arena))
+                       : "",
+                   obstacles[at->obstacle].text,
+                   at->obstacle == LQ_OBSTACLE_AMBIGUOUS && !targets->graph
+                       ? "; with '--management-url', lilyq follows its bindings"
+                       : "");
+        rest -= at->messages;
+        ++warnings;
+    }
+    if (rest > 0) {
+        lq_warning(targets->session->diags, NULL,
+                   "%s not returned: '-o json' lists all origins",
+                   lq_counted(arena, rest, "other message"));
+    }
+}
+
+const char *lq_targets_summarize(struct lq_targets *targets)
+{
+    struct lq_arena *const arena = arena_of(targets);
+    const struct lq_target_queue *last = NULL;
+    struct lq_buffer lines;
+    size_t count = 0;
+
+    lq_buffer_init(&lines, arena);
+    for (const struct lq_target_queue *at = targets->first; at; at = at->next) {
+        if (lq_target_is_used(at)) {
+            lq_buffer_add(&lines, describe(at, arena));
+            last = at;
+            ++count;
+        }
+    }
+    targets->summary = lq_buffer_text(&lines);
+    warn_not_returned(targets);
+    return count == 1 ? name_of(last, arena)
+                      : lq_counted(arena, count, "queue");
+}

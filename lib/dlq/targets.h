@@ -1,0 +1,113 @@
+/*
+ * The queues that a run without an entry publishes to, and for each message a
+ * route that reaches its queue and no other.
+ */
+#ifndef LQ_DLQ_TARGETS_H
+#define LQ_DLQ_TARGETS_H
+
+#include "dlq/routing.h"
+#include "letter/letter.h"
+#include "transfer/queue.h"
+
+/* Why messages cannot be sent to a queue. */
+enum lq_obstacle {
+    LQ_OBSTACLE_NONE,
+    LQ_OBSTACLE_UNKNOWN,   /* the headers name no queue */
+    LQ_OBSTACLE_AMBIGUOUS, /* they name a route, which identifies no queue */
+    LQ_OBSTACLE_MALFORMED, /* they cannot be read */
+    LQ_OBSTACLE_MISSING,
+    LQ_OBSTACLE_EXCLUSIVE,
+    LQ_OBSTACLE_SOURCE /* it is the queue that they are in */
+};
+
+struct lq_target_queue {
+    const char *queue; /* NULL: unknown */
+    enum lq_obstacle obstacle;
+    size_t messages;
+    struct lq_target_queue *next; /* in the order of their first messages */
+    /* The rest is set only without an obstacle. */
+    uint64_t body_bytes;
+    uint64_t property_bytes;
+    size_t rekeyed; /* messages that get the queue's name as their key */
+    struct lq_queue_info info;
+    /*
+     * Its replay exchange, if a message needs it: a fanout exchange for this
+     * queue alone. Clients such as Celery publish to the exchange of a delivery
+     * again, so it stays until the broker deletes it with the queue.
+     */
+    const char *exchange;
+    const char *denial; /* why that exchange cannot be used; or NULL */
+};
+
+/* How one message is published. */
+struct lq_target_route {
+    const char *queue;
+    const char *exchange;
+    const char *key;
+};
+
+/* Functions return the statuses of transfer/session.h. */
+struct lq_targets {
+    struct lq_session *session;         /* valid during the run only */
+    const struct lq_queue_graph *graph; /* NULL: no management API */
+    const char *source;                 /* the queue that is read; or NULL */
+    struct lq_target_queue *first;
+    size_t not_returned; /* messages with an obstacle */
+    const char *summary; /* set by lq_targets_summarize() */
+    /* Private. */
+    struct lq_target_queue **end;
+    struct lq_target_queue *unnamed[LQ_OBSTACLE_MISSING]; /* by obstacle */
+    struct lq_map by_name;
+    struct lq_map denials;  /* by exchange; "" if the user may publish */
+    struct lq_map texts;    /* one copy of each exchange and key */
+    struct lq_array routes; /* struct lq_target_route */
+};
+
+/* Allocates in the arena of the session, which must be open. */
+void lq_targets_init(struct lq_targets *targets, struct lq_session *session,
+                     const struct lq_queue_graph *graph, const char *source);
+
+/* Refuses unless messages can be sent to that queue. */
+enum lq_status lq_targets_require(struct lq_targets *targets,
+                                  const char *queue) LQ_CHECK;
+
+/*
+ * Appends the route of a message to the queue of its origin, or counts the
+ * message as not returned and clears `*routed`. Changes nothing on the broker.
+ */
+enum lq_status lq_targets_add(struct lq_targets *targets,
+                              const struct lq_letter *letter,
+                              bool *routed) LQ_CHECK;
+
+/* Appends an empty route, for a message that is only acknowledged. */
+enum lq_status lq_targets_skip(struct lq_targets *targets) LQ_CHECK;
+
+const struct lq_target_route *lq_targets_route(const struct lq_targets *targets,
+                                               size_t index);
+
+/* Whether any message is published to the target. */
+static inline bool lq_target_is_used(const struct lq_target_queue *target)
+{
+    return target->obstacle == LQ_OBSTACLE_NONE && target->messages > 0;
+}
+
+/* The replay exchange that its messages use, or NULL. */
+static inline const char *
+lq_target_exchange(const struct lq_target_queue *target)
+{
+    return target->denial ? NULL : target->exchange;
+}
+
+/* Declares and binds the replay exchanges that the routes use. */
+enum lq_status lq_targets_declare(const struct lq_targets *targets) LQ_CHECK;
+
+/*
+ * Sets `summary`, and warns of the messages that are not returned. Returns the
+ * only destination, printable, or "3 queues".
+ */
+const char *lq_targets_summarize(struct lq_targets *targets);
+
+/* "missing", ... for programs. A constant. */
+const char *lq_obstacle_code(enum lq_obstacle obstacle);
+
+#endif
