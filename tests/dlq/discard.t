@@ -56,7 +56,7 @@ lilyq: nothing restored" 'and that is all there is to say'
     exits 2 "$type: the journal of a restore has no letters"
     dlq restore --resume lilyq-restore-*.jsonl gone.jsonl
     exits 0 "$type: a restore that is over can go on"
-    has "$err" 'nothing to restore: no letters of that run are left' 'with nothing'
+    has "$err" 'nothing to restore: no messages of that run are left' 'with nothing'
 
     # of some letters, the others stay in their order
     dlq discard -m --expect 2 --event-id 00000001-0000-4000-8000-000000000002 \
@@ -70,7 +70,7 @@ lilyq: nothing restored" 'and that is all there is to say'
     sed '2s/"queue":"orders"/"queue":"others"/' all.jsonl >mixed.jsonl
     dlq restore --expect 4 mixed.jsonl
     exits 2 "$type: an export may have letters of several entries"
-    has "$err" "mixed.jsonl:2: the letter is not of the same entry as the first: name the entry for all of them with '--queue'" \
+    has "$err" "mixed.jsonl:2: the message is not of the same entry as the first: name the entry for all of them with '--queue'" \
         'and the program says how to name one'
     dlq restore --expect 4 all.jsonl
     exits 0 "$type: letters are restored from an export, too"
@@ -81,7 +81,7 @@ lilyq: nothing restored" 'and that is all there is to say'
     sed 's/"vhost":"[^"]*"/"vhost":"elsewhere"/' gone.jsonl >other.jsonl
     dlq restore -n other.jsonl
     exits 3 "$type: letters may go to another virtual host"
-    has "$err" "has letters of vhost 'elsewhere', which go to vhost '" 'which is said'
+    has "$err" "has messages of vhost 'elsewhere', which go to vhost '" 'which is said'
     dlq discard -m --resume other.jsonl orders
     exits 4 "$type: but a run goes on where it began"
     has "$err" "the journal is of a run on vhost 'elsewhere'" 'and nowhere else'

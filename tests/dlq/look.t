@@ -83,7 +83,7 @@ for queue in classic quorum; do
     exits 1 "$queue: or not, where they cannot be written"
     dlq replay "$queue" --expect "$count"
     exits 4 "$queue: a replay without a consumer is refused"
-    has "$err" "4000 letters at once may overload the consumers" 'so is one without a pace'
+    has "$err" "4000 messages at once may overload the consumers" 'so is one without a pace'
     dlq replay "$queue" --expect 7 --rate max --allow-no-consumer
     exits 4 "$queue: so is one of another number"
     dlq replay "$queue" --dry-run --allow-no-consumer --limit 50

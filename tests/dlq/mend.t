@@ -41,7 +41,7 @@ mends() {
         --set-header x-lily-content-kind=order-created)
     dlq replay -m --expect 2 --allow-no-consumer "${mends[@]}" orders
     exits 4 "$type: two letters never get the same event id"
-    has "$err" '2 of 2 letters would get the same x-lily-event-id' 'and it says so'
+    has "$err" '2 of 2 messages would get the same x-lily-event-id' 'and it says so'
     consume well 2
     dlq replay -m --expect 1 --limit 1 "${mends[@]}" orders
     exits 0 "$type: one is mended"

@@ -67,12 +67,12 @@ for kind in classic quorum; do
     with_disk_of $(($(stat -c %s lilyq-audit.jsonl) / 1024 + 2)) \
         dlq discard -m --expect 6 --journal full.jsonl orders
     is "$?" 5 "$type: a disk may be full when all is done"
-    has "$(<"$err_file")" "the record cannot be written; to complete the record, use '--resume full.jsonl'" \
+    has "$(<"$err_file")" "the journal or the audit cannot be written; to complete the record, use '--resume full.jsonl'" \
         'and the program says how to go on'
     ok 'as the audit does not have every outcome' test "$(recorded full.jsonl)" -lt 6
     dlq discard -m --resume full.jsonl orders
     exits 0 "$type: the run is continued"
-    has "$err" 'nothing to discard: no letters of that run are left' 'with nothing to do'
+    has "$err" 'nothing to discard: no messages of that run are left' 'with nothing to do'
     is "$(recorded full.jsonl)" 6 'but to complete the audit'
     rm full.jsonl
     rm -f lilyq-*

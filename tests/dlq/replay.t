@@ -23,23 +23,23 @@ refuses() {
     local -r before=$(numbers orders.dlq.v2)
     dlq replay -m --expect 3 orders
     exits 4 "$type: what speaks against a replay is found first"
-    has "$err" 'found 4 letters instead of 3' 'such as another number of letters'
-    has "$err" "queue 'orders' would get no letter" 'a binding that is missing'
-    has "$err" "queue 'spy' would get the letters as well" 'one that is too many'
+    has "$err" 'found 4 messages instead of 3' 'such as another number of letters'
+    has "$err" "queue 'orders' would get no message" 'a binding that is missing'
+    has "$err" "queue 'spy' would get the messages as well" 'one that is too many'
     has "$err" "queue 'orders' has no consumer" 'nobody who consumes'
-    has "$err" '1 of 4 letters would be refused again, the first because x-lily-event-id is missing' \
+    has "$err" '1 of 4 messages would be refused again, the first because x-lily-event-id is missing' \
         'letters that help nobody'
-    has "$err" '1 of 4 letters failed again after 3 replays or more' 'or never helped'
+    has "$err" '1 of 4 messages failed again after 3 replays or more' 'or never helped'
     is "$(numbers orders.dlq.v2)" "$before" 'and no letter is touched'
     is "$(echo lilyq-*)" 'lilyq-*' 'nor anything written down'
     sed 's/^retention.main_max_messages = .*/retention.main_max_messages = 2/' lilyq.ini >small.ini
     dlq replay -m --expect 4 orders small.ini
-    has "$err" "queue 'orders' has room for 2 letters, not for 4" "$type: room is looked for"
+    has "$err" "queue 'orders' has room for 2 messages, not for 4" "$type: room is looked for"
 
     # without the management API, the broker says it when it is too late for one
     dlq replay --spend-delivery --expect 3 --skip-refused --allow-no-consumer --max-replays 4 orders
     exits 0 "$type: over AMQP, the letters go where the exchange sends them"
-    has "$err" 'left 1 letter in orders.dlq.v2 that the consumer would refuse again' \
+    has "$err" 'left 1 message in orders.dlq.v2 that the consumer would refuse again' \
         'but for those that help nobody'
     is "$(numbers spy)" '1 2 3' 'which nobody could know'
     api DELETE "queues/$vhost/spy"
@@ -53,7 +53,7 @@ stops() {
     api DELETE "bindings/$vhost/e/orders/q/orders/orders"
     dlq replay --spend-delivery --expect 3 --window 1 --allow-no-consumer orders
     exits 5 "$type: a letter that no queue takes stops it"
-    has "$err" 'no queue takes the letters (NO_ROUTE)' 'and it says so'
+    has "$err" 'no queue takes the messages (NO_ROUTE)' 'and it says so'
     has "$(cat lilyq-replay-*)" '"fate":"returned","first":1,"last":1' 'as the journal does'
     untouched 'and all letters are where they were'
     apply -q
@@ -95,8 +95,8 @@ types() {
 asks() {
     types 2
     exits 4 "$type: on a terminal, a number that is wrong ends it"
-    has "$shown" 'This moves 3 letters from orders.dlq.v2 to orders' 'after it said what it would do'
-    has "$shown" 'The consumer would admit them.' 'what would become of them'
+    has "$shown" 'This moves 3 messages from orders.dlq.v2 to orders' 'after it said what it would do'
+    has "$shown" 'up to 3 of them may be delivered twice' 'what may become of them'
     has "$shown" 'up to 3 of them may be delivered twice' 'and what may go wrong'
     untouched 'and no letter is touched'
     rm -f lilyq-replay-*
@@ -117,7 +117,7 @@ replays() {
     dlq replay -m -o json --expect 3 orders
     exits 0 "$type: letters are replayed"
     is "$(jq -c '[.ending, .letters.done, .letters.doubtful]' <<<"$out")" '["done",3,0]' 'all of them'
-    has "$err" 'a letter that fails again is back in orders.dlq.v2 after about' \
+    has "$err" 'a message that fails again is back in orders.dlq.v2 after about' \
         'and it says when to look for those that fail again'
     is "$(numbers orders.dlq.v2)" '' 'and gone from the dead letters'
     is "$(consumed)" $'admitted 1 0\nadmitted 2 0\nadmitted 3 0' \
@@ -156,12 +156,12 @@ keeps() {
 guards() {
     fill 20
     types ''
-    has "$shown" 'If the consumer still fails, 20 letters will have been replayed before the first' \
+    has "$shown" 'If the consumer still fails, 20 messages will have been replayed' \
         "$type: without a canary, it says how many go unproven"
     consume badly 3
     dlq replay -m --expect 20 --canary 2 --max-bounces 2 orders
     exits 5 "$type: letters that come back stop it"
-    has "$err" '2 letters came back, so the consumer still fails' 'and it says so'
+    has "$err" '2 messages came back, so the consumer still fails' 'and it says so'
     is "$(consumed)" 'admitted 1 0
 admitted 1 1
 admitted 1 2

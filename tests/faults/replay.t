@@ -104,7 +104,7 @@ for kind in classic quorum; do
 
     fills_the_disk
     is "$?" 5 "$type: a full disk ends it"
-    has "$(<words)" 'then stopped: the record cannot be written' 'and it says so'
+    has "$(<words)" 'then stopped: the journal or the audit cannot be written' 'and it says so'
     goes_on 'a full disk'
 
     breaks api DELETE "queues/$vhost/orders.dlq.v2"

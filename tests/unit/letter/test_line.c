@@ -343,7 +343,7 @@ static void a_change_must_be_meant(void **state)
     text = edit(fixture, line_of(fixture, &message), "\"body\":\"body\"",
                 "\"body\":\"other\"");
     refuses(fixture, text,
-            "letters.jsonl:7: the letter was changed: its 'digest' does not "
+            "letters.jsonl:7: the message was changed: its 'digest' does not "
             "match; remove the 'digest' if the change is intended");
     text = edit(fixture, text, "\"digest\"", "\"old\"");
     assert_int_equal(
