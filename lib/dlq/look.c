@@ -21,26 +21,53 @@ static enum lq_admission judge(struct lq_look *look,
                            &look->scratch);
 }
 
+/* What was found out about a chosen message. */
+struct look_result {
+    enum lq_admission verdict;
+    /* Its origin according to the graph, or empty. Routing allocates, so it
+       must not be repeated while a renderer has marked the arena. */
+    struct lq_bytes routed_queue;
+};
+
+static const struct look_result *result_at(const struct lq_look *look,
+                                           size_t index)
+{
+    return (const struct look_result *)look->results.items + index;
+}
+
+static void read_letter(const struct lq_look *look,
+                        const struct lq_message *message, struct lq_letter *out)
+{
+    lq_letter_read(message, look->logical->entry->name, out);
+    lq_routing_complete(NULL, look->queue.name, &out->origin);
+}
+
 static enum lq_status choose(void *data, const struct lq_message *message,
                              enum lq_choice *out)
 {
     struct lq_look *const look = data;
-    enum lq_admission *verdict = NULL;
+    struct look_result *result = NULL;
+    struct lq_bytes routed_queue = {NULL, 0};
     struct lq_letter letter;
 
-    lq_letter_read(message, look->logical->entry->name, &letter);
+    read_letter(look, message, &letter);
+    if (letter.origin.queue.length == 0) {
+        lq_routing_complete(look->graph, look->queue.name, &letter.origin);
+        routed_queue = letter.origin.queue;
+    }
     if (!lq_select_takes(&look->select, &letter, &look->scratch)) {
         return lq_arena_status(&look->scratch, LQ_OK);
     }
-    verdict = lq_array_push(&look->verdicts, look->session.diags->arena);
-    if (!verdict) {
+    result = lq_array_push(&look->results, look->session.diags->arena);
+    if (!result) {
         return LQ_NOMEM;
     }
-    *verdict =
+    result->routed_queue = routed_queue;
+    result->verdict =
         lq_dlq_has_entry(look->logical) ? judge(look, message) : LQ_ADMITTED;
-    look->refused += *verdict != LQ_ADMITTED;
+    look->refused += result->verdict != LQ_ADMITTED;
     *out =
-        look->verdicts.count == look->limit ? LQ_CHOICE_ENOUGH : LQ_CHOICE_TAKE;
+        look->results.count == look->limit ? LQ_CHOICE_ENOUGH : LQ_CHOICE_TAKE;
     return lq_arena_status(&look->scratch, LQ_OK);
 }
 
@@ -80,7 +107,7 @@ enum lq_status lq_look_at(struct lq_look *look)
     lq_arena_init(&look->scratch);
     /* a block that stays when a letter is done with */
     (void)lq_alloc(&look->scratch, 1);
-    lq_array_init(&look->verdicts, sizeof(enum lq_admission));
+    lq_array_init(&look->results, sizeof(struct look_result));
     look->refused = 0;
     look->browse = (struct lq_browse){.session = session,
                                       .queue = &look->queue,
@@ -107,6 +134,9 @@ enum lq_status lq_look_run(struct lq_look *look)
     if (status == LQ_OK) {
         status = lq_dlq_check_migration(&look->session, look->logical);
     }
+    if (status == LQ_OK && !lq_dlq_has_entry(look->logical)) {
+        status = lq_routing_open(&look->session, &look->graph);
+    }
     if (status == LQ_OK) {
         status = lq_look_at(look);
     }
@@ -127,12 +157,15 @@ enum lq_status lq_look_read(struct lq_look *look, size_t index,
         lq_browse_read(&look->browse, index, &message);
 
     if (status == LQ_OK) {
-        lq_letter_read(&message, look->logical->entry->name, out);
+        read_letter(look, &message, out);
+        if (out->origin.queue.length == 0) {
+            out->origin.queue = result_at(look, index)->routed_queue;
+        }
     }
     return status;
 }
 
 enum lq_admission lq_look_verdict(const struct lq_look *look, size_t index)
 {
-    return ((const enum lq_admission *)look->verdicts.items)[index];
+    return result_at(look, index)->verdict;
 }

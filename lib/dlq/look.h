@@ -2,6 +2,7 @@
 #ifndef LQ_DLQ_LOOK_H
 #define LQ_DLQ_LOOK_H
 
+#include "dlq/routing.h"
 #include "letter/admission.h"
 #include "letter/letter.h"
 #include "letter/select.h"
@@ -16,11 +17,12 @@ struct lq_look {
     bool bodiless; /* keep no bodies, but their lengths */
     size_t limit;  /* letters to choose at most; 0: all that are meant */
     /* set by each look */
+    const struct lq_queue_graph *graph; /* NULL: the bindings are unknown */
     struct lq_queue_info queue;
     struct lq_browse browse;
     struct lq_arena scratch;
-    struct lq_array verdicts; /* enum lq_admission of each chosen letter */
-    size_t refused;           /* chosen ones that would be refused again */
+    struct lq_array results; /* struct look_result of each chosen letter */
+    size_t refused;          /* chosen ones that would be refused again */
 };
 
 /*

@@ -9,10 +9,10 @@
 #include <stdlib.h>
 
 #define TABLE_ROWS ((size_t)20)
-#define KEY_COLUMNS ((size_t)255)  /* reasons that differ later are one group  \
-                                    */
-#define OTHER_COLUMNS ((size_t)20) /* kept for the column that is not the key  \
-                                    */
+/* Reasons that differ only after so many characters are one group. */
+#define KEY_COLUMNS ((size_t)255)
+/* Reserved for the text column that is not the key. */
+#define OTHER_COLUMNS ((size_t)20)
 
 enum { MESSAGES, OLDEST, NEWEST, KEY, OTHER, COLUMN_COUNT };
 

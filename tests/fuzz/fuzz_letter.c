@@ -1,6 +1,7 @@
 #include "letter/digest.h"
 #include "letter/line.h"
 #include "letter/replay.h"
+#include "letter/select.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -101,6 +102,49 @@ static void replay(const struct lq_message *message, struct lq_arena *arena)
                     made.properties.parts[LQ_HEADERS]);
 }
 
+/* A reset header is still a field, and no longer than it was. */
+static void reset_headers(const struct lq_letter *letter,
+                          struct lq_arena *arena)
+{
+    struct lq_fields fields =
+        lq_fields_of(letter->properties.parts[LQ_HEADERS], true);
+    struct lq_field field;
+    struct lq_extent extent;
+
+    while (lq_fields_next(&fields, &field)) {
+        uint8_t *const table = lq_alloc(arena, 4 + field.whole.length);
+        const size_t length =
+            (size_t)(lq_origin_copy_header(&letter->origin, &field, table + 4) -
+                     table);
+
+        (void)lq_put_u32(table, (uint32_t)length - 4);
+        expect(length <= 4 + field.whole.length &&
+               lq_table_measure((struct lq_bytes){table, length}, &extent));
+    }
+}
+
+/* Reads a message as one of any framework. */
+static void read_foreign(const struct lq_message *message,
+                         struct lq_arena *arena)
+{
+    struct lq_header_filter filter;
+    struct lq_letter letter;
+    struct lq_diags diags;
+    struct lq_bytes body;
+
+    lq_diags_init(&diags, arena);
+    lq_letter_read(message, "", &letter);
+    expect(letter.origin.queue.length <= 255);
+    expect(lq_body_read(&letter, arena, &body) == LQ_BODY_INFLATED ||
+           lq_bytes_equal(body, message->body));
+    expect(lq_header_filter_read("x-death.count=1", &diags, &filter) == LQ_OK);
+    if (!letter.malformed) {
+        (void)lq_header_filter_matches(&filter,
+                                       letter.properties.parts[LQ_HEADERS]);
+        reset_headers(&letter, arena);
+    }
+}
+
 /* Properties behind their length in two bytes, then a body. */
 static void take_message(const uint8_t *bytes, size_t size,
                          struct lq_arena *arena)
@@ -115,6 +159,7 @@ static void take_message(const uint8_t *bytes, size_t size,
 
     survive(&message, arena);
     replay(&message, arena);
+    read_foreign(&message, arena);
 }
 
 /* What a line has is a message, or an error says why not. */

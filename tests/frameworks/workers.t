@@ -1,0 +1,91 @@
+#!/bin/bash
+#
+# Real Celery and rascal workers fail, lilyq replays, and they finish every task.
+# `make check-frameworks` installs them.
+
+# shellcheck source=tests/broker/lib.sh
+. "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
+
+export PYTHONPATH=$root/tests/frameworks PYTHONDONTWRITEBYTECODE=1
+export NODE_PATH=$build/frameworks/node_modules
+
+dlq() {
+    run "$lilyq" dlq "$1" --url "$url" "${management[@]}" --dlq failed "${@:2}"
+}
+
+# holds QUEUE COUNT
+holds() {
+    [[ $("$lilyq" dlq show -q --url "$url" --dlq "$1" -o json | jq .ready) == "$2" ]]
+}
+
+finished() {
+    (($(grep -c 'done$' attempts) >= $1))
+}
+
+await() {
+    local -r deadline=$((SECONDS + patience))
+    until "$@"; do
+        if ((SECONDS >= deadline)) || ! kill -0 "$worker"; then
+            bail_out "waited in vain for '$*': $(tail -n 20 worker.log)"
+        fi
+        pause 0.2
+    done
+}
+
+# start_worker COMMAND...: in a new vhost
+start_worker() {
+    rm -f repaired attempts
+    new_vhost
+    declare_exchange failed '{"type":"topic","durable":true}'
+    declare_queue failed '{"durable":true}'
+    api POST "bindings/$vhost/e/failed/q/failed" '{"routing_key":"#"}'
+    export WORKER_URL=${url/@/:$(encoded "$BROKER_PASSWORD")@}
+    "$@" >worker.log 2>&1 &
+    worker=$!
+    at_exit "kill $worker 2>/dev/null"
+}
+
+# check_failures FRAMEWORK REASON
+check_failures() {
+    await holds failed 10
+    dlq show -o json
+    is "$(jq -r '.letters[] | .origin as $o | "\($o.source) \($o.queue) \(.reason)"' <<<"$out" |
+        sort -u)" "$1 billing $2"$'\n'"$1 mail $2" "$1: the origins and the reason are known"
+}
+
+# check_replay FRAMEWORK
+check_replay() {
+    : >attempts
+    touch repaired
+    dlq replay --from-queue mail --expect 5
+    exits 0 "$1: the tasks of one queue are replayed"
+    await finished 5
+    dlq replay --expect 5
+    exits 0 "$1: and then the rest"
+    await finished 10
+    kill "$worker"
+    wait "$worker" 2>/dev/null
+    is "$(sort attempts)" \
+        "$(printf '%s\n' task.{billing,mail}\ {0..4}\ {'0 failed','1 failed','2 done'})" \
+        "$1: each finishes once, with its routing key and all its retries"
+    ok "$1: the dead-letter queue is empty" holds failed 0
+}
+
+for api_url in '' "http://127.0.0.1:$BROKER_API_PORT"; do
+    management=(${api_url:+--management-url "$api_url"})
+
+    start_worker /usr/bin/python3 -m celery -A celery_tasks worker --pool threads \
+        --without-gossip --without-mingle --without-heartbeat
+    /usr/bin/python3 -m celery_tasks
+    check_failures celery rejected
+    dlq show -o json --match /0/0=3 --from-queue mail --header compression
+    is "$(jq -r '.letters[].message_id' <<<"$out")" mail-3 'celery: compressed tasks are searched'
+    check_replay celery
+
+    start_worker node "$root/tests/frameworks/rascal_worker.js"
+    check_failures rascal 'the database is down'
+    check_replay rascal
+    ok 'rascal: the other subscriber gets no duplicate' holds archive 10
+done
+
+done_testing
