@@ -422,6 +422,19 @@ static enum lq_status check_sizes(struct lq_dlq_job *job)
                : lq_inspection_check(&job->session, source, &inspection);
 }
 
+static enum lq_status check_overflow(struct lq_dlq_job *job)
+{
+    const struct lq_target_queue target = {
+        .queue = job->verb == LQ_VERB_REPLAY ? job->logical->entry->name
+                                             : job->queue.name,
+        .messages = job->browse.chosen.count,
+        .body_bytes = job->bytes};
+
+    return job->targets || job->verb == LQ_VERB_DISCARD || target.messages == 0
+               ? LQ_OK
+               : lq_target_check_overflow(&job->session, target);
+}
+
 /* Finds every objection at once, so that one look is enough. */
 static enum lq_status check(struct lq_dlq_job *job)
 {
@@ -440,6 +453,7 @@ static enum lq_status check(struct lq_dlq_job *job)
         .allow_fan_out = options->allow_fan_out,
         .allow_no_consumer = options->allow_no_consumer,
         .wait_for_room = options->wait_for_room,
+        .through_buckets = options->continues,
         .paced = options->per_second > 0 || options->unpaced,
         .millis = lq_pace_millis(&pace, job->browse.chosen.count),
     };
@@ -456,6 +470,9 @@ static enum lq_status check(struct lq_dlq_job *job)
     }
     if (status == LQ_OK || status == LQ_REFUSED) {
         status = lq_worse(status, check_sizes(job));
+    }
+    if (status == LQ_OK) {
+        status = check_overflow(job);
     }
     return status == LQ_OK && job->session.refused > 0 ? LQ_REFUSED : status;
 }

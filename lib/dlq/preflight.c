@@ -194,6 +194,17 @@ static enum lq_status check_room(struct lq_session *session,
     const struct lq_entry *const entry = load->entry;
     const uint64_t room = room_of(entry, main);
 
+    /* a bucket confirms what a full classic queue drops after the delay */
+    if (load->through_buckets && entry->queue_type == LQ_CLASSIC &&
+        entry->main_max_messages > 0 &&
+        (load->letters > room || load->bytes > entry->main_max_bytes)) {
+        return goes_on(lq_session_refuse(
+            session,
+            "queue '%s' has no room for %s, and with '--continue' they pass "
+            "retry buckets, "
+            "which cannot wait for room; '--limit' replays fewer",
+            entry->name, counted(session, load->letters)));
+    }
     if (load->wait_for_room || entry->main_max_messages == 0) {
         return LQ_OK;
     }

@@ -25,6 +25,7 @@ struct lq_replay_load {
     bool allow_fan_out;
     bool allow_no_consumer;
     bool wait_for_room;
+    bool through_buckets; /* retried messages go to their retry buckets */
 };
 
 /*

@@ -60,6 +60,18 @@ enum lq_status lq_dlq_open(struct lq_session *session,
             lq_dlq_has_entry(logical) ? "'lilyq apply' declares it"
                                       : "see 'lilyq dlq list --all-queues'");
     }
+    /* an entry's dead-letter queue is never declared auto-delete */
+    if (status == LQ_OK && out->auto_delete == LQ_LIVE_UNKNOWN &&
+        out->stats.ready > 0 && !lq_dlq_has_entry(logical) &&
+        !session->spend_delivery) {
+        return lq_session_refuse(
+            session,
+            "reading deletes an auto-delete queue, and this user lacks the "
+            "configure permission "
+            "to check queue '%s' over AMQP: use '--management-url', or accept "
+            "the risk with '--spend-delivery'",
+            out->name);
+    }
     return status == LQ_OK ? lq_queue_check_cost(session, out) : status;
 }
 

@@ -1,6 +1,7 @@
 #include "dlq/target_check.h"
 
 #include "base/text.h"
+#include "transfer/inspect.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -86,18 +87,20 @@ static const char *find_excess(const struct lq_targets *targets,
         return lq_format(arena, "has no room for %" PRIu64 " more bytes",
                          bytes_for(target));
     }
-    return !used.known && drops_head(target, settings)
-               ? "may be near its byte limit, which only current statistics of "
-                 "the management API show"
-               : NULL;
+    return NULL;
 }
 
 static void check_room(const struct lq_targets *targets,
                        const struct lq_target_queue *target, bool waits)
 {
     const struct lq_queue_settings settings = settings_of(targets, target);
-    const char *const excess = find_excess(targets, target, &settings);
+    const char *excess = find_excess(targets, target, &settings);
 
+    if (!excess && settings.max_bytes >= 0 && drops_head(target, &settings) &&
+        !bytes_in(targets, target).known) {
+        excess = "may be near its byte limit, which only current statistics of "
+                 "the management API show";
+    }
     if (excess && drops_head(target, &settings)) {
         (void)lq_session_refuse(
             targets->session,
@@ -109,6 +112,51 @@ static void check_room(const struct lq_targets *targets,
                                 "queue '%s' %s; '--wait-for-room' waits while "
                                 "it is full, '--limit' replays fewer",
                                 target->queue, excess);
+    }
+}
+
+enum lq_status lq_target_check_overflow(struct lq_session *session,
+                                        struct lq_target_queue target)
+{
+    struct lq_targets targets = {.session = session};
+    enum lq_status status = lq_routing_open(session, &targets.graph);
+    const struct lq_queue_node *const node = node_of(&targets, &target);
+    struct lq_queue_settings settings;
+    const char *excess = NULL;
+
+    if (!node) {
+        return status;
+    }
+    target.info.rules.type =
+        lq_queue_is(node, "quorum") ? LQ_QUORUM : LQ_CLASSIC;
+    settings = settings_of(&targets, &target);
+    if (!drops_head(&target, &settings)) {
+        return LQ_OK;
+    }
+    status = lq_queue_stats_read(session, target.queue, &target.info.stats);
+    excess = status == LQ_OK ? find_excess(&targets, &target, &settings) : NULL;
+    return excess
+               ? lq_session_refuse(
+                     session,
+                     "queue '%s' %s, and drops its oldest messages when full",
+                     target.queue, excess)
+               : status;
+}
+
+/* Messages that nobody consumes must not expire into no queue. */
+static void check_expiry(const struct lq_targets *targets,
+                         const struct lq_target_queue *target)
+{
+    const struct lq_queue_node *const node = node_of(targets, target);
+
+    if (node && !node->out && node->ttl >= 0 &&
+        node->ttl <= LQ_EXPIRY_HORIZON_MILLIS &&
+        target->info.stats.consumers == 0) {
+        (void)lq_session_refuse(
+            targets->session,
+            "queue '%s' has no consumer, and deletes messages after %" PRId64
+            " ms: start a consumer first",
+            target->queue, node->ttl);
     }
 }
 
@@ -155,6 +203,8 @@ void lq_targets_check(const struct lq_targets *targets,
                 "queue '%s' has no consumer, so the messages would only wait "
                 "there; '--allow-no-consumer' permits that",
                 at->queue);
+        } else if (targets->source) {
+            check_expiry(targets, at);
         }
         if (at->rekeyed > 0) {
             check_key(targets, at);

@@ -1,4 +1,4 @@
-/* Reasons not to publish to queues that have no entry. */
+/* Reasons not to publish to a queue, going by its live settings. */
 #ifndef LQ_DLQ_TARGET_CHECK_H
 #define LQ_DLQ_TARGET_CHECK_H
 
@@ -10,6 +10,14 @@
  */
 void lq_targets_check(const struct lq_targets *targets,
                       const struct lilyq_dlq_options *options);
+
+/*
+ * Refuses to overfill an entry's queue that drops its head, by a policy or
+ * against the plan. Only the management API shows that. `target` needs its
+ * `queue`, `messages` and `body_bytes`.
+ */
+enum lq_status lq_target_check_overflow(struct lq_session *session,
+                                        struct lq_target_queue target) LQ_CHECK;
 
 /*
  * Estimates when a message that fails again is back: a few seconds, and one

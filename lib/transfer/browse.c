@@ -310,6 +310,12 @@ enum lq_status lq_browse_collect(struct lq_browse *browse)
     enum lq_status status = LQ_OK;
 
     begin(browse);
+    if (queue->auto_delete == LQ_LIVE_YES && queue->stats.ready > 0) {
+        return lq_session_refuse(browse->session,
+                                 "queue '%s' is auto-delete: reading would "
+                                 "delete the queue with its messages",
+                                 queue->name);
+    }
     /* without the lock, the consumer is most likely the run that has it */
     if (browse->session->lock && queue->stats.consumers > 0) {
         lq_warning(browse->session->diags, NULL,

@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 
+#define ACCESS_REFUSED 403
 #define TYPE_ARGUMENT "x-queue-type"
 #define ARGUMENTS_MOST 24 /* of a queue whose type is probed */
 #define DEFAULT_CONSUMER_TIMEOUT_MILLIS (UINT64_C(30) * 60 * 1000)
@@ -101,7 +102,7 @@ static struct lq_argument adopt(const struct lq_difference *difference)
 
 /* Has the queue compared with a declaration that cannot create anything. */
 static enum lq_status compare(struct lq_session *session,
-                              const struct lq_queue *queue,
+                              const struct lq_queue *queue, bool *permitted,
                               struct lq_difference *out)
 {
     struct lq_answer answer = {.kind = LQ_UNSENT};
@@ -112,6 +113,7 @@ static enum lq_status compare(struct lq_session *session,
                   (struct lq_request){LQ_COMPARE_QUEUE, {.queue = queue}},
                   &answer);
     status = lq_stages_run(&session->stages, false);
+    *permitted |= answer.code != ACCESS_REFUSED;
     if (status == LQ_OK && answer.text) {
         status = lq_difference_parse(answer.text, queue->name,
                                      session->diags->arena, out);
@@ -124,6 +126,7 @@ struct queue_probe {
     struct lq_argument arguments[ARGUMENTS_MOST]; /* the type is the first */
     struct lq_queue queue;
     size_t count;
+    bool permitted; /* the broker has compared it */
 };
 
 /* False if the difference tells nothing more. */
@@ -177,7 +180,8 @@ static enum lq_status probe_queue(struct lq_session *session, const char *name,
                   .argument_count = 1},
         .count = 1};
     do {
-        status = compare(session, &probe->queue, &difference);
+        status =
+            compare(session, &probe->queue, &probe->permitted, &difference);
     } while (status == LQ_OK && ++rounds < ARGUMENTS_MOST &&
              adapt(probe, &difference));
     return status;
@@ -228,6 +232,11 @@ enum lq_status lq_queue_info_read(struct lq_session *session, const char *name,
     } else {
         status = probe_queue(session, name, assumed, &probe);
         type = probe.arguments[0].text;
+    }
+    if (probe.permitted) {
+        out->auto_delete = probe.queue.auto_delete ? LQ_LIVE_YES : LQ_LIVE_NO;
+    } else if (queue) {
+        out->auto_delete = queue->auto_delete;
     }
     out->probed = settings_of(&probe);
     if (status == LQ_OK && lq_str_equal(type, "stream")) {

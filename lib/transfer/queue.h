@@ -15,6 +15,7 @@ struct lq_queue_settings {
 struct lq_queue_info {
     const char *name;
     struct lq_queue_stats stats; /* if it does not exist, the rest is unset */
+    enum lq_live_flag auto_delete;
     struct lq_requeue_rules rules;
     struct lq_requeue_cost cost;
     struct lq_queue_settings probed;  /* its arguments, if it is not surveyed */

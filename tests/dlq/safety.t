@@ -154,4 +154,35 @@ if at_least 4.0; then
     has "$err" 'the consumer timeout is 5 minutes' 'a replay foresees the consumer timeout'
 fi
 
+begin classic
+declare_queue brief '{"durable":true,"auto_delete":true}'
+messages put brief 2
+dlq show -m --dlq brief
+has "$err" "queue 'brief' is auto-delete" 'an auto-delete queue is not read'
+dlq export --spend-delivery --dlq brief
+has "$err" "queue 'brief' is auto-delete" 'nor over AMQP alone'
+allow "$BROKER_USER" '' '' '.*'
+dlq show --dlq brief
+has "$err" 'reading deletes an auto-delete queue' 'nor by a user who cannot find out'
+allow "$BROKER_USER" '.*' '.*' '.*'
+is "$(messages await brief 2)" 2 'so its messages stay'
+
+declare_queue hasty '{"durable":true,"arguments":{"x-message-ttl":1000}}'
+messages put $dead 3
+dlq replay -m --expect 3 --allow-no-consumer --dlq $dead --to-queue hasty
+has "$err" 'deletes messages after 1000 ms' 'messages are not replayed just to expire'
+sed -i 's/main_max_messages.*/main_max_messages = 2/' lilyq.ini
+dlq replay --expect 3 --allow-no-consumer --continue --wait-for-room orders
+has "$err" 'cannot wait for room' 'nor through buckets to a queue without room'
+
+begin quorum
+policy lossy '^orders' '{"overflow":"drop-head","max-length":3}'
+messages put orders 2
+messages put $dead 2
+dlq export --spend-delivery --output-file two.jsonl orders
+dlq replay -m --spend-delivery --expect 2 --allow-no-consumer --wait-for-room orders
+has "$err" 'not for 2, and drops its oldest' 'a replay pushes out no other messages'
+dlq restore -m --expect 2 two.jsonl
+has "$err" 'not for 2, and drops its oldest' 'nor does a restore'
+
 done_testing
