@@ -39,7 +39,8 @@ def content(trial):
             yield f"a '{message.group}' message has changed"
         # Removing former routes is what prune is for.
         if delivery.queue == trial.site.old.name and trial.scenario.command != "prune":
-            route = delivery.exchange, delivery.key
+            fanout = delivery.exchange.startswith("lilyq.replay.")
+            route = delivery.exchange, "" if fanout else delivery.key
             by_name = route == ("", delivery.queue)
             if not by_name and (*route, delivery.queue) not in trial.after.bindings:
                 yield f"messages name the route {route}, which does not lead to their queue"

@@ -301,6 +301,42 @@ class Restore(JournaledCommand):
         yield from self.check_count(trial, "restored", exported - absent)
 
 
+class ByName:
+    """Makes a DlqCommand name its queue with --dlq."""
+
+    weight = 1
+
+    def target(self, site):
+        return ["--dlq", site.old.dlq]
+
+
+class ExportByName(ByName, Export):
+    pass
+
+
+class ReplayByName(ByName, Replay):
+    variants = ("", "to-queue")
+    requests = 35
+
+    def before_fill(self, site):
+        site.ledger.origin = "deleted" if site.scenario.variant else site.old.name
+
+    def common_arguments(self, site):
+        destination = ["--to-queue", site.old.name] if site.scenario.variant else []
+        return [*super().common_arguments(site), *destination]
+
+    def handles(self, message):
+        return True
+
+
+class DiscardByName(ByName, Discard):
+    pass
+
+
+class RestoreByName(ByName, Restore):
+    requests = 20
+
+
 COMMANDS = {
     "migrate": Migrate(),
     "prune": Prune(),
@@ -310,4 +346,8 @@ COMMANDS = {
     "dlq-replay": Replay(),
     "dlq-discard": Discard(),
     "dlq-restore": Restore(),
+    "named-export": ExportByName(),
+    "named-replay": ReplayByName(),
+    "named-discard": DiscardByName(),
+    "named-restore": RestoreByName(),
 }

@@ -10,7 +10,7 @@
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-export SEEDS=${SEEDS:-8 12 23 41 71 128 239 242 321 793 1019}
+export SEEDS=${SEEDS:-8 12 23 41 71 84 128 177 239 242 321 793 1019 1786}
 
 # Statistics lag as on a default broker, but held dead letters are retried after
 # three seconds instead of three minutes.

@@ -56,6 +56,7 @@ class Ledger:
 
     def __init__(self):
         self.messages = {}
+        self.origin = None  # the queue that dead letters say they failed in
         self._numbers = itertools.count()
 
     def publish(self, channel, route, group, shape=ORDINARY, mandatory=True):
@@ -69,6 +70,7 @@ class Ledger:
             "x-lily-schema-version": "1",
             "x-lily-content-kind": "json",
             "x-lily-rejection-code": REJECTION_CODE if group == "dlq" else None,
+            "NServiceBus.FailedQ": self.origin if group == "dlq" else None,
             **shape.headers}
         properties = pika.BasicProperties(
             message_id=message.id, content_type="application/json",
