@@ -74,7 +74,7 @@ check_replay() {
 for api_url in '' "http://127.0.0.1:$BROKER_API_PORT"; do
     management=(${api_url:+--management-url "$api_url"})
 
-    start_worker /usr/bin/python3 -m celery -A celery_tasks worker --pool threads \
+    start_worker /usr/bin/python3 -m celery -A celery_tasks worker --pool solo \
         --without-gossip --without-mingle --without-heartbeat
     /usr/bin/python3 -m celery_tasks
     check_failures celery rejected
