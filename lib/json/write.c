@@ -5,7 +5,6 @@
  */
 #include "json/write.h"
 
-#include <assert.h>
 #include <string.h>
 
 /* Writes a value and releases it. */
@@ -124,7 +123,11 @@ void lq_json_value(struct lq_json *json, const char *key, json_t *value)
 
 static void push(struct lq_json *json, const char *key, json_t *value)
 {
-    assert(json->depth < LQ_JSON_LINE_DEPTH);
+    if (json->depth == LQ_JSON_LINE_DEPTH) {
+        lq_writer_fail(&json->writer, LQ_NOMEM);
+        json_decref(value);
+        return;
+    }
     if (json->depth > 0) {
         value = insert(json, key, value);
     } else {
@@ -138,6 +141,9 @@ static void push(struct lq_json *json, const char *key, json_t *value)
 
 static void pop(struct lq_json *json)
 {
+    if (json->depth == 0) {
+        return; /* a push failed */
+    }
     drop_stale(&json->open[--json->depth]);
     if (json->depth == 0) {
         write_value(json, json_incref(json->root));

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* How many objects and arrays may be open within one line. */
+/* How many objects and arrays may be open in one line; more are LQ_NOMEM. */
 #define LQ_JSON_LINE_DEPTH 16
 
 /* An object or array that is being filled. */

@@ -78,8 +78,7 @@ void lq_rescue_init(struct lq_rescue *rescue, struct lq_session *session,
 static void create_file(struct lq_rescue *rescue)
 {
     struct lq_arena *const arena = rescue->session->diags->arena;
-    const char *const temporary = getenv("TMPDIR");
-    const char *const directories[] = {".", temporary ? temporary : "/tmp"};
+    const char *const directories[] = {".", "/tmp"};
 
     for (size_t i = 0; i < 2 && !rescue->file; ++i) {
         const char *const pattern =
