@@ -59,6 +59,7 @@ $(INPUT_SCHEMA): $(BUILD)/lilyq
 	$(call say,GEN,$@)$(BUILD)/lilyq keys -o schema >$@
 
 # Rewritten only if its text changes: make cannot see a change of PREFIX.
+# libcurl's own static flags name libraries that its package does not install.
 define PC_TEXT
 prefix=$(PREFIX)
 libdir=$(libdir)
@@ -67,9 +68,9 @@ includedir=$(includedir)
 Name: lilyq
 Description: plans and declares the v2 retry topology of RabbitMQ
 Version: $(VERSION)
-Requires.private: $(DEPS)
+Requires.private: $(filter-out libcurl,$(DEPS))
 Libs: -L$${libdir} -llilyq
-Libs.private: -lm
+Libs.private: $(strip $(shell $(PKG_CONFIG) --libs libcurl 2>/dev/null)) -lm
 Cflags: -I$${includedir}
 endef
 export PC_TEXT

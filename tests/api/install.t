@@ -138,7 +138,7 @@ done
 if command -v dpkg-query >/dev/null && grep -q '^VERSION_ID="1[23]"' /etc/os-release; then
     wanted=$(sed -n 's/^apt-get install -y --no-install-recommends \(lib.*\)/\1/p' "$root/README.md")
     while read -r library; do
-        package=$(dpkg-query -S "*/$library" | sed 's/:.*//; s/t64$//' | sort -u)
+        package=$(dpkg-query -S "*/$(gcc -print-multiarch)/$library" | sed 's/:.*//; s/t64$//' | sort -u)
         has " $wanted " " $package " "the README has the package of $library"
     done < <(readelf -d "$lilyq" | sed -n 's/.*NEEDED.*\[\(.*\)\]/\1/p' |
         grep -v '^lib[cm]\.so')
