@@ -38,7 +38,7 @@ for command in plan apply diff lint explain alerts policies permissions import \
         done
         ok "fish knows $option of $command" grep -q \
             "is \"$command\"'.* -l ${option#--} " script.fish
-    done < <("$lilyq" help "${words[@]}" | sed -n 's/^ .* \(--[a-z-]*\).*/\1/p')
+    done < <("$lilyq" help "${words[@]}" | sed -nE 's/^  (-.,|   ) (--[a-z-]*).*/\2/p')
 done
 
 # completes NAME LINE WANT: $complete offers WANT, a sorted list separated by

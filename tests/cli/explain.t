@@ -354,7 +354,7 @@ run "$lilyq" explain --rate 1/s --outage 1m \
     --message-size 1 orders.created once.ini
 has "$out" $'\n  dead letters   60 messages in the outage\n' \
     'a message without retries is dead-lettered at once'
-has "$out" 'Load: 1 message a second, ' 'one message is one'
+has "$out" 'Load: 1 message a second. ' 'one message is one'
 is "$(grep -E '.{81}' <<<"$out")" '' 'no line is longer than 80 characters'
 hasnt "$out" 'in buckets' 'no bucket is mentioned'
 hasnt "$out" 'jitter' 'and nothing that comes back'
