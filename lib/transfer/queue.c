@@ -206,6 +206,16 @@ static struct lq_queue_settings settings_of(const struct queue_probe *probe)
     return settings;
 }
 
+/* `queue` is NULL if it was not surveyed. */
+static enum lq_live_flag auto_delete_of(const struct queue_probe *probe,
+                                        const struct lq_live_queue *queue)
+{
+    if (probe->permitted) {
+        return probe->queue.auto_delete ? LQ_LIVE_YES : LQ_LIVE_NO;
+    }
+    return queue ? queue->auto_delete : LQ_LIVE_UNKNOWN;
+}
+
 enum lq_status lq_queue_info_read(struct lq_session *session, const char *name,
                                   enum lq_queue_type assumed,
                                   struct lq_queue_info *out)
@@ -233,11 +243,7 @@ enum lq_status lq_queue_info_read(struct lq_session *session, const char *name,
         status = probe_queue(session, name, assumed, &probe);
         type = probe.arguments[0].text;
     }
-    if (probe.permitted) {
-        out->auto_delete = probe.queue.auto_delete ? LQ_LIVE_YES : LQ_LIVE_NO;
-    } else if (queue) {
-        out->auto_delete = queue->auto_delete;
-    }
+    out->auto_delete = auto_delete_of(&probe, queue);
     out->probed = settings_of(&probe);
     if (status == LQ_OK && lq_str_equal(type, "stream")) {
         return lq_session_refuse(
