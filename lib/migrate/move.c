@@ -183,8 +183,8 @@ static enum lq_status move_all(struct move *move)
         status = attempt(move, &drain);
         stalls = drain.moved > 0 ? 0 : stalls + 1;
     }
-    /* consumers take turns, and a quorum queue requeues for one at a time */
-    move->reordered |= move->headroom.count > 1 &&
+    /* a quorum queue requeues them behind any that were requeued before */
+    move->reordered |= move->headroom.count > 0 &&
                        move->step->logical->entry->queue_type == LQ_QUORUM;
     return lq_worse(status, lq_headroom_release(&move->headroom));
 }

@@ -30,6 +30,7 @@ def finishes_a_migration_that_outgrew_the_limit(test, queue_type, single="false"
     test.fill(range(20, 400))
     result = test.run(plan, "migrate")
     assert "380 messages moved" in result.stderr and "over its limit" in result.stderr, result
+    assert queue_type == "classic" or "may be in another order" in result.stderr, result
     test.assert_in_service()
     numbers = test.take()
     assert numbers == list(range(400)), (numbers, result)
@@ -211,10 +212,12 @@ def keeps_poison_messages_in_an_overfull_queue(test, *command):
 
 
 def waits_for_delayed_retries(test):
-    test.set_policy("^jobs$", {"delayed-retry-type": "all", "delayed-retry-min": 15000})
+    test.set_policy("^jobs$", {"delayed-retry-type": "all", "delayed-retry-min": 20000})
     test.run(entry(queue_type="quorum"), "apply")
     test.fill(range(10))
-    for _ in range(6):
+    test.run(entry(limit=2000, queue_type="quorum"), "migrate", "--dry-run", status=3)
+    assert test.vhost.ready("jobs") == 10
+    for _ in range(8):
         test.vhost.channel.basic_reject(test.vhost.channel.basic_get("jobs")[0].delivery_tag)
         time.sleep(1)
     test.run(entry(limit=2000, queue_type="quorum"), "migrate")
