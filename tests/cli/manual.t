@@ -28,8 +28,7 @@ if command -v mandoc >/dev/null; then
     for page in "${pages[@]##*/}"; do
         # In this directory, mandoc finds the pages that they refer to.
         run sh -c 'cd "$1" && mandoc -Tlint -Wstyle "$2"' - "$man" "$page"
-        # The state of the system's own index is no fault of a page.
-        is "$(grep -v 'outdated mandoc.db' <<<"$out$err")" '' "$page is clean mdoc"
+        is "$out$err" '' "$page is clean mdoc"
     done
 else
     skip 'the pages are clean mdoc' 'mandoc is not installed'
