@@ -87,7 +87,7 @@ static enum lq_status choose(void *data, const struct lq_message *message,
 
     *out = LQ_CHOICE_PASS;
     lq_letter_read(message, job->logical->entry->name, &letter);
-    lq_routing_complete(job->graph, job->queue.name, &letter.origin);
+    lq_routing_complete(job->graph, job->queue.name, &letter);
     if (!lq_select_takes(&job->select, &letter, &job->scratch)) {
         return lq_arena_status(&job->scratch, LQ_OK);
     }

@@ -39,7 +39,7 @@ static void read_letter(const struct lq_look *look,
                         const struct lq_message *message, struct lq_letter *out)
 {
     lq_letter_read(message, look->logical->entry->name, out);
-    lq_routing_complete(NULL, look->queue.name, &out->origin);
+    lq_routing_complete(NULL, look->queue.name, out);
 }
 
 static enum lq_status choose(void *data, const struct lq_message *message,
@@ -52,7 +52,7 @@ static enum lq_status choose(void *data, const struct lq_message *message,
 
     read_letter(look, message, &letter);
     if (letter.origin.queue.length == 0) {
-        lq_routing_complete(look->graph, look->queue.name, &letter.origin);
+        lq_routing_complete(look->graph, look->queue.name, &letter);
         routed_queue = letter.origin.queue;
     }
     if (!lq_select_takes(&look->select, &letter, &look->scratch)) {

@@ -1,6 +1,7 @@
 #include "dlq/routing.h"
 
 #include "base/text.h"
+#include "model/names.h"
 #include "policy/pcre.h"
 
 #include <string.h>
@@ -76,13 +77,27 @@ static struct lq_bytes find_queue(const struct lq_queue_graph *graph,
     return origin->queue;
 }
 
-void lq_routing_complete(const struct lq_queue_graph *graph, const char *dlq,
-                         struct lq_origin *origin)
+static bool has_lily_headers(const struct lq_letter *letter)
 {
-    if (origin->queue.length > 0 || !origin->has_route) {
+    return letter->event_id.length > 0 || letter->code.length > 0 ||
+           letter->attempt > 0;
+}
+
+void lq_routing_complete(const struct lq_queue_graph *graph, const char *dlq,
+                         struct lq_letter *letter)
+{
+    struct lq_origin *const origin = &letter->origin;
+    size_t length = 0;
+
+    if (origin->queue.length > 0) {
         return;
     }
-    if (origin->exchange.length == 0) {
+    if (!origin->has_route) {
+        if (has_lily_headers(letter) &&
+            lq_name_ends(dlq, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length)) {
+            origin->queue = (struct lq_bytes){(const uint8_t *)dlq, length};
+        }
+    } else if (origin->exchange.length == 0) {
         origin->queue = origin->routing_key;
     } else if (graph) {
         origin->queue = find_queue(graph, dlq, origin);

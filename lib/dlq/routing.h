@@ -3,7 +3,7 @@
 #define LQ_DLQ_ROUTING_H
 
 #include "graph/graph.h"
-#include "letter/origin.h"
+#include "letter/letter.h"
 #include "transfer/session.h"
 
 /* `*out` is NULL for a session without the API. LQ_OK or LQ_NOMEM. */
@@ -18,10 +18,12 @@ bool lq_routing_reaches_only(const struct lq_queue_graph *graph,
 /*
  * Sets the queue of an origin that has only a route, as Spring's has: the one
  * queue that the route reaches, or of several, the one that `dlq` is named
- * after. Otherwise the queue remains unknown. `graph` may be NULL.
+ * after. Lily records neither queue nor route: its messages in "Q.dlq.v2" are
+ * from Q, and their origin then points into `dlq`.
+ * Otherwise the queue remains unknown. `graph` may be NULL.
  */
 void lq_routing_complete(const struct lq_queue_graph *graph, const char *dlq,
-                         struct lq_origin *origin);
+                         struct lq_letter *letter);
 
 /* An AMQP short string, terminated. */
 struct lq_short_text {

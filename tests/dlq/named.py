@@ -79,6 +79,30 @@ def follows_the_route_that_spring_records(shop):
     assert shop.counts() == [1, 0, 1]
 
 
+def returns_lily_messages_to_the_queue_in_the_name(shop):
+    dlq, bucket = "mail.dlq.v2", "mail.retry.v2.1ms"
+    failure = {"x-retry-count": 3, "x-lily-failure-delivery-attempt": 4,
+               "x-lily-rejection-code": "BOUNCED"}
+    headers = {"x-lily-event-id": "3f2b8c1e-5a47-4d09-9b6e-0c7d21e4a853", **failure}
+    shop.declare(dlq)
+    shop.declare(bucket, message_ttl=1, dead_letter_exchange="", dead_letter_routing_key=dlq)
+    for queue in dlq, bucket, "dead":
+        shop.put(queue=queue, headers=headers)
+    shop.put(queue=dlq)
+    shop.wait_for(3, dlq)
+    shown = json.loads(shop.run(f"dlq show --dlq {dlq} --from-queue mail -o json"))
+    assert [each["reason"] for each in shown["letters"]] == ["BOUNCED"] * 2
+    shown = json.loads(shop.run("dlq show --dlq dead -o json"))
+    assert [each["origin"]["queue"] for each in shown["letters"]] == [None]
+
+    shop.run(f"dlq replay --dlq {dlq} --allow-no-consumer --expect 2",
+             says="1 message not returned: the origin is unknown")
+    assert shop.counts(dlq, "billing", "mail") == [1, 0, 2]
+    for method, properties, _ in shop.take("mail"):
+        assert method.exchange, "Lily refuses the default exchange"
+        assert headers.keys() & properties.headers.keys() == {"x-lily-event-id"}
+
+
 def asks_with_destinations_and_warnings(shop):
     shop.fail("mail")
     shop.put()
@@ -209,6 +233,7 @@ CASES = {
     uses_the_original_exchange_if_nobody_else_subscribes: API,
     leaves_messages_without_a_destination: AMQP,
     follows_the_route_that_spring_records: API,
+    returns_lily_messages_to_the_queue_in_the_name: BOTH,
     asks_with_destinations_and_warnings: AMQP,
     discards_and_restores: BOTH,
     resumes_without_merging_identical_messages: AMQP,
