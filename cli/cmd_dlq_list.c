@@ -85,11 +85,15 @@ static enum exit_code print(struct invocation *invocation)
 {
     struct output output = {0};
     const struct lilyq_sink sink = output_sink(&output);
-    const enum lilyq_status status = lilyq_render_dlq_list(
-        invocation->run,
-        (enum lilyq_dlq_list_format)option_number(invocation, &format_option),
-        &sink);
+    const enum lilyq_dlq_list_format format =
+        (enum lilyq_dlq_list_format)option_number(invocation, &format_option);
+    enum lilyq_status status =
+        lilyq_set_option_number(invocation->run, LILYQ_OPTION_LIST_COLUMNS,
+                                invocation->reporter.output_columns);
 
+    if (status == LILYQ_OK) {
+        status = lilyq_render_dlq_list(invocation->run, format, &sink);
+    }
     return rendering_end(invocation, status, &output);
 }
 

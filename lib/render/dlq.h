@@ -18,9 +18,10 @@ struct lq_stock_list {
     int64_t now_millis; /* since 1970; ages are counted up to it */
     const char *source; /* printable, like the next */
     const char *vhost;
+    size_t columns; /* the width that the table may have; 0: any */
 };
 
-/* A table, a line for each queue. */
+/* A table, a row for each queue. What does not fit is below the row. */
 enum lq_status lq_stock_text_render(const struct lq_stock_list *list,
                                     struct lq_arena *arena,
                                     const struct lilyq_sink *sink) LQ_CHECK;

@@ -214,6 +214,37 @@ static void fill_row(struct lq_arena *arena, const struct lq_stock_list *list,
     cells[11] = note_text(arena, row);
 }
 
+/* Hides the columns that end after `width`; returns the first of them. */
+static size_t fit_columns(struct lq_grid *grid, size_t width)
+{
+    size_t used = 0;
+
+    for (size_t c = 0; width > 0 && c < COLUMNS; ++c) {
+        if (grid->shown[c] && !columns[c].stays &&
+            used + grid->widths[c] > width) {
+            grid->count = c;
+            break;
+        }
+        used += grid->shown[c] ? grid->widths[c] + 2 : 0;
+    }
+    return grid->count;
+}
+
+/* Writes the cells from column `first` on, each with its heading. */
+static void write_below(struct lq_writer *writer, size_t first,
+                        const char *const *cells, size_t width)
+{
+    static const char margin[] = "    ";
+
+    for (size_t c = first; c < COLUMNS; ++c) {
+        if (*cells[c] && !lq_str_equal(cells[c], LQ_CELL_UNKNOWN)) {
+            lq_write_texts(writer, margin, columns[c].head, ": ", NULL);
+            lq_write_prose(writer, cells[c],
+                           strlen(margin) + strlen(columns[c].head) + 2, width);
+        }
+    }
+}
+
 enum lq_status lq_stock_text_render(const struct lq_stock_list *list,
                                     struct lq_arena *arena,
                                     const struct lilyq_sink *sink)
@@ -222,6 +253,7 @@ enum lq_status lq_stock_text_render(const struct lq_stock_list *list,
         lq_alloc_array(arena, list->count + 1, sizeof(*cells));
     struct lq_grid grid = lq_grid_of(columns, COLUMNS);
     struct lq_writer writer;
+    size_t hidden = 0;
 
     if (!cells) {
         return LQ_NOMEM;
@@ -230,10 +262,12 @@ enum lq_status lq_stock_text_render(const struct lq_stock_list *list,
         fill_row(arena, list, &list->rows[i], cells[i]);
         lq_grid_measure(&grid, cells[i]);
     }
+    hidden = fit_columns(&grid, list->columns);
     lq_writer_init(&writer, sink);
     lq_grid_begin(&grid, &writer);
     for (size_t i = 0; i < list->count; ++i) {
         lq_grid_write(&grid, &writer, cells[i]);
+        write_below(&writer, hidden, cells[i], list->columns);
     }
     return lq_writer_end(&writer);
 }

@@ -39,6 +39,26 @@ static void a_table_leaves_out_what_no_queue_shows(void **state)
         "b      classic      -    -          -  ACCESS_REFUSED\n");
 }
 
+static void a_table_fits_its_width(void **state)
+{
+    struct fixture *const fixture = *state;
+    struct lq_stock rows[2];
+    struct lq_stock_list list = list_of(fixture, rows);
+
+    list.columns = 36;
+    assert_int_equal(
+        lq_stock_text_render(&list, &fixture->arena, &fixture->sheet.sink),
+        LQ_OK);
+    assert_string_equal(fixture->sheet.text,
+                        "QUEUE  TYPE     READY    %\n"
+                        "a\"\\    classic      5  100\n"
+                        "    CONSUMERS: 0\n"
+                        "    NOTE: full: the broker refuses\n"
+                        "          more messages\n"
+                        "b      classic      -    -\n"
+                        "    NOTE: ACCESS_REFUSED\n");
+}
+
 static void labels_are_escaped_as_prometheus_reads_them(void **state)
 {
     struct fixture *const fixture = *state;
@@ -89,6 +109,7 @@ int main(void)
         TEST(labels_are_escaped_as_prometheus_reads_them),
         TEST(a_sink_that_refuses_ends_each_form),
         TEST(a_table_needs_memory),
+        TEST(a_table_fits_its_width),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
