@@ -137,6 +137,7 @@ static enum lq_status lint(struct lilyq *run,
         .max_disk_bytes = options->max_disk_bytes,
         .remarks = run->config.remarks.items,
         .remark_count = run->config.remarks.count,
+        .broker = &run->config.broker,
         .chosen = run->marks,
     };
     struct lq_live live;

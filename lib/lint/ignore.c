@@ -1,5 +1,6 @@
 #include "base/arena.h"
 #include "base/map.h"
+#include "lint/literal.h"
 #include "lint/run.h"
 
 #include <limits.h>
@@ -258,6 +259,7 @@ void lq_lint_ignores(struct lq_lint_run *run)
     }
     read_remarks(&ignores, run, settings->remarks, settings->remark_count);
     apply_all(&ignores, run, count);
+    lq_use_broker_ignores(settings->broker, &ignores, run->arena);
     list = ignores.list.items;
     for (size_t i = 0; i < ignores.list.count; ++i) {
         if (list[i] && !list[i]->first->used) {

@@ -5,6 +5,7 @@
 #include "base/version.h"
 #include "compare/compare.h"
 #include "model/entry.h"
+#include "model/schema.h"
 #include "model/topology.h"
 #include "policy/in_force.h"
 
@@ -123,6 +124,8 @@ struct lq_lint_settings {
     uint64_t max_disk_bytes;    /* the budget for all queues together */
     const struct lq_remark *remarks;
     size_t remark_count;
+    /* [broker] and the environments, which remarks may be about; or NULL */
+    const struct lq_broker_settings *broker;
     const struct lq_live *live;       /* what a broker holds; or NULL */
     const struct lq_matcher *matcher; /* for its policies; set with `live` */
     const struct lq_diff *diff;       /* its diff, by entry; set with `live` */

@@ -58,6 +58,11 @@ is "$status$err" 0 'an ignore comment accepts the name'
 printf '[broker]\nvhost = "shop"\n' >broker.ini
 run "$lilyq" plan broker.ini lilyq.ini
 has "$err" "broker.ini:2: warning: [broker] 'vhost'" 'a virtual host is checked too'
+printf '%s\n# lilyq:ignore LQ044 intended\n%s\n' '[broker]' 'vhost = "shop"' \
+    '[broker:test]' 'username = a;b' '[broker:live]' 'vhost = shop' >broker.ini
+run "$lilyq" lint -o json broker.ini lilyq.ini
+is "$(jq -c '[.findings[] | select(.code == "LQ032") | .line]' "$out_file")" '[8]' \
+    'a comment in a [broker] section is unused only if it accepts nothing'
 
 write 'routing_key = k' 'durable = no # lilyq:ignore LQ014 a cache'
 run "$lilyq" lint -o json
