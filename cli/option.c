@@ -364,6 +364,21 @@ static const char *nearest(const struct grammar *grammar, const char *name)
     return lq_suggest(name, names, grammar->count);
 }
 
+/* "'--a' or '--b'" if `name` abbreviates several options, else NULL. */
+static const char *find_ambiguity(const struct grammar *grammar,
+                                  const char *name, struct lq_arena *arena)
+{
+    const char *names[2 * OPTION_MAX + 1] = {NULL};
+    size_t count = 0;
+
+    for (const struct option *at = grammar->longs; *name && at->name; ++at) {
+        if (strncmp(at->name, name, strlen(name)) == 0) {
+            names[count++] = lq_format(arena, "'--%s'", at->name);
+        }
+    }
+    return count > 1 ? words_or(arena, names) : NULL;
+}
+
 /* What does here what an option of many other programs does, or NULL. */
 static const char *find_habit(const char *option)
 {
@@ -409,11 +424,13 @@ static void report_unknown_long(const struct invocation *invocation,
     const struct command *owner = NULL;
     const char *given = NULL;
     const char *near = NULL;
+    const char *candidates = NULL;
 
     argument[strcspn(argument, "=")] = '\0';
     given = words_shown(invocation->arena, argument);
     owner = owner_of(argument + 2, is_early ? command : NULL);
     near = nearest(grammar, argument + 2);
+    candidates = find_ambiguity(grammar, argument + 2, invocation->arena);
     if (owner && !is_early) {
         report_error(reporter, "'%s' is an option of '%s', not of '%s'", given,
                      owner->name, command->name);
@@ -421,6 +438,9 @@ static void report_unknown_long(const struct invocation *invocation,
         report_error(reporter,
                      "'%s' comes after the command, as in 'lilyq %s %s'", given,
                      owner->name, given);
+    } else if (candidates) {
+        report_error(reporter, "option '%s' is ambiguous: it could be %s",
+                     given, candidates);
     } else if (near) {
         report_error(reporter, "unknown option '%s'; did you mean '--%s'?",
                      given, near);

@@ -108,6 +108,8 @@ run "$lilyq" -q dlq --no-color list --help
 exits 0 'options of every command may stand before each of its words'
 usage 'suggests the option that was meant' \
     "unknown option '--ouput'; did you mean '--output'?" plan --ouput tree
+usage 'names the options that an abbreviation could be' \
+    "option '--o' is ambiguous: it could be '--output' or '--only'" plan --o tree
 usage 'knows the usual word for the version' \
     "unknown command 'version'; did you mean '--version'?" version
 usage 'knows the usual letter for it' \
