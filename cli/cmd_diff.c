@@ -134,7 +134,7 @@ static const char *result(const struct lilyq_drift *drift, unsigned chosen)
     }
     return drift->counts[LILYQ_UNVERIFIED] > 0 ||
                    drift->kind == LILYQ_SOURCE_AMQP
-               ? "in sync as far as can be seen"
+               ? "in sync where verified"
                : "in sync";
 }
 

@@ -21,7 +21,7 @@ static enum lq_status read_source(struct lilyq *run,
     }
     if (!source->connection || !lq_has_management(source->connection)) {
         return lq_error(&run->diags, NULL,
-                        "the management API is needed to see what is live: "
+                        "the management API is needed to list the queues: "
                         "give its URL with '--management-url', or exported "
                         "definitions with '--definitions'");
     }

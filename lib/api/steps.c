@@ -22,7 +22,7 @@ static enum lq_status open_session(struct lq_steps_job *job)
     }
     if (!lq_has_management(job->connection)) {
         return lq_error(&job->run->diags, NULL,
-                        "the management API is needed to see what is live: "
+                        "the management API is needed to list the queues: "
                         "give its URL with '--management-url'");
     }
     session->settings = job->connection;

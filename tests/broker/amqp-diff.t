@@ -66,7 +66,7 @@ apply -q lilyq.ini
 diff_amqp lilyq.ini
 exits 0 'what is as planned is no drift'
 same before.json after.json 'and nothing is written'
-is "$out$err" "lilyq: in sync as far as can be seen: 127.0.0.1:$BROKER_PORT vhost '$vhost'
+is "$out$err" "lilyq: in sync where verified: 127.0.0.1:$BROKER_PORT vhost '$vhost'
 $limits" 'two lines say that, and what AMQP cannot see'
 diff_amqp --fail-on unverified lilyq.ini
 has "$out" '  ? 4 bindings to ' 'unverified bindings are listed when they count'
@@ -89,7 +89,7 @@ is "$err" '' '--quiet is quiet'
 : >empty.ini
 diff_amqp empty.ini
 exits 0 'an empty plan is no drift'
-has "$err" 'in sync as far as can be seen' 'as far as can be seen'
+has "$err" 'in sync where verified' 'where verified'
 
 # --- each difference ----------------------------------------------------------------
 

@@ -78,7 +78,7 @@ changed 'del(.queues[0].durable)'
 exits 0 'what the source does not show is no drift'
 has "$out" "? queue 'orders.created': durable is not shown, plan says true" \
     'but is reported'
-is "$err" "lilyq: in sync as far as can be seen: 1 unverified; compared with changed.json vhost '/'; policies were not compared ('--policies')" \
+is "$err" "lilyq: in sync where verified: 1 unverified; compared with changed.json vhost '/'; policies were not compared ('--policies')" \
     'and counted'
 changed 'del(.queues[0].durable)' --fail-on unverified
 exits 3 'unless --fail-on says that it is'

@@ -399,7 +399,7 @@ refuses 'an export without bindings' "part.json: definitions must have 'bindings
     --definitions part.json
 "$lilyq" plan -q orders.ini >plan.json
 refuses 'a plan' "plan.json: format: must be missing from a broker's definitions, not 'lilyq-plan'" --definitions plan.json
-refuses 'a broker over AMQP alone' "lilyq: the management API is needed to see what is live: give its URL with '--management-url', or exported definitions with '--definitions'" \
+refuses 'a broker over AMQP alone' "lilyq: the management API is needed to list the queues: give its URL with '--management-url', or exported definitions with '--definitions'" \
     --url amqp://127.0.0.1:1
 refuses 'two sources' "lilyq: '--definitions' and '--url' cannot be used together" --definitions orders.json --url amqp://127.0.0.1:1
 refuses 'another two' "lilyq: '--definitions' and '--management-url' cannot be used together" --definitions orders.json --management-url http://127.0.0.1:1

@@ -141,7 +141,7 @@ changed 'del(.policies)'
 exits 0 'what the source does not list is not drift'
 is "$(grep "^  ? policy 'lilyq" <<<"$out")" "  ? policy 'lilyq-shop-at-least-once': not shown
   ? policy 'lilyq-shop-dlq': not shown" 'but unverified'
-has "$err" 'in sync as far as can be seen: 3 unverified' 'by the summary'
+has "$err" 'in sync where verified: 3 unverified' 'by the summary'
 
 changed 'del(.policies[0])' -o junit
 is "$(grep -c '<testcase.* name="policies"' <<<"$out") $(grep -c '<failure' <<<"$out")" \

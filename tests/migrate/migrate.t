@@ -125,7 +125,7 @@ has "$err" "exchange 'lilyq.migrate." 'and for an exchange by which messages mov
 
 run "$lilyq" migrate --url "$url" new.ini
 exits 2 'it needs the management API'
-has "$err" "the management API is needed to see what is live: give its URL with '--management-url'" \
+has "$err" "the management API is needed to list the queues: give its URL with '--management-url'" \
     'and says so'
 
 no_password_shown
