@@ -1,6 +1,7 @@
 #include "dlq/access.h"
 
 #include "transfer/inspect.h"
+#include "transfer/rescue.h"
 
 #define ACCESS_REFUSED 403
 
@@ -17,9 +18,9 @@ enum lq_status lq_access_request(struct lq_session *session,
  * RabbitMQ checks the permission, and then rejects an expiration that is not a
  * number, before it routes the message.
  */
-enum lq_status lq_access_publish(struct lq_session *session,
-                                 const char *exchange, const char *key,
-                                 const char **denial)
+static enum lq_status try_publish(struct lq_session *session,
+                                  const char *exchange, const char *key,
+                                  struct lq_publisher_event *out)
 {
     /* the property flag of `expiration`, and a short string */
     static const uint8_t properties[] = "\x01\x00\x16lilyq-permission-check";
@@ -27,8 +28,42 @@ enum lq_status lq_access_publish(struct lq_session *session,
         .exchange = lq_bytes_of(exchange),
         .routing_key = lq_bytes_of(key),
         .properties = {properties, sizeof(properties) - 1}};
-    struct lq_publisher_event event = {.kind = LQ_NO_EVENT};
-    const enum lq_status status = lq_probe_publish(session, &probe, &event);
+
+    *out = (struct lq_publisher_event){.kind = LQ_NO_EVENT};
+    return lq_probe_publish(session, &probe, out);
+}
+
+enum lq_status lq_access_copy(struct lq_session *session,
+                              const struct lq_logical *logical,
+                              const char **obstacle)
+{
+    const struct lq_live_binding *const route =
+        lq_rescue_route(session, logical->dead_letter_queue);
+    const char *const exchange =
+        route ? route->source : logical->dead_letter_exchange;
+    struct lq_publisher_event event;
+    enum lq_status status = try_publish(
+        session, exchange,
+        route ? route->routing_key : logical->dead_letter_routing_key, &event);
+
+    if (status == LQ_OK && event.code == ACCESS_REFUSED && *exchange) {
+        status = try_publish(session, "", logical->dead_letter_queue, &event);
+    }
+    *obstacle = NULL;
+    if (event.code == ACCESS_REFUSED) {
+        *obstacle = "this user may not publish copies";
+    } else if (event.kind == LQ_BLOCKED) {
+        *obstacle = "an alarm blocks publishing copies";
+    }
+    return status;
+}
+
+enum lq_status lq_access_publish(struct lq_session *session,
+                                 const char *exchange, const char *key,
+                                 const char **denial)
+{
+    struct lq_publisher_event event;
+    const enum lq_status status = try_publish(session, exchange, key, &event);
 
     *denial = event.code == ACCESS_REFUSED ? event.text : NULL;
     return status;

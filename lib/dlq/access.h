@@ -5,7 +5,7 @@
 #include "transfer/session.h"
 
 /*
- * Both return the statuses of transfer/session.h. `*denial` is the broker's
+ * All return the statuses of transfer/session.h. `*denial` is the broker's
  * reply, or NULL if the user has the permission.
  */
 
@@ -21,6 +21,14 @@ enum lq_status lq_access_publish(struct lq_session *session,
 enum lq_status lq_access_declare(struct lq_session *session,
                                  const struct lq_binding *binding,
                                  const char **denial) LQ_CHECK;
+
+/*
+ * Publishing the copies of transfer/rescue.h to a dead-letter queue.
+ * `*obstacle` is a constant that says what prevents it, or NULL.
+ */
+enum lq_status lq_access_copy(struct lq_session *session,
+                              const struct lq_logical *logical,
+                              const char **obstacle) LQ_CHECK;
 
 /* Sends one request on the control connection. A denial is LQ_OK. */
 enum lq_status lq_access_request(struct lq_session *session,

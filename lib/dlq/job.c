@@ -312,6 +312,7 @@ static enum lq_status look(struct lq_dlq_job *job)
     struct lq_session *const session = &job->session;
     const struct lilyq_dlq_options *const options = job->options;
     enum lq_status status = read_choice(job);
+    bool was_empty = false;
 
     if (status == LQ_OK) {
         status = read_mends(job);
@@ -324,6 +325,7 @@ static enum lq_status look(struct lq_dlq_job *job)
     }
     if (status == LQ_OK) {
         status = lq_dlq_open(session, job->logical, &job->queue);
+        was_empty = job->queue.stats.ready == 0;
     }
     if (status == LQ_OK) {
         status = options->no_lock
@@ -335,6 +337,10 @@ static enum lq_status look(struct lq_dlq_job *job)
     }
     if (status == LQ_OK && options->resume) {
         status = lq_resume_await(&job->resume, session, &job->queue);
+    }
+    /* an empty queue passes checks that its requeued messages still need */
+    if (status == LQ_OK && was_empty && job->queue.stats.ready > 0) {
+        status = lq_dlq_open(session, job->logical, &job->queue);
     }
     if (status != LQ_OK) {
         return status;

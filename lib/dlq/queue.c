@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "compare/unfinished.h"
+#include "dlq/access.h"
 #include "model/names.h"
 
 #include <string.h>
@@ -47,6 +48,36 @@ enum lq_status lq_queue_name_check(const char *name, struct lq_diags *diags)
                           lq_printable(diags->arena, name, strlen(name)));
 }
 
+/*
+ * Even a requeue that is not counted deletes a message that is already past the
+ * delivery limit, and only its delivery shows that. So copies must be possible.
+ */
+static enum lq_status check_requeue(struct lq_session *session,
+                                    const struct lq_logical *logical,
+                                    const struct lq_queue_info *queue)
+{
+    const char *obstacle = NULL;
+    enum lq_status status = lq_queue_check_cost(session, queue);
+
+    if (status == LQ_OK && !session->spend_delivery && queue->stats.ready > 0 &&
+        queue->rules.type == LQ_QUORUM && queue->rules.delivery_limit >= 0) {
+        status = lq_access_copy(session, logical, &obstacle);
+    }
+    if (status != LQ_OK || !obstacle) {
+        return status;
+    }
+    return lq_session_refuse(
+        session,
+        "reading queue '%s' would delete any message that is past its delivery "
+        "limit, as %s; %s removes the limit%s; '--spend-delivery' accepts the "
+        "risk",
+        queue->name, obstacle,
+        lq_dlq_has_entry(logical)
+            ? "the policy 'lilyq-dlq', which 'lilyq apply --policies' sets,"
+            : "a policy with delivery-limit = -1, like 'lilyq-dlq',",
+        session->surveyed ? "" : ", which only '--management-url' shows");
+}
+
 enum lq_status lq_dlq_open(struct lq_session *session,
                            const struct lq_logical *logical,
                            struct lq_queue_info *out)
@@ -72,7 +103,7 @@ enum lq_status lq_dlq_open(struct lq_session *session,
             "the risk with '--spend-delivery'",
             out->name);
     }
-    return status == LQ_OK ? lq_queue_check_cost(session, out) : status;
+    return status == LQ_OK ? check_requeue(session, logical, out) : status;
 }
 
 /* False, too, for a user without permission on the queue. */

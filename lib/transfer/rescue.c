@@ -197,14 +197,13 @@ first_declared(const struct lq_live_binding *binding)
     return binding;
 }
 
-/* A queue's only binding keeps the exchange and the key of its messages. */
-static const struct lq_live_binding *find_route(const struct lq_rescue *rescue)
+const struct lq_live_binding *lq_rescue_route(const struct lq_session *session,
+                                              const char *queue)
 {
-    const struct lq_live *const live = &rescue->session->live;
+    const struct lq_live *const live = &session->live;
     const struct lq_live_binding *const binding =
-        rescue->session->surveyed && !rescue->by_name
-            ? first_declared(lq_live_bindings_to(live, rescue->queue->name))
-            : NULL;
+        session->surveyed ? first_declared(lq_live_bindings_to(live, queue))
+                          : NULL;
 
     return binding && !first_declared(binding->next) &&
                    is_private(live, binding)
@@ -288,7 +287,6 @@ static void publish_copies(struct rescue_run *run)
     enum lq_status status = LQ_OK;
 
     connection.stop = NULL;
-    run->route = find_route(rescue);
     status = lq_publisher_open(&connection, diags, &run->mover.publisher);
     if (status == LQ_OK) {
         status = lq_mover_run(&run->mover);
@@ -298,12 +296,31 @@ static void publish_copies(struct rescue_run *run)
     lq_arena_note(diags->arena, status);
 }
 
-/* An operator may write to the dead-letter exchange, not to the default one. */
-static bool needs_other_route(const struct rescue_run *run)
+static bool is_denied(const struct rescue_run *run)
 {
-    return !run->route && !run->rescue->by_name &&
-           run->mover.counts.confirmed == 0 && run->mover.reason &&
+    return run->mover.counts.confirmed == 0 && run->mover.reason &&
            strstr(run->mover.reason, "ACCESS_REFUSED");
+}
+
+/*
+ * A queue's only binding keeps the exchange and the key of its messages. An
+ * operator may write to the dead-letter exchange, not to the default one.
+ */
+static void try_routes(struct rescue_run *run)
+{
+    struct lq_rescue *const rescue = run->rescue;
+    const bool fixed = rescue->by_name || rescue->route;
+
+    run->route = fixed ? rescue->route
+                       : lq_rescue_route(rescue->session, rescue->queue->name);
+    publish_copies(run);
+    if (!fixed && is_denied(run)) {
+        run->as_delivered = !run->route;
+        run->route = NULL;
+        publish_copies(run);
+        rescue->as_delivered |=
+            run->as_delivered && run->mover.counts.confirmed > 0;
+    }
 }
 
 static void report_copies(const struct lq_rescue *rescue)
@@ -361,12 +378,7 @@ void lq_rescue_copy(struct lq_rescue *rescue)
         }
     }
     if (run.mover.count > 0) {
-        publish_copies(&run);
-    }
-    if (needs_other_route(&run)) {
-        run.as_delivered = true;
-        publish_copies(&run);
-        rescue->as_delivered |= run.mover.counts.confirmed > 0;
+        try_routes(&run);
     }
     rescue->doubtful +=
         run.mover.stop == LILYQ_DLQ_FULL ? run.mover.counts.doubtful : 0;

@@ -22,7 +22,8 @@ struct lq_rescue {
     struct lq_consumer *consumer;
     bool
         by_name; /* the surveyed bindings may be out of date: do not use them */
-    size_t copied;   /* by lq_rescue_copy() */
+    const struct lq_live_binding *route; /* the only one to use, or NULL */
+    size_t copied;                       /* by lq_rescue_copy() */
     size_t uncopied; /* endangered messages that its last call left */
     bool full;       /* because the queue rejected a copy */
     size_t deleted;  /* by the broker; set by lq_rescue_finish() */
@@ -50,6 +51,10 @@ int64_t lq_delivery_count(const struct lq_delivery *delivery);
 /* Whether a count is in the last tenth before the limit, or past it. */
 bool lq_is_near_limit(const struct lq_requeue_rules *rules, int64_t count);
 
+/* A queue's only binding, if it is known to lead nowhere else; or NULL. */
+const struct lq_live_binding *lq_rescue_route(const struct lq_session *session,
+                                              const char *queue);
+
 /* The caller ends with lq_rescue_finish(). */
 void lq_rescue_init(struct lq_rescue *rescue, struct lq_session *session,
                     const struct lq_queue_info *queue,
@@ -63,8 +68,9 @@ enum lq_status lq_rescue_note(struct lq_rescue *rescue,
 void lq_rescue_forget(struct lq_rescue *rescue, uint64_t tag);
 
 /*
- * Replaces the endangered messages by copies, even in a cancelled run. The
- * consumer must have ended. May be repeated; lq_rescue_finish() reports.
+ * Replaces the endangered messages by copies, even in a cancelled run. An
+ * active consumer may get the copies. May be repeated; lq_rescue_finish()
+ * reports.
  */
 void lq_rescue_copy(struct lq_rescue *rescue);
 

@@ -52,6 +52,15 @@ has "$err" 'cut.jsonl:3: warning: the line is incomplete' 'half a line is named'
 dlq restore --dry-run <(cat clean.jsonl)
 exits 2 'a pipe is refused'
 
+jq -c 'del(.digest) | .message.properties.type = "amqp-1.0"' clean.jsonl >amqp10.jsonl
+dlq restore --dry-run clean.jsonl
+is "$(grep -c 'AMQP 1.0' <<<"$err")" 0 'ordinary messages get no warning about AMQP 1.0'
+for command in 'restore amqp10.jsonl' 'replay -n --allow-no-consumer orders' 'discard orders'; do
+    read -ra words <<<"$command"
+    dlq "${words[@]}" --expect 3
+    has "$err" '3 messages published over AMQP 1.0' "${words[0]} warns of fields that a copy lacks"
+done
+
 new_queue other classic
 api POST "bindings/$vhost/e/orders.dlx.v2/q/other" '{"routing_key":"other"}'
 jq -c 'del(.digest) | .message.properties.headers += [{name: ("CC", "BCC"),
@@ -138,8 +147,20 @@ if at_least 4.3; then
     messages await $dead 3 >/dev/null
     allow "$BROKER_USER" '.*' '' '.*'
     dlq show -m orders
-    has "$err" 'stopped reading' 'a read that cannot copy ends at the first such message'
-    is "$(messages await $dead 2)" 2 'and the others stay'
+    exits 4 'a user who cannot publish copies may not read'
+    has "$err" "the policy 'lilyq-dlq'" 'and is told what helps'
+    for command in 'export orders' 'discard -n orders' "show --dlq $dead"; do
+        read -ra words <<<"$command"
+        dlq "${words[@]}"
+        has "$err" 'may not publish copies' "nor with $command"
+    done
+    is "$(messages await $dead 3)" 3 'so all messages stay'
+    allow "$BROKER_USER" '.*' '^amq.default$' '.*'
+    dlq show -m orders
+    exits 0 'permission for the default exchange is enough'
+    allow "$BROKER_USER" '.*' '.*' '.*'
+    is "$(messages take $dead 3)" '0 1 2' 'to keep them'
+    exhaust
     allow "$BROKER_USER" '.*' '^orders' '.*'
     api POST "bindings/$vhost/e/amq.direct/q/$dead" '{"routing_key":"second"}'
     dlq show -m orders
@@ -152,6 +173,13 @@ if at_least 4.0; then
     policy limit '^orders' '{"delivery-limit":-1,"consumer-timeout":300000}'
     dlq replay -m --dry-run --rate 6/h --allow-no-consumer orders
     has "$err" 'the consumer timeout is 5 minutes' 'a replay foresees the consumer timeout'
+fi
+if at_least 4.3; then
+    new_user viewer '' '' "^$dead\$"
+    api PUT "users/$user" "{\"password\":\"$user_password\",\"tags\":\"management\"}"
+    LILYQ_PASSWORD=$user_password run "$lilyq" dlq show orders --url "$user_url" \
+        --management-url "http://$user@127.0.0.1:$BROKER_API_PORT"
+    exits 0 'a viewer reads a queue whose limit is removed'
 fi
 
 begin classic
