@@ -6,6 +6,9 @@
 /* Without a delivery for this long, the queue has no more. */
 #define SILENCE_MILLIS 300
 
+/* Attempts in a row that copy nothing. */
+#define MAX_STALLS 4
+
 /* Receives up to `most` deliveries, waiting `millis` for each. */
 static enum lq_status receive(struct lq_headroom *headroom, size_t index,
                               uint64_t most, uint64_t millis)
@@ -18,8 +21,12 @@ static enum lq_status receive(struct lq_headroom *headroom, size_t index,
          --most) {
         status = lq_consumer_next(headroom->consumers[index],
                                   lq_now_millis() + millis, &delivery);
-        headroom->credit[index] -=
-            status == LQ_OK && delivery.kind == LQ_DELIVERY;
+        if (status == LQ_OK && delivery.kind == LQ_DELIVERY) {
+            --headroom->credit[index];
+            if (headroom->copy_route.source) {
+                status = lq_rescue_note(&headroom->rescues[index], &delivery);
+            }
+        }
     }
     lq_consumer_heartbeat(headroom->consumers[index]);
     return status;
@@ -36,11 +43,18 @@ enum lq_status lq_headroom_add(struct lq_headroom *headroom, uint64_t messages)
     enum lq_status status =
         lq_queue_stats_read(session, headroom->queue, &stats);
 
+    if (status == LQ_OK && index == 0 && headroom->copy_route.source) {
+        status = lq_queue_info_read(session, headroom->queue, LQ_QUORUM,
+                                    &headroom->info);
+    }
     if (status == LQ_OK) {
         status = lq_consumer_open(&session->connection, session->diags,
                                   &headroom->consumers[index]);
     }
     if (status == LQ_OK) {
+        lq_rescue_init(&headroom->rescues[index], session, &headroom->info,
+                       headroom->consumers[index]);
+        headroom->rescues[index].route = &headroom->copy_route;
         headroom->credit[headroom->count++] = prefetch;
         status = lq_consumer_start(headroom->consumers[index], headroom->queue,
                                    prefetch, &answer);
@@ -110,10 +124,44 @@ static enum lq_status requeue(const struct lq_session *session,
     return status == LQ_REFUSED ? LQ_OK : status; /* closed by the broker */
 }
 
+/* Copies need room too. With a delivery limit of 0, that would endanger more.
+ */
+static enum lq_status copy_endangered(struct lq_headroom *headroom,
+                                      struct lq_rescue *rescue)
+{
+    enum lq_status status = lq_headroom_poll(headroom);
+    unsigned stalls = 0;
+
+    lq_rescue_copy(rescue);
+    while (status == LQ_OK && rescue->full && stalls < MAX_STALLS &&
+           headroom->info.rules.delivery_limit > 0) {
+        const size_t copied = rescue->copied;
+        const size_t last = headroom->count - 1;
+
+        status = lq_headroom_poll(headroom);
+        if (status == LQ_OK) {
+            status =
+                headroom->credit[last] < rescue->uncopied &&
+                        headroom->count < LQ_HEADROOM_CONSUMERS
+                    ? lq_headroom_add(headroom, LQ_PREFETCH_MAX)
+                    : receive(headroom, last, rescue->uncopied, SILENCE_MILLIS);
+        }
+        lq_rescue_copy(rescue);
+        stalls = rescue->copied > copied ? 0 : stalls + 1;
+    }
+    return status;
+}
+
 enum lq_status lq_headroom_release(struct lq_headroom *headroom)
 {
     enum lq_status status = LQ_OK;
+    enum lq_status rescued = LQ_OK;
 
+    for (size_t i = 0; i < headroom->count && headroom->copy_route.source;
+         ++i) {
+        rescued =
+            lq_worse(rescued, copy_endangered(headroom, &headroom->rescues[i]));
+    }
     /* all stop first, or one would get what another requeues */
     for (size_t i = 0; i < headroom->count && status == LQ_OK; ++i) {
         status = cancel(headroom, i);
@@ -122,8 +170,12 @@ enum lq_status lq_headroom_release(struct lq_headroom *headroom)
         if (status == LQ_OK) {
             status = requeue(headroom->session, headroom->consumers[i]);
         }
+        rescued = lq_worse(rescued, lq_rescue_finish(&headroom->rescues[i],
+                                                     status == LQ_OK
+                                                         ? LQ_REQUEUE_SENT
+                                                         : LQ_REQUEUE_FORCED));
         lq_consumer_close(headroom->consumers[i]);
     }
     headroom->count = 0;
-    return status;
+    return lq_worse(status, rescued);
 }

@@ -10,7 +10,7 @@
 #ifndef LQ_MIGRATE_HEADROOM_H
 #define LQ_MIGRATE_HEADROOM_H
 
-#include "transfer/session.h"
+#include "transfer/rescue.h"
 
 #define LQ_HEADROOM_CONSUMERS 32
 
@@ -19,6 +19,12 @@ struct lq_headroom {
     /* Set by the caller, who zeroes the rest. */
     struct lq_session *session;
     const char *queue; /* must not be auto-delete */
+    /* For copies of messages at the delivery limit; no source: none are made.
+     */
+    struct lq_live_binding copy_route;
+    /* Private, except for reading `count`. */
+    struct lq_queue_info info;
+    struct lq_rescue rescues[LQ_HEADROOM_CONSUMERS];
     struct lq_consumer *consumers[LQ_HEADROOM_CONSUMERS];
     uint64_t credit[LQ_HEADROOM_CONSUMERS]; /* deliveries each may still get */
     size_t count;
@@ -34,7 +40,7 @@ enum lq_status lq_headroom_add(struct lq_headroom *headroom,
 /* Receives deliveries and sends heartbeats, without waiting. */
 enum lq_status lq_headroom_poll(struct lq_headroom *headroom) LQ_CHECK;
 
-/* Requeues all held messages, in order, and disconnects. */
+/* Requeues the held messages in order, or copies them, and disconnects. */
 enum lq_status lq_headroom_release(struct lq_headroom *headroom) LQ_CHECK;
 
 #endif

@@ -135,6 +135,22 @@ static uint64_t overflow(const struct move *move,
     return limit > 0 && total > limit ? total - limit : 0;
 }
 
+/* At the delivery limit, a main queue dead-letters, but its DLQ deletes. */
+static enum lq_status bind_copy_route(struct move *move)
+{
+    const struct lq_step *const step = move->step;
+    struct lq_live_binding *const route = &move->headroom.copy_route;
+
+    if (step->role != LQ_ROLE_DEAD_LETTER || lq_is_temporary(step->to)) {
+        return LQ_OK;
+    }
+    route->source = move->exchange.exchange.name;
+    route->routing_key = step->logical->dead_letter_routing_key;
+    move->target->has_exchange = true;
+    return lq_transfer_exchange_bind(&move->exchange,
+                                     lq_bytes_of(route->routing_key));
+}
+
 static enum lq_status make_room(struct move *move, unsigned stalls)
 {
     struct lq_session *const session = move->execution->session;
@@ -152,6 +168,9 @@ static enum lq_status make_room(struct move *move, unsigned stalls)
     status = lq_queue_stats_read(session, move->step->name, &source);
     if (status == LQ_OK) {
         status = lq_queue_stats_read(session, move->step->to, &target);
+    }
+    if (status == LQ_OK) {
+        status = bind_copy_route(move);
     }
     if (status != LQ_OK) {
         return status;
