@@ -81,13 +81,29 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
     }
 }
 
-static void add_sources(struct lq_flows *flows, struct dlx_target *target)
+/* Whether a backlog is among the first `count` sources of a target. */
+static bool has_source(const struct dlx_target *target, size_t count,
+                       const struct lq_backlog *backlog)
+{
+    struct lq_backlog *const *const sources = target->sources.items;
+
+    while (count > 0 && sources[count - 1] != backlog) {
+        --count;
+    }
+    return count > 0;
+}
+
+/* Adds the queues that dead-letter to `queue`, which may be missing. */
+static void add_sources(struct lq_flows *flows, struct dlx_target *target,
+                        const char *queue)
 {
     const struct lq_queue_node *const node =
-        lq_graph_node(&flows->graph, target->planned->name);
+        lq_graph_node(&flows->graph, queue);
+    const size_t known = target->sources.count;
     const struct lq_queue_node *last = NULL;
 
-    for (const struct lq_queue_edge *at = node->in; at; at = at->next_in) {
+    for (const struct lq_queue_edge *at = node ? node->in : NULL; at;
+         at = at->next_in) {
         struct lq_backlog *const backlog =
             at->from == last || at->from == node
                 ? NULL
@@ -95,7 +111,7 @@ static void add_sources(struct lq_flows *flows, struct dlx_target *target)
                              target->planned->logical);
 
         last = at->from;
-        if (backlog) {
+        if (backlog && !has_source(target, known, backlog)) {
             backlog->needs_size |= target->item && last->ttl >= 0 &&
                                    last->ttl <= LQ_EXPIRY_HORIZON_MILLIS;
             push(flows, &target->sources, backlog);
@@ -105,8 +121,10 @@ static void add_sources(struct lq_flows *flows, struct dlx_target *target)
 
 static void add_target(struct lq_flows *flows, const struct lq_queue *planned)
 {
+    const struct lq_replaced *const item =
+        lq_map_get(&flows->replaced, planned->name);
     struct dlx_target *const target =
-        backlog_of(flows, planned->name, planned->logical)
+        backlog_of(flows, planned->name, planned->logical) || item
             ? lq_array_push(&flows->targets, flows->arena)
             : NULL;
 
@@ -114,9 +132,12 @@ static void add_target(struct lq_flows *flows, const struct lq_queue *planned)
         return;
     }
     target->planned = planned;
-    target->item = lq_map_get(&flows->replaced, planned->name);
+    target->item = item;
     lq_array_init(&target->sources, sizeof(struct lq_backlog *));
-    add_sources(flows, target);
+    add_sources(flows, target, planned->name);
+    if (item) {
+        add_sources(flows, target, item->planned[LQ_TEMPORARY]->name);
+    }
 }
 
 enum lq_status lq_flows_find(const struct lq_migration_input *input,
@@ -332,6 +353,36 @@ static void check_shorter_ttl(const struct lq_flows *flows,
     }
 }
 
+/*
+ * Refusing to resume leaves messages out of service, and a move can exceed a
+ * limit. So only what would make the broker drop messages is refused.
+ */
+static void check_resumed(const struct demand *demand, struct lq_diags *diags)
+{
+    const struct lq_queue_limits *const before = &demand->before;
+    const struct lq_queue_limits *const after = &demand->after;
+    const bool drops_inflow = demand->inflow.messages > 0 && !after->quorum;
+
+    if (demand->backlog.messages + demand->inflow.messages > after->messages &&
+        (after->drops_head ||
+         (drops_inflow && after->messages < before->messages))) {
+        refuse_excess(demand, false, diags);
+    } else if (demand->backlog.bytes + demand->inflow.bytes > after->bytes &&
+               (after->drops_head ||
+                (drops_inflow && after->bytes < before->bytes))) {
+        refuse_excess(demand, true, diags);
+    }
+}
+
+/* `backlog` is NULL for a missing queue. */
+static void add_backlog(struct demand *demand, const struct lq_backlog *backlog)
+{
+    if (backlog) {
+        add_amount(demand, &demand->backlog, backlog,
+                   backlog->queue->messages - backlog->held);
+    }
+}
+
 static void check_target(const struct lq_flows *flows,
                          const struct dlx_target *target,
                          struct lq_diags *diags)
@@ -342,29 +393,38 @@ static void check_target(const struct lq_flows *flows,
     const struct lq_backlog *const own =
         lq_map_get(&flows->backlog_index, name);
     struct lq_backlog *const *const sources = target->sources.items;
+    const struct lq_backlog *const temporary =
+        item ? lq_map_get(&flows->backlog_index,
+                          item->planned[LQ_TEMPORARY]->name)
+             : NULL;
     struct demand demand = {
         .target = target,
         .name = lq_printable(flows->arena, name, strlen(name)),
-        .before = lq_limits_of_live(own->queue, policies, flows->arena),
         .after = lq_limits_of_planned(target->planned, policies, flows->arena)};
 
-    /* refusing to resume would leave the messages out of service */
-    if (item ? item->live[LQ_TEMPORARY] != NULL : own->queue->consumers > 0) {
+    if (!item && own->queue->consumers > 0) {
         return;
     }
+    demand.before = own ? lq_limits_of_live(own->queue, policies, flows->arena)
+                        : demand.after;
     demand.counts_properties =
         demand.after.quorum && !lq_live_is_before(flows->input->live, 4, 1);
-    add_amount(&demand, &demand.backlog, own, own->queue->messages - own->held);
+    add_backlog(&demand, own);
+    add_backlog(&demand, temporary);
     for (size_t i = 0; i < target->sources.count; ++i) {
         add_inflow(flows, &demand, sources[i], diags);
     }
-    check_limits(&demand, diags);
+    if (temporary) {
+        check_resumed(&demand, diags);
+    } else {
+        check_limits(&demand, diags);
+    }
     if (target->planned->role == LQ_ROLE_MAIN &&
         demand.after.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS &&
         demand.after.ttl_millis < demand.before.ttl_millis) {
         check_shorter_ttl(flows, &demand, diags);
     }
-    for (size_t i = 0; item && i < LQ_HOLDER_COUNT; ++i) {
+    for (size_t i = 0; item && !temporary && i < LQ_HOLDER_COUNT; ++i) {
         check_lossy(flows, &demand, item->planned[i], diags);
     }
 }
