@@ -68,20 +68,35 @@ static enum trace trace(const struct extras *extras,
     return TRACE_GONE;
 }
 
+/*
+ * The queue whose name says what `queue` is. The temporary queue of a bucket
+ * that is no longer planned empties itself, and is pruned like that bucket.
+ */
+static const char *original_of(const struct extras *extras, const char *queue)
+{
+    size_t length = 0;
+    const char *const original =
+        lq_name_ends(queue, LQ_TEMPORARY_SUFFIX, &length)
+            ? lq_strndup(extras->arena, queue, length)
+            : queue;
+
+    return lq_own_binding_to(&extras->own, original) ? queue : original;
+}
+
 /* A binding to a bucket, with the key that belongs to its name. */
 static enum trace trace_bucket(const struct extras *extras,
                                const struct lq_live_binding *binding,
                                struct lq_finding *about)
 {
+    const char *const bucket = original_of(extras, binding->destination);
     size_t length = 0;
     uint64_t delay = 0;
 
-    if (!lq_name_is_bucket(binding->destination, &length, &delay)) {
+    if (!lq_name_is_bucket(bucket, &length, &delay)) {
         return TRACE_NONE;
     }
     about->role = LQ_ROLE_RETRY;
-    return lq_name_is_bucket_key(binding->routing_key, binding->destination,
-                                 length)
+    return lq_name_is_bucket_key(binding->routing_key, bucket, length)
                ? trace(extras, binding, length, about)
                : TRACE_NONE;
 }
@@ -398,7 +413,7 @@ static void check_name(const struct extras *extras, struct lq_finding *about)
 
     about->role = LQ_ROLE_RETRY;
     about->code = LQ_QUEUE_ORPHANED;
-    if (lq_name_is_bucket(about->name, &length, &delay)) {
+    if (lq_name_is_bucket(original_of(extras, about->name), &length, &delay)) {
         about->logical = find_entry(extras, about->name, length);
         return;
     }

@@ -39,18 +39,6 @@ void lq_warn_temporary(const char *first, size_t count, struct lq_diags *diags)
         count > 1 ? lq_format(diags->arena, " and %zu more", count - 1) : "");
 }
 
-/* Whether a queue is planned, or a bucket that a planned entry could have. */
-static bool is_of_entry(const struct lq_own *own, const char *queue)
-{
-    const struct lq_logical *logical = NULL;
-    size_t length = 0;
-    uint64_t delay = 0;
-
-    return lq_own_binding_to(own, queue) ||
-           (lq_name_is_bucket(queue, &length, &delay) &&
-            lq_own_entry(own, queue, length, &logical) == LQ_OWN_ENTRY);
-}
-
 void lq_warn_unfinished(const struct lq_topology *plan,
                         const struct lq_live *live, struct lq_diags *diags)
 {
@@ -68,7 +56,7 @@ void lq_warn_unfinished(const struct lq_topology *plan,
             return;
         }
         if (!lq_own_binding_to(&own, name) &&
-            is_of_entry(&own, lq_strndup(diags->arena, name, length))) {
+            lq_own_binding_to(&own, lq_strndup(diags->arena, name, length))) {
             add(&found, name);
         }
     }

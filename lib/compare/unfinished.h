@@ -8,7 +8,7 @@
 /* Adds the warning for `count` temporary queues, unless that is 0. */
 void lq_warn_temporary(const char *first, size_t count, struct lq_diags *diags);
 
-/* Adds one warning if `live` has temporary queues of the plan's entries. */
+/* Adds one warning if `live` has temporary queues of planned queues. */
 void lq_warn_unfinished(const struct lq_topology *plan,
                         const struct lq_live *live, struct lq_diags *diags);
 

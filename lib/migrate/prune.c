@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "compare/compare.h"
+#include "compare/unfinished.h"
 #include "migrate/leftover.h"
 #include "model/names.h"
 
@@ -431,6 +432,8 @@ enum lq_status lq_prune(const struct lq_prune_case *about,
             check_queue(&pruner, lq_left_queue_at(left, i));
         }
         derive(&pruner);
+    } else if (status == LQ_OK && !about->quiet) {
+        lq_warn_unfinished(about->plan, about->live, diags);
     }
     if (lq_arena_status(diags->arena, status) != LQ_OK) {
         return LQ_NOMEM;
