@@ -12,6 +12,8 @@ import broker
 from fixture import Relay, entry, fixture
 
 TEMPORARY = "jobs.lilyq-migrate"
+SLOW_RETRY = {"retry_attempts": 1, "retry_backoff_millis": 300000,
+              "max_retry_backoff_millis": 300000}
 
 
 def leave_temporary_queue(test, queue_type):
@@ -50,6 +52,7 @@ def reports_the_order_of_a_reverted_migration(test):
     leave_temporary_queue(test, "classic")
     test.fill([0], "", TEMPORARY)
     test.fill([1])
+    assert test.run(entry(), "prune", "-n").stderr.count("a migration is unfinished") == 1
     assert "may be in another order" in test.run(entry(), "migrate").stderr
     assert test.take() == [1, 0]
 
@@ -132,12 +135,10 @@ def stays_within_max_queues(test):
 
 
 def counts_retries_that_the_statistics_lack(test):
-    retries = {"retry_attempts": 1, "retry_backoff_millis": 300000,
-               "max_retry_backoff_millis": 300000}
-    test.run(entry(**retries), "apply")
+    test.run(entry(**SLOW_RETRY), "apply")
     test.fill(range(8))
     test.fill(range(8, 12), "shop.retry.v2", "jobs.retry.300000ms")
-    result = test.run(entry(limit=10, **retries), "migrate", status=4)
+    result = test.run(entry(limit=10, **SLOW_RETRY), "migrate", status=4)
     assert "holds 8 messages and gets 4 more" in result.stderr, result
 
 
@@ -211,6 +212,66 @@ def keeps_poison_messages_in_an_overfull_queue(test, *command):
     assert sorted(test.take("jobs.dlq.v2")) == list(range(400))
 
 
+def reverts_into_a_full_queue_at_its_delivery_limit(test):
+    plan, dead = entry(queue_type="quorum", dlq_limit=10), "jobs.dlq.v2"
+    test.set_policy("^jobs(.dlq.v2)?$", {"delivery-limit": 1})
+    test.run(plan, "apply")
+    test.fill(range(100))
+    channel = test.vhost.connect()
+    deliveries = channel.consume("jobs")
+    for _ in range(200):
+        channel.basic_reject(next(deliveries)[0].delivery_tag)
+    broker.wait_until(lambda: test.vhost.ready(dead) == 100, "all are dead-lettered")
+    broker.disconnect(channel)
+    if broker.version() < (4, 3):  # dead-lettering has reset the counts
+        test.run(plan, "dlq", "export", "jobs", "--spend-delivery")
+    test.vhost.channel.queue_declare(dead + ".lilyq-migrate", durable=True)
+    test.fill(range(100, 105), "", dead + ".lilyq-migrate")
+    result = test.run(plan, "migrate")
+    assert set(test.take(dead)) == set(range(105)), result
+
+
+def resumes_only_with_room_for_retries(test):
+    test.run(entry(**SLOW_RETRY), "apply")
+    leave_temporary_queue(test, "classic")
+    test.vhost.channel.queue_bind(TEMPORARY, "shop", "jobs")
+    test.vhost.channel.queue_unbind("jobs", "shop", "jobs")
+    test.fill(range(8))
+    test.fill(range(8, 12), "shop.retry.v2", "jobs.retry.300000ms")
+    result = test.run(entry(limit=10, **SLOW_RETRY), "migrate", status=4)
+    assert "holds 8 messages and gets 4 more" in result.stderr, result
+    test.run(entry(limit=12, **SLOW_RETRY), "migrate")
+    assert test.take() == list(range(8))
+
+
+def does_not_resume_into_a_queue_that_drops_its_head(test):
+    plan = entry(queue_type="quorum")
+    test.run(plan, "apply")
+    test.vhost.channel.queue_delete("jobs")
+    leave_temporary_queue(test, "quorum")
+    test.fill(range(20), "", TEMPORARY)
+    test.set_policy("^jobs$", {"overflow": "drop-head", "max-length": 5})
+    assert "holds 20 messages" in test.run(plan, "migrate", status=4).stderr
+    test.set_policy("^jobs$", {"overflow": "drop-head", "max-length": 20})
+    test.run(plan, "migrate")
+    assert test.take() == list(range(20))
+
+
+def prunes_the_temporary_queue_of_a_former_bucket(test):
+    test.run(entry(**SLOW_RETRY), "apply")
+    bucket = next(name for name in test.vhost.topology().queues if "300000" in name)
+    temporary = bucket.replace("300000", "3000") + ".lilyq-migrate"
+    test.vhost.channel.queue_declare(temporary, durable=True, arguments={
+        "x-message-ttl": 3000, "x-dead-letter-exchange": "shop",
+        "x-dead-letter-routing-key": "jobs"})
+    test.vhost.channel.queue_bind(temporary, "shop.retry.v2", "jobs.retry.3000ms")
+    test.fill(range(3), "shop.retry.v2", "jobs.retry.3000ms")
+    assert "'lilyq prune'" in test.run(entry(**SLOW_RETRY), "migrate").stderr
+    test.run(entry(**SLOW_RETRY), "prune", "--expect", "1")
+    test.assert_in_service()
+    assert test.take() == [0, 1, 2]
+
+
 def waits_for_delayed_retries(test):
     test.set_policy("^jobs$", {"delayed-retry-type": "all", "delayed-retry-min": 20000})
     test.run(entry(queue_type="quorum"), "apply")
@@ -250,6 +311,10 @@ CASES = [
     (refuses_a_user_who_cannot_publish,),
     (keeps_poison_messages_in_an_overfull_queue, "migrate"),
     (keeps_poison_messages_in_an_overfull_queue, "dlq", "show", "jobs", "--spend-delivery"),
+    (reverts_into_a_full_queue_at_its_delivery_limit,),
+    (resumes_only_with_room_for_retries,),
+    (does_not_resume_into_a_queue_that_drops_its_head,),
+    (prunes_the_temporary_queue_of_a_former_bucket,),
 ]
 if broker.version() >= (4, 3):
     CASES.append((waits_for_delayed_retries,))
