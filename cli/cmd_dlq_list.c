@@ -88,7 +88,7 @@ static enum exit_code print(struct invocation *invocation)
     const enum lilyq_dlq_list_format format =
         (enum lilyq_dlq_list_format)option_number(invocation, &format_option);
     enum lilyq_status status =
-        lilyq_set_option_number(invocation->run, LILYQ_OPTION_LIST_COLUMNS,
+        lilyq_set_option_number(invocation->run, LILYQ_OPTION_COLUMNS,
                                 invocation->reporter.output_columns);
 
     if (status == LILYQ_OK) {

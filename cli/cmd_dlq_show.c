@@ -37,11 +37,16 @@ static enum exit_code print(struct invocation *invocation)
 {
     struct output output = {0};
     const struct lilyq_sink sink = output_sink(&output);
-    const enum lilyq_status status = lilyq_render_letters(
-        invocation->run,
-        (enum lilyq_letters_format)option_number(invocation, &format_option),
-        option_text(invocation, &body_option) != NULL, &sink);
+    const enum lilyq_letters_format format =
+        (enum lilyq_letters_format)option_number(invocation, &format_option);
+    const bool bodies = option_text(invocation, &body_option) != NULL;
+    enum lilyq_status status =
+        lilyq_set_option_number(invocation->run, LILYQ_OPTION_COLUMNS,
+                                invocation->reporter.output_columns);
 
+    if (status == LILYQ_OK) {
+        status = lilyq_render_letters(invocation->run, format, bodies, &sink);
+    }
     return rendering_end(invocation, status, &output);
 }
 

@@ -114,8 +114,8 @@ enum lilyq_option {
     LILYQ_OPTION_READ_AUDIT,
     /* up to a day: the wait after a canary; default: the known retry time */
     LILYQ_OPTION_CANARY_MILLIS,
-    /* up to 65535: the width for lilyq_render_dlq_list(); default: no limit */
-    LILYQ_OPTION_LIST_COLUMNS,
+    /* up to 65535: the width of tables of DLQs and messages; default: any */
+    LILYQ_OPTION_COLUMNS,
 };
 
 /*

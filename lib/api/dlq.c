@@ -282,7 +282,7 @@ static enum lq_status render_list(struct lilyq *run,
     switch (format) {
     case LILYQ_DLQ_LIST_TEXT:
         run->stocks.columns =
-            (size_t)lq_option_number(run, LILYQ_OPTION_LIST_COLUMNS);
+            (size_t)lq_option_number(run, LILYQ_OPTION_COLUMNS);
         return lq_stock_text_render(&run->stocks, &run->arena, sink);
     case LILYQ_DLQ_LIST_JSON:
         return lq_stock_json_render(&run->stocks, sink);

@@ -123,7 +123,10 @@ static enum lq_status render(struct lilyq *run,
                              const struct lilyq_sink *sink)
 {
     const struct lq_letters letters = {
-        .look = run->look, .now_millis = lq_unix_millis(), .bodies = bodies};
+        .look = run->look,
+        .now_millis = lq_unix_millis(),
+        .bodies = bodies,
+        .columns = (size_t)lq_option_number(run, LILYQ_OPTION_COLUMNS)};
     size_t skipped = 0;
 
     switch (format) {

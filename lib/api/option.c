@@ -38,7 +38,7 @@ static const struct option_spec options[] = {
     TEXT(LILYQ_OPTION_HEADERS, NULL),
     TEXT(LILYQ_OPTION_GROUP_BY, "reason|origin"),
     TEXT(LILYQ_OPTION_READ_AUDIT, NULL),
-    NUMBER(LILYQ_OPTION_LIST_COLUMNS, 65535),
+    NUMBER(LILYQ_OPTION_COLUMNS, 65535),
 };
 
 #define OPTION_COUNT (sizeof(options) / sizeof(options[0]))

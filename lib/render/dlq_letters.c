@@ -17,17 +17,17 @@
 
 #define DETAIL_MARGIN "  "
 
-/* In the order in which they get room on the screen. */
+/* Scripts rely on this order. */
 enum {
     NUMBER,
     ID,
     AGE,
     ORIGIN,
     REASON,
-    SIZE,
     ATTEMPT,
-    REPLAYS,
     KIND,
+    SIZE,
+    REPLAYS,
     VERDICT,
     COLUMNS
 };
@@ -38,18 +38,17 @@ static const struct lq_column columns[COLUMNS] = {
     {"AGE", .is_number = true, .stays = true},
     {.head = "ORIGIN"},
     {"REASON", .stays = true},
-    {"SIZE", .is_number = true, .stays = true},
     {"ATTEMPT", .is_number = true},
-    {"REPLAYS", .is_number = true},
     {.head = "VERSION/KIND"},
+    {"SIZE", .is_number = true, .stays = true},
+    {"REPLAYS", .is_number = true},
     {.head = "VERDICT"},
 };
 
 /* What precedes a cell that is written below its row. */
-static const char *const labels[COLUMNS] = {"",         "id ",      "age ",
-                                            "from ",    "reason: ", "size ",
-                                            "attempt ", "replays ", "kind ",
-                                            ""};
+static const char *const labels[COLUMNS] = {
+    "",         "id ",   "age ",  "from ",    "reason: ",
+    "attempt ", "kind ", "size ", "replays ", ""};
 
 static const char *text_cell(struct lq_bytes text, struct lq_arena *arena)
 {
@@ -114,12 +113,12 @@ static enum lq_status fill_row(const struct lq_letters *letters, size_t index,
 }
 
 /* Hides the columns that the screen has no room for. */
-static void fit(struct lq_grid *grid)
+static void fit(struct lq_grid *grid, size_t width)
 {
     size_t used = 0;
 
-    for (size_t c = 0; c < COLUMNS; ++c) {
-        grid->shown[c] &= used + grid->widths[c] <= LQ_SCREEN_COLUMNS;
+    for (size_t c = 0; width > 0 && c < COLUMNS; ++c) {
+        grid->shown[c] &= used + grid->widths[c] <= width;
         used += grid->shown[c] ? grid->widths[c] + 2 : 0;
     }
 }
@@ -265,17 +264,30 @@ static void warn_unreadable(const struct lq_letters *letters,
     }
 }
 
+/* The grid points into `own`. An entry's table always has the event id. */
+static struct lq_grid grid_for(const struct lq_look *look,
+                               struct lq_column own[COLUMNS])
+{
+    memcpy(own, columns, sizeof(columns));
+    if (lq_dlq_has_entry(look->logical)) {
+        own[ID] = (struct lq_column){"EVENT ID", .stays = true};
+        own[VERDICT].stays = true;
+    }
+    return lq_grid_of(own, COLUMNS);
+}
+
 enum lq_status lq_letters_text_render(const struct lq_letters *letters,
                                       struct lq_arena *arena,
                                       const struct lilyq_sink *sink)
 {
     const struct lq_arena_mark mark = lq_arena_mark(arena);
-    struct lq_grid grid = lq_grid_of(columns, COLUMNS);
+    struct lq_column own[COLUMNS];
+    struct lq_grid grid = grid_for(letters->look, own);
     enum lq_status status = measure(letters, arena, &grid);
     struct lq_body_tally tally = {{0}};
     struct lq_writer writer;
 
-    fit(&grid);
+    fit(&grid, letters->columns);
     lq_writer_init(&writer, sink);
     lq_grid_begin(&grid, &writer);
     for (size_t i = 0; i < lq_look_count(letters->look) && status == LQ_OK;

@@ -86,8 +86,10 @@ exits 2 'groups have no bodies'
 dlq show odd --message-id odd -o json
 is "$(jq -c '[.letters[].origin.queue] | [length, unique]' <<<"$out")" '[7,[null]]' \
     'invalid headers name no queue'
-dlq show odd
-fits rows
+printf -v command '%q ' "$lilyq" dlq show -q --no-color --url "$url" --dlq odd
+out=$(SHELL=$BASH script -qec "stty cols 80; $command" /dev/null </dev/null | tr -d '\r')
+fits 'on a terminal, rows'
+has "$out" $'\n  reason: ' 'and the rest is below them'
 dlq show odd --group-by reason
 fits groups
 has "$out" '... and 6 messages in 6 more groups' 'all messages are counted on one screen'

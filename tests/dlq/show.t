@@ -46,31 +46,25 @@ letters 0 30 '
     else . end' | put orders.created
 show orders.created --limit 6 --body
 exits 0 'letters are shown'
-is "$(sed -E 's/~[0-9]+ d/~ d/; s/ +/ /g' <<<"$out")" '# ID AGE REASON SIZE ATTEMPT
-1 5ac1e9a0-0000-4000-8000-000000000000 unknown CARD_DECLINED 11 4
- kind 1/order-created; would be admitted
+is "$(sed -E 's/~[0-9]+ d/~ d/; s/ +/ /g' <<<"$out")" '# EVENT ID AGE REASON ATTEMPT VERSION/KIND SIZE REPLAYS VERDICT
+1 5ac1e9a0-0000-4000-8000-000000000000 unknown CARD_DECLINED 4 1/order-created 11 - would be admitted
  {"order":0}
-2 5ac1e9a0-0000-4000-8000-000000000001 ~ d OUT_OF_STOCK 11 4
- kind 1/order-created; would be admitted
+2 5ac1e9a0-0000-4000-8000-000000000001 ~ d OUT_OF_STOCK 4 1/order-created 11 - would be admitted
  {"order":1}
-3 - unknown CARD_DECLINED 11 4
- kind 1/order-created; refused again: x-lily-event-id is missing
+3 - unknown CARD_DECLINED 4 1/order-created 11 - refused again: x-lily-event-id is missing
  {"order":2}
-4 5ac1e9a0-0000-4000-8000-000000000003 unknown OUT_OF_STOCK 32 4
- kind 1/order-created; would be admitted
+4 5ac1e9a0-0000-4000-8000-000000000003 unknown OUT_OF_STOCK 4 1/order-created 32 - would be admitted
  {"order": 3,
  "to": "\x1b[2JKöln"}
-5 5ac1e9a0-0000-4000-8000-000000000004 unknown CARD_DECLINED 3 4
- kind 1/order-created; would be admitted
+5 5ac1e9a0-0000-4000-8000-000000000004 unknown CARD_DECLINED 4 1/order-created 3 - would be admitted
  hex 00 ff fe
-6 5ac1e9a0-0000-4000-8000-000000000005 unknown OUT_OF_STOCK 11 4
- replays 2; kind 1/order-created; would be admitted
+6 5ac1e9a0-0000-4000-8000-000000000005 unknown OUT_OF_STOCK 4 1/order-created 11 2 would be admitted
  {"order":5}' 'with all that they say'
 is "$err" "lilyq: 6 of 30 messages in queue 'orders.created.dlq.v2' of 127.0.0.1:$BROKER_PORT vhost '$vhost'; 1 would be refused again" \
     'and how many there are'
 show orders.created
 is "$(grep -c admitted <<<"$out") $(grep -c refused <<<"$out")" '19 1' 'twenty are shown'
-is "$(awk 'length > 80' <<<"$out")" '' 'in 80 columns'
+is "$(wc -l <<<"$out")" 21 'in a pipe, each on one line'
 show orders.created --limit 0
 is "$(grep -c order-created <<<"$out")" 30 'unless more are wanted'
 for bodies in '' -w; do
