@@ -54,4 +54,17 @@ transfer drain $dead empty
 is "$out" 'too large: 50 moved, 0 dropped, 0 doubtful' 'a drain stops before it'
 is "$(messages await $dead 51) $(messages await empty 50)" '51 50' 'without a duplicate'
 
+if at_least 4.3; then
+    begin quorum
+    api PUT "policies/$vhost/limit" '{"pattern":"","priority":9,"definition":{"delivery-limit":2}}'
+    messages put orders 1
+    messages reject orders 3
+    messages await $dead 1 >/dev/null
+    node_ctl set_vm_memory_high_watermark 0.000001 >/dev/null
+    dlq show -m orders
+    node_ctl set_vm_memory_high_watermark 0.9 >/dev/null
+    has "$err" 'an alarm blocks publishing copies' 'a read that may need copies is refused in an alarm'
+    is "$(messages take $dead 1)" 0 'so a message past the delivery limit stays'
+fi
+
 done_testing
