@@ -68,6 +68,11 @@ static struct lq_backlog *backlog_of(struct lq_flows *flows, const char *name,
 static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
 {
     (void)lq_map_keep(&flows->replaced, item->planned[LQ_ORIGINAL]->name, item);
+    if (item->live[LQ_TEMPORARY]) {
+        (void)lq_map_keep(&flows->unfinished,
+                          item->planned[LQ_ORIGINAL]->logical->entry->name,
+                          item);
+    }
     for (size_t i = 0; i < LQ_HOLDER_COUNT; ++i) {
         const struct lq_queue *const queue = item->planned[i];
         struct lq_backlog *const backlog =
@@ -153,6 +158,7 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
     lq_array_init(&out->targets, sizeof(struct dlx_target));
     lq_map_init(&out->backlog_index, arena);
     lq_map_init(&out->replaced, arena);
+    lq_map_init(&out->unfinished, arena);
     lq_map_init(&entries, arena);
     if (lq_queue_graph_build(policies->live, policies->matcher, arena,
                              &out->graph) != LQ_OK) {
@@ -414,6 +420,9 @@ static void check_target(const struct lq_flows *flows,
     for (size_t i = 0; i < target->sources.count; ++i) {
         add_inflow(flows, &demand, sources[i], diags);
     }
+    /* a blocked wait ends in a rollback, which puts the entry in service */
+    demand.blocks &=
+        !lq_map_get(&flows->unfinished, target->planned->logical->entry->name);
     if (temporary) {
         check_resumed(&demand, diags);
     } else {

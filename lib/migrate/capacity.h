@@ -27,6 +27,7 @@ struct lq_flows {
     struct lq_array targets;
     struct lq_map backlog_index; /* by queue */
     struct lq_map replaced;      /* struct lq_replaced by queue */
+    struct lq_map unfinished;    /* entries that have a temporary queue */
     struct lq_queue_graph graph;
 };
 

@@ -1,6 +1,7 @@
 """Migrations of full, busy and half-migrated queues, side by side. Prints TAP."""
 
 import concurrent.futures
+import contextlib
 import json
 import signal
 import time
@@ -244,6 +245,27 @@ def resumes_only_with_room_for_retries(test):
     assert test.take() == list(range(8))
 
 
+def returns_to_service_when_held_messages_block_a_resume(test):
+    test.run(entry(dlq_limit=2, queue_type="quorum"), "apply", "--policies")
+    channel = test.vhost.channel
+    with contextlib.suppress(pika.exceptions.NackError):
+        test.fill(range(100), "shop.dlx.v2")
+    for _ in range(3):
+        channel.basic_publish("shop", "jobs", b"101", pika.BasicProperties(expiration="1"))
+    totals = (f"queues/{test.vhost.name}?disable_stats=true&enable_queue_totals=true"
+              "&columns=name,messages,messages_ready")
+    held = {"name": "jobs", "messages": 3, "messages_ready": 0}
+    broker.wait_until(lambda: held in broker.api("GET", totals), "the messages are held")
+    leave_temporary_queue(test, "quorum")
+    channel.queue_bind(TEMPORARY, "shop", "jobs")
+    channel.queue_unbind("jobs", "shop", "jobs")
+    test.fill(range(5))
+    plan = entry(limit=2000, dlq_limit=2, queue_type="quorum")
+    test.run(plan, "migrate", "--drain-timeout", "2s", status=5)
+    test.assert_in_service()
+    assert test.take() == list(range(5))
+
+
 def does_not_resume_into_a_queue_that_drops_its_head(test):
     plan = entry(queue_type="quorum")
     test.run(plan, "apply")
@@ -313,6 +335,7 @@ CASES = [
     (keeps_poison_messages_in_an_overfull_queue, "dlq", "show", "jobs", "--spend-delivery"),
     (reverts_into_a_full_queue_at_its_delivery_limit,),
     (resumes_only_with_room_for_retries,),
+    (returns_to_service_when_held_messages_block_a_resume,),
     (does_not_resume_into_a_queue_that_drops_its_head,),
     (prunes_the_temporary_queue_of_a_former_bucket,),
 ]
