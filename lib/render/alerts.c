@@ -24,7 +24,7 @@ struct alert_bounds {
 struct bunch {
     struct alert_bounds bounds;
     struct lq_array names; /* const char * */
-    bool may_hold; /* one of them can dead-letter at least once */
+    bool may_hold;         /* one of them can dead-letter at least once */
     struct bunch *next;
 };
 
@@ -111,7 +111,8 @@ static void write_threshold(struct rules *rules, uint64_t bound)
 }
 
 /* Only the total includes dead letters that are held for a full target. */
-static void write_ready_and_held(struct rules *rules, const struct lq_array *queues)
+static void write_ready_and_held(struct rules *rules,
+                                 const struct lq_array *queues)
 {
     write_metric(rules, "messages", queues);
     lq_write_text(&rules->writer, NEXT_LINE "- ");
@@ -136,11 +137,16 @@ static void write_bunch(struct rules *rules, const struct bunch *bunch)
 static void write_nearly_full(struct rules *rules, const struct alert *alert,
                               const struct bunch *first)
 {
-    const char *const bounds = first->next ? "limit of messages or bytes"
-        : lq_format(rules->arena, "%" PRIu64 " messages or %" PRIu64 " bytes", first->bounds.messages, first->bounds.bytes);
+    const char *const bounds =
+        first->next ? "limit of messages or bytes"
+                    : lq_format(rules->arena,
+                                "%" PRIu64 " messages or %" PRIu64 " bytes",
+                                first->bounds.messages, first->bounds.bytes);
     struct alert full = *alert;
 
-    full.summary = lq_format(rules->arena, "{{ $labels.queue }} has used %d %% of its %s", NEARLY_FULL, bounds);
+    full.summary =
+        lq_format(rules->arena, "{{ $labels.queue }} has used %d %% of its %s",
+                  NEARLY_FULL, bounds);
     begin_alert(rules, &full);
     for (const struct bunch *bunch = first; bunch; bunch = bunch->next) {
         write_bunch(rules, bunch);
@@ -152,7 +158,8 @@ static void write_nearly_full(struct rules *rules, const struct alert *alert,
 /* Whether a queue can dead-letter at least once. */
 static bool may_hold(const struct lq_queue *queue)
 {
-    return queue->role != LQ_ROLE_DEAD_LETTER && queue->logical->entry->queue_type == LQ_QUORUM;
+    return queue->role != LQ_ROLE_DEAD_LETTER &&
+           queue->logical->entry->queue_type == LQ_QUORUM;
 }
 
 static struct alert_bounds bounds_of(const struct lq_queue *queue)
@@ -243,7 +250,7 @@ static const struct bunch *bunches_of(struct lq_arena *arena,
                 return NULL;
             }
             note(arena, &bunch->names, queue->name);
-bunch->may_hold |= may_hold(queue);
+            bunch->may_hold |= may_hold(queue);
         }
     }
     return first;
@@ -254,7 +261,8 @@ static void write_dead_letters(struct rules *rules, const struct lq_array *dead)
     static const struct alert some = {
         "LilyqDeadLetters", "1m", "warning",
         "{{ $value }} messages wait in {{ $labels.queue }}",
-        "They could not be processed, and stay until somebody replays or discards them. lilyq dlq show prints them."};
+        "They could not be processed, and stay until somebody replays or "
+        "discards them. lilyq dlq show prints them."};
     static const struct alert forgotten = {
         "LilyqDeadLettersForgotten", "1d", "warning",
         "{{ $labels.queue }} has not been empty for a day",
@@ -285,11 +293,13 @@ static void write_bounds(struct rules *rules,
                          const struct lq_topology *topology)
 {
     static const struct alert alerts[] = {
-        [LQ_ROLE_DEAD_LETTER] = {"LilyqDeadLettersNearlyFull", "1m", "critical",
-                                 NULL,
-                                 "When the queue is full, the next final failure stops the consumer. Replay or discard messages."},
+        [LQ_ROLE_DEAD_LETTER] =
+            {"LilyqDeadLettersNearlyFull", "1m", "critical", NULL,
+             "When the queue is full, the next final failure stops the "
+             "consumer. Replay or discard messages."},
         [LQ_ROLE_RETRY] = {"LilyqRetriesNearlyFull", "1m", "critical", NULL,
-                           "When the bucket is full, the next failure stops the consumer. Find out why so many messages fail."},
+                           "When the bucket is full, the next failure stops "
+                           "the consumer. Find out why so many messages fail."},
         [LQ_ROLE_MAIN] = {"LilyqQueueNearlyFull", "1m", "critical", NULL,
                           "A full queue rejects publishes, and "
                           "a classic queue loses retries. See whether its "
@@ -311,8 +321,11 @@ static void write_held(struct rules *rules, const struct lq_topology *topology)
 {
     static const struct alert held = {
         "LilyqMessagesHeld", "5m", "warning",
-        "{{ $labels.queue }} holds {{ $value }} messages for its dead-letter target",
-        "The target queue is full or missing. Held messages are neither ready nor unacknowledged, but count towards the length limit. Make room in the target."};
+        "{{ $labels.queue }} holds {{ $value }} messages for its dead-letter "
+        "target",
+        "The target queue is full or missing. Held messages are neither ready "
+        "nor unacknowledged, but count towards the length limit. Make room in "
+        "the target."};
     struct lq_array queues;
 
     lq_array_init(&queues, sizeof(const char *));

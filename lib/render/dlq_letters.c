@@ -46,9 +46,10 @@ static const struct lq_column columns[COLUMNS] = {
 };
 
 /* What precedes a cell that is written below its row. */
-static const char *const labels[COLUMNS] = {
-    "",         "id ",   "age ",  "from ",    "reason: ",
-    "attempt ", "kind ", "size ", "replays ", ""};
+static const char *const labels[COLUMNS] = {"",      "id ",      "age ",
+                                            "from ", "reason: ", "attempt ",
+                                            "kind ", "size ",    "replays ",
+                                            ""};
 
 static const char *text_cell(struct lq_bytes text, struct lq_arena *arena)
 {

@@ -199,7 +199,8 @@ static void advises_on_leftovers_and_full_queues_by_their_role(void **state)
 {
     static const enum lq_finding_code codes[] = {
         LQ_QUEUE_OF_GONE_ENTRY, LQ_QUEUE_OF_V1, LQ_QUEUE_NEAR_BOUND};
-    static const char *const ways[] = {"'lilyq dlq'", "--move-letters", "'lilyq dlq'"};
+    static const char *const ways[] = {"'lilyq dlq'", "--move-letters",
+                                       "'lilyq dlq'"};
 
     (void)state;
     for (size_t i = 0; i < COUNT(codes); ++i) {
@@ -225,8 +226,8 @@ static void leaves_it_to_prune_to_delete_leftovers(void **state)
         const struct lq_finding letters = {.code = codes[i],
                                            .role = LQ_ROLE_DEAD_LETTER};
 
-        assert_non_null(strstr(lq_finding_advice(&main),
-                               "let the consumers empty the"));
+        assert_non_null(
+            strstr(lq_finding_advice(&main), "let the consumers empty the"));
         assert_non_null(strstr(lq_finding_advice(&main), "'lilyq prune"));
         assert_non_null(strstr(lq_finding_advice(&letters), "'lilyq dlq'"));
         assert_non_null(strstr(lq_finding_advice(&letters), "'lilyq prune"));
@@ -243,7 +244,8 @@ static void never_advises_to_unbind_a_dlq_or_bucket(void **state)
                                            .role = roles[i]};
 
         assert_null(strstr(lq_finding_advice(&binding), "unbind"));
-        assert_non_null(strstr(lq_finding_advice(&binding), "keep the binding until"));
+        assert_non_null(
+            strstr(lq_finding_advice(&binding), "keep the binding until"));
     }
 }
 

@@ -602,7 +602,8 @@ static void leaves_business_as_usual_alone(void **state)
     binding->arguments.items =
         mirror_alloc(&scene.fixture->arena, sizeof(*binding->arguments.items));
     mirror_text_argument(&binding->arguments, "a", "1");
-    assert_unexpected(&scene, (const char *[]){"binding-duplicate orders q -> q [a=1]"}, 1);
+    assert_unexpected(
+        &scene, (const char *[]){"binding-duplicate orders q -> q [a=1]"}, 1);
 }
 
 static void finds_foreign_messages_in_buckets_and_dlqs(void **state)
