@@ -8,9 +8,9 @@ BENCH_PROGRAMS := $(addprefix $(BUILD)/bench/,time_process phases sync take)
 
 bench: bench-plan ## measure planning and, where there is RabbitMQ, applying
 	$(MAKE) $(addprefix $(BUILD)/tests/broker/,carry letters)
-	tests/bench/broker $(BUILD) $(BENCH_BROKER_RUNS)
 	tests/bench/migrate $(BUILD)
 	tests/bench/replay $(BUILD) $(BENCH_BROKER_RUNS)
+	tests/bench/broker $(BUILD) $(BENCH_BROKER_RUNS)
 
 bench-plan: ## measure planning: time, memory, the split in phases
 	.mk/packages $(BENCH_PACKAGES)
@@ -22,9 +22,9 @@ bench-broker: ## measure applying, on BROKER_ROOT's RabbitMQ or Debian's
 	.mk/packages $(BENCH_BROKER_PACKAGES)
 	$(MAKE) -j$(JOBS) all $(BENCH_PROGRAMS) \
 		$(addprefix $(BUILD)/tests/broker/,carry letters)
-	tests/bench/broker $(BUILD) $(BENCH_BROKER_RUNS)
 	tests/bench/migrate $(BUILD)
 	tests/bench/replay $(BUILD) $(BENCH_BROKER_RUNS)
+	tests/bench/broker $(BUILD) $(BENCH_BROKER_RUNS)
 
 $(BENCH_PROGRAMS): $(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o \
 		$(BUILD)/liblilyq.a

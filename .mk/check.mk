@@ -147,7 +147,7 @@ check-conservation: ## count messages in SCENARIOS=100 random states on BROKERS=
 
 # They mostly wait, so several run on one broker. Each version takes four minutes,
 # because the broker itself takes three.
-check-hazards: ## show what is lost, doubled or stalled on BROKERS="..."
+check-hazards: ## show what is lost, duplicated or stalled on BROKERS="..."
 	.mk/packages $(TEST_PACKAGES)
 	$(MAKE) -j$(JOBS) all
 	JOBS=4 tests/broker/versions $(BUILD) $(BROKERS) -- -c -t 420 $(HAZARD_SCRIPTS)
