@@ -72,7 +72,7 @@ for mode in mute hangup; do
     run "$lilyq" diff --url "amqp://$BROKER_USER@127.0.0.1:$peer_port/$vhost,$url" \
         --answer-timeout 1 lilyq.ini
     exits 0 "so does a comparison ($mode)"
-    has "$err" "can be seen: $at" "which names it too ($mode)"
+    has "$err" "where verified: $at" "which names it too ($mode)"
 done
 peer mute 9
 apply_to "amqp://$BROKER_USER@127.0.0.1:$peer_port/$vhost,$url" \
