@@ -397,19 +397,12 @@ static bool would_write(const struct lilyq_report *found)
 static bool ask(const struct invocation *invocation,
                 const struct lilyq_report *found, const char *target)
 {
-    char line[16] = "";
-
     report_paragraph(&invocation->reporter, "This %s on %s.",
                      all_fresh(found) > 0
                          ? achieved(invocation, found, LILYQ_DRY_RUN)
                          : "would only bind again what AMQP does not show",
                      target);
-    (void)fputs("To continue, type yes; to cancel, press Enter: ", stderr);
-    (void)fflush(stderr); /* the line has no end */
-    if (interrupt_or_line(line, sizeof(line))) {
-        line[strcspn(line, "\n")] = '\0';
-    }
-    return lq_str_equal(line, "yes");
+    return interrupt_or_yes("continue");
 }
 
 /* Applies the plan; `asks` wants somebody to agree first. */

@@ -5,11 +5,6 @@
 #include "steps.h"
 #include "watch.h"
 
-#include "base/text.h"
-
-#include <stdio.h>
-#include <string.h>
-
 static const struct option_row confirm_option = {
     .name = "confirm", .help = "show the steps, and ask before taking them"};
 static const struct option_row no_confirm_option = {
@@ -27,18 +22,11 @@ static const struct option_row *const options[] = {&option_only,
 static bool ask(struct invocation *invocation,
                 const struct lilyq_steps_report *found)
 {
-    char line[16] = "";
-
     steps_show(invocation);
     report_paragraph(&invocation->reporter, "This takes %s on %s vhost '%s'.",
                      words_count(invocation->arena, found->steps, "step"),
                      found->broker, found->vhost);
-    (void)fputs("To migrate, type yes; to cancel, press Enter: ", stderr);
-    (void)fflush(stderr); /* the line has no end */
-    if (interrupt_or_line(line, sizeof(line))) {
-        line[strcspn(line, "\n")] = '\0';
-    }
-    if (lq_str_equal(line, "yes")) {
+    if (interrupt_or_yes("migrate")) {
         return true;
     }
     report_error(&invocation->reporter, "cancelled; nothing was changed");

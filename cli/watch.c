@@ -200,3 +200,15 @@ bool interrupt_or_line(char *line, int size)
     }
     return false;
 }
+
+bool interrupt_or_yes(const char *verb)
+{
+    char line[16] = "";
+
+    (void)fprintf(stderr, "To %s, type yes; to cancel, press Enter: ", verb);
+    (void)fflush(stderr); /* the line has no end */
+    if (interrupt_or_line(line, sizeof(line))) {
+        line[strcspn(line, "\n")] = '\0';
+    }
+    return strcmp(line, "yes") == 0;
+}

@@ -58,4 +58,7 @@ bool typed_line(char *line, int size);
 /* Reads a line that somebody types; false when such a signal comes first. */
 bool interrupt_or_line(char *line, int size);
 
+/* Asks "To VERB, type yes". False for any other answer, or an interrupt. */
+bool interrupt_or_yes(const char *verb);
+
 #endif
