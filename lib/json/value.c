@@ -34,15 +34,6 @@ json_t *lq_json_with(json_t *object, const char *key, json_t *value)
     return object;
 }
 
-json_t *lq_json_append(json_t *array, json_t *value)
-{
-    if (json_array_append_new(array, value)) {
-        json_decref(array);
-        return NULL;
-    }
-    return array;
-}
-
 /* Copies a text as UTF-8 to at most four times its size; returns the length. */
 static size_t repair(const char *text, size_t length, char *out)
 {

@@ -21,9 +21,6 @@ json_t *lq_json_keep(json_t *value, struct lq_arena *arena);
  */
 json_t *lq_json_with(json_t *object, const char *key, json_t *value);
 
-/* Like lq_json_with(), but appends to an array. */
-json_t *lq_json_append(json_t *array, json_t *value);
-
 /*
  * Returns a new string, or null for NULL. Unlike json_string() it accepts any
  * bytes: C0 80 becomes U+0000, and other invalid UTF-8 becomes \xNN. Like all
