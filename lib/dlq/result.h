@@ -1,0 +1,17 @@
+/* Results of a run on dead letters that struct lilyq_dlq_report lacks. */
+#ifndef LQ_DLQ_RESULT_H
+#define LQ_DLQ_RESULT_H
+
+#include <stddef.h>
+
+/* Texts are printable. */
+struct lq_dlq_result {
+    const char *copy;      /* the file with a replay's messages; or NULL */
+    const char *selection; /* the file that was saved or given; or NULL */
+    size_t selected;       /* messages in that file */
+    size_t done_before;    /* those of them that earlier runs have handled */
+    size_t missing;        /* those neither handled nor found */
+    size_t no_consumer;    /* destinations of a replay without a consumer */
+};
+
+#endif
