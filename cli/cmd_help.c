@@ -116,20 +116,19 @@ static size_t section_of(const struct option_row *row)
 static void print_options(struct output *output, struct lq_arena *arena,
                           const struct command *command)
 {
-    const struct option_row *rows[OPTION_MAX];
-    const size_t count = options_of(command, rows);
+    const struct option_row *row = NULL;
 
     for (size_t section = 0; section < SECTION_COUNT; ++section) {
         size_t printed = 0;
 
-        for (size_t i = 0; i < count; ++i) {
-            if ((command ? section_of(rows[i]) : 0) != section) {
+        for (size_t i = 0; (row = option_at(command, i)); ++i) {
+            if ((command ? section_of(row) : 0) != section) {
                 continue;
             }
             if (printed++ == 0) {
                 output_format(output, "\n%s:\n", sections[section].heading);
             }
-            print_option(output, arena, rows[i]);
+            print_option(output, arena, row);
         }
     }
 }
@@ -137,14 +136,13 @@ static void print_options(struct output *output, struct lq_arena *arena,
 static void print_common_options(struct output *output, struct lq_arena *arena,
                                  const struct command *command)
 {
-    const struct option_row *rows[OPTION_MAX];
-    const size_t count = options_of(command, rows);
+    const struct option_row *row = NULL;
 
     output_text(output, command->common[0] ? "\nCommon options:\n" : "");
     for (size_t c = 0; c < COMMAND_COMMON && command->common[c]; ++c) {
-        for (size_t i = 0; i < count; ++i) {
-            if (lq_str_equal(rows[i]->name, command->common[c])) {
-                print_option(output, arena, rows[i]);
+        for (size_t i = 0; (row = option_at(command, i)); ++i) {
+            if (lq_str_equal(row->name, command->common[c])) {
+                print_option(output, arena, row);
             }
         }
     }

@@ -32,7 +32,7 @@ enum operand_kind {
     OPERAND_SHELL    /* one */
 };
 
-/* The most tables of options that a command may have, with NULL at the end. */
+/* The most tables of options that a command may have. */
 #define COMMAND_TABLES 8
 
 /* The most options that -h shows: its output fits 24 lines. */

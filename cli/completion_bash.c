@@ -191,12 +191,11 @@ static void print_value_case(struct output *output, const char *command,
 static void print_value_cases(struct output *output)
 {
     for (size_t c = 0; c < COMMAND_COUNT; ++c) {
-        const struct option_row *rows[OPTION_MAX];
-        const size_t count = options_of(commands[c], rows);
+        const struct option_row *row = NULL;
 
-        for (size_t i = 0; i < count; ++i) {
-            if (rows[i]->kind != OPTION_FLAG) {
-                print_value_case(output, commands[c]->name, rows[i]);
+        for (size_t i = 0; (row = option_at(commands[c], i)); ++i) {
+            if (row->kind != OPTION_FLAG) {
+                print_value_case(output, commands[c]->name, row);
             }
         }
     }
@@ -204,11 +203,10 @@ static void print_value_cases(struct output *output)
 
 static void print_options(struct output *output, const struct command *command)
 {
-    const struct option_row *rows[OPTION_MAX];
-    const size_t count = options_of(command, rows);
+    const struct option_row *row = NULL;
 
-    for (size_t i = 0; i < count; ++i) {
-        output_format(output, "%s--%s", i ? " " : "", rows[i]->name);
+    for (size_t i = 0; (row = option_at(command, i)); ++i) {
+        output_format(output, "%s--%s", i ? " " : "", row->name);
     }
 }
 

@@ -102,11 +102,10 @@ static void print_option(struct output *output, const char *command,
 
 static void print_options(struct output *output, const struct command *command)
 {
-    const struct option_row *rows[OPTION_MAX];
-    const size_t count = options_of(command, rows);
+    const struct option_row *row = NULL;
 
-    for (size_t i = 0; i < count; ++i) {
-        print_option(output, command ? command->name : "", rows[i]);
+    for (size_t i = 0; (row = option_at(command, i)); ++i) {
+        print_option(output, command ? command->name : "", row);
     }
 }
 

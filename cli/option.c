@@ -43,40 +43,47 @@ const struct option_row *const common_options[] = {
     &option_quiet,    &option_verbose, &option_color,
     &option_no_color, &option_help,    NULL};
 
-static size_t add_all(const struct option_row *const *table,
-                      const struct option_row **out, size_t count)
+/* The row at *index; else NULL, and *index counts from the table's end. */
+static const struct option_row *row_at(const struct option_row *const *table,
+                                       size_t *index)
 {
-    for (; *table && count < OPTION_MAX; ++table) {
-        out[count++] = *table;
+    for (; table && *table; ++table) {
+        if ((*index)-- == 0) {
+            return *table;
+        }
     }
-    return count;
+    return NULL;
 }
 
-size_t options_of(const struct command *command,
-                  const struct option_row *out[OPTION_MAX])
+const struct option_row *option_at(const struct command *command, size_t index)
 {
     static const struct option_row *const top_options[] = {&option_version,
                                                            NULL};
-    size_t count = 0;
+    const struct option_row *row = NULL;
 
-    for (size_t i = 0; command && command->options[i]; ++i) {
-        count = add_all(command->options[i], out, count);
+    for (size_t i = 0; command && !row && i < COMMAND_TABLES; ++i) {
+        row = row_at(command->options[i], &index);
     }
-    count = add_all(common_options, out, count);
-    return command ? count : add_all(top_options, out, count);
+    row = row ? row : row_at(common_options, &index);
+    return row || command ? row : row_at(top_options, &index);
+}
+
+/* The option of a command that has this name, or NULL. */
+static const struct option_row *find_row(const struct command *command,
+                                         const char *name)
+{
+    for (size_t i = 0;; ++i) {
+        const struct option_row *const row = option_at(command, i);
+
+        if (!row || lq_str_equal(row->name, name)) {
+            return row;
+        }
+    }
 }
 
 bool option_applies(const struct command *command, const struct option_row *row)
 {
-    const struct option_row *rows[OPTION_MAX];
-    const size_t count = options_of(command, rows);
-
-    for (size_t i = 0; i < count; ++i) {
-        if (rows[i] == row) {
-            return true;
-        }
-    }
-    return false;
+    return find_row(command, row->name) == row;
 }
 
 bool option_is_file(const struct option_row *row)
@@ -280,26 +287,54 @@ static enum exit_code read_value(struct invocation *invocation,
 
 /* The options of one command, and the same in getopt's own terms. */
 struct grammar {
-    const struct option_row *rows[OPTION_MAX];
+    const struct command *command;
     size_t count;
-    char letters[2 * OPTION_MAX + 4];        /* "+:", letters, colons */
-    struct option longs[2 * OPTION_MAX + 1]; /* names, then aliases */
+    const char **names;
+    char *letters;        /* "+:", letters, colons */
+    struct option *longs; /* names, then aliases */
 };
+
+/* Makes room for all options of the command. False: out of memory. */
+static bool allocate(struct invocation *invocation, struct grammar *out)
+{
+    struct lq_arena *const arena = invocation->arena;
+    struct options *const options = &invocation->options;
+    struct option_value *values = NULL;
+    size_t count = 0;
+
+    while (option_at(invocation->command, count)) {
+        ++count;
+    }
+    out->command = invocation->command;
+    out->count = count;
+    out->names = lq_alloc_array(arena, count, sizeof(*out->names));
+    out->letters = lq_alloc(arena, 2 * count + sizeof("+:"));
+    out->longs = lq_alloc_array(arena, 2 * count + 1, sizeof(*out->longs));
+    values = lq_alloc_array(arena, options->count + count, sizeof(*values));
+    if (!values) {
+        return false;
+    }
+    for (size_t i = 0; i < options->count; ++i) {
+        values[i] = options->values[i]; /* given before the command's name */
+    }
+    options->values = values;
+    return true;
+}
 
 static void fill_grammar(struct grammar *grammar, const struct command *command)
 {
     char *letter = grammar->letters;
     size_t aliases = 0;
 
-    grammar->count = options_of(command, grammar->rows);
     if (!command || command->operands == OPERAND_VERB) {
         *letter++ = '+'; /* stop at the command's name */
     }
     *letter++ = ':'; /* return ':' for a missing value, not '?' */
     for (size_t i = 0; i < grammar->count; ++i) {
-        const struct option_row *const row = grammar->rows[i];
+        const struct option_row *const row = option_at(command, i);
         const bool is_flag = row->kind == OPTION_FLAG;
 
+        grammar->names[i] = row->name;
         grammar->longs[i] = (struct option){
             .name = row->name,
             .has_arg = is_flag ? no_argument : required_argument,
@@ -325,11 +360,13 @@ static const struct option_row *row_of(const struct grammar *grammar,
                                        int answer)
 {
     if (answer >= LONG_BASE) {
-        return grammar->rows[answer - LONG_BASE];
+        return option_at(grammar->command, (size_t)(answer - LONG_BASE));
     }
     for (size_t i = 0; answer && i < grammar->count; ++i) {
-        if (grammar->rows[i]->letter == answer) {
-            return grammar->rows[i];
+        const struct option_row *const row = option_at(grammar->command, i);
+
+        if (row->letter == answer) {
+            return row;
         }
     }
     return NULL;
@@ -340,38 +377,24 @@ static const struct command *owner_of(const char *name,
                                       const struct command *group)
 {
     for (size_t c = 0; c < COMMAND_COUNT; ++c) {
-        const struct option_row *rows[OPTION_MAX];
-        const size_t count = !group || command_verb(commands[c], group)
-                                 ? options_of(commands[c], rows)
-                                 : 0;
-
-        for (size_t i = 0; i < count; ++i) {
-            if (lq_str_equal(rows[i]->name, name)) {
-                return commands[c];
-            }
+        if ((!group || command_verb(commands[c], group)) &&
+            find_row(commands[c], name)) {
+            return commands[c];
         }
     }
     return NULL;
-}
-
-static const char *nearest(const struct grammar *grammar, const char *name)
-{
-    const char *names[OPTION_MAX] = {NULL};
-
-    for (size_t i = 0; i < grammar->count; ++i) {
-        names[i] = grammar->rows[i]->name;
-    }
-    return lq_suggest(name, names, grammar->count);
 }
 
 /* "'--a' or '--b'" if `name` abbreviates several options, else NULL. */
 static const char *find_ambiguity(const struct grammar *grammar,
                                   const char *name, struct lq_arena *arena)
 {
-    const char *names[2 * OPTION_MAX + 1] = {NULL};
+    const char **const names =
+        lq_alloc_array(arena, 2 * grammar->count + 1, sizeof(*names));
     size_t count = 0;
 
-    for (const struct option *at = grammar->longs; *name && at->name; ++at) {
+    for (const struct option *at = grammar->longs; names && *name && at->name;
+         ++at) {
         if (strncmp(at->name, name, strlen(name)) == 0) {
             names[count++] = lq_format(arena, "'--%s'", at->name);
         }
@@ -429,7 +452,7 @@ static void report_unknown_long(const struct invocation *invocation,
     argument[strcspn(argument, "=")] = '\0';
     given = words_shown(invocation->arena, argument);
     owner = owner_of(argument + 2, is_early ? command : NULL);
-    near = nearest(grammar, argument + 2);
+    near = lq_suggest(argument + 2, grammar->names, grammar->count);
     candidates = find_ambiguity(grammar, argument + 2, invocation->arena);
     if (owner && !is_early) {
         report_error(reporter, "'%s' is an option of '%s', not of '%s'", given,
@@ -478,6 +501,9 @@ enum exit_code options_read(struct invocation *invocation, int argc,
     enum exit_code code = EXIT_DONE;
     int answer = 0;
 
+    if (!allocate(invocation, &grammar)) {
+        return command_out_of_memory(invocation);
+    }
     fill_grammar(&grammar, invocation->command);
     optind = 0; /* glibc then starts again */
     opterr = 0;

@@ -73,15 +73,11 @@ extern const struct option_row *const common_options[];
 /* Before a command's name only. */
 extern const struct option_row option_version;
 
-/* More than any command has. */
-#define OPTION_MAX 64
-
 /*
- * Lists all options of a command, in the order of --help; for NULL, those that
- * may come before a command's name. Returns their number.
+ * An option of a command, in the order of --help, or NULL past the last one.
+ * The command NULL has those that may come before a command's name.
  */
-size_t options_of(const struct command *command,
-                  const struct option_row *out[OPTION_MAX]);
+const struct option_row *option_at(const struct command *command, size_t index);
 
 /* Whether the command has that option. */
 bool option_applies(const struct command *command,
@@ -103,7 +99,7 @@ struct option_value {
 
 /* A command line after its command's name. */
 struct options {
-    struct option_value values[OPTION_MAX];
+    struct option_value *values; /* in the arena of the invocation */
     size_t count;
     char *const *operands;
     size_t operand_count;
