@@ -4,6 +4,7 @@
 
 #include "dlq/export.h"
 #include "dlq/look.h"
+#include "dlq/result.h"
 #include "dlq/stock.h"
 #include "dlq/verify.h"
 #include "lilyq.h"
