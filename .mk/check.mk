@@ -41,7 +41,7 @@ BROKER_SCRIPTS += $(wildcard tests/release/*.t)
 CONSERVATION_SCRIPT := tests/conservation/conservation.t
 BROKER_SCRIPTS += $(CONSERVATION_SCRIPT)
 CLUSTER_SCRIPTS := $(wildcard tests/cluster/*.t)
-BROKERS ?= 3.10 4.0 newest
+BROKERS ?= 3.10 3.12 3.13 4.0 4.1 4.2 newest
 # The one that takes minutes starts first.
 HAZARD_SCRIPTS := tests/hazards/quorum-at-least-once-rounds.t
 HAZARD_SCRIPTS += $(filter-out $(HAZARD_SCRIPTS),$(wildcard tests/hazards/*.t))
@@ -122,7 +122,7 @@ check-faults: ## kill brokers and nodes; cut, silence and change what they say
 	@tests/run -j $(JOBS) -t 840 BUILD=$(BUILD) $(FAULT_SCRIPTS)
 
 # Versions that are not installed are unpacked in BUILD/brokers.
-check-brokers: ## run the broker tests on BROKERS="3.10 4.0 newest"
+check-brokers: ## run the broker tests on BROKERS="3.10 3.12 3.13 4.0 4.1 4.2 newest"
 	.mk/packages $(TEST_PACKAGES)
 	$(MAKE) -j$(JOBS) all $(DRIVERS)
 	JOBS=$(JOBS) tests/broker/versions $(BUILD) $(BROKERS) -- \

@@ -31,27 +31,44 @@
 # From the environment: LILYQ_TEST_PORTS=FIRST-LAST is where ports are looked
 # for. BROKER_ROOT=DIR is a root directory that has the RabbitMQ to run, from
 # tests/broker/root; it is entered by chroot, in a mount namespace where
-# ${TMPDIR:-/tmp} is the same. Without it, Debian's rabbitmq-server runs.
+# ${TMPDIR:-/tmp} is the same. It may also be a conda environment, which runs in
+# place. Without it, Debian's rabbitmq-server runs.
 
-NODE_HOME=/usr/lib/rabbitmq/bin
 NODE_NAMES=(PORT TLS_PORT API_PORT EPMD_PORT DIST_PORT NAME DIR CERTS USER
-    PASSWORD)
+    PASSWORD ROOT)
 BROKER_ROOT=${BROKER_ROOT:-}
 
 . "${BASH_SOURCE[0]%/*}/certs.sh"
 
+node_is_conda() {
+    [[ -n $BROKER_ROOT && -d $BROKER_ROOT/conda-meta ]]
+}
+
+# Prints the directory of RabbitMQ's programs, as seen from outside BROKER_ROOT.
+node_home() {
+    if node_is_conda; then
+        echo "$BROKER_ROOT/lib/rabbitmq/sbin"
+    else
+        echo "$BROKER_ROOT/usr/lib/rabbitmq/bin"
+    fi
+}
+
 node_installed() {
-    [[ -x $BROKER_ROOT$NODE_HOME/rabbitmq-server ]] || return 1
+    [[ -x $(node_home)/rabbitmq-server ]] || return 1
     [[ -n $BROKER_ROOT || -x $(type -P epmd) ]]
 }
 
 node_version() {
-    local -r servers=("$BROKER_ROOT$NODE_HOME"/../lib/rabbitmq_server-*)
+    local servers=("$(node_home)"/../lib/rabbitmq_server-*)
+    ! node_is_conda || servers=("$(node_home)"/../plugins/rabbit-*)
     echo "${servers[0]##*-}"
 }
 
+# Asks the kernel, because a trial connection could reach somebody else's server.
 node_listening() {
-    (: <"/dev/tcp/127.0.0.1/$1") 2>/dev/null
+    local port
+    printf -v port %04X "$1"
+    grep -qsE ":$port 0+:0000 0A " /proc/net/tcp /proc/net/tcp6
 }
 
 # Whether there is a loopback address of IPv6; nodes then listen there too.
@@ -108,7 +125,7 @@ END
 node_enter() {
     local -r shared=${TMPDIR:-/tmp}
     local namespace=(--mount)
-    [[ -n $BROKER_ROOT ]] || exec "$@"
+    [[ -n $BROKER_ROOT ]] && ! node_is_conda || exec "$@"
     ((EUID == 0)) || namespace+=(--map-root-user)
     # shellcheck disable=SC2016 # for the shell in the namespace
     exec unshare "${namespace[@]}" sh -c 'root=$1 shared=$2; shift 2
@@ -122,8 +139,10 @@ node_enter() {
 # Runs a program of Erlang's or RabbitMQ's with this node's settings only.
 node_env() {
     local -r dir=$1
+    local path=/usr/lib/rabbitmq/bin
     shift
-    node_enter env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME="$dir" \
+    ! node_is_conda || path=$(node_home):$BROKER_ROOT/bin
+    node_enter env -i PATH="$path:/usr/sbin:/usr/bin:/sbin:/bin" HOME="$dir" \
         LC_ALL=C.UTF-8 \
         ERL_EPMD_PORT="$BROKER_EPMD_PORT" ERL_EPMD_ADDRESS=127.0.0.1 \
         RABBITMQ_NODENAME="$BROKER_NAME" \
@@ -135,14 +154,15 @@ node_env() {
         RABBITMQ_GENERATED_CONFIG_DIR="$dir/generated" \
         RABBITMQ_ENABLED_PLUGINS_FILE="$dir/plugins" \
         RABBITMQ_PID_FILE="$dir/pid" \
+        RABBITMQ_CTL_ERL_ARGS='-kernel inet_dist_use_interface {127,0,0,1} +sbwt none' \
         RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='-kernel inet_dist_use_interface {127,0,0,1} +sbwt none +sbwtdcpu none +sbwtdio none' \
         RUNNING_UNDER_SYSTEMD=true "$@"
 }
 
 node_ready() {
-    curl -sf -m 10 -o "$1/whoami" -u "$BROKER_USER:$BROKER_PASSWORD" \
-        "http://127.0.0.1:$BROKER_API_PORT/api/whoami" &&
-        node_listening "$BROKER_PORT" && node_listening "$BROKER_TLS_PORT"
+    node_listening "$BROKER_PORT" && node_listening "$BROKER_TLS_PORT" &&
+        curl -sf -m 10 -o "$1/whoami" -u "$BROKER_USER:$BROKER_PASSWORD" \
+            "http://127.0.0.1:$BROKER_API_PORT/api/whoami"
 }
 
 # Waits up to ten minutes; fails at once when the node ends.
@@ -154,7 +174,7 @@ node_await() {
             tail -n 20 "$dir/output" >&2
             return 1
         fi
-        sleep 0.1
+        sleep 0.3
     done
 }
 
@@ -206,7 +226,7 @@ node_boot() {
     local -r dir=$1
     node_use "$dir"
     (cd / && node_env "$dir" env RABBITMQ_DIST_PORT="$BROKER_DIST_PORT" \
-        "$NODE_HOME/rabbitmq-server") >"$dir/output" 2>&1 </dev/null &
+        rabbitmq-server) >"$dir/output" 2>&1 </dev/null &
     echo $! >"$dir/server"
 }
 
@@ -262,7 +282,7 @@ node_cluster() {
 }
 
 node_ctl() {
-    (node_env "$BROKER_DIR" "$NODE_HOME/rabbitmqctl" "$@")
+    (node_env "$BROKER_DIR" rabbitmqctl "$@")
 }
 
 # Ends the process noted in a file at once: nothing of it is kept.
