@@ -5,6 +5,27 @@
 #define DIGITS "0123456789"
 #define MAX_DIGITS 4
 
+#define V(major, minor, patch) true, major, minor, patch
+#define ANY false, 0, 0, 0
+
+static const struct lq_version_range ranges[] = {
+#define BEHAVIOUR(name, since, before) [LQ_DOES_##name] = {{since}, {before}},
+#define DEFAULT(name, since, value)
+#include "base/behaviours.def"
+#undef BEHAVIOUR
+#undef DEFAULT
+};
+
+static const struct {
+    enum lq_default name;
+    struct lq_version since;
+    int64_t value;
+} defaults[] = {
+#define BEHAVIOUR(name, since, before)
+#define DEFAULT(name, since, value) {LQ_DEFAULT_OF_##name, {since}, value},
+#include "base/behaviours.def"
+};
+
 /* Reads digits; returns what follows them, or NULL. */
 static const char *read_number(const char *text, unsigned *out)
 {
@@ -29,11 +50,58 @@ bool lq_version_read(const char *text, struct lq_version *out)
     if (rest && *rest == '.') {
         rest = read_number(rest + 1, &version.minor);
     }
+    if (rest && *rest == '.') {
+        (void)read_number(rest + 1, &version.patch);
+    }
     if (!rest || (*rest && !strchr(".-+", *rest))) {
         return false;
     }
     *out = version;
     return true;
+}
+
+struct lq_version lq_version_of(const char *text)
+{
+    struct lq_version version;
+
+    (void)lq_version_read(text ? text : "", &version);
+    return version;
+}
+
+static uint64_t rank(struct lq_version version)
+{
+    return (uint64_t)version.major << 32 | version.minor << 16 | version.patch;
+}
+
+bool lq_broker_does(struct lq_version version, enum lq_behaviour behaviour)
+{
+    const struct lq_version_range range = ranges[behaviour];
+
+    return version.known && rank(version) >= rank(range.since) &&
+           (!range.before.known || rank(version) < rank(range.before));
+}
+
+bool lq_broker_may(struct lq_version version, enum lq_behaviour behaviour)
+{
+    return !version.known || lq_broker_does(version, behaviour);
+}
+
+struct lq_version_range lq_behaviour_range(enum lq_behaviour behaviour)
+{
+    return ranges[behaviour];
+}
+
+int64_t lq_broker_default(struct lq_version version, enum lq_default name)
+{
+    int64_t value = -1;
+
+    for (size_t i = 0; i < sizeof(defaults) / sizeof(defaults[0]); ++i) {
+        if (defaults[i].name == name &&
+            (!version.known || rank(version) >= rank(defaults[i].since))) {
+            value = defaults[i].value;
+        }
+    }
+    return value;
 }
 
 bool lq_version_is_before(struct lq_version version, unsigned major,

@@ -18,11 +18,11 @@
 #define COMMON_BROKER BROKER, .common = true
 #define MENDABLE .policy_mends = true
 #define COMMON_MENDABLE MENDABLE, .common = true
-#define MENDABLE_FROM_4_0 .policy_mends = true, .since = {true, 4, 0}
+#define MENDABLE_FROM_4_0 .policy_mends = true, .since = {true, 4, 0, 0}
 #define COMMON_MENDABLE_FROM_4_0 MENDABLE_FROM_4_0, .common = true
-#define FROM_4_0 .since = {true, 4, 0}
-#define BEFORE_3_10 .before = {true, 3, 10}
-#define BEFORE_4_0 .before = {true, 4, 0}
+#define FROM_4_0 .since = {true, 4, 0, 0}
+#define BEFORE_3_10 .before = {true, 3, 10, 0}
+#define BEFORE_4_0 .before = {true, 4, 0, 0}
 
 static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
     /* What happens to messages. */
@@ -377,7 +377,7 @@ const char *lq_lint_severity_word(enum lilyq_severity severity)
 bool lq_lint_rule_holds(const struct lq_lint_rule *rule,
                         struct lq_version version)
 {
-    static const struct lq_version oldest = {true, 3, 10};
+    static const struct lq_version oldest = {true, 3, 10, 0};
     const struct lq_version *const since = &rule->since;
     const struct lq_version *const before = &rule->before;
 

@@ -88,6 +88,29 @@ enum lq_status lq_live_ask_limits(struct lq_management *management,
     return visit_list(management, "deprecated-features", visit_feature, live);
 }
 
+enum lq_status lq_live_ask_report(struct lq_management *management,
+                                  const struct lq_live *live, const char *queue,
+                                  const json_t **out)
+{
+    struct lq_arena *const arena = live->arena;
+    const char *const vhost = lq_url_encode(arena, live->vhost);
+    const char *const path =
+        lq_format(arena, "queues/%s/%s", vhost, lq_url_encode(arena, queue));
+    struct lq_response response;
+    struct lq_diags ignored;
+    json_t *report = NULL;
+    const enum lq_status status =
+        arena->failed ? LQ_NOMEM
+                      : lq_management_get(management, path, &response);
+
+    lq_diags_init(&ignored, arena);
+    *out = status == LQ_OK && response.status == 200 &&
+                   lq_response_json(&response, &ignored, &report) == LQ_OK
+               ? report
+               : NULL;
+    return lq_arena_status(arena, status);
+}
+
 /* The quorum queue that has the name of a planned queue, or NULL. */
 static struct lq_live_queue *find_quorum(const struct lq_live *live,
                                          const struct lq_queue *planned)

@@ -14,6 +14,15 @@
 enum lq_status lq_live_ask_limits(struct lq_management *management,
                                   struct lq_live *live) LQ_CHECK;
 
+/*
+ * Asks for the object of one queue, with its statistics: the `report` of
+ * policy/settings.h. It is kept in the arena of `live`; NULL if the API does
+ * not show it. LQ_OK, or as lq_management_get().
+ */
+enum lq_status lq_live_ask_report(struct lq_management *management,
+                                  const struct lq_live *live, const char *queue,
+                                  const json_t **out) LQ_CHECK;
+
 /* Whether a queue of the plan exists as a quorum queue. */
 bool lq_live_has_quorum(const struct lq_live *live,
                         const struct lq_topology *plan);

@@ -71,7 +71,7 @@ struct lq_version lq_own_policy_version(const char *known)
 
     return known && lq_version_read(known, &version)
                ? version
-               : (struct lq_version){true, 4, 0};
+               : lq_behaviour_range(LQ_DOES_NEGATIVE_LIMIT_IS_NONE).since;
 }
 
 /* The rest of a text that begins with `start`, or NULL. */

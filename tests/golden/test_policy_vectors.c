@@ -84,7 +84,7 @@ static bool plan_vector(struct scene *scene, const struct vector *vector,
 
 static void find_policies(struct scene *scene)
 {
-    const struct lq_policy_wants wants = {.broker = {true, 4, 0},
+    const struct lq_policy_wants wants = {.broker = {true, 4, 0, 0},
                                           .dlq_retention_millis = 1000};
 
     assert_int_equal(lq_own_policies_build(scene->plan, &wants, &scene->diags,

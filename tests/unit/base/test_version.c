@@ -47,7 +47,7 @@ static void rejects_everything_else(void **state)
 
 static void compares_major_then_minor(void **state)
 {
-    const struct lq_version version = {true, 4, 1};
+    const struct lq_version version = {true, 4, 1, 0};
 
     (void)state;
     assert_true(lq_version_is_before(version, 4, 2));

@@ -87,8 +87,8 @@ static void leaves_out_what_does_not_hold_for_the_version(void **state)
     static const enum lq_lint_code old[] = {LQ_LINT_QUORUM_TTL_VERSION,
                                             LQ_LINT_QUORUM_OVERSHOOT,
                                             LQ_LINT_VERSION_NOT_SHOWN};
-    const struct lq_lint_settings before = {.version = {true, 3, 9}};
-    const struct lq_lint_settings oldest = {.version = {true, 3, 10}};
+    const struct lq_lint_settings before = {.version = {true, 3, 9, 0}};
+    const struct lq_lint_settings oldest = {.version = {true, 3, 10, 0}};
     struct lq_entry entry = retrying_at(1, "q");
     struct lq_lint_report report;
 

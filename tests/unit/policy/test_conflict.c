@@ -27,7 +27,7 @@ struct scene {
 
 static void open_scene(struct scene *scene, struct fixture *fixture)
 {
-    static const struct lq_policy_wants wants = {.broker = {true, 4, 3},
+    static const struct lq_policy_wants wants = {.broker = {true, 4, 3, 0},
                                                  .priority = 5};
     struct lq_entry *const entry = lq_alloc(&fixture->arena, sizeof(*entry));
 

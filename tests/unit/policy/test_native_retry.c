@@ -120,7 +120,7 @@ static void needs_a_broker_that_has_it(void **state)
 {
     struct fixture *const fixture = *state;
     const struct lq_entry entry = retrying_at(1, "q");
-    struct lq_policy_wants wants = {.broker = {true, 4, 2}};
+    struct lq_policy_wants wants = {.broker = {true, 4, 2, 0}};
     struct lq_native_retries retries;
     const struct lq_topology *const topology = plan(fixture, &entry, 1);
 
