@@ -116,6 +116,14 @@ enum lilyq_option {
     LILYQ_OPTION_CANARY_MILLIS,
     /* up to 65535: the width of tables of DLQs and messages; default: any */
     LILYQ_OPTION_COLUMNS,
+    /* text: the file in which a dry run on dead letters saves its selection */
+    LILYQ_OPTION_SAVE_SELECTION,
+    /* text: such a file; the run acts on exactly its messages, once */
+    LILYQ_OPTION_SELECTION,
+    /* 0 or 1: a replay keeps no copy of its messages */
+    LILYQ_OPTION_NO_COPY,
+    /* text: a header whose value is the queue that a message failed in */
+    LILYQ_OPTION_ORIGIN_HEADER,
 };
 
 /*
@@ -148,6 +156,12 @@ enum lilyq_info {
     LILYQ_INFO_DESTINATIONS,
     /* number: the selected messages for which it found no destination */
     LILYQ_INFO_NOT_RETURNED_COUNT,
+    /* text: the file in which the last replay kept a copy of its messages */
+    LILYQ_INFO_COPY,
+    /* number: the messages of a selection that earlier runs have handled */
+    LILYQ_INFO_DONE_BEFORE_COUNT,
+    /* number: the destinations of a replay that have no consumer */
+    LILYQ_INFO_NO_CONSUMER_COUNT,
 };
 
 /*

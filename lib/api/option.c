@@ -39,6 +39,10 @@ static const struct option_spec options[] = {
     TEXT(LILYQ_OPTION_GROUP_BY, "reason|origin"),
     TEXT(LILYQ_OPTION_READ_AUDIT, NULL),
     NUMBER(LILYQ_OPTION_COLUMNS, 65535),
+    TEXT(LILYQ_OPTION_SAVE_SELECTION, NULL),
+    TEXT(LILYQ_OPTION_SELECTION, NULL),
+    NUMBER(LILYQ_OPTION_NO_COPY, 1),
+    TEXT(LILYQ_OPTION_ORIGIN_HEADER, NULL),
 };
 
 #define OPTION_COUNT (sizeof(options) / sizeof(options[0]))
