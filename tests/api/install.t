@@ -25,6 +25,9 @@ pkg_config() {
         PKG_CONFIG_SYSROOT_DIR=$tmp/stage pkg-config "$@" lilyq
 }
 
+reserve_port
+export CLOSED_URL=amqp://$closed # for smoke.c
+
 # compile OUTPUT FLAG...
 compile() {
     local -r output=$1

@@ -5,6 +5,7 @@
 #include <lilyq.h>
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static const char good[] = "[queue:orders.created]\n"
@@ -120,7 +121,7 @@ static void show_problems(void)
 static void fail_to_apply(void)
 {
     struct lilyq *const run = lilyq_new();
-    const struct lilyq_connection nowhere = {.url = "amqp://127.0.0.1:1",
+    const struct lilyq_connection nowhere = {.url = getenv("CLOSED_URL"),
                                              .connect_timeout_millis = 1000};
     struct lilyq_report report;
 

@@ -53,14 +53,14 @@ then: shown' 'and the terminal is as it was'
 
 # --- no broker ------------------------------------------------------------------
 
-node_free_ports 1
-fails "amqp://127.0.0.1:${node_ports[0]}" \
-    "broker 127.0.0.1:${node_ports[0]} (vhost '/', user 'guest'): cannot connect: Connection refused" \
+reserve_port
+fails "amqp://$closed" \
+    "broker $closed (vhost '/', user 'guest'): cannot connect: Connection refused" \
     'a port that nobody listens on'
-fails "amqp://[::1]:${node_ports[0]}" "broker [::1]:${node_ports[0]} (" \
+fails "amqp://[::1]:$closed_port" "broker [::1]:$closed_port (" \
     'an IPv6 address'
-fails amqp://nowhere.invalid/v \
-    "broker nowhere.invalid:5672 (vhost 'v', user 'guest'): the host name cannot be resolved" \
+fails "amqp://$bad_host/v" \
+    "broker $bad_host:5672 (vhost 'v', user 'guest'): the host name cannot be resolved" \
     'a host name that nobody knows'
 
 # --- peers that are no brokers ----------------------------------------------------
@@ -165,8 +165,8 @@ ok 'an interrupt of a run that waits: in time' test "$SECONDS" -le "$patience"
 
 # --- a broker that is not there yet ------------------------------------------------
 
-node_free_ports 1
-later=${node_ports[0]}
+reserve_port
+later=$closed_port
 "$lilyq" apply --url "amqp://127.0.0.1:$later" --wait 20 lilyq.ini \
     >report.txt 2>report.err &
 pid=$!

@@ -226,8 +226,8 @@ exits 1 'a user who does not exist: 1'
 compare --url "amqp://$BROKER_USER@127.0.0.1:$BROKER_PORT/none-$$" \
     --management-url "$management" lilyq.ini
 exits 1 'a virtual host that does not exist: 1'
-node_free_ports 1
-compare --url "$url" --management-url "http://127.0.0.1:${node_ports[0]}" lilyq.ini
+reserve_port
+compare --url "$url" --management-url "http://$closed" lilyq.ini
 exits 1 'nobody there: 1'
 like "$err" 'cannot connect: Connection refused
 lilyq: nothing compared$' 'and it says so'

@@ -30,12 +30,12 @@ exits 1 'does not trust a certificate of another IPv6 address'
 has "$err" "broker [::1]:$peer_port (vhost '/', user 'guest'): the peer's certificate is not for '::1'" \
     'and says so'
 
-node_free_ports 1
-apply_to "amqp://[::1]:${node_ports[0]}" lilyq.ini
+reserve_port
+apply_to "amqp://[::1]:$closed_port" lilyq.ini
 exits 1 'fails where nobody listens'
-has "$err" "broker [::1]:${node_ports[0]} (vhost '/', user 'guest'): cannot connect: Connection refused" \
+has "$err" "broker [::1]:$closed_port (vhost '/', user 'guest'): cannot connect: Connection refused" \
     'and says so'
-apply_to "amqp://$BROKER_USER@[::1]:${node_ports[0]}/$vhost,$url" lilyq.ini
+apply_to "amqp://$BROKER_USER@[::1]:$closed_port/$vhost,$url" lilyq.ini
 exits 0 'passes it over for another URL'
 
 no_password_shown

@@ -49,8 +49,8 @@ printf '%s\n' "$out" >report.json
 ok 'the report is as its schema says' /usr/bin/python3 -m jsonschema \
     -i report.json "$root/man/lilyq-apply.schema.json"
 
-node_free_ports 1
-apply_to "amqp://$BROKER_USER@127.0.0.1:${node_ports[0]}/$vhost" \
+reserve_port
+apply_to "amqp://$BROKER_USER@$closed/$vhost" \
     --management-url "$management" lilyq.ini
 exits 0 'with nothing to do the broker need not be reached'
 
@@ -67,7 +67,7 @@ is "$(grep '^+' "$out_file")" "+ queue 'orders.created.dlq.v2'
 + binding from exchange 'orders' to queue 'orders.paid' with key 'orders.paid'" \
     'it lists what is missing, and nothing else'
 
-apply_to "amqp://$BROKER_USER@127.0.0.1:${node_ports[0]}/$vhost" \
+apply_to "amqp://$BROKER_USER@$closed/$vhost" \
     --management-url "$management" lilyq.ini
 exits 1 'with something to do the broker must be reached'
 unchanged 'and nothing is written before'
@@ -150,7 +150,7 @@ is "$(jq -c '[.summary[].verified]' <<<"$out")" '[2,2,2]' 'and verified'
 # --- the API out of reach ------------------------------------------------------------
 
 definitions before.json
-management=http://127.0.0.1:${node_ports[0]} managed lilyq.ini
+management=http://$closed managed lilyq.ini
 exits 1 'a management API that is not there: 1'
 has "$err" 'management API http://127.0.0.1:' 'names it'
 unchanged 'and nothing is written'
@@ -160,12 +160,12 @@ unchanged 'and nothing is written then'
 hasnt "$err" wr0ng 'it is not shown'
 (
     sleep 1
-    exec /usr/bin/python3 -m http.server --bind 127.0.0.1 "${node_ports[0]}"
+    exec /usr/bin/python3 -m http.server --bind 127.0.0.1 "$closed_port"
 ) >web.log 2>&1 &
 web=$!
 at_exit "kill $web 2>/dev/null"
 SECONDS=0
-management=http://127.0.0.1:${node_ports[0]} managed --wait 20 lilyq.ini
+management=http://$closed managed --wait 20 lilyq.ini
 exits 1 'waits for a management API, and finds that it is none: 1'
 ok 'after a second, and no longer than it takes' test "$SECONDS" -ge 1 -a "$SECONDS" -le "$patience"
 

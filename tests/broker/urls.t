@@ -7,9 +7,11 @@
 queue q 'retry_attempts = 2' >lilyq.ini
 new_vhost
 at=127.0.0.1:$BROKER_PORT
-node_free_ports 2
-down=amqp://$BROKER_USER@127.0.0.1:${node_ports[0]}/$vhost
-down_too=amqp://$BROKER_USER@127.0.0.1:${node_ports[1]}/$vhost
+reserve_port
+other_port=$closed_port
+reserve_port
+down=amqp://$BROKER_USER@$closed/$vhost
+down_too=amqp://$BROKER_USER@127.0.0.1:$other_port/$vhost
 whom="vhost '$vhost' as $BROKER_USER"
 
 # --- the first that is reached -------------------------------------------------
@@ -21,7 +23,7 @@ is "$err" "lilyq: created 3 exchanges, 4 queues, 4 bindings on $at $whom" \
 
 apply_to "$down" --url "$url" lilyq.ini
 exits 0 'the second broker is used when the first is not there'
-is "$err" "lilyq: warning: broker 127.0.0.1:${node_ports[0]} (vhost '$vhost', user '$BROKER_USER'): cannot connect: Connection refused
+is "$err" "lilyq: warning: broker $closed (vhost '$vhost', user '$BROKER_USER'): cannot connect: Connection refused
 lilyq: nothing to do: 3 exchanges, 4 queues, 4 bindings in place on $at $whom" \
     'a warning says what is wrong with the first, the summary which one was used'
 apply_to "$down,$url" -o json lilyq.ini
@@ -30,7 +32,7 @@ is "$(jq -r '.broker, .vhost' <<<"$out")" "$at"$'\n'"$vhost" \
 apply_to "$down,$url" -q lilyq.ini
 is "$err" '' 'a quiet run does not say it'
 
-apply_to "amqp://$BROKER_USER@nowhere.invalid/$vhost,$url" lilyq.ini
+apply_to "amqp://$BROKER_USER@$bad_host/$vhost,$url" lilyq.ini
 exits 0 'a name that cannot be resolved is passed over'
 LILYQ_URL="$down, $url" run "$lilyq" apply lilyq.ini
 exits 0 'the environment may name several'
@@ -92,7 +94,7 @@ exits 1 'a password that is refused is not tried on the next one'
 is "$(grep -c 'does not know this user' <<<"$err")" 1 'and said once'
 apply_to "$down,amqp://$BROKER_USER@$at/nowhere" --vhost nowhere lilyq.ini
 exits 1 'a vhost that is missing on the one that is there fails'
-has "$err" "127.0.0.1:${node_ports[0]} (vhost 'nowhere', user '$BROKER_USER'): cannot connect: Connection refused
+has "$err" "$closed (vhost 'nowhere', user '$BROKER_USER'): cannot connect: Connection refused
 lilyq: broker $at (vhost 'nowhere', user '$BROKER_USER'): there is no such virtual host" \
     'and the reason of the first is told as well'
 peer http
@@ -104,9 +106,9 @@ has "$err" 'the peer does not speak AMQP 0-9-1' 'which is said'
 
 apply_to "$down,$down_too" lilyq.ini
 exits 1 'no broker at all is a failure'
-is "$err" "lilyq: broker 127.0.0.1:${node_ports[0]} (vhost '$vhost', user '$BROKER_USER'): cannot connect: Connection refused
-lilyq: broker 127.0.0.1:${node_ports[1]} (vhost '$vhost', user '$BROKER_USER'): cannot connect: Connection refused
-lilyq: nothing written to 127.0.0.1:${node_ports[0]}, 127.0.0.1:${node_ports[1]} $whom" \
+is "$err" "lilyq: broker $closed (vhost '$vhost', user '$BROKER_USER'): cannot connect: Connection refused
+lilyq: broker 127.0.0.1:$other_port (vhost '$vhost', user '$BROKER_USER'): cannot connect: Connection refused
+lilyq: nothing written to $closed, 127.0.0.1:$other_port $whom" \
     'with the reason of each'
 apply_to "$down,$down_too" -o json lilyq.ini
 is "$(jq -c '[.ending, .broker, .vhost]' <<<"$out")" '["untouched",null,null]' \

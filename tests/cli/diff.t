@@ -3,6 +3,7 @@
 # lilyq diff with definitions that a broker exported.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+reserve_port
 
 cat >lilyq.ini <<'INI'
 [defaults]
@@ -442,9 +443,9 @@ for option in url=amqp://h management-url=http://h username=u password-file=f \
     is "$err" "lilyq: '--definitions' and '--${option%%=*}' cannot be used together" \
         'and says so'
 done
-run "$lilyq" diff --url amqp://localhost:1
+run "$lilyq" diff --url "amqp://$closed"
 exits 1 'without any of these it uses AMQP'
-has "$err" "lilyq: broker localhost:1 (vhost '/', user 'guest'): cannot connect" \
+has "$err" "lilyq: broker $closed (vhost '/', user 'guest'): cannot connect" \
     'and says so when it cannot'
 run "$lilyq" diff --definitions all.json --fail-on missing,
 exits 2 'an empty kind is refused'

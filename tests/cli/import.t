@@ -3,6 +3,7 @@
 # lilyq import: entries for what a broker exported, and the proof.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+reserve_port
 
 definitions=$root/tests/lib/definitions
 
@@ -400,9 +401,9 @@ refuses 'an export without bindings' "part.json: definitions must have 'bindings
 "$lilyq" plan -q orders.ini >plan.json
 refuses 'a plan' "plan.json: format: must be missing from a broker's definitions, not 'lilyq-plan'" --definitions plan.json
 refuses 'a broker over AMQP alone' "lilyq: the management API is needed to list the queues: give its URL with '--management-url', or exported definitions with '--definitions'" \
-    --url amqp://127.0.0.1:1
-refuses 'two sources' "lilyq: '--definitions' and '--url' cannot be used together" --definitions orders.json --url amqp://127.0.0.1:1
-refuses 'another two' "lilyq: '--definitions' and '--management-url' cannot be used together" --definitions orders.json --management-url http://127.0.0.1:1
+    --url "amqp://$closed"
+refuses 'two sources' "lilyq: '--definitions' and '--url' cannot be used together" --definitions orders.json --url "amqp://$closed"
+refuses 'another two' "lilyq: '--definitions' and '--management-url' cannot be used together" --definitions orders.json --management-url "http://$closed"
 run "$lilyq" import --definitions missing.json
 exits 1 'a file that is not there is a failure'
 

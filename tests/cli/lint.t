@@ -4,6 +4,7 @@
 # tests each code.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+reserve_port
 
 # codes FILE: the codes of all findings that count, in order.
 codes() {
@@ -591,11 +592,11 @@ echo '{' >broken.json
 run "$lilyq" lint --definitions broken.json
 exits 2 'broken ones are wrong input'
 is "$out" '' 'and nothing is printed'
-run "$lilyq" lint --management-url http://127.0.0.1:1
+run "$lilyq" lint --management-url "http://$closed"
 exits 1 'a broker that is not reached is a failure'
 like "$err" 'nothing checked$' 'and says so'
 {
-    printf '[broker]\nmanagement_url = http://127.0.0.1:1\n'
+    printf '[broker]\nmanagement_url = http://%s\n' "$closed"
     cat lilyq.ini
 } >there.ini
 run "$lilyq" lint there.ini

@@ -3,6 +3,7 @@
 # What lilyq migrate wants to know before it asks any broker.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+reserve_port
 
 cat >lilyq.ini <<'END'
 [queue:orders]
@@ -31,12 +32,12 @@ refuses "'--output' must be text or json, not 'tree'" -o tree
 refuses 'nobody can confirm without a terminal' --confirm
 refuses "needs '--policies'" --priority 1
 printf '[broker]\nconfirm = yes\n' | cat - lilyq.ini >confirm.ini
-run "$lilyq" migrate --url amqp://127.0.0.1:1 --management-url http://127.0.0.1:1 confirm.ini
+run "$lilyq" migrate --url "amqp://$closed" --management-url "http://$closed" confirm.ini
 exits 1 'in a script, the key confirm does not keep a migration from connecting'
 has "$err" "'confirm = yes' is ignored without a terminal" 'and a warning says so'
 refuses "give its URL with '--management-url'" --no-confirm confirm.ini
 
-run "$lilyq" migrate --url amqp://127.0.0.1:1 --management-url http://127.0.0.1:1
+run "$lilyq" migrate --url "amqp://$closed" --management-url "http://$closed"
 exits 1 'a broker that cannot be reached is a failure'
 has "$err" 'lilyq: nothing was changed' 'and it says that nothing was changed'
 

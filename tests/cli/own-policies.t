@@ -5,6 +5,7 @@
 # tests them on a broker.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+reserve_port
 
 cat >lilyq.ini <<'INI'
 [defaults]
@@ -226,11 +227,11 @@ run "$lilyq" apply --no-preflight wanted.ini
 exits 2 'apply then needs a preflight'
 is "$err" "lilyq: '--no-preflight' needs '--no-policies', as the file has [broker] policies" \
     'and says so'
-run "$lilyq" apply --url amqp://127.0.0.1:1 wanted.ini
+run "$lilyq" apply --url "amqp://$closed" wanted.ini
 exits 2 'nor without a management API'
 has "$err" 'setting policies needs the management API: give its URL with' \
     'and says so'
-run "$lilyq" apply --no-policies --url amqp://127.0.0.1:1 wanted.ini
+run "$lilyq" apply --no-policies --url "amqp://$closed" wanted.ini
 exits 1 'but with --no-policies'
 run "$lilyq" plan wanted.ini
 same "$out_file" <("$lilyq" plan lilyq.ini) 'the plan is the same'

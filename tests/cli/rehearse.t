@@ -3,6 +3,7 @@
 # What lilyq rehearse wants to know before it asks any broker.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+reserve_port
 
 cat >lilyq.ini <<'INI'
 [queue:orders]
@@ -32,10 +33,10 @@ refuses "'--tolerance' must be" --tolerance soon
 refuses "'--priority' needs '--policies'" --priority 1
 refuses "'--output' must be text, json or junit, not 'tree'" -o tree
 
-run "$lilyq" rehearse --definitions none.json --management-url http://127.0.0.1:1
+run "$lilyq" rehearse --definitions none.json --management-url "http://$closed"
 exits 1 'a file of definitions that cannot be read is a failure'
 has "$err" 'none.json' 'and is named'
-run "$lilyq" rehearse --url amqp://127.0.0.1:1 --management-url http://127.0.0.1:1
+run "$lilyq" rehearse --url "amqp://$closed" --management-url "http://$closed"
 exits 1 'a broker that cannot be reached is a failure'
 has "$err" 'lilyq: nothing rehearsed' 'and it says that nothing was rehearsed'
 

@@ -4,9 +4,10 @@
 # gets as far as a broker, where nothing listens.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+reserve_port
 
 {
-    printf '[broker]\nurl = amqp://127.0.0.1:1\nconfirm = yes\n[defaults]\n'
+    printf '[broker]\nurl = amqp://%s\nconfirm = yes\n[defaults]\n' "$closed"
     printf 'retention.%s = 1000\n' {main,retry_bucket,dead_letter}_max_{messages,bytes}
     printf '[queue:%s]\nexchange_name = x\nrouting_key = k\n' a
 } >lilyq.ini
@@ -14,12 +15,12 @@
 
 run "$lilyq" apply plan.json
 exits 1 'a saved plan that is still right is applied'
-has "$err" 'nothing written to 127.0.0.1:1' 'without a question'
+has "$err" "nothing written to $closed" 'without a question'
 run "$lilyq" apply plan.json other.ini
 has "$err" "cannot read 'other.ini'" 'it may be that of other files'
 run "$lilyq" apply --no-confirm <(cat lilyq.ini)
 exits 1 'entries may come from a pipe'
-has "$err" 'nothing written to 127.0.0.1:1' 'which is read once'
+has "$err" "nothing written to $closed" 'which is read once'
 run "$lilyq" plan plan.json
 exits 2 'other commands want the entries'
 

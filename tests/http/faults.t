@@ -102,12 +102,13 @@ peer stroll
 survey -a 4000 "$url" /
 exits "$ok_status" 'an answer by a very slow link is waited for'
 end_peer
-survey -T 500 "$url" /
+reserve_port
+survey -T 500 "http://$closed" /
 exits "$lost" 'nobody there'
 has "$err" 'cannot connect: Connection refused' 'nobody there: says so'
-survey -T 500 "https://nowhere.invalid:15671" /
+survey -T 500 "https://$bad_host:15671" /
 exits "$lost" 'a host that does not exist'
-has "$err" "management API https://nowhere.invalid:15671 (vhost '/', user 'guest'): the host name cannot be resolved" \
+has "$err" "management API https://$bad_host:15671 (vhost '/', user 'guest'): the host name cannot be resolved" \
     'a host that does not exist: says so'
 peer silent
 survey -s "$url" /

@@ -4,6 +4,7 @@
 # what was written is told, and running it again would go on.
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
+reserve_port
 
 cat >lilyq.ini <<'END'
 [defaults]
@@ -28,7 +29,7 @@ export LILYQ_PASSWORD=$password
 # Nothing listens for AMQP.
 apply() {
     run "$lilyq" apply --policies --dlq-retention 1d -o json \
-        --url amqp://someone@127.0.0.1:1/a%2Fb --management-url "http://127.0.0.1:$port" "$@"
+        --url "amqp://someone@$closed/a%2Fb" --management-url "http://127.0.0.1:$port" "$@"
     hasnt "$out$err" "$password" 'the password is not shown'
 }
 results() {
@@ -99,7 +100,7 @@ like "$err" 'the management API does not show policies to this user, who needs t
 hasnt "$(<requests)" 'PUT ' 'and nothing is set'
 end_peer
 
-run "$lilyq" apply --policies --url amqp://h
+run "$lilyq" apply --policies --url "amqp://$closed"
 exits 2 'policies need a management API'
 is "$err" "lilyq: setting policies needs the management API: give its URL with '--management-url', or as 'management_url' in [broker]" \
     'and that is told'

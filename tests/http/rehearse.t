@@ -4,6 +4,7 @@
 # cannot be deleted, its name is told.
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
+reserve_port
 
 cat >lilyq.ini <<'END'
 [queue:a]
@@ -22,7 +23,7 @@ export LILYQ_PASSWORD=$password
 
 # Nothing listens for AMQP.
 rehearse() {
-    run "$lilyq" rehearse --url amqp://someone@127.0.0.1:1/a%2Fb \
+    run "$lilyq" rehearse --url "amqp://someone@$closed/a%2Fb" \
         --management-url "http://127.0.0.1:$port"
     exits 1 'without a broker to try it on, nothing is rehearsed'
     has "$err" 'lilyq: nothing rehearsed' 'and it says so'

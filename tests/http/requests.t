@@ -3,6 +3,7 @@
 # What is asked of a management API, and what its answers become.
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
+reserve_port
 
 asked() {
     sed -n 's/^GET \(.*\) HTTP.*/\1/p' requests
@@ -124,7 +125,7 @@ exits "$invalid" 'a user needs a password'
 
 # --- the environment says nothing ---------------------------------------------------------
 
-http_proxy=http://127.0.0.1:1 all_proxy=http://127.0.0.1:1 survey "$url" /
+http_proxy=http://$closed all_proxy=http://$closed survey "$url" /
 exits 0 'no proxy of the environment is used'
 printf 'machine 127.0.0.1 login other password other\n' >.netrc
 HOME=$PWD survey "$url" /

@@ -5,6 +5,7 @@
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 . "$root/tests/broker/certs.sh"
+reserve_port
 
 # use_password PASSWORD ENCODED WORD PART...: the password to look for, which
 # begins with a word, and parts of it that are not to be seen either.
@@ -116,9 +117,9 @@ briefly() {
     local -r name=$1 api=$2
     shift 2
     file ''
-    tried "$name: apply" "$lilyq" apply -v --url amqp://someone@127.0.0.1:4 \
+    tried "$name: apply" "$lilyq" apply -v --url "amqp://someone@$closed" \
         --password-file password --management-url "http://$api" "$@" entries.ini
-    tried "$name: diff" env LILYQ_URL="amqp://someone:$encoded@127.0.0.1:4" "$lilyq" \
+    tried "$name: diff" env LILYQ_URL="amqp://someone:$encoded@$closed" "$lilyq" \
         diff -o json --management-url "http://$api" "$@" entries.ini
     tried "$name: lint" "$lilyq" lint -v --management-url \
         "http://someone:$encoded@$api" "$@" entries.ini
@@ -129,13 +130,13 @@ briefly() {
 for mode in relative absolute query reason header failed kind page text broken \
     shape status garbage; do
     echoes "$mode"
-    ways "$mode" 127.0.0.1:4 "127.0.0.1:$port"
+    ways "$mode" "$closed" "127.0.0.1:$port"
     end_peer
 done
 echoes relative
 file ''
 run "$lilyq" diff --management-url "http://127.0.0.1:$port" \
-    --url amqp://someone@127.0.0.1 --password-file password entries.ini
+    --url "amqp://someone@$closed" --password-file password entries.ini
 has "$err" "the server redirects to 'http://***@127.0.0.1:$port/login', which is not followed (302)" \
     'and where it leads is still told'
 end_peer
@@ -148,12 +149,12 @@ done
 
 # --- nobody there --------------------------------------------------------------------
 
-ways 'nobody there' 127.0.0.1:4 '' --connect-timeout 1
-ways 'no management API' 127.0.0.1:4 127.0.0.1:4 --connect-timeout 1
-ways 'no such host' no.such.host.invalid '' --connect-timeout 1
-ways 'no such API host' 127.0.0.1:4 no.such.host.invalid --connect-timeout 1
-ways 'a bad certificate' 127.0.0.1:4 '' --tls-ca-cert-file password
-ways 'an odd vhost' $'127.0.0.1:4/%ff' ''
+ways 'nobody there' "$closed" '' --connect-timeout 1
+ways 'no management API' "$closed" "$closed" --connect-timeout 1
+ways 'no such host' "$bad_host" '' --connect-timeout 1
+ways 'no such API host' "$closed" "$bad_host" --connect-timeout 1
+ways 'a bad certificate' "$closed" '' --tls-ca-cert-file password
+ways 'an odd vhost' "$closed/%ff" ''
 
 # --- peers that answer with something else ---------------------------------------------
 
@@ -186,7 +187,7 @@ encrypted() {
         local api=() broker=(--url "$scheme://someone:$encoded@localhost:$2")
         [[ $scheme == amqps ]] || {
             api=(--management-url "https://localhost:$2")
-            broker=(--url "amqp://someone:$encoded@127.0.0.1:4")
+            broker=(--url "amqp://someone:$encoded@$closed")
         }
         tried "$1: apply over $scheme" "$lilyq" apply -v -o json "${broker[@]}" \
             "${api[@]}" "${@:3}" entries.ini
@@ -223,15 +224,15 @@ end_peer
 # --- settings that are wrong -------------------------------------------------------------
 
 printf '%s\n\0' "$password" >nul
-login="amqp://someone:$encoded@127.0.0.1:4"
+login="amqp://someone:$encoded@$closed"
 # shellcheck disable=SC2016 # the file's own references
 for line in "urls = $login" "url == $login" "$login" "url $login" \
     'url = ${env:UNSET}' "url = \${env:$login}" "url = \${$login}" \
     "url = $login \${env:LOGIN}" "management_url = $login" \
     "url = $login"$'\nurl = amqp://someone@127.0.0.1' "password = $password" \
-    $'url = amqp://someone@127.0.0.1:4\npassword_file = nul' \
+    "url = amqp://someone@$closed"$'\npassword_file = nul' \
     "url = $login"$'\npassword_file = nowhere' \
-    $'url = amqp://someone@127.0.0.1:4\npassword_file = ${env:UNSET}' \
+    "url = amqp://someone@$closed"$'\npassword_file = ${env:UNSET}' \
     "url = $login"$'\ntls_ca_file = nowhere' "url = $login"$'\npolicies = perhaps' \
     $'url = ${env:LOGIN}\ntls_key_file = nowhere' 'url = ${file:password}'; do
     file '' '' "$line"
@@ -290,7 +291,7 @@ use_password $'qu"o\\te\e\xe2\x80\xae\xc2\x9bd +zest' \
     'qu%22o%5Cte%1B%E2%80%AE%C2%9Bd%20%2Bzest' 'qu"o' 'qu\"o' zest
 for mode in absolute query kind text broken shape status garbage; do
     echoes "$mode"
-    ways "odd: $mode" 127.0.0.1:4 "127.0.0.1:$port"
+    ways "odd: $mode" "$closed" "127.0.0.1:$port"
     end_peer
 done
 for mode in amqp-login amqp-vhost amqp-error; do
@@ -312,13 +313,13 @@ is "$err" "lilyq: --url: broker URL must write '/', '?', '#' and '@' in a user n
 
 odd=$'a\e[31m\xc2\x9b\xe2\x80\xaeb'
 for option in --tls-ca-cert-file --tls-cert-file --tls-key-file --password-file; do
-    run "$lilyq" apply --url amqps://127.0.0.1:4 $option "$odd" entries.ini
+    run "$lilyq" apply --url "amqps://$closed" $option "$odd" entries.ini
     ok "$option: its value is shown printable" test "$status" -ne 0
     hasnt "$err" "$odd" "$option: and not as it is"
     hasnt "$err" $'\e' "$option: without an escape"
 done
 for option in --username --vhost --definitions --against --management-url; do
-    run "$lilyq" diff --url amqp://127.0.0.1:4 $option "$odd" --connect-timeout 1 entries.ini
+    run "$lilyq" diff --url "amqp://$closed" $option "$odd" --connect-timeout 1 entries.ini
     hasnt "$err" $'\e' "diff $option: without an escape"
     hasnt "$err" $'\xe2\x80\xae' "diff $option: and nothing turned around"
 done

@@ -12,6 +12,7 @@
 #   $lilyq      the program under test: ${LILYQ:-$build/lilyq}, absolute
 #   $patience   seconds after which what a script waits for counts as hanging, even
 #               on a busy machine; tests/run ends a script that hangs by itself
+#   $bad_host   a host name that the resolver rejects without asking a name server
 #   $tmp        the script's own empty directory, where it also runs; removed
 #               at the end
 #
@@ -35,6 +36,8 @@
 #   diag TEXT...          a comment in the output
 #   example PAGE COMMAND  prints what man/PAGE shows below "$ COMMAND..."
 #   pause SECONDS         as sleep, without a process: for loops that wait
+#   reserve_port          sets $closed_port to a loopback port that the script holds
+#                         and that refuses connections, and $closed to 127.0.0.1:PORT
 #   at_exit CMD           evaluated when the script ends, however it ends
 #   skip_all REASON       ends the script: nothing here can run
 #   bail_out REASON       ends the script as failed
@@ -43,6 +46,7 @@ set -u
 
 # The user's settings must not affect the tests.
 unset LILYQ_ENV LILYQ_URL LILYQ_MANAGEMENT_URL LILYQ_PASSWORD RABBITMQ_URL AMQP_URL NO_COLOR CDPATH
+unset http_proxy https_proxy HTTPS_PROXY all_proxy ALL_PROXY
 export LC_ALL=C
 # Python leaves nothing in the source tree.
 export PYTHONDONTWRITEBYTECODE=1
@@ -51,6 +55,7 @@ root=$(cd "${BASH_SOURCE[0]%/*}/../.." && pwd)
 build=$(cd "$root" && realpath -m -- "${BUILD:-build}")
 lilyq=$(cd "$root" && realpath -m -- "${LILYQ:-$build/lilyq}")
 patience=300
+bad_host=empty..label
 
 tap_count=0
 tap_failed=0
@@ -89,6 +94,13 @@ pause() {
 
 at_exit() {
     tap_exit_commands+=("$1")
+}
+
+reserve_port() {
+    read -r closed_port < <(exec /usr/bin/python3 -S "$root/tests/lib/reserve_port.py") ||
+        bail_out 'no port could be reserved'
+    at_exit "kill $! 2>/dev/null"
+    closed=127.0.0.1:$closed_port
 }
 
 example() {

@@ -5,6 +5,7 @@
 # nothing crashes.
 
 . "${BASH_SOURCE[0]%/*}/../http/lib.sh"
+reserve_port
 
 export FAIL_ALLOC_HTTP=1
 shim=$build/fail_alloc.so
@@ -41,7 +42,7 @@ sweep() {
     local -r want=$1
     shift
     local n code problem='' told=0
-    local -r command=("$lilyq" "$@" --url amqp://someone@127.0.0.1:1/a
+    local -r command=("$lilyq" "$@" --url "amqp://someone@$closed/a"
         --management-url "http://127.0.0.1:$port")
     "${command[@]}" >all.out 2>all.err
     is "$?" "$want" "$1 ends as it must when there is memory"

@@ -4,6 +4,7 @@
 # nor hangs nor passes off a part of its output as the whole.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+reserve_port
 
 shim=$build/fail_alloc.so
 [[ -e $shim ]] || bail_out "$shim is not built"
@@ -227,7 +228,7 @@ done
 
 # Nothing listens there.
 export LILYQ_PASSWORD=secret
-for url in amqp://deployer@127.0.0.1:1/shop nonsense; do
+for url in "amqp://deployer@$closed/shop" nonsense; do
     sweep "apply to $url survives any failed allocation" '' \
         "$lilyq" apply -v -o json --url "$url" small.ini
     sweep "a comparison with $url survives any failed allocation" '' \

@@ -4,6 +4,7 @@
 # where policies and bindings change what becomes of messages, and names them.
 
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
+reserve_port
 
 # A virtual host that is new may take long to answer on a busy machine.
 api_options=(--management-url "http://127.0.0.1:$BROKER_API_PORT"
@@ -161,7 +162,7 @@ LILYQ_PASSWORD=$user_password run "$lilyq" rehearse --url "$user_url" \
 exits 1 'it needs an administrator'
 like "$err" 'access is refused|Not_Authorized|not management user' 'and says so'
 
-run "$lilyq" rehearse --url "amqp://$BROKER_USER@127.0.0.1:1/$vhost" \
+run "$lilyq" rehearse --url "amqp://$BROKER_USER@$closed/$vhost" \
     "${api_options[@]}" classic.ini
 exits 1 'it needs AMQP, too'
 is "$(scratches)" '' 'and leaves no virtual host behind without it'

@@ -313,13 +313,14 @@ static void tells_that_a_host_is_not_known(void **state)
 {
     struct amqp_fixture *const fixture = *state;
 
-    fixture->connection.host = "no host";
+    /* An empty label cannot be encoded, so no name server is asked. */
+    fixture->connection.host = "no..dns";
     assert_int_equal(lq_amqp_open(&fixture->connection, &fixture->base.diags,
                                   &fixture->broker),
                      LQ_LOST);
     assert_non_null(strstr(
         lq_diags_at(&fixture->base.diags, 0)->text,
-        "broker no host:5672 (vhost '/', user 'guest'): the host name cannot "
+        "broker no..dns:5672 (vhost '/', user 'guest'): the host name cannot "
         "be resolved: "));
 }
 
