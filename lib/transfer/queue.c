@@ -1,12 +1,14 @@
 #include "transfer/queue.h"
 
 #include "base/text.h"
+#include "broker/url.h"
 #include "compare/answer.h"
 #include "policy/in_force.h"
 #include "policy/pcre.h"
 
 #include <stdlib.h>
 
+#define HTTP_OK 200
 #define ACCESS_REFUSED 403
 #define TYPE_ARGUMENT "x-queue-type"
 #define ARGUMENTS_MOST 24 /* of a queue whose type is probed */
@@ -47,6 +49,11 @@ static void apply_policies(const struct lq_live *live,
     }
     rules->delivery_limit = effective_number(
         in_force, queue, "x-delivery-limit", rules->delivery_limit);
+    /* before 4.0, the first requeue exceeds a negative limit */
+    if (lq_version_is_before(rules->broker, 4, 0) &&
+        effective_number(in_force, queue, "x-delivery-limit", 0) < 0) {
+        rules->delivery_limit = 0;
+    }
     rules->limit_known =
         rules->broker.known && queue->arguments.known &&
         lq_live_has(live, LQ_LIVE_HAS_POLICIES) &&
@@ -78,6 +85,37 @@ static enum lq_status read_policies(const struct lq_session *session,
         apply_policies(&session->live, &in_force, queue, out);
     }
     lq_pcre_close(pcre);
+    return status;
+}
+
+/*
+ * A policy that was set while the queue had no leader is listed, but not in
+ * force. The queue's own report lags instead, so the lower limit counts.
+ */
+static enum lq_status read_reported_limit(struct lq_session *session,
+                                          struct lq_queue_info *queue)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const char *const path =
+        lq_format(arena, "queues/%s/%s?columns=name,delivery_limit",
+                  lq_url_encode(arena, session->connection.vhost),
+                  lq_url_encode(arena, queue->name));
+    int64_t *const limit = &queue->rules.delivery_limit;
+    struct lq_response response;
+    struct lq_count reported;
+    json_t *answer = NULL;
+    enum lq_status status = lq_session_open_management(session);
+
+    if (status == LQ_OK) {
+        status = lq_management_get(session->management, path, &response);
+    }
+    if (status == LQ_OK && response.status == HTTP_OK) {
+        status = lq_response_json(&response, session->diags, &answer);
+    }
+    reported = lq_count_in(answer, "delivery_limit");
+    if (reported.known && (*limit < 0 || (int64_t)reported.value < *limit)) {
+        *limit = (int64_t)reported.value;
+    }
     return status;
 }
 
@@ -254,6 +292,9 @@ enum lq_status lq_queue_info_read(struct lq_session *session, const char *name,
     out->rules.type = lq_str_equal(type, "classic") ? LQ_CLASSIC : LQ_QUORUM;
     if (status == LQ_OK && queue) {
         status = read_policies(session, queue, out);
+    }
+    if (status == LQ_OK && queue && out->rules.type == LQ_QUORUM) {
+        status = read_reported_limit(session, out);
     }
     out->cost = lq_requeue_cost_of(&out->rules);
     return status;
