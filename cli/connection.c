@@ -507,19 +507,28 @@ static const char *find_variable(const struct search *search)
     return value;
 }
 
-/* Says so if the variable replaces the management API of the files. */
-static enum exit_code note_overridden(const struct search *search)
+/* The variable replaces the API of [broker], but not an environment's. */
+static enum exit_code rank_variable(struct search *search, const char **out)
 {
+    const struct reporter *const reporter = &search->invocation->reporter;
     struct lilyq_setting setting;
     const enum exit_code code =
         input_setting(search->invocation, "management_url", &setting);
 
-    if (code == EXIT_DONE && setting.place &&
-        !lq_str_equal(setting.text, MANAGEMENT_VARIABLE)) {
-        report_note(&search->invocation->reporter,
-                    MANAGEMENT_VARIABLE " overrides %s", setting.place);
+    if (code != EXIT_DONE || !setting.place ||
+        lq_str_equal(setting.text, MANAGEMENT_VARIABLE)) {
+        return code;
     }
-    return code;
+    if (!search->environment) {
+        report_note(reporter, MANAGEMENT_VARIABLE " overrides %s",
+                    setting.place);
+        return EXIT_DONE;
+    }
+    report_note(reporter,
+                MANAGEMENT_VARIABLE " does not apply to environment '%s'",
+                words_shown(search->invocation->arena, search->environment));
+    search->management_source = setting.place;
+    return secret_resolve(search->invocation, &setting, out);
 }
 
 static enum exit_code find_management_text(struct search *search,
@@ -531,7 +540,7 @@ static enum exit_code find_management_text(struct search *search,
         *out = find_variable(search);
         search->management_source = MANAGEMENT_VARIABLE;
         if (*out && search->origin == FROM_FILE) {
-            return note_overridden(search);
+            return rank_variable(search, out);
         }
     }
     return *out || !broker_counts(search)

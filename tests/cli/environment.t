@@ -77,6 +77,11 @@ amqp://u@localhost?auth_mechanism=anonymous|'auth_mechanism' must allow plain or
 amqp://u@localhost?connection_timeout=soon|'connection_timeout' must be a number
 END
 
+printf '%s\n' '[broker:a]' 'url = amqp://u@localhost:4' 'management_url = wrong' >api.ini
+LILYQ_MANAGEMENT_URL=http://localhost:5 apply --env a api.ini
+has "$err" "[broker:a] 'management_url': management URL must" \
+    'LILYQ_MANAGEMENT_URL does not replace the API of an environment'
+
 # The contradiction with the URL shows which file a spelling has named.
 export LILYQ_URL='amqps://u@localhost?cacertfile=/a.pem'
 for option in --tls-ca-file --tls-ca-cert-file --tls-ca; do
