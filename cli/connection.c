@@ -164,6 +164,15 @@ static const char *variable(const char *name)
     return value && *value ? value : NULL;
 }
 
+bool connection_is_named(const struct invocation *invocation)
+{
+    return option_text(invocation, &url_option) ||
+           option_text(invocation, &option_management_url) ||
+           variable(URL_VARIABLE) || variable(MANAGEMENT_VARIABLE) ||
+           variable(application_variables[0]) ||
+           variable(application_variables[1]);
+}
+
 /* The value of a key of [broker], if any; `*source` is its place. */
 static enum exit_code find_broker(const struct search *search, const char *key,
                                   const char **out, const char **source)

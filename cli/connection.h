@@ -19,6 +19,9 @@ struct target {
     const char *login;     /* "vhost '/' as guest", printable */
 };
 
+/* Whether an option or a variable names a broker or its management API. */
+bool connection_is_named(const struct invocation *invocation);
+
 /*
  * Finds the settings of the connection: options first, then the environment,
  * [broker] of the loaded files, and the defaults. The vhost, user
