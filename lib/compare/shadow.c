@@ -1,126 +1,101 @@
 #include "compare/compare.h"
 
 #include "base/text.h"
-#include "policy/in_force.h"
 #include "policy/own_policies.h"
+#include "policy/settings.h"
 
 #include <string.h>
 
-/* A planned queue, and what is in force for it. */
-struct planned {
-    const struct lq_live *live;
-    const struct lq_queue *queue;
-    enum lq_target target;
-    struct lq_in_force in_force;
-};
-
-/* The broker's own, from 4.0 on. */
-#define DEFAULT_DELIVERY_LIMIT 20
-
-static bool is_always(const struct planned *planned,
-                      const struct lq_effective *value)
+static bool is_always(const struct lq_queue_facts *facts,
+                      const struct lq_setting *value)
 {
-    (void)planned;
+    (void)facts;
     (void)value;
     return true;
 }
 
 /* Whether `lilyq policies` made it; it makes no operator policies. */
-static bool is_own(const struct planned *planned,
-                   const struct lq_effective *value)
+static bool is_own(const struct lq_queue_facts *facts,
+                   const struct lq_setting *value)
 {
-    return planned->queue->role == LQ_ROLE_DEAD_LETTER && !value->by_operator &&
+    return facts->planned->role == LQ_ROLE_DEAD_LETTER &&
+           value->source == LQ_SET_BY_POLICY &&
            strncmp(value->policy->name, LQ_OWN_POLICY_PREFIX,
                    strlen(LQ_OWN_POLICY_PREFIX)) == 0;
 }
 
-static bool is_foreign(const struct planned *planned,
-                       const struct lq_effective *value)
+static bool is_foreign(const struct lq_queue_facts *facts,
+                       const struct lq_setting *value)
 {
-    return !is_own(planned, value);
+    return !is_own(facts, value);
 }
 
-static bool is_other_overflow(const struct planned *planned,
-                              const struct lq_effective *value)
+static bool is_other_overflow(const struct lq_queue_facts *facts,
+                              const struct lq_setting *value)
 {
     const struct lq_argument *const argument =
-        lq_argument_of_key(planned->queue, "overflow");
+        lq_argument_of_key(facts->planned, "overflow");
 
     return !argument || !lq_is_same_value(argument, value->value);
 }
 
 /* Without a dead-letter exchange, the routing key has no effect. */
-static bool is_key_in_use(const struct planned *planned,
-                          const struct lq_effective *value)
+static bool is_key_in_use(const struct lq_queue_facts *facts,
+                          const struct lq_setting *value)
 {
     (void)value;
-    return lq_effective(&planned->in_force, planned->target,
-                        "dead-letter-exchange", NULL)
-               .value != NULL;
+    return lq_setting_of(facts, "x-dead-letter-exchange").policy != NULL;
 }
 
-static bool is_stricter_limit(const struct planned *planned,
-                              const struct lq_effective *value)
+static bool is_stricter_limit(const struct lq_queue_facts *facts,
+                              const struct lq_setting *value)
 {
-    const int64_t limit = value->value->number;
+    const int64_t usual =
+        lq_broker_default(facts->broker, LQ_DEFAULT_OF_DELIVERY_LIMIT);
 
-    return planned->target == LQ_TARGET_QUORUM &&
-           value->value->type == LQ_LIVE_INTEGER && limit >= 0 &&
-           (limit < DEFAULT_DELIVERY_LIMIT ||
-            lq_live_is_before(planned->live, 4, 0)) &&
-           !is_own(planned, value);
+    return value->number >= 0 && (usual < 0 || value->number < usual) &&
+           !is_own(facts, value);
 }
 
-/* From 4.3 on, only quorum queues take messages back from slow consumers. */
-static bool has_consumer_timeout(const struct planned *planned)
+static bool is_too_short_for_work(const struct lq_queue_facts *facts,
+                                  const struct lq_setting *value)
 {
-    return planned->target == LQ_TARGET_QUORUM || !planned->live->version ||
-           lq_live_is_before(planned->live, 4, 3);
-}
+    const struct lq_queue *const queue = facts->planned;
 
-static bool is_too_short_for_work(const struct planned *planned,
-                                  const struct lq_effective *value)
-{
-    const struct lq_queue *const queue = planned->queue;
-
-    return queue->role == LQ_ROLE_MAIN && has_consumer_timeout(planned) &&
+    return queue->role == LQ_ROLE_MAIN &&
            value->value->type == LQ_LIVE_INTEGER &&
            (value->value->number < 0 ||
             (uint64_t)value->value->number <
                 queue->logical->entry->delivery_execution_timeout_millis);
 }
 
-static bool removes_always(const struct planned *planned)
+static bool removes_always(const struct lq_queue_facts *facts)
 {
-    (void)planned;
+    (void)facts;
     return true;
 }
 
 /* A DLQ has no target for messages that come back too often. */
-static bool removes_dead_letters(const struct planned *planned)
+static bool removes_dead_letters(const struct lq_queue_facts *facts)
 {
-    return planned->queue->role == LQ_ROLE_DEAD_LETTER;
+    return facts->planned->role == LQ_ROLE_DEAD_LETTER;
 }
 
 /* A full queue that does not refuse messages drops those that it holds. */
-static bool drops_head(const struct planned *planned)
+static bool drops_head(const struct lq_queue_facts *facts)
 {
-    const struct lq_effective overflow =
-        lq_effective(&planned->in_force, planned->target, "overflow",
-                     lq_argument_of_key(planned->queue, "overflow"));
-
-    return overflow.value && is_other_overflow(planned, &overflow);
+    return lq_limits_of(facts).drops_head;
 }
 
 /* A key that matters to a plan. */
 struct key {
     const char *name;
     /* whether a value that a policy puts in force counts as shadowed */
-    bool (*shadows)(const struct planned *planned,
-                    const struct lq_effective *value);
+    bool (*shadows)(const struct lq_queue_facts *facts,
+                    const struct lq_setting *value);
     /* whether the broker then deletes the queue, or messages that the plan
        keeps; NULL: never */
-    bool (*removes)(const struct planned *planned);
+    bool (*removes)(const struct lq_queue_facts *facts);
 };
 
 static const struct key keys[] = {
@@ -381,7 +356,7 @@ static void find_in_force(struct shadow *shadow, enum lq_target target,
 
 static void add(struct shadow *shadow, enum lq_finding_code code,
                 const char *key, const struct lq_argument *planned,
-                const struct lq_effective *value)
+                const struct lq_setting *value)
 {
     const struct lq_side_value wanted =
         planned ? lq_planned_value(planned, shadow->differ.arena) : lq_no_value;
@@ -391,15 +366,16 @@ static void add(struct shadow *shadow, enum lq_finding_code code,
         found = lq_text_value("drop-head");
     }
     shadow->differ.about.policy = value->policy;
-    shadow->differ.about.by_operator = value->by_operator;
+    shadow->differ.about.by_operator =
+        value->source == LQ_SET_BY_OPERATOR_POLICY;
     lq_differ_add_field(&shadow->differ, code, key, &wanted, &found);
 }
 
 static void check_queue(struct shadow *shadow, const struct lq_queue *queue)
 {
-    struct planned planned = {
-        .live = shadow->policies.live,
-        .queue = queue,
+    struct lq_queue_facts planned = {
+        .broker = lq_version_of(shadow->policies.live->version),
+        .planned = queue,
         .target = lq_target_of(queue->logical->entry->queue_type)};
     const struct lq_in_force *const in_force = &planned.in_force;
 
@@ -412,11 +388,11 @@ static void check_queue(struct shadow *shadow, const struct lq_queue *queue)
         const struct key *const key = &keys[i];
         const struct lq_argument *const argument =
             lq_argument_of_key(queue, key->name);
-        const struct lq_effective value =
-            lq_effective(in_force, planned.target, key->name, argument);
+        const struct lq_setting value = lq_setting_of(&planned, key->name);
 
-        shadow->differ.about.removes = key->removes && key->removes(&planned);
-        if (value.value && key->shadows(&planned, &value)) {
+        if (value.policy && key->shadows(&planned, &value)) {
+            shadow->differ.about.removes =
+                key->removes && key->removes(&planned);
             add(shadow, LQ_QUEUE_SHADOWED, key->name, argument, &value);
         }
     }
@@ -426,12 +402,12 @@ static void check_exchange(struct shadow *shadow,
                            const struct lq_exchange *exchange)
 {
     static const char key[] = "alternate-exchange";
-    struct lq_in_force in_force;
-    struct lq_effective value = {.value = NULL};
+    struct lq_queue_facts facts = {.target = LQ_TARGET_EXCHANGE};
+    struct lq_setting value;
 
     shadow->differ.about = lq_about_exchange(exchange);
-    find_in_force(shadow, LQ_TARGET_EXCHANGE, &in_force);
-    value = lq_effective(&in_force, LQ_TARGET_EXCHANGE, key, NULL);
+    find_in_force(shadow, LQ_TARGET_EXCHANGE, &facts.in_force);
+    value = lq_setting_of(&facts, key);
     if (value.value) {
         add(shadow, LQ_EXCHANGE_SHADOWED, key, NULL, &value);
     }

@@ -18,43 +18,6 @@ bool lq_queue_is(const struct lq_queue_node *node, const char *type)
     return node->type && lq_str_equal(node->type, type);
 }
 
-static enum lq_target target_of(const struct lq_queue_node *node)
-{
-    return lq_queue_is(node, "quorum") ? LQ_TARGET_QUORUM : LQ_TARGET_CLASSIC;
-}
-
-struct lq_effective lq_queue_setting(const struct lq_queue_node *node,
-                                     const char *argument)
-{
-    const struct lq_live_argument *const own =
-        lq_live_argument(&node->queue->arguments, argument);
-    const struct lq_argument declared = {.number = own ? own->number : 0};
-    struct lq_effective set = {.value = NULL};
-
-    if (node->policies.policy.policy || node->policies.operator_policy.policy) {
-        set = lq_effective(&node->policies, target_of(node),
-                           argument + strlen("x-"), own ? &declared : NULL);
-    }
-    return set.value ? set : (struct lq_effective){.value = own};
-}
-
-const char *lq_queue_text(const struct lq_queue_node *node,
-                          const char *argument)
-{
-    const struct lq_live_argument *const value =
-        lq_queue_setting(node, argument).value;
-
-    return value && value->type == LQ_LIVE_STRING ? value->text : NULL;
-}
-
-int64_t lq_queue_number(const struct lq_queue_node *node, const char *argument)
-{
-    const struct lq_live_argument *const value =
-        lq_queue_setting(node, argument).value;
-
-    return value && value->type == LQ_LIVE_INTEGER ? value->number : -1;
-}
-
 /* Definitions that are written by hand may leave "arguments" out. */
 static const char *type_of(const struct lq_live *live,
                            const struct lq_live_queue *queue)
@@ -76,12 +39,12 @@ static void add_node(struct lq_queue_graph *graph,
     node->type = type_of(graph->live, queue);
     node->hints = lq_name_hints(queue->name);
     node->ttl = -1;
+    node->facts.arguments = &queue->arguments;
     (void)lq_map_keep(&graph->index, queue->name, node);
     if (lq_queue_is(node, "stream")) {
         return; /* a stream never dead-letters */
     }
-    lq_arena_note(graph->arena, lq_policies_find(policies, target_of(node),
-                                                 queue->name, &node->policies));
+    node->facts = lq_facts_of_live(queue, policies, graph->arena);
     node->exchange = lq_queue_text(node, "x-dead-letter-exchange");
     node->key = lq_queue_text(node, "x-dead-letter-routing-key");
     node->ttl = lq_queue_number(node, "x-message-ttl");

@@ -4,6 +4,7 @@
 
 #include "graph/naming.h"
 #include "graph/router.h"
+#include "policy/settings.h"
 
 /* What a queue is used for, inferred from its routes, its TTL and its name. */
 enum lq_queue_purpose {
@@ -26,7 +27,7 @@ struct lq_queue_edge {
 struct lq_queue_node {
     const struct lq_live_queue *queue;
     const char *type; /* "classic", "quorum", ...; NULL: unknown */
-    struct lq_in_force policies;
+    struct lq_queue_facts facts;
     const char *exchange; /* its dead-letter exchange, or NULL */
     const char *key; /* its dead-letter routing key; NULL: the message's own */
     int64_t ttl;     /* of messages, in milliseconds; -1: none */
@@ -66,16 +67,17 @@ struct lq_queue_node *lq_graph_node(const struct lq_queue_graph *graph,
 
 bool lq_queue_is(const struct lq_queue_node *node, const char *type);
 
-/*
- * The value in force for an argument such as "x-message-ttl". `value` is NULL
- * if nothing sets it, and `policy` is NULL if the argument does.
- */
-struct lq_effective lq_queue_setting(const struct lq_queue_node *node,
-                                     const char *argument);
+/* Short for the text and the number of lq_setting_of(). */
+static inline const char *lq_queue_text(const struct lq_queue_node *node,
+                                        const char *argument)
+{
+    return lq_setting_of(&node->facts, argument).text;
+}
 
-/* The same as a string, or NULL; and as an integer, or -1. */
-const char *lq_queue_text(const struct lq_queue_node *node,
-                          const char *argument);
-int64_t lq_queue_number(const struct lq_queue_node *node, const char *argument);
+static inline int64_t lq_queue_number(const struct lq_queue_node *node,
+                                      const char *argument)
+{
+    return lq_setting_of(&node->facts, argument).number;
+}
 
 #endif

@@ -1,6 +1,7 @@
 #include "graph/router.h"
 
 #include "base/text.h"
+#include "policy/settings.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -101,22 +102,22 @@ static void add_exchange(struct lq_router *router,
                          struct indexed_exchange *out)
 {
     static const char key[] = "alternate-exchange";
-    struct lq_in_force found;
+    struct lq_queue_facts facts = {.arguments = &exchange->arguments};
+    const struct lq_winner *const winner = &facts.in_force.policy;
+    struct lq_setting alternate;
 
+    lq_arena_note(router->arena,
+                  lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange->name,
+                                   &facts.in_force));
+    alternate = lq_setting_of(&facts, key);
     out->type = type_of(exchange);
-    out->alternate = string_of(lq_live_argument(&exchange->arguments, key));
-    if (!out->alternate) {
-        lq_arena_note(router->arena,
-                      lq_policies_find(policies, LQ_TARGET_EXCHANGE,
-                                       exchange->name, &found));
-        out->alternate = string_of(
-            lq_effective(&found, LQ_TARGET_EXCHANGE, key, NULL).value);
-        out->policy_unknown =
-            found.policy.doubtful ||
-            (found.policy.rival &&
-             (out->alternate ||
-              lq_live_argument(&found.policy.rival->definition, key)));
-    }
+    out->alternate = alternate.text;
+    out->policy_unknown =
+        alternate.source != LQ_SET_BY_ARGUMENT &&
+        (winner->doubtful ||
+         (winner->rival &&
+          (out->alternate ||
+           lq_live_argument(&winner->rival->definition, key))));
     (void)lq_map_keep(&router->exchanges, exchange->name, out);
 }
 

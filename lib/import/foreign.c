@@ -433,7 +433,7 @@ static void set_by_policy(const struct foreign_finder *finder,
 
     for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); ++i) {
         const struct lq_live_argument *const value =
-            lq_queue_setting(node, keys[i].key).value;
+            lq_setting_of(&node->facts, keys[i].key).value;
 
         if (value && value->text != entry->values[keys[i].field].text) {
             lq_import_set(entry, keys[i].field, value->text,

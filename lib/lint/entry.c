@@ -5,8 +5,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define OWN_LIMIT 20 /* the delivery limit of RabbitMQ 4 itself */
-
 /* "1000 ms" or "1000 to 4000 ms" */
 static const char *delays(struct lq_lint_run *run,
                           const struct lq_logical *logical)
@@ -80,28 +78,32 @@ static void check_quorum(struct lq_lint_run *run,
 }
 
 /* Whether a limit is so high that it hardly matters. */
-static bool is_high(const struct lq_effective *limit)
+static bool is_high(const struct lq_lint_run *run,
+                    const struct lq_setting *limit)
 {
-    return limit->value &&
-           (limit->value->number < 0 || limit->value->number > OWN_LIMIT);
+    return limit->number < 0 ||
+           limit->number > lq_broker_default(run->settings->version,
+                                             LQ_DEFAULT_OF_DELIVERY_LIMIT);
 }
 
 /* "more than 20 times", and the policy that says so */
 static const char *times(struct lq_lint_run *run,
-                         const struct lq_effective *limit)
+                         const struct lq_setting *limit)
 {
-    if (!limit->value) {
-        return "more than 20 times";
+    if (!limit->policy) {
+        return lq_lint_format(run, "more than %" PRId64 " times",
+                              limit->number);
     }
     return lq_lint_format(
         run, "more than %" PRId64 " times (delivery-limit of %spolicy '%s')",
-        limit->value->number, limit->by_operator ? "operator " : "",
+        limit->number,
+        limit->source == LQ_SET_BY_OPERATOR_POLICY ? "operator " : "",
         lq_lint_shown(run, limit->policy->name));
 }
 
 static void check_main_limit(struct lq_lint_run *run,
                              const struct lq_logical *logical,
-                             const struct lq_effective *limit)
+                             const struct lq_setting *limit)
 {
     lq_lint_found(run, LQ_LINT_DELIVERY_LIMIT_MAIN,
                   (struct lq_lint_spot){logical, LQ_QUEUE_TYPE},
@@ -113,7 +115,7 @@ static void check_main_limit(struct lq_lint_run *run,
 
 static void check_dead_limit(struct lq_lint_run *run,
                              const struct lq_logical *logical,
-                             const struct lq_effective *limit)
+                             const struct lq_setting *limit)
 {
     lq_lint_found(
         run, LQ_LINT_DELIVERY_LIMIT_DLQ,
@@ -150,10 +152,10 @@ static void check_limits(struct lq_lint_run *run,
 {
     const struct lq_lint_guard *const guard = lq_lint_guard(run, logical);
 
-    if (!is_high(&guard->main_limit)) {
+    if (!is_high(run, &guard->main_limit)) {
         check_main_limit(run, logical, &guard->main_limit);
     }
-    if (!is_high(&guard->dead_limit)) {
+    if (!is_high(run, &guard->dead_limit)) {
         check_dead_limit(run, logical, &guard->dead_limit);
     }
 }

@@ -109,103 +109,56 @@ const char *lq_lint_number_text(struct lq_lint_run *run,
     return lq_lint_format(run, "%s = %" PRIu64, lq_field_name(field), number);
 }
 
-static const char *text_of(const struct lq_live_argument *value)
-{
-    return value && value->type == LQ_LIVE_STRING ? value->text : "";
-}
-
-/* The policy by which a queue keeps what it cannot deliver, or NULL. */
-static const struct lq_live_policy *keeper(const struct lq_in_force *in_force)
-{
-    const struct lq_effective strategy =
-        lq_effective(in_force, LQ_TARGET_QUORUM, "dead-letter-strategy", NULL);
-    const struct lq_effective overflow =
-        lq_effective(in_force, LQ_TARGET_QUORUM, "overflow", NULL);
-
-    if (strcmp(text_of(strategy.value), "at-least-once") != 0 ||
-        (overflow.value &&
-         strcmp(text_of(overflow.value), "reject-publish") != 0)) {
-        return NULL;
-    }
-    return strategy.policy;
-}
-
-/* The delivery limit that a policy sets; without a value if none does. */
-static struct lq_effective limit_of(const struct lq_in_force *in_force)
-{
-    static const struct lq_effective none;
-    const struct lq_effective limit =
-        lq_effective(in_force, LQ_TARGET_QUORUM, "delivery-limit", NULL);
-
-    return limit.value && limit.value->type == LQ_LIVE_INTEGER ? limit : none;
-}
-
 static void note(struct lq_lint_guard *guard, enum lq_role role,
-                 const struct lq_in_force *in_force)
+                 const struct lq_queue_facts *facts)
 {
-    const struct lq_live_policy *policy = NULL;
+    const struct lq_live_policy *const keeper =
+        lq_limits_of(facts).at_least_once
+            ? lq_setting_of(facts, "x-dead-letter-strategy").policy
+            : NULL;
 
     switch (role) {
     case LQ_ROLE_MAIN:
-        guard->main_limit = limit_of(in_force);
-        guard->main_keeper = keeper(in_force);
+        guard->main_limit = lq_setting_of(facts, "x-delivery-limit");
+        guard->main_keeper = keeper;
         break;
     case LQ_ROLE_DEAD_LETTER:
-        guard->dead_limit = limit_of(in_force);
+        guard->dead_limit = lq_setting_of(facts, "x-delivery-limit");
         break;
     case LQ_ROLE_RETRY:
-        policy = keeper(in_force);
-        guard->bare |= !policy;
-        guard->at_least_once = guard->bare ? NULL : policy;
+        guard->bare |= !keeper;
+        guard->at_least_once = guard->bare ? NULL : keeper;
         break;
     }
-}
-
-static enum lq_status find(const struct lq_lint_run *run,
-                           const struct lq_policies *policies,
-                           struct lq_lint_guard *guards)
-{
-    const struct lq_topology *const topology = run->topology;
-    enum lq_status status = LQ_OK;
-
-    for (size_t i = 0; i < topology->queue_count && status == LQ_OK; ++i) {
-        const struct lq_queue *const queue = &topology->queues[i];
-        struct lq_in_force in_force;
-
-        if (!lq_lint_is_quorum(queue->logical)) {
-            continue;
-        }
-        status = lq_policies_find(policies, LQ_TARGET_QUORUM, queue->name,
-                                  &in_force);
-        if (status == LQ_OK) {
-            note(&guards[queue->logical - topology->logicals], queue->role,
-                 &in_force);
-        }
-    }
-    return status;
 }
 
 void lq_lint_find_guards(struct lq_lint_run *run)
 {
-    const struct lq_lint_settings *const settings = run->settings;
-    struct lq_lint_guard *guards = NULL;
+    const struct lq_topology *const topology = run->topology;
+    const struct lq_live *const live = run->settings->live;
+    struct lq_lint_guard *const guards =
+        lq_alloc_array(run->arena, topology->logical_count, sizeof(*guards));
     struct lq_policies policies;
-    enum lq_status status = LQ_NOMEM;
 
-    if (!settings->live) {
-        return;
+    if (live) {
+        lq_arena_note(run->arena,
+                      lq_policies_init(&policies, live, run->settings->matcher,
+                                       run->arena));
     }
-    guards = lq_alloc_array(run->arena, run->topology->logical_count,
-                            sizeof(*guards));
-    if (guards) {
-        status = lq_policies_init(&policies, settings->live, settings->matcher,
-                                  run->arena);
+    for (size_t i = 0; i < topology->queue_count && !run->arena->failed; ++i) {
+        const struct lq_queue *const queue = &topology->queues[i];
+
+        if (lq_lint_is_quorum(queue->logical)) {
+            struct lq_queue_facts facts =
+                lq_facts_of_planned(queue, live ? &policies : NULL, run->arena);
+
+            facts.broker = run->settings->version;
+            facts.target = LQ_TARGET_QUORUM;
+            note(&guards[queue->logical - topology->logicals], queue->role,
+                 &facts);
+        }
     }
-    if (status == LQ_OK) {
-        status = find(run, &policies, guards);
-    }
-    lq_arena_note(run->arena, status);
-    run->guards = status == LQ_OK ? guards : NULL;
+    run->guards = guards;
 }
 
 const struct lq_lint_guard *lq_lint_guard(const struct lq_lint_run *run,

@@ -85,13 +85,13 @@ struct lq_lint_rule {
     const char *code; /* "LQ001" */
     const char *slug;
     enum lilyq_severity severity;
-    unsigned needs;           /* enum lq_lint_need */
-    bool policy_mends;        /* a policy on the broker can mend it */
-    bool common;              /* all entries with that type of queue have it */
-    struct lq_version since;  /* the first broker that it holds for */
-    struct lq_version before; /* the first broker that it no longer holds for */
-    const char *happens;      /* one sentence, no full stop */
-    const char *advice;       /* likewise */
+    unsigned needs;            /* enum lq_lint_need */
+    bool policy_mends;         /* a policy on the broker can mend it */
+    bool common;               /* all entries with that type of queue have it */
+    enum lq_behaviour with;    /* it holds for brokers that do this, */
+    enum lq_behaviour without; /* or, if set, that do not yet do this */
+    const char *happens;       /* one sentence, no full stop */
+    const char *advice;        /* likewise */
 };
 
 /* The row of a code. */
@@ -109,6 +109,9 @@ const char *lq_lint_severity_word(enum lilyq_severity severity);
  */
 bool lq_lint_rule_holds(const struct lq_lint_rule *rule,
                         struct lq_version version);
+
+/* The versions that it holds for. */
+struct lq_version_range lq_lint_rule_range(const struct lq_lint_rule *rule);
 
 /*
  * "RabbitMQ 4.0 and later", "RabbitMQ before 3.10"; "" if it holds for all

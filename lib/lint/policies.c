@@ -272,17 +272,10 @@ static void check_quorum(struct lq_lint_run *run,
     }
 }
 
-/* The findings were verified on versions from 3.10 to 4.3. */
-static bool is_verified(struct lq_version version)
-{
-    return lq_version_is_from(version, 3, 10) &&
-           lq_version_is_before(version, 4, 4);
-}
-
 const char *lq_lint_unverified(struct lq_version version,
                                struct lq_arena *arena)
 {
-    return version.known && !is_verified(version)
+    return !lq_broker_may(version, LQ_DOES_TESTED)
                ? lq_format(arena,
                            "the findings were verified on RabbitMQ 3.10, 4.0 "
                            "and 4.3, and may not hold on %u.%u",

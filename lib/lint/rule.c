@@ -18,11 +18,10 @@
 #define COMMON_BROKER BROKER, .common = true
 #define MENDABLE .policy_mends = true
 #define COMMON_MENDABLE MENDABLE, .common = true
-#define MENDABLE_FROM_4_0 .policy_mends = true, .since = {true, 4, 0, 0}
-#define COMMON_MENDABLE_FROM_4_0 MENDABLE_FROM_4_0, .common = true
-#define FROM_4_0 .since = {true, 4, 0, 0}
-#define BEFORE_3_10 .before = {true, 3, 10, 0}
-#define BEFORE_4_0 .before = {true, 4, 0, 0}
+#define WITH(behaviour) .with = LQ_DOES_##behaviour
+#define WITHOUT(behaviour) .without = LQ_DOES_##behaviour
+#define LIMITED MENDABLE, WITH(NEGATIVE_LIMIT_IS_NONE)
+#define COMMON_LIMITED LIMITED, .common = true
 
 static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
     /* What happens to messages. */
@@ -106,17 +105,18 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "are not: what returns from them meanwhile is dropped",
             "set auto_delete = false, or retry_attempts = 0"),
     [LQ_LINT_TRANSIENT_DEPRECATED] =
-        ROW("LQ014", "transient-deprecated", WARNING, FROM_4_0,
+        ROW("LQ014", "transient-deprecated", WARNING,
+            WITH(DEPRECATES_TRANSIENT_QUEUES),
             "a queue that is neither durable nor exclusive is deprecated, and "
             "RabbitMQ 4.3 denies it by default",
             "set durable = true"),
     [LQ_LINT_DELIVERY_LIMIT_MAIN] = ROW(
-        "LQ015", "delivery-limit-main", NOTE, COMMON_MENDABLE_FROM_4_0,
+        "LQ015", "delivery-limit-main", NOTE, COMMON_LIMITED,
         "the broker itself dead-letters a message that is requeued or left "
         "unacknowledged more than 20 times, without the framework's headers",
         "tell whoever handles dead letters, or set delivery-limit by policy"),
     [LQ_LINT_DELIVERY_LIMIT_DLQ] = ROW(
-        "LQ016", "delivery-limit-dlq", WARNING, MENDABLE_FROM_4_0,
+        "LQ016", "delivery-limit-dlq", WARNING, LIMITED,
         "a dead-letter queue of type quorum deletes a message that is read and "
         "requeued more than 20 times",
         "set a delivery-limit of -1, or a high one, for the dead-letter queue "
@@ -179,7 +179,7 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "the entry sets a backoff, but has no attempts to use it",
             "set retry_attempts, or leave the backoff out"),
     [LQ_LINT_QUORUM_TTL_VERSION] =
-        ROW("LQ028", "quorum-ttl-version", ERROR, BEFORE_3_10,
+        ROW("LQ028", "quorum-ttl-version", ERROR, WITHOUT(QUORUM_MESSAGE_TTL),
             "quorum queues know no message TTL, which every bucket has",
             "use RabbitMQ 3.10 or later, or queue_type = classic"),
     [LQ_LINT_VERSION_NOT_SHOWN] =
@@ -265,7 +265,7 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         "publish without expiration; message_ttl_ms limits how long messages "
         "wait in the main queue, and does not delete dead letters"),
     [LQ_LINT_LONG_HISTORY] = ROW(
-        "LQ043", "long-history", WARNING, BEFORE_4_0,
+        "LQ043", "long-history", WARNING, WITH(EXTENDS_PUBLISHED_X_DEATH),
         "each bucket that a message waits in makes its x-death header longer, "
         "until the framework refuses the message: it becomes a dead letter "
         "without its headers",
@@ -377,26 +377,30 @@ const char *lq_lint_severity_word(enum lilyq_severity severity)
 bool lq_lint_rule_holds(const struct lq_lint_rule *rule,
                         struct lq_version version)
 {
-    static const struct lq_version oldest = {true, 3, 10, 0};
-    const struct lq_version *const since = &rule->since;
-    const struct lq_version *const before = &rule->before;
+    return rule->without ? !lq_broker_may(version, rule->without)
+                         : lq_broker_may(version, rule->with);
+}
 
-    return !lq_version_is_before(version, since->major, since->minor) &&
-           (!before->known ||
-            lq_version_is_before(version.known ? version : oldest,
-                                 before->major, before->minor));
+struct lq_version_range lq_lint_rule_range(const struct lq_lint_rule *rule)
+{
+    const struct lq_version_range earlier = {
+        .before = lq_behaviour_range(rule->without).since};
+
+    return rule->without ? earlier : lq_behaviour_range(rule->with);
 }
 
 const char *lq_lint_rule_versions(const struct lq_lint_rule *rule,
                                   struct lq_arena *arena)
 {
-    if (rule->since.known) {
-        return lq_format(arena, "RabbitMQ %u.%u and later", rule->since.major,
-                         rule->since.minor);
+    const struct lq_version_range range = lq_lint_rule_range(rule);
+
+    if (range.since.known) {
+        return lq_format(arena, "RabbitMQ %u.%u and later", range.since.major,
+                         range.since.minor);
     }
-    if (rule->before.known) {
-        return lq_format(arena, "RabbitMQ before %u.%u", rule->before.major,
-                         rule->before.minor);
+    if (range.before.known) {
+        return lq_format(arena, "RabbitMQ before %u.%u", range.before.major,
+                         range.before.minor);
     }
     return "";
 }

@@ -3,7 +3,7 @@
 #define LQ_LINT_RUN_H
 
 #include "lint/lint.h"
-#include "policy/in_force.h"
+#include "policy/settings.h"
 
 #include <stdbool.h>
 
@@ -22,9 +22,8 @@ struct lq_lint_guard {
                                                    deliver; NULL: not in all
                                                    buckets */
     const struct lq_live_policy *main_keeper; /* the same for the main queue */
-    struct lq_effective main_limit; /* its delivery limit; without a value: the
-                                       broker's own holds */
-    struct lq_effective dead_limit; /* the same for the dead-letter queue */
+    struct lq_setting main_limit;             /* its delivery limit */
+    struct lq_setting dead_limit; /* the same for the dead-letter queue */
     bool bare; /* a bucket has no policy that keeps its messages */
 };
 
@@ -66,7 +65,7 @@ const char *lq_lint_number_text(struct lq_lint_run *run,
 const struct lq_lint_guard *lq_lint_guard(const struct lq_lint_run *run,
                                           const struct lq_logical *logical);
 
-/* Finds what policies do for each entry, if there is a broker. */
+/* Finds what policies do for each entry. */
 void lq_lint_find_guards(struct lq_lint_run *run);
 
 static inline bool lq_lint_is_quorum(const struct lq_logical *logical)

@@ -41,7 +41,7 @@ static const char *exchange_text(struct lq_arena *arena,
                                  const struct lq_queue_node *node)
 {
     const struct lq_live_policy *const policy =
-        lq_queue_setting(node, "x-dead-letter-exchange").policy;
+        lq_setting_of(&node->facts, "x-dead-letter-exchange").policy;
     const char *const text =
         *node->exchange ? lq_format(arena, "exchange '%s'", node->exchange)
                         : "the default exchange";
@@ -113,7 +113,7 @@ static bool may_return_by_cc(const struct lq_queue_graph *graph,
 static bool inherits_exchange(const struct lq_queue_node *node)
 {
     return node->purpose == LQ_PURPOSE_DLQ &&
-           lq_queue_setting(node, "x-dead-letter-exchange").policy;
+           lq_setting_of(&node->facts, "x-dead-letter-exchange").policy;
 }
 
 static const char *why_unknown(const struct lq_queue_graph *graph,
@@ -363,7 +363,8 @@ static const char *automatic_cause(const struct lq_queue_node *node)
     if (node->ttl >= 0) {
         return "x-message-ttl";
     }
-    if (lq_queue_is(node, "quorum") && !is_waiting(node) &&
+    if (!is_waiting(node) &&
+        lq_setting_of(&node->facts, "x-delivery-limit").value &&
         lq_queue_number(node, "x-delivery-limit") >= 0) {
         return "x-delivery-limit";
     }

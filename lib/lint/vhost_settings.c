@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -11,7 +12,7 @@ const char *lq_vhost_setting(const struct lq_vhost_lint *lint,
                              const struct lq_queue_node *node,
                              const char *argument)
 {
-    const struct lq_effective set = lq_queue_setting(node, argument);
+    const struct lq_setting set = lq_setting_of(&node->facts, argument);
 
     if (!set.value) {
         return "";
@@ -19,7 +20,9 @@ const char *lq_vhost_setting(const struct lq_vhost_lint *lint,
     return set.policy
                ? lq_format(lint->graph->arena, "%s = %s in %spolicy '%s'",
                            set.value->key, set.value->text,
-                           set.by_operator ? "operator " : "", set.policy->name)
+                           set.source == LQ_SET_BY_OPERATOR_POLICY ? "operator "
+                                                                   : "",
+                           set.policy->name)
                : lq_format(lint->graph->arena, "%s = %s", argument,
                            set.value->text);
 }
@@ -47,12 +50,7 @@ static const char *length_limit(const struct lq_queue_node *node)
 
 const char *lq_vhost_drops_head(const struct lq_queue_node *node)
 {
-    /* A quorum queue treats reject-publish-dlx as drop-head. */
-    const bool rejects = is_set_to(node, "x-overflow", "reject-publish") ||
-                         (is_set_to(node, "x-overflow", "reject-publish-dlx") &&
-                          !lq_queue_is(node, "quorum"));
-
-    return rejects ? NULL : length_limit(node);
+    return lq_limits_of(&node->facts).drops_head ? length_limit(node) : NULL;
 }
 
 static bool wants_at_least_once(const struct lq_queue_node *node)
@@ -63,26 +61,21 @@ static bool wants_at_least_once(const struct lq_queue_node *node)
 
 bool lq_vhost_at_least_once(const struct lq_queue_node *node)
 {
-    return wants_at_least_once(node) &&
-           is_set_to(node, "x-overflow", "reject-publish");
+    return node->exchange && lq_limits_of(&node->facts).at_least_once;
 }
 
 const char *lq_vhost_delivery_limit(const struct lq_vhost_lint *lint,
                                     const struct lq_queue_node *node)
 {
     static const char argument[] = "x-delivery-limit";
-    const bool old = lq_version_is_before(lint->version, 4, 0);
+    const struct lq_setting limit = lq_setting_of(&node->facts, argument);
 
-    if (!lq_queue_is(node, "quorum")) {
-        return NULL;
+    if (limit.source == LQ_SET_BY_DEFAULT) {
+        return lq_format(lint->graph->arena,
+                         "%" PRId64 " by default from RabbitMQ 4.0",
+                         limit.number);
     }
-    if (!lq_queue_setting(node, argument).value) {
-        return old ? NULL : "20 by default from RabbitMQ 4.0";
-    }
-    /* Before 4.0, -1 is a limit that the first requeue exceeds. */
-    return old || lq_queue_number(node, argument) >= 0
-               ? lq_vhost_setting(lint, node, argument)
-               : NULL;
+    return limit.number < 0 ? NULL : lq_vhost_setting(lint, node, argument);
 }
 
 /* Whether a policy sets a key that the checks read. */
@@ -111,17 +104,18 @@ static bool is_open(const struct lq_winner *winner)
 
 bool lq_vhost_is_known(const struct lq_queue_node *node)
 {
-    return !is_open(&node->policies.policy) &&
-           !is_open(&node->policies.operator_policy) &&
-           (node->type || !node->policies.policy.policy);
+    return !is_open(&node->facts.in_force.policy) &&
+           !is_open(&node->facts.in_force.operator_policy) &&
+           (node->type || !node->facts.in_force.policy.policy);
 }
 
 static void report_unknown(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node)
 {
     const struct lq_winner *const winner =
-        is_open(&node->policies.policy) ? &node->policies.policy
-                                        : &node->policies.operator_policy;
+        is_open(&node->facts.in_force.policy)
+            ? &node->facts.in_force.policy
+            : &node->facts.in_force.operator_policy;
 
     if (!is_open(winner)) {
         lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
@@ -161,7 +155,8 @@ static void check_delivery_limit(struct lq_vhost_lint *lint,
                                   ? lq_vhost_delivery_limit(lint, node)
                                   : NULL;
 
-    if (limit && is_dlq && !lq_version_is_before(lint->version, 4, 0)) {
+    if (limit && is_dlq &&
+        lq_broker_may(lint->version, LQ_DOES_NEGATIVE_LIMIT_IS_NONE)) {
         lq_vhost_report(lint, node, LQ_LINT_DELIVERY_LIMIT_DLQ,
                         "this quorum dead-letter queue deletes a message that "
                         "is read and requeued beyond the delivery limit (%s)",
@@ -177,7 +172,8 @@ static void check_delivery_limit(struct lq_vhost_lint *lint,
 static void check_strategy(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node)
 {
-    const struct lq_effective overflow = lq_queue_setting(node, "x-overflow");
+    const struct lq_setting overflow =
+        lq_setting_of(&node->facts, "x-overflow");
 
     if (wants_at_least_once(node) && !lq_vhost_at_least_once(node)) {
         lq_vhost_report(
@@ -192,7 +188,7 @@ static void check_strategy(struct lq_vhost_lint *lint,
 static void check_expires(struct lq_vhost_lint *lint,
                           const struct lq_queue_node *node, const char *kind)
 {
-    const struct lq_effective expires = lq_queue_setting(node, "x-expires");
+    const struct lq_setting expires = lq_setting_of(&node->facts, "x-expires");
 
     if (expires.value) {
         lq_vhost_report(
@@ -275,7 +271,7 @@ static void check_delayed_retry(struct lq_vhost_lint *lint,
         "x-delayed-retry-type", "x-delayed-retry-min", "x-delayed-retry-max"};
     const char *setting = "";
 
-    if (lq_version_is_from(lint->version, 4, 3) ||
+    if (lq_broker_does(lint->version, LQ_DOES_DELAYED_RETRY) ||
         is_set_to(node, arguments[0], "disabled")) {
         return;
     }

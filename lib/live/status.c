@@ -1,6 +1,7 @@
 #include "live/status.h"
 
 #include "base/text.h"
+#include "base/version.h"
 #include "broker/url.h"
 #include "json/value.h"
 
@@ -81,7 +82,8 @@ enum lq_status lq_live_ask_limits(struct lq_management *management,
     if (status != LQ_OK) {
         return status;
     }
-    if (lq_live_is_before(live, 3, 13)) {
+    if (!lq_broker_may(lq_version_of(live->version),
+                       LQ_DOES_DEPRECATES_TRANSIENT_QUEUES)) {
         live->permits_transient = LQ_LIVE_YES;
         return LQ_OK;
     }
@@ -177,7 +179,9 @@ static bool is_in_doubt(const struct lq_live *live,
                         const struct lq_live_queue *queue)
 {
     return !queue->counted || queue->down ||
-           (plan->queue_count <= ASK_EACH_MAX && lq_live_is_before(live, 4, 3));
+           (plan->queue_count <= ASK_EACH_MAX &&
+            !lq_broker_may(lq_version_of(live->version),
+                           LQ_DOES_LISTS_STOPPED_AS_DOWN));
 }
 
 enum lq_status lq_live_ask_leaders(struct lq_management *management,
@@ -195,7 +199,8 @@ enum lq_status lq_live_ask_leaders(struct lq_management *management,
         if (!queue || !is_in_doubt(live, plan, queue)) {
             continue;
         }
-        if (!lq_live_is_before(live, 3, 13)) {
+        if (lq_broker_may(lq_version_of(live->version),
+                          LQ_DOES_LISTS_QUORUM_STATUS)) {
             status = ask_members(management, live, queue->name, &has_leader);
         }
         if (has_leader != LQ_LIVE_UNKNOWN || queue->down) {

@@ -1,71 +1,53 @@
 #include "policy/in_force.h"
 
 #include "base/text.h"
+#include "base/version.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* The brokers that were tested. */
-enum { AT_3_10 = 1 << 0, AT_4_0 = 1 << 1, AT_4_3 = 1 << 2, ALL = 7 };
-
-/* A key, and the brokers on which each type of queue does not support it. */
-struct unsupported {
+/* Policy keys that a type of queue does not support, from RabbitMQ's lists. */
+static const struct {
     const char *key;
-    unsigned classic;
-    unsigned quorum;
+    bool classic; /* supports it, on brokers that do `needs` */
+    bool quorum;
+    enum lq_behaviour needs;
+} restricted[] = {
+    {"dead-letter-strategy", false, true, LQ_DOES_ALWAYS},
+    {"delivery-limit", false, true, LQ_DOES_ALWAYS},
+    {"ha-mode", true, false, LQ_DOES_ALWAYS},
+    {"ha-params", true, false, LQ_DOES_ALWAYS},
+    {"ha-promote-on-failure", true, false, LQ_DOES_ALWAYS},
+    {"ha-promote-on-shutdown", true, false, LQ_DOES_ALWAYS},
+    {"ha-sync-mode", true, false, LQ_DOES_ALWAYS},
+    {"initial-cluster-size", false, false, LQ_DOES_ALWAYS},
+    {"max-age", false, false, LQ_DOES_ALWAYS},
+    {"max-in-memory-bytes", true, true, LQ_DOES_CLASSIC_IN_MEMORY_POLICY},
+    {"max-in-memory-length", true, true, LQ_DOES_CLASSIC_IN_MEMORY_POLICY},
+    {"queue-leader-locator", true, true, LQ_DOES_CLASSIC_LEADER_LOCATOR},
+    {"queue-master-locator", true, false, LQ_DOES_ALWAYS},
+    {"queue-mode", true, false, LQ_DOES_ALWAYS},
+    {"stream-max-segment-size-bytes", false, false, LQ_DOES_ALWAYS},
+    {"target-group-size", false, true, LQ_DOES_ALWAYS},
 };
-
-/* From the brokers' own lists of keys, for what their policies can hold. */
-static const struct unsupported unsupported[] = {
-    {"dead-letter-strategy", ALL, 0},
-    {"delivery-limit", ALL, 0},
-    {"ha-mode", 0, ALL},
-    {"ha-params", 0, ALL},
-    {"ha-promote-on-failure", 0, ALL},
-    {"ha-promote-on-shutdown", 0, ALL},
-    {"ha-sync-mode", 0, ALL},
-    {"initial-cluster-size", ALL, ALL},
-    {"max-age", ALL, ALL},
-    {"max-in-memory-bytes", AT_4_0 | AT_4_3, 0},
-    {"max-in-memory-length", AT_4_0 | AT_4_3, 0},
-    {"queue-leader-locator", AT_3_10, 0},
-    {"queue-master-locator", 0, ALL},
-    {"queue-mode", 0, ALL},
-    {"stream-max-segment-size-bytes", ALL, ALL},
-    {"target-group-size", ALL, 0},
-};
-
-/* The tested brokers that this one equals, or lies between. */
-static unsigned neighbours(const struct lq_live *live)
-{
-    if (!live->version) {
-        return ALL;
-    }
-    if (lq_live_is_before(live, 3, 11)) {
-        return AT_3_10;
-    }
-    if (lq_live_is_before(live, 4, 0)) {
-        return AT_3_10 | AT_4_0;
-    }
-    if (lq_live_is_before(live, 4, 1)) {
-        return AT_4_0;
-    }
-    return lq_live_is_before(live, 4, 3) ? AT_4_0 | AT_4_3 : AT_4_3;
-}
 
 static enum lq_match is_supported(const char *key, enum lq_target target,
-                                  unsigned brokers)
+                                  struct lq_version broker)
 {
-    for (size_t i = 0; i < sizeof(unsupported) / sizeof(unsupported[0]); ++i) {
-        if (lq_str_equal(unsupported[i].key, key)) {
-            const unsigned without =
-                brokers & (target == LQ_TARGET_QUORUM ? unsupported[i].quorum
-                                                      : unsupported[i].classic);
+    for (size_t i = 0; i < sizeof(restricted) / sizeof(restricted[0]); ++i) {
+        const enum lq_behaviour needs = restricted[i].needs;
 
-            return without == 0         ? LQ_MATCH_YES
-                   : without == brokers ? LQ_MATCH_NO
-                                        : LQ_MATCH_UNKNOWN;
+        if (!lq_str_equal(restricted[i].key, key)) {
+            continue;
         }
+        if (target == LQ_TARGET_QUORUM) {
+            return restricted[i].quorum ? LQ_MATCH_YES : LQ_MATCH_NO;
+        }
+        if (!restricted[i].classic || !lq_broker_may(broker, needs)) {
+            return LQ_MATCH_NO;
+        }
+        return broker.known || needs == LQ_DOES_ALWAYS ? LQ_MATCH_YES
+                                                       : LQ_MATCH_UNKNOWN;
     }
     return LQ_MATCH_YES;
 }
@@ -94,7 +76,7 @@ enum lq_match lq_policy_applies(const struct lq_live *live,
                                 const struct lq_live_policy *policy,
                                 enum lq_target target)
 {
-    const unsigned brokers = neighbours(live);
+    const struct lq_version broker = lq_version_of(live->version);
     enum lq_match answer = LQ_MATCH_YES;
 
     if (!is_in_scope(policy->scope, target)) {
@@ -105,7 +87,7 @@ enum lq_match lq_policy_applies(const struct lq_live *live,
     }
     for (size_t i = 0; i < policy->definition.count; ++i) {
         const enum lq_match supported =
-            is_supported(policy->definition.items[i].key, target, brokers);
+            is_supported(policy->definition.items[i].key, target, broker);
 
         if (supported == LQ_MATCH_NO) {
             return LQ_MATCH_NO;

@@ -40,8 +40,7 @@ static inline enum lq_target lq_target_of(enum lq_queue_type type)
 /*
  * Whether a broker applies a policy to what its pattern matches: its scope must
  * fit, and a queue must be of a type that supports all of its keys. Where the
- * tested versions (3.10.8, 4.0.5, 4.3.6) differ, the answer is unknown between
- * them, and for a broker of unknown version.
+ * versions differ, the answer is unknown for a broker of unknown version.
  */
 enum lq_match lq_policy_applies(const struct lq_live *live,
                                 const struct lq_live_policy *policy,

@@ -31,7 +31,7 @@ uint64_t lq_native_wait(const struct lq_logical *logical)
 static enum lq_status check_broker(struct lq_version broker,
                                    struct lq_diags *diags)
 {
-    if (lq_version_is_before(broker, 4, 3)) {
+    if (!lq_broker_may(broker, LQ_DOES_DELAYED_RETRY)) {
         return lq_error(diags, NULL,
                         "native retry needs RabbitMQ 4.3 or later, not %u.%u",
                         broker.major, broker.minor);

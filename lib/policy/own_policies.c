@@ -251,7 +251,7 @@ static void find_keys(struct queue_group *list,
         return;
     }
     if (list->kind == LQ_POLICY_DLQ &&
-        lq_version_is_from(wants->broker, 4, 0)) {
+        lq_broker_does(wants->broker, LQ_DOES_NEGATIVE_LIMIT_IS_NONE)) {
         add_key(list,
                 (struct lq_argument){.key = "delivery-limit",
                                      .type = LQ_INT64,

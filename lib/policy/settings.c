@@ -5,7 +5,6 @@
 #include <string.h>
 
 #define DELIVERY_LIMIT "x-delivery-limit"
-#define CONSUMER_TIMEOUT "x-consumer-timeout"
 
 static const struct lq_setting unset = {.number = -1};
 
@@ -55,6 +54,7 @@ static struct lq_setting from_live(const struct lq_live_arguments *values,
 
     if (value) {
         out.source = source;
+        out.value = value;
         out.text = value->type == LQ_LIVE_STRING ? value->text : NULL;
         out.number = value->type == LQ_LIVE_INTEGER ? value->number : -1;
     }
@@ -203,12 +203,13 @@ struct lq_setting lq_setting_of(const struct lq_queue_facts *facts,
     static const struct lq_setting ignored = {.known = true, .number = -1};
     const bool quorum = facts->target == LQ_TARGET_QUORUM;
     const struct lq_setting own = from_arguments(facts, argument);
-    const struct lq_setting policy = from_policies(facts, policy_key(argument));
+    const char *const key = policy_key(argument);
+    const struct lq_setting policy = from_policies(facts, key);
 
-    if (is(argument, DELIVERY_LIMIT)) {
+    if (is(key, "delivery-limit")) {
         return quorum ? delivery_limit(facts, own, policy) : ignored;
     }
-    if (is(argument, CONSUMER_TIMEOUT)) {
+    if (is(key, "consumer-timeout")) {
         const bool applies = lq_broker_may(
             facts->broker, quorum ? LQ_DOES_QUORUM_CONSUMER_TIMEOUT
                                   : LQ_DOES_CLASSIC_CONSUMER_TIMEOUT);
@@ -216,8 +217,8 @@ struct lq_setting lq_setting_of(const struct lq_queue_facts *facts,
         return or_default(applies ? choose(own, policy) : ignored,
                           facts->broker, LQ_DEFAULT_OF_CONSUMER_TIMEOUT);
     }
-    return quorum && is(argument, "x-overflow") ? choose(policy, own)
-                                                : choose(own, policy);
+    return quorum && is(key, "overflow") ? choose(policy, own)
+                                         : choose(own, policy);
 }
 
 static uint64_t limit_of(const struct lq_queue_facts *facts,
@@ -261,4 +262,24 @@ struct lq_queue_limits lq_limits_of(const struct lq_queue_facts *facts)
         out.deliveries = limit_of(&listed, DELIVERY_LIMIT);
     }
     return out;
+}
+
+struct lq_queue_limits lq_limits_of_planned(const struct lq_queue *queue,
+                                            const struct lq_policies *policies,
+                                            struct lq_arena *arena)
+{
+    const struct lq_queue_facts facts =
+        lq_facts_of_planned(queue, policies, arena);
+
+    return lq_limits_of(&facts);
+}
+
+struct lq_queue_limits lq_limits_of_live(const struct lq_live_queue *queue,
+                                         const struct lq_policies *policies,
+                                         struct lq_arena *arena)
+{
+    const struct lq_queue_facts facts =
+        lq_facts_of_live(queue, policies, arena);
+
+    return lq_limits_of(&facts);
 }

@@ -43,15 +43,17 @@ enum lq_setting_source {
 struct lq_setting {
     bool known; /* false: the rest is the likeliest, from what can be seen */
     enum lq_setting_source source;
-    const struct lq_live_policy *policy; /* that is the source, or NULL */
-    const char *text;                    /* NULL: not set, or no string */
-    int64_t number;                      /* -1: not set, or no limit */
+    const struct lq_live_policy *policy;  /* that is the source, or NULL */
+    const struct lq_live_argument *value; /* as it is written there, or NULL */
+    const char *text;                     /* NULL: not set, or no string */
+    int64_t number;                       /* -1: not set, or no limit */
 };
 
 /*
  * Resolves the setting that has an argument such as "x-message-ttl". The value
  * is the one that the broker acts on: a delivery limit of -1 is 0 before
- * RabbitMQ 4.0, and a queue has no setting that its type ignores.
+ * RabbitMQ 4.0, and a queue has no setting that its type ignores. For a planned
+ * queue, the policy key will do as `argument`.
  */
 struct lq_setting lq_setting_of(const struct lq_queue_facts *facts,
                                 const char *argument);
@@ -76,5 +78,13 @@ struct lq_queue_limits {
 };
 
 struct lq_queue_limits lq_limits_of(const struct lq_queue_facts *facts);
+
+/* The same from lq_facts_of_planned() and lq_facts_of_live(). */
+struct lq_queue_limits lq_limits_of_planned(const struct lq_queue *queue,
+                                            const struct lq_policies *policies,
+                                            struct lq_arena *arena);
+struct lq_queue_limits lq_limits_of_live(const struct lq_live_queue *queue,
+                                         const struct lq_policies *policies,
+                                         struct lq_arena *arena);
 
 #endif

@@ -49,8 +49,8 @@ static void write_finding(struct lq_json *json,
     write_place(json, &finding->place);
     lq_json_text(json, "text", finding->text);
     lq_json_text(json, "advice", finding->advice);
-    write_version(json, "since", rule->since);
-    write_version(json, "before", rule->before);
+    write_version(json, "since", lq_lint_rule_range(rule).since);
+    write_version(json, "before", lq_lint_rule_range(rule).before);
     lq_json_text_or_null(json, "ignored", finding->reason);
     lq_json_object_end(json);
 }

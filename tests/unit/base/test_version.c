@@ -38,7 +38,7 @@ static void rejects_everything_else(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); ++i) {
-        struct lq_version version = {true, 1, 1};
+        struct lq_version version = {true, 1, 1, 1};
 
         assert_false(lq_version_read(cases[i], &version));
         assert_false(version.known);
@@ -47,16 +47,14 @@ static void rejects_everything_else(void **state)
 
 static void compares_major_then_minor(void **state)
 {
-    const struct lq_version version = {true, 4, 1, 0};
-
     (void)state;
-    assert_true(lq_version_is_before(version, 4, 2));
-    assert_true(lq_version_is_before(version, 5, 0));
-    assert_false(lq_version_is_before(version, 4, 1));
-    assert_false(lq_version_is_before(version, 3, 13));
-    assert_true(lq_version_is_from(version, 4, 1));
-    assert_true(lq_version_is_from(version, 3, 13));
-    assert_false(lq_version_is_from(version, 4, 2));
+    assert_false(lq_broker_may(lq_version_of("3.9.29"), LQ_DOES_TESTED));
+    assert_true(lq_broker_does(lq_version_of("3.10"), LQ_DOES_TESTED));
+    assert_true(lq_broker_does(lq_version_of("10.0.0"), LQ_DOES_NACK_IS_FREE));
+    assert_true(lq_broker_does(lq_version_of("4.1.3+7"),
+                               LQ_DOES_NEGATIVE_LIMIT_GROWS_LOG));
+    assert_false(lq_broker_may(lq_version_of("4.1.10"),
+                               LQ_DOES_NEGATIVE_LIMIT_GROWS_LOG));
 }
 
 static void takes_nothing_for_granted_of_an_unknown_one(void **state)
@@ -64,8 +62,8 @@ static void takes_nothing_for_granted_of_an_unknown_one(void **state)
     const struct lq_version unknown = {0};
 
     (void)state;
-    assert_false(lq_version_is_before(unknown, 4, 0));
-    assert_false(lq_version_is_from(unknown, 0, 0));
+    assert_false(lq_broker_does(unknown, LQ_DOES_TESTED));
+    assert_true(lq_broker_may(unknown, LQ_DOES_TESTED));
 }
 
 int main(void)

@@ -1,8 +1,10 @@
-#include "policy/in_force.h"
+#include "policy/settings.h"
 
 #include "base/text.h"
 
 #include "policy_fixture.h"
+
+#include <ctype.h>
 
 /* What policy, operator policy and argument set of one key; NULL: nothing. */
 struct set {
@@ -34,28 +36,38 @@ static const char *in_force(struct fixture *fixture, enum lq_target target,
     struct lq_arena *const arena = &fixture->arena;
     const struct lq_argument argument = {
         .key = lq_format(arena, "x-%s", key),
+        .type = set->argument && (isalpha(*set->argument) || !*set->argument)
+                    ? LQ_LONGSTR
+                    : LQ_INT64,
         .text = set->argument,
         .number = set->argument ? strtoll(set->argument, NULL, 10) : 0};
     struct lq_live live;
     struct lq_in_force found;
-    struct lq_effective effective;
+    const struct lq_queue queue = {.arguments = &argument,
+                                   .argument_count = set->argument != NULL};
+    struct lq_setting effective;
 
     lq_live_init(&live, "/", arena);
     found = (struct lq_in_force){
         winner(&live, &live.policies, key, set->policy),
         winner(&live, &live.operator_policies, key, set->by_operator)};
-    effective =
-        lq_effective(&found, target, key, set->argument ? &argument : NULL);
+    effective = lq_setting_of(&(struct lq_queue_facts){.target = target,
+                                                       .planned = &queue,
+                                                       .in_force = found},
+                              argument.key);
     if (!effective.value) {
         assert_null(effective.policy);
         return lq_format(arena, "argument %s",
-                         set->argument ? set->argument : "-");
+                         effective.source == LQ_SET_BY_ARGUMENT ? set->argument
+                                                                : "-");
     }
-    assert_ptr_equal(effective.policy, effective.by_operator
-                                           ? found.operator_policy.policy
-                                           : found.policy.policy);
+    assert_ptr_equal(effective.policy,
+                     effective.source == LQ_SET_BY_OPERATOR_POLICY
+                         ? found.operator_policy.policy
+                         : found.policy.policy);
     return lq_format(arena, "%s %s",
-                     effective.by_operator ? "operator" : "policy",
+                     effective.source == LQ_SET_BY_OPERATOR_POLICY ? "operator"
+                                                                   : "policy",
                      effective.value->text);
 }
 
@@ -104,12 +116,12 @@ static void prefers_the_smallest_limit(void **state)
 static void reads_a_negative_delivery_limit_as_none(void **state)
 {
     static const struct example examples[] = {
-        {"delivery-limit", {"-1", "5", NULL}, "operator 5", "operator 5"},
-        {"delivery-limit", {"5", "-1", NULL}, "policy 5", "policy 5"},
-        {"delivery-limit", {"5", "7", "9"}, "policy 5", "policy 5"},
-        {"delivery-limit", {"-1", NULL, "9"}, "argument 9", "argument 9"},
-        {"delivery-limit", {"9", NULL, "-1"}, "policy 9", "policy 9"},
-        {"delivery-limit", {"-1", NULL, NULL}, "policy -1", "policy -1"},
+        {"delivery-limit", {"-1", "5", NULL}, "argument -", "operator 5"},
+        {"delivery-limit", {"5", "-1", NULL}, "argument -", "policy 5"},
+        {"delivery-limit", {"5", "7", "9"}, "argument -", "policy 5"},
+        {"delivery-limit", {"-1", NULL, "9"}, "argument -", "argument 9"},
+        {"delivery-limit", {"9", NULL, "-1"}, "argument -", "policy 9"},
+        {"delivery-limit", {"-1", NULL, NULL}, "argument -", "policy -1"},
     };
 
     assert_examples(*state, examples, COUNT(examples));
@@ -142,7 +154,6 @@ static void prefers_the_argument_for_all_other_keys(void **state)
         {"dead-letter-exchange", {"x", NULL, NULL}, "policy x", "policy x"},
         {"dead-letter-routing-key", {"", NULL, NULL}, "policy ", "policy "},
         {"dead-letter-strategy", {"x", NULL, "y"}, "argument y", "argument y"},
-        {"queue-version", {"1", "2", NULL}, "operator 2", "operator 2"},
     };
 
     assert_examples(*state, examples, COUNT(examples));
@@ -180,7 +191,9 @@ static const char *expected(enum lq_target target, const char *key,
     if (lq_str_equal(key, "overflow") || strstr(key, "dead")) {
         return first_of(set->argument, set->by_operator, set->policy);
     }
-    return least_of(set);
+    return strstr(key, "delivery") && target == LQ_TARGET_CLASSIC
+               ? NULL
+               : least_of(set);
 }
 
 /* Every combination of what the three set. */
@@ -218,6 +231,53 @@ static void settles_every_combination_as_brokers_do(void **state)
     }
 }
 
+static void knows_the_delivery_limit_that_a_queue_acts_on(void **state)
+{
+    static const struct {
+        const char *version;
+        const char *policy;
+        const char *report;
+        int64_t number;
+        uint64_t deliveries;
+        enum lq_setting_source source;
+        bool known;
+    } rows[] = {
+        {"3.13.7", NULL, "{\"arguments\":{}}", -1, LQ_UNLIMITED,
+         LQ_SET_BY_NOTHING, true},
+        {"4.2.5", NULL, "{\"arguments\":{}}", 20, 20, LQ_SET_BY_DEFAULT, true},
+        {NULL, NULL, "{\"arguments\":{}}", 20, 20, LQ_SET_BY_DEFAULT, false},
+        {"4.2.5", "-1", "{}", -1, LQ_UNLIMITED, LQ_SET_BY_POLICY, false},
+        {"3.13.7", "9", "{\"arguments\":{\"x-delivery-limit\":-1}}", 0, 0,
+         LQ_SET_BY_ARGUMENT, true},
+        {"4.2.5", "-1", "{\"delivery_limit\":20}", 20, 20, LQ_SET_BY_QUEUE,
+         true},
+        {"4.2.5", "7", "{\"delivery_limit\":7}", 7, 7, LQ_SET_BY_POLICY, true},
+        {"4.2.5", "2", "{\"delivery_limit\":\"unlimited\"}", -1, 2,
+         LQ_SET_BY_QUEUE, true},
+    };
+    struct fixture *const fixture = *state;
+
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        json_t *const report = json_loads(rows[i].report, 0, NULL);
+        struct lq_queue_facts facts = {.broker = lq_version_of(rows[i].version),
+                                       .target = LQ_TARGET_QUORUM,
+                                       .policies_known = true,
+                                       .report = report};
+        struct lq_setting limit;
+        struct lq_live live;
+
+        lq_live_init(&live, "/", &fixture->arena);
+        facts.in_force.policy =
+            winner(&live, &live.policies, "delivery-limit", rows[i].policy);
+        limit = lq_setting_of(&facts, "x-delivery-limit");
+        assert_int_equal(limit.number, rows[i].number);
+        assert_int_equal(limit.source, rows[i].source);
+        assert_int_equal(limit.known, rows[i].known);
+        assert_int_equal(lq_limits_of(&facts).deliveries, rows[i].deliveries);
+        json_decref(report);
+    }
+}
+
 static void finds_the_argument_of_a_key(void **state)
 {
     static const struct lq_argument arguments[] = {
@@ -239,6 +299,7 @@ int main(void)
         TEST(lets_a_policy_set_overflow_of_quorum_queues_only),
         TEST(prefers_the_argument_for_all_other_keys),
         TEST(settles_every_combination_as_brokers_do),
+        TEST(knows_the_delivery_limit_that_a_queue_acts_on),
         TEST(finds_the_argument_of_a_key),
     };
 
