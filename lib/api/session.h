@@ -60,6 +60,7 @@ struct lilyq {
     struct lilyq_dlq_report dlq_report; /* of the last run on dead letters;
                                           zeroed when there was none */
     const struct lq_targets *targets;   /* of that run; NULL: it has none */
+    struct lq_dlq_result dlq_result;    /* of that run */
     const struct lq_policy_wants *migrate_policies; /* NULL: none */
     struct lq_steps_document steps; /* the same of migrate or prune */
     const char *imported;           /* what lilyq_import() wrote, or NULL */
