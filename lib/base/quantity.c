@@ -124,19 +124,42 @@ bool lq_parse_rate(const char *text, double *per_second)
     return *per_second > 0 && *per_second <= LQ_MAX_RATE;
 }
 
-bool lq_parse_span(const char *text, uint64_t most_millis, uint64_t *millis)
+/* Takes a number and its unit from `*text`. Returns the unit; 0: invalid. */
+static uint64_t take_term(const char **text, uint64_t *number)
 {
     char digits[NUMBER_SIZE];
-    const char *const rest = take_number(text, "0123456789", digits);
-    const uint64_t unit = rest ? find_unit(rest) : 0;
-    uint64_t number = 0;
+    char name[NUMBER_SIZE] = "";
+    const char *const rest = take_number(*text, "0123456789", digits);
+    const size_t length = rest ? strcspn(rest, "0123456789 \t\xc2") : 0;
 
-    if (unit == 0 || lq_parse_u64(digits, &number) != LQ_NUMBER_OK ||
-        number == 0 || number > most_millis / unit) {
-        return false;
+    if (!rest || length >= sizeof(name) ||
+        lq_parse_u64(digits, number) != LQ_NUMBER_OK) {
+        return 0;
     }
-    *millis = number * unit;
-    return true;
+    memcpy(name, rest, length);
+    *text = skip_gap(rest + length);
+    return find_unit(name);
+}
+
+bool lq_parse_span(const char *text, uint64_t most_millis, uint64_t *millis)
+{
+    uint64_t sum = 0;
+
+    for (uint64_t previous = UINT64_MAX; *text;) {
+        uint64_t number = 0;
+        const uint64_t unit = take_term(&text, &number);
+
+        if (unit == 0 || unit >= previous ||
+            number > (most_millis - sum) / unit) {
+            return false;
+        }
+        sum += number * unit;
+        previous = unit;
+    }
+    if (sum > 0) {
+        *millis = sum;
+    }
+    return sum > 0;
 }
 
 bool lq_parse_bytes(const char *text, uint64_t *bytes)

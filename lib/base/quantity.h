@@ -23,7 +23,7 @@ bool lq_parse_seconds(const char *text, uint64_t *seconds);
 /* A number over s, m, h or d, such as 50/s or 0.5/m; not 0. */
 bool lq_parse_rate(const char *text, double *per_second);
 
-/* Digits and ms, s, m, h, d or w, such as 250ms or 15m; not 0. */
+/* Digits and ms, s, m, h, d or w, such as 250ms, 15m or 1m30s; not 0. */
 bool lq_parse_span(const char *text, uint64_t most_millis, uint64_t *millis);
 
 /*

@@ -408,7 +408,8 @@ static enum lq_status read_vhost(const struct lq_url *url, const char *tail,
     if (strchr(tail, '#')) {
         return lq_url_fail(url, "takes no '#' fragment");
     }
-    if (memchr(name, '/', part.length)) {
+    /* Celery writes the virtual host '/' as it is */
+    if (part.length > 1 && memchr(name, '/', part.length)) {
         return lq_url_fail(url,
                            "must write '/' in the virtual host's name as %2F");
     }

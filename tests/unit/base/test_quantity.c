@@ -11,6 +11,20 @@
 
 #define COUNT(items) (sizeof(items) / sizeof((items)[0]))
 
+static void adds_the_terms_of_a_span(void **state)
+{
+    uint64_t millis = 0;
+
+    (void)state;
+    assert_true(lq_parse_span("1m30s", 90000, &millis));
+    assert_int_equal(millis, 90000);
+    assert_false(lq_parse_span("1m30s", 89999, &millis));
+    assert_true(lq_parse_span("1h0m0s", LQ_MAX_SPAN, &millis));
+    assert_int_equal(millis, 3600000);
+    assert_true(lq_parse_span("2 min 5 ms", LQ_MAX_SPAN, &millis));
+    assert_int_equal(millis, 120005);
+}
+
 static void reads_rates(void **state)
 {
     static const struct {
@@ -91,7 +105,10 @@ static void reads_no_other_spans(void **state)
         "-90s",
         "+1s",
         "1.5h",
-        "1h30m",
+        "30m1h",
+        "1m1m",
+        "1m30",
+        "0m0s",
         "0s",
         "0ms",
         "90_s",
@@ -250,6 +267,7 @@ static void minds_no_locale(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(adds_the_terms_of_a_span),
         cmocka_unit_test(reads_rates),
         cmocka_unit_test(reads_no_other_rates),
         cmocka_unit_test(reads_spans),

@@ -197,7 +197,7 @@ static const struct {
     {"amqp://u:" SECRET "@x@h", "must write '@' in a user name or password as "
                                 "%40"},
     {"amqp://h/a/b", "must write '/' in the virtual host's name as %2F"},
-    {"amqp://h//", "must write '/' in the virtual host's name as %2F"},
+    {"amqp://h///", "must write '/' in the virtual host's name as %2F"},
     {"amqp://h:0", "must have a port from 1 to 65535"},
     {"amqp://h:65536", "must have a port from 1 to 65535"},
     {"amqp://h:99999999999999999999", "must have a port from 1 to 65535"},
