@@ -4,7 +4,9 @@
 
 #include "base/diag.h"
 #include "config/value.h"
+#include "json/value.h"
 
+#define LQ_CONSUMER_TABLE "rabbitmq.consumer"
 #define LQ_CONSUMER_KEY_COUNT 10
 
 struct lq_consumer_key {
@@ -24,8 +26,13 @@ struct lq_consumer_value {
 struct lq_consumer_settings {
     struct lq_consumer_value values[LQ_CONSUMER_KEY_COUNT];
     const char *file;
+    const char *table; /* its path, such as LQ_CONSUMER_TABLE */
     bool is_default; /* TOML; the values of JSON have never been used */
 };
+
+/* Appends the unchecked connection of the table at `place`; NULL is empty. */
+void lq_consumer_read(const json_t *table, const struct lq_place *place,
+                      struct lq_arena *arena, struct lq_array *consumers);
 
 /* Reports values of the wrong type, without quoting them. */
 void lq_consumer_check(const struct lq_consumer_settings *consumer,
