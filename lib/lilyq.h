@@ -124,6 +124,10 @@ enum lilyq_option {
     LILYQ_OPTION_NO_COPY,
     /* text: a header whose value is the queue that a message failed in */
     LILYQ_OPTION_ORIGIN_HEADER,
+    /* 0 or 1: LILYQ_FORMAT_DEFINITIONS declares the virtual host too */
+    LILYQ_OPTION_AT_BOOT,
+    /* 0 or 1: LILYQ_DIFF_TEXT lists changes since a review, without advice */
+    LILYQ_OPTION_SINCE_REVIEW,
 };
 
 /*
@@ -330,6 +334,16 @@ LILYQ_API bool lilyq_consumer_setting(struct lilyq *run, size_t index,
                                       const char *key,
                                       struct lilyq_setting *out);
 
+/*
+ * Makes that the connection which Lily itself would use, for TOML that is
+ * loaded later: [queue_client] stands in for a missing table, and LILY__
+ * variables count. `variables` is like environ(7), and must outlive the run.
+ */
+LILYQ_API void lilyq_set_variables(struct lilyq *run, char *const *variables);
+
+/* Whether a JSON or TOML document has a list of queues, even an empty one. */
+LILYQ_API bool lilyq_has_queue_list(const struct lilyq *run);
+
 /* Who uses a topology, and what for. */
 enum lilyq_role {
     LILYQ_DEPLOYER,  /* declares it, as lilyq_apply() does */
@@ -491,6 +505,24 @@ lilyq_read_management_url(struct lilyq *run, const char *url,
 LILYQ_API enum lilyq_status
 lilyq_read_proxy_url(struct lilyq *run, const char *url, const char *source,
                      const struct lilyq_url **management);
+
+/* What is needed to accept that AMQP and a management API are one broker. */
+enum lilyq_broker_check {
+    LILYQ_CHECK_NONE,   /* nothing is asked */
+    LILYQ_CHECK_TRY,    /* no proof of the contrary */
+    LILYQ_CHECK_WARN,   /* the same, with a warning unless there is proof */
+    LILYQ_CHECK_NAME,   /* proof; or, with a warning, the same cluster name */
+    LILYQ_CHECK_REQUIRE /* proof */
+};
+
+/*
+ * Replaces `*management` by a URL whose answers are used only after that check,
+ * which connects over AMQP. `writes` lets it declare an exclusive queue for a
+ * moment. LILYQ_OK, LILYQ_INVALID or LILYQ_NOMEM.
+ */
+LILYQ_API enum lilyq_status
+lilyq_set_broker_check(struct lilyq *run, enum lilyq_broker_check check,
+                       bool writes, const struct lilyq_url **management);
 
 /*
  * How to reach a broker; zeroed fields mean the default. `url` may be a list,
