@@ -1,7 +1,7 @@
 #include "migrate/capacity.h"
 
 #include "base/text.h"
-#include "migrate/limits.h"
+#include "policy/settings.h"
 #include "transfer/inspect.h"
 
 #include <inttypes.h>
@@ -414,7 +414,9 @@ static void check_target(const struct lq_flows *flows,
     demand.before = own ? lq_limits_of_live(own->queue, policies, flows->arena)
                         : demand.after;
     demand.counts_properties =
-        demand.after.quorum && !lq_live_is_before(flows->input->live, 4, 1);
+        demand.after.quorum &&
+        lq_broker_may(lq_version_of(flows->input->live->version),
+                      LQ_DOES_QUORUM_COUNTS_HEADERS);
     add_backlog(&demand, own);
     add_backlog(&demand, temporary);
     for (size_t i = 0; i < target->sources.count; ++i) {

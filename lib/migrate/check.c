@@ -3,8 +3,8 @@
 #include "base/text.h"
 #include "compare/answer.h"
 #include "compare/compare.h"
-#include "migrate/limits.h"
 #include "migrate/temporary.h"
+#include "policy/settings.h"
 
 #include <string.h>
 
@@ -138,15 +138,19 @@ static void refuse_policy(const struct checker *checker,
                           const struct lq_queue *queue,
                           const struct lq_queue_limits *limits, const char *key)
 {
-    const struct lq_effective effective = lq_effective(
-        &limits->in_force, lq_target_of(queue->logical->entry->queue_type), key,
-        lq_argument_of_key(queue, key));
+    const struct lq_queue_facts facts = {
+        .target = limits->quorum ? LQ_TARGET_QUORUM : LQ_TARGET_CLASSIC,
+        .planned = queue,
+        .in_force = limits->in_force};
+    const struct lq_setting effective = lq_setting_of(&facts, key);
 
-    if (effective.value) {
+    if (effective.policy) {
         (void)lq_error(checker->diags, NULL,
                        "%s '%s' would set %s = %s for %squeue '%s': "
                        "exclude that queue from the pattern",
-                       effective.by_operator ? "operator policy" : "policy",
+                       effective.source == LQ_SET_BY_OPERATOR_POLICY
+                           ? "operator policy"
+                           : "policy",
                        shown(checker, effective.policy->name), key,
                        shown(checker, effective.value->text),
                        lq_is_temporary(queue->name) ? "temporary " : "",

@@ -111,9 +111,10 @@ static enum lq_status requeue(const struct lq_session *session,
                               struct lq_consumer *consumer)
 {
     struct lq_answer answer;
-    enum lq_status status = lq_version_is_from(session->version, 4, 3)
-                                ? lq_consumer_put_back(consumer, 0, true)
-                                : LQ_OK;
+    enum lq_status status =
+        lq_broker_does(session->version, LQ_DOES_NACK_IS_FREE)
+            ? lq_consumer_put_back(consumer, 0, true)
+            : LQ_OK;
 
     if (status == LQ_OK) {
         status = lq_consumer_sync(consumer, &answer);

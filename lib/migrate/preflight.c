@@ -5,8 +5,8 @@
 #include "compare/answer.h"
 #include "migrate/demand.h"
 #include "migrate/exchange.h"
-#include "migrate/limits.h"
 #include "migrate/temporary.h"
+#include "policy/settings.h"
 #include "transfer/delete.h"
 #include "transfer/inspect.h"
 

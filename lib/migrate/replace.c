@@ -1,7 +1,7 @@
 #include "migrate/replace.h"
 
 #include "base/text.h"
-#include "migrate/limits.h"
+#include "policy/settings.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 #include "migrate/temporary.h"
 
 #include "base/text.h"
-#include "migrate/limits.h"
 #include "model/names.h"
+#include "policy/settings.h"
 
 /* In effect no limit. RabbitMQ 3.10 takes -1 for 0. */
 #define DELIVERY_LIMIT 1000000

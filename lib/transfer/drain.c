@@ -309,7 +309,8 @@ static void explain(const struct drain_round *round)
 static enum lq_status settle_source(const struct drain_round *round, bool *left)
 {
     struct lq_consumer *const consumer = round->session->consumer;
-    const bool by_nack = lq_version_is_from(round->session->version, 4, 3);
+    const bool by_nack =
+        lq_broker_does(round->session->version, LQ_DOES_NACK_IS_FREE);
     const uint64_t until = lq_now_millis() + SETTLE_MILLIS;
 
     for (;;) {
