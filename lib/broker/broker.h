@@ -2,6 +2,7 @@
 #define LQ_BROKER_BROKER_H
 
 #include "base/diag.h"
+#include "base/version.h"
 #include "model/topology.h"
 
 #include <stdbool.h>
@@ -134,6 +135,7 @@ struct lq_broker {
      * creates, and counts them as a difference when it compares.
      */
     const char *foreign;
+    struct lq_version version; /* of RabbitMQ; unknown for other servers */
     bool identified; /* the management API is proven to be this broker's */
 };
 

@@ -1,5 +1,6 @@
 #include "live/source.h"
 
+#include "base/version.h"
 #include "broker/url.h"
 #include "live/read.h"
 #include "live/status.h"
@@ -206,7 +207,8 @@ static void look_for_unlisted(struct api *api)
 {
     struct lq_live *const live = api->live;
 
-    if (live->version && !lq_live_is_before(live, 4, 3)) {
+    if (lq_broker_does(lq_version_of(live->version),
+                       LQ_DOES_EXPORTS_EXCLUSIVE_BINDINGS)) {
         live->has_unlisted = has_loose_end(live);
     } else {
         ask(api, &page);

@@ -1,5 +1,6 @@
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/version.h"
 #include "broker/amqp/link.h"
 
 #include <poll.h>
@@ -108,7 +109,8 @@ static bool may_do_with_fewer(struct lq_link *link,
 static const char *find_unspeakable(const struct lq_flight *flight)
 {
     const struct lq_link *const link = flight->link;
-    const bool is_old = link->version && strncmp(link->version, "3.", 2) == 0;
+    const bool is_old = lq_broker_does(lq_version_of(link->version),
+                                       LQ_DOES_ERRORS_NEED_LATIN_1);
     const size_t count = is_old ? flight->batch->count : 0;
 
     for (size_t i = 0; i < count; ++i) {
