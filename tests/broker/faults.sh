@@ -3,7 +3,7 @@
 #
 # For the scripts that break a run of apply off, behind lib.sh:
 #
-#   proxy SPEC...        starts proxy.py for the broker; sets $proxy_url, which
+#   proxy SPEC...        starts relay.py for the broker; sets $proxy_url, which
 #                        is $url by way of it
 #   proxied              sets $from_client and $from_broker: the bytes of the
 #                        last connection that is over
@@ -15,7 +15,7 @@
 #                        exchanges, queues, bindings or end
 
 proxy() {
-    run_peer proxy.py "$BROKER_PORT" "$@"
+    run_peer relay.py "$BROKER_PORT" faults "$@"
     proxy_url=${url/:$BROKER_PORT/:$peer_port}
 }
 

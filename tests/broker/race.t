@@ -31,7 +31,7 @@ write_deletion() {
 # raced METHOD COMMAND [ARGUMENT...]: the things of `delete` go before the first
 # METHOD that is not passive, which comes after every passive one.
 raced() {
-    run_peer gate.py "$BROKER_PORT" "$1" ./delete
+    run_peer relay.py "$BROKER_PORT" gate "$1" ./delete
     run "$lilyq" "$2" --url "amqp://$BROKER_USER@127.0.0.1:$peer_port/$vhost" \
         "${@:3}"
     definitions after.json

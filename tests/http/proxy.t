@@ -11,10 +11,11 @@
 start_proxy() {
     local -r deadline=$((SECONDS + patience))
     rm -f proxy.port proxied
-    /usr/bin/python3 "$here/proxy.py" "$port" gate:hush@word >proxy.port 2>proxy.err &
+    /usr/bin/python3 "$root/tests/broker/relay.py" "$port" http-proxy gate:hush@word \
+        >proxy.port 2>proxy.err &
     at_exit "kill $! 2>/dev/null"
     until [[ -s proxy.port ]]; do
-        ((SECONDS < deadline)) || bail_out "proxy.py did not start: $(<proxy.err)"
+        ((SECONDS < deadline)) || bail_out "relay.py did not start: $(<proxy.err)"
         pause 0.05
     done
     address=127.0.0.1:$(<proxy.port)
