@@ -41,6 +41,7 @@ struct lq_letters {
     struct lq_look *look;
     int64_t now_millis;   /* since 1970; ages are counted up to it */
     bool bodies;          /* are shown; lines always have them */
+    size_t max_body;      /* bytes shown of each; 0: the format's default */
     const char *group_by; /* "reason" or "origin", for lq_groups_render() */
     size_t columns;       /* the width that the table may have; 0: any */
 };
