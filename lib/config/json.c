@@ -311,19 +311,17 @@ static const char *find_other_kind(json_t *document)
                : NULL;
 }
 
-/* Keeps the connection of rabbitmq.consumer, unchecked. */
-static void read_consumer(const struct entry_reader *reader,
-                          const json_t *table)
+void lq_consumer_read(const json_t *table, const struct lq_place *place,
+                      struct lq_arena *arena, struct lq_array *consumers)
 {
-    struct lq_arena *const arena = reader->diags->arena;
     struct lq_consumer_settings *const consumer =
-        json_is_object(table) ? lq_array_push(&reader->config->consumers, arena)
-                              : NULL;
+        lq_array_push(consumers, arena);
 
     if (!consumer) {
         return;
     }
-    consumer->file = reader->file;
+    consumer->file = place->file;
+    consumer->table = place->path;
     for (size_t i = 0; i < LQ_CONSUMER_KEY_COUNT; ++i) {
         const char *const name = lq_consumer_keys[i].name;
         const char *const dot = strchr(name, '.');
@@ -336,8 +334,8 @@ static void read_consumer(const struct entry_reader *reader,
             kept->value = value_of(node, arena);
             kept->value.text =
                 lq_copy(arena, kept->value.text, kept->value.length);
-            kept->place.file = reader->file;
-            kept->place.path = lq_format(arena, "rabbitmq.consumer.%s", name);
+            kept->place.file = place->file;
+            kept->place.path = lq_format(arena, "%s.%s", place->path, name);
         }
     }
 }
@@ -352,9 +350,15 @@ static void read_document(const struct entry_reader *reader, json_t *document)
     json_t *const top = lq_json_optional(document, "queues");
     json_t *const nested = lq_json_optional(topology, "queues");
     const size_t errors = diags->error_count;
+    const json_t *const consumer = json_object_get(outer, "consumer");
+    const struct lq_place table = {.file = reader->file,
+                                   .path = LQ_CONSUMER_TABLE};
 
-    read_consumer(reader, json_object_get(json_object_get(document, "rabbitmq"),
-                                          "consumer"));
+    if (json_is_object(consumer)) {
+        lq_consumer_read(consumer, &table, diags->arena,
+                         &reader->config->consumers);
+    }
+    reader->config->has_queue_list |= top || nested;
     if (topology) {
         check_topology(reader, topology);
     }

@@ -19,6 +19,8 @@ struct lq_config {
     size_t environment_count;
     struct lq_array consumers; /* struct lq_consumer_settings, in input order */
     lilyq_toml_parser toml_parser; /* NULL: TOML is refused */
+    char *const *variables;        /* of lilyq_set_variables(), or NULL */
+    bool has_queue_list;           /* in JSON or TOML; it may be empty */
 };
 
 /* More is refused: of one document, and of entries of a run. */
