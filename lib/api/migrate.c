@@ -6,6 +6,7 @@
 #include "migrate/check.h"
 #include "migrate/leader.h"
 #include "migrate/preflight.h"
+#include "migrate/replicas.h"
 #include "migrate/rollback.h"
 #include "policy/pcre.h"
 
@@ -14,6 +15,7 @@ struct migrate_job {
     struct lq_migration_input input;
     struct lq_migration migration;
     struct lq_policy_job policies;
+    struct lq_cluster cluster;
 };
 
 /* The entries that the caller names; NULL: all. */
@@ -130,13 +132,18 @@ static void warn_if_unfinished(const struct lq_migration *migration,
 /* Adds an error for each reason not to migrate, and updates the counts. */
 static enum lq_status check(struct lq_steps_job *job)
 {
-    const struct migrate_job *const own = job->data;
+    struct migrate_job *const own = job->data;
     struct lq_diags *const diags = &job->run->diags;
     const size_t errors = diags->error_count;
     struct lq_flows flows;
     enum lq_status status =
         lq_flows_find(&own->input, &own->migration, diags->arena, &flows);
 
+    /* first, since a queue without a majority answers nothing else */
+    if (status == LQ_OK) {
+        status = lq_replicas_check(&job->session, &own->migration.steps,
+                                   &own->cluster);
+    }
     if (status == LQ_OK) {
         status = lq_preflight_broker(&job->session, &own->migration);
     }

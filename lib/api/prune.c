@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "migrate/preflight.h"
 #include "migrate/prune.h"
+#include "migrate/replicas.h"
 #include "transfer/depth.h"
 
 /* Reads the depths, and waits for fresh ones if a total may be outdated. */
@@ -86,11 +87,15 @@ static enum lq_status plan(struct lq_steps_job *job,
 {
     struct lq_diags unheard;
     struct lq_steps steps;
+    struct lq_cluster cluster;
     enum lq_status status = LQ_OK;
 
     lq_diags_init(&unheard, &job->run->arena);
     status = lq_prune(about, &unheard, &steps);
     if (status != LQ_NOMEM) {
+        status = lq_replicas_check(&job->session, &steps, &cluster);
+    }
+    if (status == LQ_OK) {
         status = count_messages(job, &steps);
     }
     return status == LQ_OK ? lq_prune(about, &job->run->diags, &job->steps)

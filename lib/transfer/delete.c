@@ -1,6 +1,7 @@
 #include "transfer/delete.h"
 
 #include "compare/answer.h"
+#include "transfer/members.h"
 
 /* Updates all depths, with one wait for those that are not decided yet. */
 static enum lq_status refresh(struct lq_session *session,
@@ -70,17 +71,58 @@ static enum lq_status delete_if_empty(struct lq_session *session,
                                                      {.queue = &queue}});
 }
 
+/* Waits for the members of all queues; `*replicated` has a flag for each. */
+static enum lq_status await_members(struct lq_session *session,
+                                    const struct lq_deletion *deletions,
+                                    size_t count, bool **replicated)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const char **const queues =
+        (const char **)lq_alloc_array(arena, count, sizeof(*queues));
+
+    *replicated = lq_alloc_array(arena, count, sizeof(bool));
+    if (!queues || !*replicated) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < count; ++i) {
+        queues[i] = deletions[i].depth->queue;
+    }
+    return lq_has_management(session->settings)
+               ? lq_members_require(
+                     session, &(struct lq_members_check){queues, count,
+                                                         LQ_MEMBERS_WAIT_MILLIS,
+                                                         *replicated})
+               : LQ_OK;
+}
+
+static enum lq_status check_members(struct lq_session *session,
+                                    const char *queue)
+{
+    return lq_members_require(
+        session, &(struct lq_members_check){.queues = &queue, .count = 1});
+}
+
 enum lq_status lq_delete_queues(struct lq_session *session,
                                 struct lq_deletion *deletions, size_t count)
 {
-    enum lq_status status = refresh(session, deletions, count);
+    bool *replicated = NULL;
+    enum lq_status status =
+        await_members(session, deletions, count, &replicated);
     bool kept = false;
 
+    if (status == LQ_OK) {
+        status = refresh(session, deletions, count);
+    }
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         struct lq_deletion *const deletion = &deletions[i];
 
         if (lq_session_is_cancelled(session)) {
             return LQ_REFUSED;
+        }
+        status = replicated[i] ? check_members(session, deletion->depth->queue)
+                               : LQ_OK;
+        if (status != LQ_OK) {
+            return status;
         }
         status = delete_if_empty(session, deletion);
         deletion->deleted = status == LQ_OK;

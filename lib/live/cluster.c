@@ -1,0 +1,221 @@
+#include "live/cluster.h"
+
+#include "base/text.h"
+#include "broker/url.h"
+
+#include <string.h>
+
+#define HTTP_OK 200
+#define HTTP_NOT_FOUND 404
+
+#define NODES_PATH "nodes?disable_stats=true&columns=name,running,being_drained"
+#define MEMBERS_QUERY                                                          \
+    "disable_stats=true&columns=name,type,members,online,slave_nodes"
+/* With the totals, `online` lists running processes instead of nodes. */
+#define PROCESSES_QUERY MEMBERS_QUERY "&enable_queue_totals=true"
+/* Only the statistics remember a mirror whose node is down. */
+#define MIRRORS_QUERY "columns=name,slave_nodes,recoverable_slaves"
+
+struct cluster_reader {
+    struct lq_management *management;
+    const struct lq_cluster_query *query;
+    struct lq_diags *diags;
+    struct lq_cluster *cluster;
+    struct lq_map down; /* a set of node names */
+    bool has_classic;
+};
+
+/* Takes what the API says about one queue. */
+typedef void queue_fn(struct cluster_reader *reader, const json_t *queue,
+                      struct lq_members *members);
+
+static const char *shown(const struct cluster_reader *reader, const char *node)
+{
+    return lq_printable(reader->diags->arena, node, strlen(node));
+}
+
+static enum lq_status read_nodes(struct cluster_reader *reader)
+{
+    struct lq_cluster *const cluster = reader->cluster;
+    struct lq_response response;
+    json_t *list = NULL;
+    enum lq_status status =
+        lq_management_get(reader->management, NODES_PATH, &response);
+
+    if (status == LQ_OK && response.status == HTTP_OK) {
+        status = lq_response_json(&response, reader->diags, &list);
+    }
+    cluster->nodes = json_array_size(list);
+    for (size_t i = 0; i < cluster->nodes; ++i) {
+        const json_t *const node = json_array_get(list, i);
+        const char *const name = lq_json_get_text(node, "name", "");
+
+        if (json_is_false(json_object_get(node, "running")) ||
+            json_is_true(json_object_get(node, "being_drained"))) {
+            cluster->down = shown(reader, name);
+            (void)lq_map_keep(&reader->down, name, reader);
+        } else {
+            ++cluster->running;
+        }
+    }
+    return status;
+}
+
+static bool contains(const json_t *list, const json_t *value)
+{
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        if (json_equal(json_array_get(list, i), value)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The first of `nodes` that is down or not in `online`, or NULL. */
+static const char *first_offline(const struct cluster_reader *reader,
+                                 const json_t *nodes, const json_t *online)
+{
+    for (size_t i = 0; i < json_array_size(nodes); ++i) {
+        const json_t *const node = json_array_get(nodes, i);
+        const char *const name = json_string_value(node);
+
+        if (name &&
+            (lq_map_get(&reader->down, name) || !contains(online, node))) {
+            return shown(reader, name);
+        }
+    }
+    return NULL;
+}
+
+static void take_members(struct cluster_reader *reader, const json_t *queue,
+                         struct lq_members *members)
+{
+    const json_t *const nodes = json_object_get(queue, "members");
+    const json_t *const mirrors = json_object_get(queue, "slave_nodes");
+
+    reader->has_classic |=
+        lq_str_equal(lq_json_get_text(queue, "type", ""), "classic");
+    if (json_array_size(nodes) > 1) {
+        members->count = json_array_size(nodes);
+        members->offline =
+            first_offline(reader, nodes, json_object_get(queue, "online"));
+    } else if (json_is_array(mirrors)) {
+        members->count = json_array_size(mirrors) + 1;
+        /* until the statistics tell whether that node had a mirror */
+        members->offline = reader->cluster->down;
+    }
+    if (!reader->cluster->down && reader->cluster->nodes == 0) {
+        reader->cluster->down = members->offline;
+    }
+}
+
+static void take_mirrors(struct cluster_reader *reader, const json_t *queue,
+                         struct lq_members *members)
+{
+    const json_t *const all = json_object_get(queue, "recoverable_slaves");
+    /* the list of nodes is current, and the statistics are not */
+    const json_t *const online = reader->cluster->nodes > 0
+                                     ? all
+                                     : json_object_get(queue, "slave_nodes");
+
+    if (json_is_array(all)) {
+        members->offline = first_offline(reader, all, online);
+    }
+    if (json_array_size(all) >= members->count) {
+        members->count = json_array_size(all) + 1;
+    }
+}
+
+static void visit_queue(struct cluster_reader *reader, const json_t *queue,
+                        queue_fn *take)
+{
+    const char *const name = lq_json_get_text(queue, "name", "");
+    struct lq_members *members = lq_map_get(&reader->cluster->queues, name);
+
+    if (!members) {
+        members = lq_alloc(reader->diags->arena, sizeof(*members));
+    }
+    if (members) {
+        (void)lq_map_keep(&reader->cluster->queues, name, members);
+        take(reader, queue, members);
+    }
+}
+
+static enum lq_status read_queues(struct cluster_reader *reader,
+                                  const char *parameters, queue_fn *take)
+{
+    struct lq_arena *const arena = reader->diags->arena;
+    const char *const queue = reader->query->queue;
+    struct lq_response response;
+    json_t *found = NULL;
+    enum lq_status status = lq_management_get(
+        reader->management,
+        lq_format(arena, "queues/%s%s%s?%s",
+                  lq_url_encode(arena, reader->query->vhost), queue ? "/" : "",
+                  queue ? lq_url_encode(arena, queue) : "", parameters),
+        &response);
+
+    if (status != LQ_OK || response.status == HTTP_NOT_FOUND) {
+        return status;
+    }
+    status = lq_management_expect(reader->management, &response);
+    if (status == LQ_OK) {
+        status = lq_response_json(&response, reader->diags, &found);
+    }
+    if (json_is_object(found)) {
+        visit_queue(reader, found, take);
+    }
+    for (size_t i = 0; i < json_array_size(found); ++i) {
+        visit_queue(reader, json_array_get(found, i), take);
+    }
+    return status;
+}
+
+static bool needs_queues(const struct lq_cluster_query *query,
+                         const struct lq_cluster *cluster)
+{
+    const bool all_run = cluster->nodes > 0 && !cluster->down;
+
+    return query->vhost && cluster->nodes != 1 && !(query->by_node && all_run);
+}
+
+enum lq_status lq_cluster_read(struct lq_management *management,
+                               const struct lq_cluster_query *query,
+                               struct lq_diags *diags, struct lq_cluster *out)
+{
+    struct cluster_reader reader = {.management = management,
+                                    .query = query,
+                                    .diags = diags,
+                                    .cluster = out};
+    enum lq_status status = LQ_OK;
+
+    *out = (struct lq_cluster){.nodes = 0};
+    lq_map_init(&out->queues, diags->arena);
+    lq_map_init(&reader.down, diags->arena);
+    status = read_nodes(&reader);
+    if (status == LQ_OK && needs_queues(query, out)) {
+        status = read_queues(&reader,
+                             query->by_node ? MEMBERS_QUERY : PROCESSES_QUERY,
+                             take_members);
+    }
+    if (status == LQ_OK && reader.has_classic &&
+        (out->down || !query->by_node)) {
+        status = read_queues(&reader, MIRRORS_QUERY, take_mirrors);
+    }
+    return lq_arena_status(diags->arena,
+                           status == LQ_INVALID ? LQ_REFUSED : status);
+}
+
+struct lq_members lq_cluster_members(const struct lq_cluster *cluster,
+                                     const char *queue)
+{
+    const struct lq_members *const found = lq_map_get(&cluster->queues, queue);
+
+    return found ? *found : (struct lq_members){.count = 0};
+}
+
+/* The broker prefers nodes that run. */
+const char *lq_cluster_lacks(const struct lq_cluster *cluster)
+{
+    return cluster->running < LQ_DEFAULT_MEMBERS ? cluster->down : NULL;
+}
