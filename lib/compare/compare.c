@@ -1,6 +1,7 @@
 #include "compare/compare.h"
 
 #include "base/text.h"
+#include "base/version.h"
 #include "model/names.h"
 
 #include <inttypes.h>
@@ -12,40 +13,40 @@ enum { CLASSIC = 1 << 0, QUORUM = 1 << 1, STREAM = 1 << 2 };
 struct argument_row {
     const char *key;
     unsigned types;
-    unsigned major; /* the first series that may compare it; 0: all do */
-    unsigned minor;
+    enum lq_behaviour needs;
 };
 
 static const struct argument_row rows[] = {
-    {"x-consumer-disconnected-timeout", QUORUM, 4, 3},
-    {"x-consumer-timeout", QUORUM, 4, 3},
-    {"x-dead-letter-exchange", CLASSIC | QUORUM, 0, 0},
-    {"x-dead-letter-routing-key", CLASSIC | QUORUM, 0, 0},
-    {"x-dead-letter-strategy", QUORUM, 0, 0},
-    {"x-delayed-retry-max", QUORUM, 4, 3},
-    {"x-delayed-retry-min", QUORUM, 4, 3},
-    {"x-delayed-retry-type", QUORUM, 4, 3},
-    {"x-delivery-limit", QUORUM, 0, 0},
-    {"x-expires", CLASSIC | QUORUM, 0, 0},
-    {"x-initial-cluster-size", STREAM, 0, 0},
-    {"x-max-age", STREAM, 0, 0},
-    {"x-max-in-memory-bytes", QUORUM, 0, 0},
-    {"x-max-in-memory-length", QUORUM, 0, 0},
-    {"x-max-length", CLASSIC | QUORUM, 0, 0},
-    {"x-max-length-bytes", CLASSIC | QUORUM | STREAM, 0, 0},
-    {"x-max-priority", CLASSIC, 0, 0},
-    {"x-message-ttl", CLASSIC | QUORUM, 0, 0},
-    {"x-overflow", CLASSIC | QUORUM, 0, 0},
-    {"x-queue-leader-locator", QUORUM | STREAM, 0, 0},
-    {"x-queue-leader-locator", CLASSIC, 3, 11},
-    {"x-queue-master-locator", CLASSIC, 0, 0},
-    {"x-queue-mode", CLASSIC, 0, 0},
-    {"x-queue-type", CLASSIC | QUORUM | STREAM, 0, 0},
-    {"x-queue-version", CLASSIC, 0, 0},
-    {"x-quorum-initial-group-size", QUORUM, 0, 0},
-    {"x-single-active-consumer", CLASSIC | QUORUM, 0, 0},
-    {"x-stream-filter-size-bytes", STREAM, 4, 3},
-    {"x-stream-max-segment-size-bytes", STREAM, 0, 0},
+    {"x-consumer-disconnected-timeout", QUORUM,
+     LQ_DOES_COMPARES_CONSUMER_TIMEOUTS},
+    {"x-consumer-timeout", QUORUM, LQ_DOES_COMPARES_CONSUMER_TIMEOUTS},
+    {"x-dead-letter-exchange", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
+    {"x-dead-letter-routing-key", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
+    {"x-dead-letter-strategy", QUORUM, LQ_DOES_ALWAYS},
+    {"x-delayed-retry-max", QUORUM, LQ_DOES_DELAYED_RETRY},
+    {"x-delayed-retry-min", QUORUM, LQ_DOES_DELAYED_RETRY},
+    {"x-delayed-retry-type", QUORUM, LQ_DOES_DELAYED_RETRY},
+    {"x-delivery-limit", QUORUM, LQ_DOES_ALWAYS},
+    {"x-expires", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
+    {"x-initial-cluster-size", STREAM, LQ_DOES_ALWAYS},
+    {"x-max-age", STREAM, LQ_DOES_ALWAYS},
+    {"x-max-in-memory-bytes", QUORUM, LQ_DOES_ALWAYS},
+    {"x-max-in-memory-length", QUORUM, LQ_DOES_ALWAYS},
+    {"x-max-length", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
+    {"x-max-length-bytes", CLASSIC | QUORUM | STREAM, LQ_DOES_ALWAYS},
+    {"x-max-priority", CLASSIC, LQ_DOES_ALWAYS},
+    {"x-message-ttl", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
+    {"x-overflow", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
+    {"x-queue-leader-locator", QUORUM | STREAM, LQ_DOES_ALWAYS},
+    {"x-queue-leader-locator", CLASSIC, LQ_DOES_CLASSIC_LEADER_LOCATOR},
+    {"x-queue-master-locator", CLASSIC, LQ_DOES_ALWAYS},
+    {"x-queue-mode", CLASSIC, LQ_DOES_ALWAYS},
+    {"x-queue-type", CLASSIC | QUORUM | STREAM, LQ_DOES_ALWAYS},
+    {"x-queue-version", CLASSIC, LQ_DOES_ALWAYS},
+    {"x-quorum-initial-group-size", QUORUM, LQ_DOES_ALWAYS},
+    {"x-single-active-consumer", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
+    {"x-stream-filter-size-bytes", STREAM, LQ_DOES_COMPARES_STREAM_FILTER_SIZE},
+    {"x-stream-max-segment-size-bytes", STREAM, LQ_DOES_ALWAYS},
 };
 
 /* The bit of a type; all bits if it is unknown. */
@@ -73,7 +74,7 @@ bool lq_is_compared(const struct lq_live *live,
         const struct argument_row *const row = &rows[i];
 
         if ((row->types & types) && lq_str_equal(row->key, key) &&
-            !lq_live_is_before(live, row->major, row->minor)) {
+            lq_broker_may(lq_version_of(live->version), row->needs)) {
             return true;
         }
     }
@@ -250,8 +251,9 @@ static void compare_exchange_arguments(const struct lq_differ *differ,
 static enum lq_live_flag is_internal(const struct lq_live *live,
                                      const struct lq_live_exchange *actual)
 {
-    const bool told = actual->internal != LQ_LIVE_UNKNOWN || !live->version ||
-                      lq_live_is_before(live, 4, 3);
+    const bool told = actual->internal != LQ_LIVE_UNKNOWN ||
+                      !lq_broker_does(lq_version_of(live->version),
+                                      LQ_DOES_EXPORT_OMITS_INTERNAL);
 
     return told ? actual->internal : LQ_LIVE_NO;
 }
@@ -281,7 +283,8 @@ static bool is_exchange_shown(const struct lq_live *live, const char *name)
  */
 static bool is_left_out(const struct lq_live *live, const char *name)
 {
-    return live->version && !lq_live_is_before(live, 4, 1) &&
+    return lq_broker_does(lq_version_of(live->version),
+                          LQ_DOES_EXPORT_OMITS_INTERNAL) &&
            lq_live_is_source(live, name);
 }
 
