@@ -51,6 +51,37 @@ static bool has_wildcard(const char *key)
            lq_ascii_has_suffix(key, ".#");
 }
 
+/* Whether `open` is followed by `close`. */
+static bool encloses(const char *text, const char *open, const char *close)
+{
+    const char *const start = strstr(text, open);
+
+    return start && strstr(start + strlen(open), close);
+}
+
+/* Helm, Jinja, ERB, Python, make, the shell, cmd, and <placeholders>. */
+static bool has_template(const char *text)
+{
+    for (const char *at = strpbrk(text, "$%"); at; at = strpbrk(at + 1, "$%")) {
+        const bool is_variable = at[1] >= 'A' && at[1] <= 'Z';
+
+        if (at[1] == '(' ||
+            (is_variable && (*at == '$' || strchr(at + 1, '%')))) {
+            return true;
+        }
+    }
+    return *text == '$' || encloses(text, "{", "}") || encloses(text, "<", ">");
+}
+
+static bool is_list(const char *text)
+{
+    const char *const dot = strchr(text, '.');
+
+    /* "a.b a.c", but not "new orders" */
+    return strpbrk(text, ",|") || (dot && encloses(dot, " ", ".")) ||
+           (*text == '[' && lq_ascii_has_suffix(text, "]"));
+}
+
 /* What to say after a name that is probably not meant literally, or NULL. */
 static const char *find_notation(const char *text, struct lq_arena *arena)
 {
@@ -72,7 +103,13 @@ static const char *find_notation(const char *text, struct lq_arena *arena)
         return lq_format(arena, ", with the invisible character U+%04" PRIX32,
                          invisible);
     }
-    return strstr(text, "${") ? ": '${...}' is not replaced" : NULL;
+    if (strstr(text, "${")) {
+        return ": '${...}' is not replaced";
+    }
+    if (has_template(text)) {
+        return ": a template or variable is not replaced";
+    }
+    return is_list(text) ? ": this is one name, not a list" : NULL;
 }
 
 /* The finding about a key of an entry or of a [broker] section, or NULL. */
