@@ -65,8 +65,11 @@ static void add_unbind(struct lq_array *requests, const char *exchange,
     struct lq_binding *const binding = lq_alloc(arena, sizeof(*binding));
 
     if (binding) {
-        *binding = (struct lq_binding){exchange, queue->name, UNUSED_KEY,
-                                       queue->role, queue->logical};
+        *binding = (struct lq_binding){.source = exchange,
+                                       .destination = queue->name,
+                                       .routing_key = UNUSED_KEY,
+                                       .role = queue->role,
+                                       .logical = queue->logical};
         add_request(requests,
                     (struct lq_request){LQ_UNBIND_QUEUE, {.binding = binding}},
                     arena);

@@ -96,9 +96,11 @@ static void set_bound(const struct group *group, struct lq_replaced *item,
                 : NULL;
 
         if (binding) {
-            *binding = (struct lq_binding){routes[i].source, step.name,
-                                           routes[i].routing_key, step.role,
-                                           step.logical};
+            *binding = (struct lq_binding){.source = routes[i].source,
+                                           .destination = step.name,
+                                           .routing_key = routes[i].routing_key,
+                                           .role = step.role,
+                                           .logical = step.logical};
             step.binding = binding;
             routes[i].bound[holder] = bound;
             lq_steps_add(group->steps, &step, group->arena);
