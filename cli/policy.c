@@ -143,7 +143,8 @@ static void warn_of_limit(const struct invocation *invocation,
             "no delivery-limit for quorum DLQs: RabbitMQ 4.0 and "
             "later drop a message that was delivered more than 20 times "
             "without being acknowledged; '--broker-version' names the version");
-    } else if (given && lq_version_is_before(broker, 4, 0)) {
+    } else if (given &&
+               !lq_broker_may(broker, LQ_DOES_NEGATIVE_LIMIT_IS_NONE)) {
         report_warning(
             reporter,
             "no delivery-limit for quorum DLQs: RabbitMQ %u.%u has none by "

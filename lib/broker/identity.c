@@ -1,6 +1,7 @@
 #include "broker/identity.h"
 
 #include "base/text.h"
+#include "base/version.h"
 #include "broker/amqp/amqp.h"
 #include "broker/url.h"
 #include "json/value.h"
@@ -144,7 +145,8 @@ enum lq_status lq_identity_verify(struct lq_identity_check *check,
         (void)poll(NULL, 0, i * PAUSE_STEP_MILLIS);
         found = find_connection(check, server.connection_name);
         if (check->needs_old_broker &&
-            strncmp(server.version, "3.10.", 5) != 0) {
+            !lq_broker_does(lq_version_of(server.version),
+                            LQ_DOES_LISTS_CONNECTIONS_AT_ONCE)) {
             found = CONNECTION_POSSIBLE;
         }
     }
