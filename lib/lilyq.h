@@ -128,6 +128,8 @@ enum lilyq_option {
     LILYQ_OPTION_AT_BOOT,
     /* 0 or 1: LILYQ_DIFF_TEXT lists changes since a review, without advice */
     LILYQ_OPTION_SINCE_REVIEW,
+    /* 0 or 1: replay even if a second failure would reach no queue */
+    LILYQ_OPTION_ALLOW_UNROUTABLE,
 };
 
 /*
@@ -156,7 +158,7 @@ enum lilyq_info {
      * "in-service" (temporary queues are left) or "failed"
      */
     LILYQ_INFO_ROLLBACK,
-    /* text: the destinations of a replay with LILYQ_OPTION_DLQ, one per line */
+    /* text: the destinations of a replay, one per line */
     LILYQ_INFO_DESTINATIONS,
     /* number: the selected messages for which it found no destination */
     LILYQ_INFO_NOT_RETURNED_COUNT,

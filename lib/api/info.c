@@ -51,6 +51,22 @@ static int64_t not_returned_count(const struct lilyq *run)
     return run->targets ? (int64_t)run->targets->not_returned : -1;
 }
 
+static const char *copy(const struct lilyq *run)
+{
+    return run->dlq_result.copy;
+}
+
+static int64_t done_before_count(const struct lilyq *run)
+{
+    return run->dlq_result.selection ? (int64_t)run->dlq_result.done_before
+                                     : -1;
+}
+
+static int64_t no_consumer_count(const struct lilyq *run)
+{
+    return run->targets ? (int64_t)run->dlq_result.no_consumer : -1;
+}
+
 static const struct info_getter getters[] = {
     [LILYQ_INFO_WARNING_COUNT] = {.number = warning_count},
     [LILYQ_INFO_FIRST_ERROR] = {.text = first_error},
@@ -58,6 +74,9 @@ static const struct info_getter getters[] = {
     [LILYQ_INFO_ROLLBACK] = {.text = rollback},
     [LILYQ_INFO_DESTINATIONS] = {.text = destinations},
     [LILYQ_INFO_NOT_RETURNED_COUNT] = {.number = not_returned_count},
+    [LILYQ_INFO_COPY] = {.text = copy},
+    [LILYQ_INFO_DONE_BEFORE_COUNT] = {.number = done_before_count},
+    [LILYQ_INFO_NO_CONSUMER_COUNT] = {.number = no_consumer_count},
 };
 
 static struct info_getter find_getter(enum lilyq_info info)

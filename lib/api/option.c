@@ -45,6 +45,7 @@ static const struct option_spec options[] = {
     TEXT(LILYQ_OPTION_SELECTION, NULL),
     NUMBER(LILYQ_OPTION_NO_COPY, 1),
     TEXT(LILYQ_OPTION_ORIGIN_HEADER, NULL),
+    NUMBER(LILYQ_OPTION_ALLOW_UNROUTABLE, 1),
 };
 
 #define OPTION_COUNT (sizeof(options) / sizeof(options[0]))
