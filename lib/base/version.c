@@ -4,6 +4,7 @@
 
 #define DIGITS "0123456789"
 #define MAX_DIGITS 4
+#define LATEST_PATCH 9999
 
 #define V(major, minor, patch) true, major, minor, patch
 #define ANY false, 0, 0, 0
@@ -43,7 +44,7 @@ static const char *read_number(const char *text, unsigned *out)
 
 bool lq_version_read(const char *text, struct lq_version *out)
 {
-    struct lq_version version = {.known = true};
+    struct lq_version version = {.known = true, .patch = LATEST_PATCH};
     const char *rest = read_number(text, &version.major);
 
     *out = (struct lq_version){0};
@@ -102,6 +103,22 @@ int64_t lq_broker_default(struct lq_version version, enum lq_default name)
         }
     }
     return value;
+}
+
+void lq_warn_old_broker(struct lq_version version, struct lq_diags *diags)
+{
+    static const char words[] = "is not supported: lilyq needs";
+    const struct lq_version oldest = ranges[LQ_DOES_TESTED].since;
+    bool warns = version.known && rank(version) < rank(oldest);
+
+    for (size_t i = 0; warns && i < diags->items.count; ++i) {
+        warns = !strstr(lq_diags_at(diags, i)->text, words);
+    }
+    if (warns) {
+        lq_warning(diags, NULL, "RabbitMQ %u.%u %s %u.%u or later",
+                   version.major, version.minor, words, oldest.major,
+                   oldest.minor);
+    }
 }
 
 bool lq_version_is_before(struct lq_version version, unsigned major,

@@ -1,6 +1,8 @@
 #ifndef LQ_BASE_VERSION_H
 #define LQ_BASE_VERSION_H
 
+#include "base/diag.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -9,7 +11,7 @@ struct lq_version {
     bool known; /* false: the numbers are 0 */
     unsigned major;
     unsigned minor;
-    unsigned patch;
+    unsigned patch; /* if it is left out, above that of any release */
 };
 
 /* The rows of behaviours.def: LQ_DOES_NACK_IS_FREE and so on. */
@@ -53,6 +55,9 @@ struct lq_version_range lq_behaviour_range(enum lq_behaviour behaviour);
 
 /* A broker's default, or -1: none. For an unknown version, the newest one's. */
 int64_t lq_broker_default(struct lq_version version, enum lq_default name);
+
+/* Warns, once in `diags`, if a broker is older than the tested ones. */
+void lq_warn_old_broker(struct lq_version version, struct lq_diags *diags);
 
 /* False when the version is not known. */
 bool lq_version_is_before(struct lq_version version, unsigned major,

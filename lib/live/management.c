@@ -287,6 +287,7 @@ static void ask_all(struct api *api, const struct lq_live_wants *wants)
     if (!whole) {
         ask_lists(api, wants);
     }
+    lq_warn_old_broker(lq_version_of(api->live->version), api->diags);
     if (wants->policies &&
         !lq_live_has(api->live, LQ_LIVE_HAS_OPERATOR_POLICIES)) {
         try(api, &operator_policies);

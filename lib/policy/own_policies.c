@@ -230,10 +230,16 @@ static void add_key(struct queue_group *list, struct lq_argument key,
  * From RabbitMQ 4.0 on, a quorum queue without a dead-letter target drops a
  * message that is put back more than 20 times; a limit of -1 means "never".
  * Before 4.0 there is no limit unless somebody sets one, and 3.10 refuses -1.
+ * Where -1 makes the log of an idle queue grow, a high limit stands in.
  */
 static int64_t limit_of(const struct lq_policy_wants *wants)
 {
-    return wants->dlq_delivery_limit ? (int64_t)wants->dlq_delivery_limit : -1;
+    if (wants->dlq_delivery_limit) {
+        return wants->dlq_delivery_limit;
+    }
+    return lq_broker_does(wants->broker, LQ_DOES_NEGATIVE_LIMIT_GROWS_LOG)
+               ? UINT16_MAX
+               : -1;
 }
 
 static void find_keys(struct queue_group *list,
