@@ -46,6 +46,17 @@ static const struct option_row resume_option = {
     .kind = OPTION_FILE,
     .metavar = "JOURNAL",
     .help = "finish the run that wrote this journal, with the same messages"};
+static const struct option_row save_selection_option = {
+    .name = "save-selection",
+    .kind = OPTION_FILE,
+    .metavar = "FILE",
+    .help = "with --dry-run, save the messages' digests and destinations, and "
+            "the options"};
+static const struct option_row selection_option = {
+    .name = "selection",
+    .kind = OPTION_FILE,
+    .metavar = "FILE",
+    .help = "act on exactly the messages of this saved selection, once"};
 static const struct option_row audit_option = {
     .name = "audit",
     .kind = OPTION_FILE,
@@ -57,9 +68,13 @@ static const struct option_row no_lock_option = {
     .help = "run even if somebody else may be working on the same messages"};
 
 const struct option_row *const acting_options[] = {
-    &format_option, &option_dlq,     &option_input,   &option_env,
-    &expect_option, &dry_run_option, &window_option,  &journal_option,
-    &resume_option, &audit_option,   &no_lock_option, NULL};
+    &format_option,         &option_dlq,
+    &option_input,          &option_env,
+    &expect_option,         &dry_run_option,
+    &save_selection_option, &selection_option,
+    &window_option,         &journal_option,
+    &resume_option,         &audit_option,
+    &no_lock_option,        NULL};
 
 /* Somebody at a terminal who is asked. */
 struct prompt {
@@ -110,13 +125,28 @@ static void list_destinations(const struct invocation *invocation)
     }
 }
 
-static size_t count_not_returned(const struct invocation *invocation)
+/* A number of the run; 0 if it has none. */
+static size_t info_count(const struct invocation *invocation,
+                         enum lilyq_info info)
 {
     int64_t count = 0;
 
-    (void)lilyq_get_info_number(invocation->run, LILYQ_INFO_NOT_RETURNED_COUNT,
-                                &count);
+    (void)lilyq_get_info_number(invocation->run, info, &count);
     return count > 0 ? (size_t)count : 0;
+}
+
+static size_t count_not_returned(const struct invocation *invocation)
+{
+    return info_count(invocation, LILYQ_INFO_NOT_RETURNED_COUNT);
+}
+
+/* "; copy FILE" for the last line of a replay that kept one, else "". */
+static const char *copy_clause(const struct invocation *invocation)
+{
+    const char *path = NULL;
+
+    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_COPY, &path);
+    return path ? lq_format(invocation->arena, "; copy %s", path) : "";
 }
 
 static void describe_move(const struct invocation *invocation,
@@ -216,7 +246,8 @@ static bool is_consistent(const struct invocation *invocation)
 
     return option_pairs_agree(invocation, pairs,
                               sizeof(pairs) / sizeof(pairs[0])) &&
-           letters_exclude(invocation, &resume_option);
+           letters_exclude(invocation, &resume_option) &&
+           letters_exclude(invocation, &selection_option);
 }
 
 static bool read_options(const struct invocation *invocation,
@@ -241,6 +272,8 @@ static bool read_options(const struct invocation *invocation,
         return false;
     }
     if (!given && !out->dry_run && !out->resume &&
+        !option_text(invocation, &selection_option) &&
+        !option_text(invocation, &save_selection_option) &&
         !report_can_ask(&invocation->reporter)) {
         report_error(&invocation->reporter,
                      "'--expect COUNT' is required without a terminal; "
@@ -373,8 +406,15 @@ static enum exit_code conclude_empty(const struct invocation *invocation,
     const char *const other =
         report->refused > 0 || count_not_returned(invocation) > 0 ? "other "
                                                                   : "";
+    const size_t before = info_count(invocation, LILYQ_INFO_DONE_BEFORE_COUNT);
 
-    if (option_text(invocation, &resume_option)) {
+    if (before > 0) {
+        report_note(
+            reporter,
+            "nothing to %s: already %s %s of the selection%s; journal %s",
+            acting->verb, acting->done, letters(invocation->arena, before),
+            copy_clause(invocation), report->journal);
+    } else if (option_text(invocation, &resume_option)) {
         report_note(reporter,
                     "nothing to %s: no %smessages of that run are left",
                     acting->verb, other);
@@ -385,29 +425,45 @@ static enum exit_code conclude_empty(const struct invocation *invocation,
     return EXIT_DONE;
 }
 
+/* How to do what a dry run has shown. */
+static const char *next_step(const struct invocation *invocation, size_t count)
+{
+    struct lq_arena *const arena = invocation->arena;
+    const char *const saved = option_text(invocation, &save_selection_option);
+
+    if (saved) {
+        return lq_format(arena, "use '--selection %s'",
+                         lq_printable(arena, saved, strlen(saved)));
+    }
+    if (option_text(invocation, &resume_option) ||
+        option_text(invocation, &selection_option)) {
+        return "leave out '--dry-run'";
+    }
+    return lq_format(arena, "use '--expect %zu'", count);
+}
+
 static enum exit_code conclude_dry(const struct invocation *invocation,
                                    const struct acting *acting,
                                    const struct lilyq_dlq_report *report)
 {
-    struct lq_arena *const arena = invocation->arena;
-    const char *const how =
-        option_text(invocation, &resume_option)
-            ? "leave out '--dry-run'"
-            : lq_format(arena, "use '--expect %zu'", report->chosen);
-
     list_destinations(invocation);
     report_note(&invocation->reporter, "would %s %s from %s; to do it, %s",
-                acting->verb, letters(arena, report->chosen), report->from,
-                how);
+                acting->verb, letters(invocation->arena, report->chosen),
+                report->from, next_step(invocation, report->chosen));
     return EXIT_DRIFT;
 }
 
 /* How to go on after a run that stopped early. */
-static const char *advice(struct lq_arena *arena,
+static const char *advice(const struct invocation *invocation,
                           const struct lilyq_dlq_report *report)
 {
+    struct lq_arena *const arena = invocation->arena;
     const size_t left = report->chosen - report->done;
 
+    if (left > 0 && option_text(invocation, &selection_option)) {
+        return lq_format(arena, "%s left, to continue repeat the command",
+                         letters(arena, left));
+    }
     if (left > 0) {
         return lq_format(arena, "%s left, to continue use '--resume %s'",
                          letters(arena, left), report->journal);
@@ -441,8 +497,9 @@ static enum exit_code conclude(const struct invocation *invocation,
             return conclude_dry(invocation, acting, report);
         }
         report_outlook(invocation, acting, report);
-        report_note(reporter, "%s; journal %s",
-                    account(invocation, acting, report), report->journal);
+        report_note(reporter, "%s%s; journal %s",
+                    account(invocation, acting, report),
+                    copy_clause(invocation), report->journal);
         return EXIT_DONE;
     case LILYQ_DLQ_REFUSED:
         report_error(reporter, "nothing %s; all messages are where they were",
@@ -459,10 +516,10 @@ static enum exit_code conclude(const struct invocation *invocation,
         break;
     }
     report_doubts(invocation, report);
-    report_error(reporter, "%s, then stopped: %s; %s",
+    report_error(reporter, "%s, then stopped: %s%s; %s",
                  account(invocation, acting, report),
-                 reason_of(invocation, report),
-                 advice(invocation->arena, report));
+                 reason_of(invocation, report), copy_clause(invocation),
+                 advice(invocation, report));
     return EXIT_PARTLY;
 }
 
@@ -514,6 +571,20 @@ static enum exit_code act(struct invocation *invocation,
     return code == EXIT_DONE ? printed : code;
 }
 
+static enum exit_code configure_selection(struct invocation *invocation)
+{
+    enum lilyq_status status =
+        lilyq_set_option_text(invocation->run, LILYQ_OPTION_SELECTION,
+                              option_text(invocation, &selection_option));
+
+    if (status == LILYQ_OK) {
+        status = lilyq_set_option_text(
+            invocation->run, LILYQ_OPTION_SAVE_SELECTION,
+            option_text(invocation, &save_selection_option));
+    }
+    return input_conclude(invocation, status);
+}
+
 enum exit_code acting_run(struct invocation *invocation,
                           const struct acting *acting,
                           struct lilyq_dlq_options *options)
@@ -531,6 +602,9 @@ enum exit_code acting_run(struct invocation *invocation,
                    !option_text(invocation, &option_dlq)
                ? input_optional(invocation)
                : input_dlq(invocation);
+    if (code == EXIT_DONE) {
+        code = configure_selection(invocation);
+    }
     if (code == EXIT_DONE && acting->configure) {
         code = acting->configure(invocation);
     }

@@ -70,15 +70,16 @@ static const struct option_row allow_refused_option = {
     .name = "allow-refused",
     .help = "replay messages that Lily would refuse, for a consumer that does "
             "not use Lily"};
+static const struct option_row no_copy_option = {
+    .name = "no-copy",
+    .help = "keep no copy of the messages for 'lilyq dlq restore'"};
 
 static const struct option_row *const options[] = {
-    &to_queue_option,      &rate_option,
-    &canary_option,        &canary_wait_option,
-    &max_bounces_option,   &max_replays_option,
-    &skip_refused_option,  &allow_refused_option,
-    &fan_out_option,       &no_consumer_option,
-    &wait_for_room_option, &continue_option,
-    &set_header_option,    NULL};
+    &to_queue_option,     &rate_option,          &canary_option,
+    &canary_wait_option,  &max_bounces_option,   &max_replays_option,
+    &skip_refused_option, &allow_refused_option, &fan_out_option,
+    &no_consumer_option,  &wait_for_room_option, &continue_option,
+    &set_header_option,   &no_copy_option,       NULL};
 
 static bool read_rate(const struct invocation *invocation,
                       struct lilyq_dlq_options *out)
@@ -120,6 +121,11 @@ static enum exit_code configure(struct invocation *invocation)
         status = lilyq_set_option_number(run, LILYQ_OPTION_CANARY_MILLIS,
                                          (int64_t)millis);
     }
+    if (status == LILYQ_OK) {
+        status = lilyq_set_option_number(
+            run, LILYQ_OPTION_NO_COPY,
+            option_text(invocation, &no_copy_option) != NULL);
+    }
     return input_conclude(invocation, status);
 }
 
@@ -159,7 +165,8 @@ const struct command cmd_dlq_replay = {
         "exchange, as fresh events with the same ids and all their retries. A "
         "message leaves the dead-letter queue only after the broker has "
         "confirmed its replay and the journal says so. None is lost, however "
-        "the run ends.\n"
+        "the run ends, and a copy beside the journal lets 'lilyq dlq restore' "
+        "bring back what a consumer drops.\n"
         "\n"
         "It first checks whether a replay can work. If it finds a problem, "
         "such as a missing consumer or messages that would be refused again, "

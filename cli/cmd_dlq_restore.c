@@ -38,11 +38,12 @@ const struct command cmd_dlq_restore = {
     .name = "dlq restore",
     .synopsis = "JOURNAL [FILE...]",
     .summary = "return discarded messages to their dead-letter queue",
-    .about = "Returns messages that 'lilyq dlq discard' deleted to their "
+    .about = "Returns messages that 'lilyq dlq discard' deleted, or 'lilyq dlq "
+             "replay' sent, to their "
              "dead-letter queue, as they were. It also reads the files of "
              "'lilyq dlq export'.\n"
              "\n"
-             "JOURNAL is the file that the discard named.",
+             "JOURNAL is the file that the discard or replay named.",
     .examples =
         "  lilyq dlq restore --expect 12 lilyq-discard-0190a5c2.jsonl\n",
     .common = {"dlq", "dry-run", "expect"},

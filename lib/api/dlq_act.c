@@ -13,17 +13,34 @@ static enum lq_status read_replay_options(struct lilyq *run,
 
     job->to_queue = lq_option_text(run, LILYQ_OPTION_TO_QUEUE);
     job->allow_refused = lq_option_number(run, LILYQ_OPTION_ALLOW_REFUSED) != 0;
+    job->no_copy = lq_option_number(run, LILYQ_OPTION_NO_COPY) != 0;
     job->canary_millis =
         (uint64_t)lq_option_number(run, LILYQ_OPTION_CANARY_MILLIS);
     if (has_entry && job->to_queue) {
         return lq_error(&run->diags, NULL, "'--to-queue' needs '--dlq'");
     }
-    if (!has_entry && job->options->continues) {
+    if (!has_entry && job->options.continues) {
         return lq_error(&run->diags, NULL,
                         "'--continue' needs an entry, not '--dlq'");
     }
     return job->to_queue ? lq_queue_name_check(job->to_queue, &run->diags)
                          : LQ_OK;
+}
+
+static enum lq_status read_selection_options(struct lilyq *run,
+                                             struct lq_dlq_job *job)
+{
+    job->selection = lq_option_text(run, LILYQ_OPTION_SELECTION);
+    job->save_selection = lq_option_text(run, LILYQ_OPTION_SAVE_SELECTION);
+    if (!!job->selection + !!job->save_selection + !!job->options.resume > 1) {
+        return lq_error(
+            &run->diags, NULL,
+            "use only one of '--save-selection', '--selection' and '--resume'");
+    }
+    return job->save_selection && !job->options.dry_run
+               ? lq_error(&run->diags, NULL,
+                          "'--save-selection' needs '--dry-run'")
+               : LQ_OK;
 }
 
 /* Makes problems of the diagnostics that are new since the last call. */
@@ -47,7 +64,7 @@ static enum lq_status prepare(struct lilyq *run, struct lq_dlq_job *job)
         job->logical = lq_dlq_describe(job->source.dlq, NULL, &run->arena);
         status = job->logical ? LQ_OK : LQ_NOMEM;
     } else {
-        status = lq_session_dlq(run, job->options->queue, &job->logical);
+        status = lq_session_dlq(run, job->options.queue, &job->logical);
     }
     if (status == LQ_OK && job->verb == LQ_VERB_REPLAY) {
         status = read_replay_options(run, job);
@@ -74,15 +91,22 @@ static enum lq_status act(struct lilyq *run,
     job->data = run;
     job->session.settings = connection;
     job->session.diags = &run->diags;
-    job->session.spend_delivery = job->options->spend_delivery;
+    job->session.spend_delivery = job->options.spend_delivery;
     if (!job->session.hooks) {
         job->session.hooks = &no_hooks;
     }
-    status = prepare(run, job);
+    run->dlq_result = (struct lq_dlq_result){
+        .diags = &run->diags, .first_diag = run->diags.items.count};
+    job->result = &run->dlq_result;
+    status = read_selection_options(run, job);
+    if (status == LQ_OK) {
+        status = prepare(run, job);
+    }
     if (status == LQ_OK) {
         status = lq_dlq_job_run(job);
         job->report->undated = job->select.undated;
         run->dlq_report = *job->report;
+        run->dlq_result.end_diag = run->diags.items.count;
     }
     return status;
 }
@@ -95,7 +119,7 @@ enum lilyq_status lilyq_dlq_replay(struct lilyq *run,
 {
 
     struct lq_dlq_job job = {.verb = LQ_VERB_REPLAY,
-                             .options = options,
+                             .options = *options,
                              .session = {.hooks = hooks},
                              .report = out};
 
@@ -110,7 +134,7 @@ enum lilyq_status lilyq_dlq_discard(struct lilyq *run,
 {
 
     struct lq_dlq_job job = {.verb = LQ_VERB_DISCARD,
-                             .options = options,
+                             .options = *options,
                              .session = {.hooks = hooks},
                              .report = out};
 
@@ -153,18 +177,17 @@ enum lilyq_status lilyq_dlq_restore(struct lilyq *run,
                                     struct lilyq_dlq_report *out)
 {
 
-    struct lilyq_dlq_options named = *options;
     struct lq_dlq_job job = {.verb = LQ_VERB_RESTORE,
-                             .options = &named,
+                             .options = *options,
                              .session = {.hooks = hooks},
                              .report = out};
     enum lq_status status =
         lq_source_open(&job.source, options->source, &run->diags);
 
     *out = (struct lilyq_dlq_report){.ending = LILYQ_DLQ_UNTOUCHED};
-    named.spend_delivery = true; /* it looks at no letter */
+    job.options.spend_delivery = true; /* it looks at no letter */
     if (status == LQ_OK) {
-        status = find_queue(run, &job.source, &named);
+        status = find_queue(run, &job.source, &job.options);
     }
     return publish_problems(run, status == LQ_OK ? act(run, connection, &job)
                                                  : status);
@@ -176,8 +199,8 @@ enum lilyq_status lilyq_render_dlq_report(struct lilyq *run,
     const size_t first = run->diags.items.count;
     const enum lq_status status =
         run->dlq_report.run
-            ? lq_dlq_report_render(&run->dlq_report, run->targets,
-                                   lq_session_sink(run, sink))
+            ? lq_dlq_report_render(&run->dlq_report, &run->dlq_result,
+                                   run->targets, lq_session_sink(run, sink))
             : lq_error(&run->diags, NULL, "there was no run on dead letters");
 
     return lq_session_end(run, first, status);

@@ -13,7 +13,8 @@ enum lq_fate {
     LQ_FATE_LEFT,      /* it was not published after all */
     LQ_FATE_DOUBTFUL, /* published, and neither confirmed nor refused: it may be
                          in both places */
-    LQ_FATE_UNAUDITED /* no fate of its own: the audit lacks the one before */
+    LQ_FATE_UNAUDITED, /* no fate of its own: the audit lacks the one before */
+    LQ_FATE_SETTLED /* nor this: those confirmed so far have left their queue */
 };
 
 #endif

@@ -6,7 +6,9 @@
 #include "dlq/preflight.h"
 #include "dlq/queue.h"
 #include "dlq/read_audit.h"
+#include "dlq/record.h"
 #include "dlq/replay.h"
+#include "dlq/selection.h"
 #include "dlq/target_check.h"
 #include "letter/digest.h"
 #include "transfer/inspect.h"
@@ -20,20 +22,20 @@
 #define HANDLING_MILLIS 1000 /* of a letter by its consumer, each time */
 #define ASK_MILLIS 100 /* between two questions to the person who decides */
 
-static const char *shown(const struct lq_dlq_job *job, const char *name)
+const char *lq_job_shown(const struct lq_dlq_job *job, const char *name)
 {
     return lq_printable(job->session.diags->arena, name, strlen(name));
 }
 
 static size_t window_of(const struct lq_dlq_job *job)
 {
-    return job->options->window > 0 ? job->options->window : WINDOW;
+    return job->options.window > 0 ? job->options.window : WINDOW;
 }
 
 static uint64_t max_replays_of(const struct lq_dlq_job *job)
 {
-    return job->options->max_replays > 0 ? job->options->max_replays
-                                         : MAX_REPLAYS;
+    return job->options.max_replays > 0 ? job->options.max_replays
+                                        : MAX_REPLAYS;
 }
 
 /* Whether a consumer would admit a replay of the letter; counts those that it
@@ -65,7 +67,7 @@ static enum lq_status admit(struct lq_dlq_job *job, struct lq_letter *letter,
 {
     if (!job->targets) {
         *out = job->verb != LQ_VERB_REPLAY || is_fit(job, letter) ||
-               !job->options->skip_refused;
+               !job->options.skip_refused;
         return LQ_OK;
     }
     if (queue) {
@@ -79,8 +81,7 @@ static enum lq_status choose(void *data, const struct lq_message *message,
                              enum lq_choice *out)
 {
     struct lq_dlq_job *const job = data;
-    const size_t limit =
-        job->options->letters ? job->options->letters->limit : 0;
+    const size_t limit = job->options.letters ? job->options.letters->limit : 0;
     struct lq_letter letter;
     enum lq_status status = LQ_OK;
     bool admitted = false;
@@ -126,6 +127,12 @@ static enum lq_status admit_again(struct lq_dlq_job *job,
     enum lq_status status = LQ_OK;
 
     lq_letter_read(message, job->logical->entry->name, &letter);
+    lq_routing_complete(job->graph, job->queue.name, &letter);
+    /* what an earlier run has held comes back as redelivered */
+    if (job->selection && lq_resume_may_be_gone(&job->resume, noted) &&
+        !job->browse.last_redelivered) {
+        return LQ_OK;
+    }
     if (is_lookalike(job, &letter, noted)) {
         ++job->lookalikes;
         return LQ_OK;
@@ -160,9 +167,12 @@ static enum lq_status choose_again(void *data, const struct lq_message *message,
     if (lq_digest(message, &job->scratch, digest) != LQ_OK) {
         return LQ_NOMEM;
     }
-    if (!lq_resume_find(&job->resume, digest, &noted)) {
-        return LQ_OK;
-    }
+    do {
+        if (!lq_resume_find(&job->resume, digest, &noted)) {
+            return LQ_OK;
+        }
+    } while (lq_resume_is_gone(&job->resume, noted));
+    --job->sought;
     status = admit_again(job, message, noted, &admitted);
     if (status != LQ_OK || !admitted) {
         return lq_arena_status(&job->scratch, status);
@@ -170,7 +180,7 @@ static enum lq_status choose_again(void *data, const struct lq_message *message,
     slot = lq_array_push(&job->noted, job->session.diags->arena);
     if (slot) {
         *slot = noted;
-        *out = LQ_CHOICE_TAKE;
+        *out = job->sought > 0 ? LQ_CHOICE_TAKE : LQ_CHOICE_ENOUGH;
     }
     return lq_arena_status(&job->scratch, slot ? LQ_OK : LQ_NOMEM);
 }
@@ -202,30 +212,32 @@ static enum lq_status want_again(void *data, const char *digest, bool *out)
 static enum lq_status read_choice(struct lq_dlq_job *job)
 {
     static const struct lilyq_letters all;
-    const struct lilyq_dlq_options *const options = job->options;
+    const struct lilyq_dlq_options *const options = &job->options;
     struct lq_diags *const diags = job->session.diags;
     enum lq_status status = LQ_OK;
 
-    if (!options->resume) {
+    if (!lq_job_has_list(job)) {
         status = lq_select_read(options->letters ? options->letters : &all,
                                 lq_unix_millis(), diags, &job->select);
         return lq_worse(status,
                         lq_select_add(&job->select, &job->filters, diags));
     }
-    status = lq_resume_open(&job->resume, options->resume, &job->run, diags);
+    status = job->selection ? lq_selection_load(job)
+                            : lq_resume_open(&job->resume, options->resume,
+                                             &job->run, diags);
     if (status == LQ_OK) {
-        job->run.id = job->resume.past.run.id;
-        job->how.run_id = job->run.id;
+        job->run.id =
+            job->selection ? job->selected.run.id : job->resume.past.run.id;
         job->report->run = job->run.id;
     }
     return status;
 }
 
-/* Reads the headers that mend each letter. */
-static enum lq_status read_mends(struct lq_dlq_job *job)
+/* Reads how a replay rewrites each message. */
+static enum lq_status read_rewrite(struct lq_dlq_job *job)
 {
     struct lq_diags *const diags = job->session.diags;
-    const char *rest = job->options->set_headers;
+    const char *rest = job->options.set_headers;
     struct lq_array mends;
     enum lq_status status = LQ_OK;
 
@@ -239,15 +251,22 @@ static enum lq_status read_mends(struct lq_dlq_job *job)
                       : LQ_NOMEM;
         rest = rest[length] ? rest + length + 1 : NULL;
     }
-    job->how.mends = mends.items;
-    job->how.mend_count = mends.count;
+    job->how = (struct lq_replay_how){
+        .exchange = job->logical->entry->exchange_name,
+        .routing_key = job->logical->entry->routing_key,
+        .run_id = job->run.id,
+        .continues = job->options.continues ? job->logical : NULL,
+        .any_framework = job->allow_refused || job->targets,
+        .mends = mends.items,
+        .mend_count = mends.count,
+    };
     return status;
 }
 
 /* Counts again: the last holder of the lock may have requeued messages. */
 static enum lq_status lock(struct lq_dlq_job *job)
 {
-    const char *const actor = job->options->actor;
+    const char *const actor = job->options.actor;
     const enum lq_status status = lq_session_lock(
         &job->session, job->queue.name, actor ? actor : "lilyq");
 
@@ -299,7 +318,7 @@ static enum lq_status read_source(struct lq_dlq_job *job)
     job->browse.consumer = job->session.consumer;
     job->browse.until = LQ_NEVER; /* nothing is held */
     status = lq_source_take(&job->source, &job->browse,
-                            job->options->resume ? want_again : NULL, job);
+                            lq_job_has_list(job) ? want_again : NULL, job);
     for (size_t i = 0;
          job->targets && i < job->browse.chosen.count && status == LQ_OK; ++i) {
         status = route_restored(job, i);
@@ -310,15 +329,18 @@ static enum lq_status read_source(struct lq_dlq_job *job)
 static enum lq_status look(struct lq_dlq_job *job)
 {
     struct lq_session *const session = &job->session;
-    const struct lilyq_dlq_options *const options = job->options;
+    const struct lilyq_dlq_options *const options = &job->options;
     enum lq_status status = read_choice(job);
     bool was_empty = false;
 
     if (status == LQ_OK) {
-        status = read_mends(job);
+        status = read_rewrite(job);
     }
     if (status == LQ_OK) {
         status = lq_session_open(session);
+    }
+    if (status == LQ_OK && job->selection) {
+        status = lq_selection_check_broker(job);
     }
     if (status == LQ_OK) {
         status = lq_dlq_check_migration(session, job->logical);
@@ -335,7 +357,10 @@ static enum lq_status look(struct lq_dlq_job *job)
     if (status == LQ_OK && !lq_dlq_has_entry(job->logical)) {
         status = open_routing(job);
     }
-    if (status == LQ_OK && options->resume) {
+    if (status == LQ_OK) {
+        status = lq_record_find(job);
+    }
+    if (status == LQ_OK && lq_job_has_list(job)) {
         status = lq_resume_await(&job->resume, session, &job->queue);
     }
     /* an empty queue passes checks that its requeued messages still need */
@@ -346,9 +371,12 @@ static enum lq_status look(struct lq_dlq_job *job)
         return status;
     }
     job->report->broker = session->address;
-    job->report->vhost = shown(job, session->connection.vhost);
+    job->report->vhost = lq_job_shown(job, session->connection.vhost);
     job->report->waiting = (size_t)job->queue.stats.ready;
     job->how.user = session->connection.username;
+    job->run.broker = session->address;
+    job->run.vhost = session->connection.vhost;
+    job->run.broker_user = session->connection.username;
     if (job->verb == LQ_VERB_RESTORE) {
         return read_source(job);
     }
@@ -356,16 +384,23 @@ static enum lq_status look(struct lq_dlq_job *job)
         .session = session,
         .queue = &job->queue,
         .read_only = options->dry_run,
-        .choose = options->resume ? choose_again : choose,
+        .choose = choose,
         .data = job,
         .first = options->letters ? options->letters->limit : 0,
     };
+    if (lq_job_has_list(job)) {
+        job->sought = job->resume.past.letters.count -
+                      lq_resume_count(&job->resume, lq_resume_is_gone);
+        job->browse.choose = choose_again;
+        job->browse.first = job->sought < WINDOW ? job->sought : 0;
+        job->browse.enough = job->sought == 0;
+    }
     return lq_browse_collect(&job->browse);
 }
 
 static struct lq_pace pace_of(const struct lq_dlq_job *job)
 {
-    const struct lilyq_dlq_options *const options = job->options;
+    const struct lilyq_dlq_options *const options = &job->options;
 
     return (struct lq_pace){
         .per_second = options->per_second,
@@ -381,10 +416,11 @@ static struct lq_pace pace_of(const struct lq_dlq_job *job)
 
 static enum lq_status check_count(struct lq_dlq_job *job)
 {
-    const size_t *const expected = job->options->expected;
+    const size_t *const expected = job->options.expected;
     const size_t count = job->browse.chosen.count;
 
-    return !expected || *expected == count
+    return !expected || *expected == count ||
+                   *expected == count + job->result->done_before
                ? LQ_OK
                : lq_session_refuse(
                      &job->session,
@@ -444,7 +480,7 @@ static enum lq_status check_overflow(struct lq_dlq_job *job)
 /* Finds every objection at once, so that one look is enough. */
 static enum lq_status check(struct lq_dlq_job *job)
 {
-    const struct lilyq_dlq_options *const options = job->options;
+    const struct lilyq_dlq_options *const options = &job->options;
     const struct lq_pace pace = pace_of(job);
     const struct lq_replay_load load = {
         .entry = job->targets ? NULL : job->logical->entry,
@@ -519,13 +555,13 @@ static enum lq_status ask(struct lq_dlq_job *job)
     enum lilyq_consent consent = LILYQ_UNDECIDED;
     enum lq_status status = LQ_OK;
 
-    if (job->options->expected || job->options->resume) {
+    if (job->options.expected || lq_job_has_list(job)) {
         return LQ_OK;
     }
     status = job->before_consent(job->data);
     while (status == LQ_OK && consent == LILYQ_UNDECIDED) {
-        consent = job->options->consent
-                      ? job->options->consent(hooks->data, &intent)
+        consent = job->options.consent
+                      ? job->options.consent(hooks->data, &intent)
                       : LILYQ_DECLINED;
         if (consent == LILYQ_UNDECIDED) {
             status = wait_for_answer(job);
@@ -536,55 +572,6 @@ static enum lq_status ask(struct lq_dlq_job *job)
         return LQ_REFUSED;
     }
     return status;
-}
-
-static enum lq_status add_letters(struct lq_dlq_job *job)
-{
-    struct lq_message message;
-    struct lq_letter letter;
-    enum lq_status status = LQ_OK;
-
-    for (size_t i = 0; i < job->tasks.count && status == LQ_OK; ++i) {
-        lq_consumer_heartbeat(job->session.consumer);
-        status = lq_task_read(&job->tasks, i, &message);
-        if (status == LQ_OK) {
-            lq_letter_read(&message, job->logical->entry->name, &letter);
-            status = lq_ledger_add(
-                job->tasks.ledger, &letter,
-                job->targets ? lq_targets_route(job->targets, i)->queue : NULL);
-        }
-    }
-    return status;
-}
-
-/* Writes down what is about to be done, to which letters. */
-static enum lq_status record(struct lq_dlq_job *job)
-{
-    /* those of a resumed run keep their numbers */
-    enum lq_status status =
-        lq_tasks_list(&job->tasks, &job->browse,
-                      job->options->resume ? job->noted.items : NULL,
-                      job->session.diags->arena);
-
-    job->run.broker = job->session.address;
-    job->run.vhost = job->session.connection.vhost;
-    job->run.broker_user = job->session.connection.username;
-    job->files.whole = job->verb == LQ_VERB_DISCARD;
-    if (status == LQ_OK) {
-        status = job->options->resume
-                     ? lq_ledger_resume(&job->resume.past, &job->files,
-                                        job->session.diags, &job->tasks.ledger)
-                     : lq_ledger_open(&job->run, &job->files,
-                                      job->session.diags, &job->tasks.ledger);
-    }
-    if (status == LQ_OK) {
-        job->report->journal = shown(job, job->files.journal);
-        job->report->audit = shown(job, job->files.audit);
-        status = job->options->resume
-                     ? lq_resume_audit(&job->resume, job->tasks.ledger)
-                     : add_letters(job);
-    }
-    return status == LQ_OK ? lq_ledger_sync(job->tasks.ledger) : status;
 }
 
 /*
@@ -647,16 +634,16 @@ static enum lq_status replay_and_count(struct lq_dlq_job *job,
             session->diags, NULL,
             "queue '%s' has not grown, and has no consumer: the messages "
             "probably went to another queue or an alternate exchange instead",
-            shown(job, target));
+            lq_job_shown(job, target));
         job->report->to = lq_format(session->diags->arena, "exchange '%s'",
-                                    shown(job, job->run.exchange));
+                                    lq_job_shown(job, job->run.exchange));
     }
     return status;
 }
 
 static enum lq_status replay(struct lq_dlq_job *job)
 {
-    const struct lilyq_dlq_options *const options = job->options;
+    const struct lilyq_dlq_options *const options = &job->options;
     struct lq_replay replay = {
         .session = &job->session,
         .tasks = &job->tasks,
@@ -665,7 +652,7 @@ static enum lq_status replay(struct lq_dlq_job *job)
         .targets = job->targets,
         .move.pace = pace_of(job),
     };
-    const bool finishes = options->resume && job->verb == LQ_VERB_REPLAY;
+    const bool finishes = lq_job_has_list(job) && job->verb == LQ_VERB_REPLAY;
     enum lq_status status = finishes ? finish_moved(job) : LQ_OK;
 
     if (status == LQ_OK && job->targets) {
@@ -702,7 +689,9 @@ static enum lq_status prove(struct lq_dlq_job *job)
         lq_consumer_sync(job->session.consumer, &answer);
 
     if (status == LQ_OK && answer.kind == LQ_DONE) {
-        return LQ_OK;
+        return job->selection && job->verb == LQ_VERB_REPLAY
+                   ? lq_ledger_settle(job->tasks.ledger)
+                   : LQ_OK;
     }
     job->report->stop = LILYQ_DLQ_LOST;
     return status == LQ_OK ? LQ_REFUSED : status;
@@ -717,6 +706,9 @@ static enum lq_status act(struct lq_dlq_job *job)
 
     if (status == LQ_OK) {
         status = prove(job);
+    } else if (status == LQ_REFUSED && job->selection && report->doubled == 0 &&
+               report->stop != LILYQ_DLQ_CLOSED) {
+        status = lq_worse(status, prove(job));
     }
     if (status == LQ_OK) {
         report->ending = LILYQ_DLQ_DONE;
@@ -728,6 +720,27 @@ static enum lq_status act(struct lq_dlq_job *job)
     return status;
 }
 
+/* Accounts for the messages of a selection that are not in hand. */
+static void count_selection(struct lq_dlq_job *job)
+{
+    struct lq_dlq_result *const result = job->result;
+    const size_t *const noted = job->noted.items;
+
+    result->done_before = lq_resume_count(&job->resume, lq_resume_may_be_gone);
+    for (size_t i = 0; i < job->noted.count; ++i) {
+        result->done_before -= lq_resume_may_be_gone(&job->resume, noted[i]);
+    }
+    result->missing = job->resume.past.letters.count - result->done_before -
+                      job->noted.count -
+                      (job->targets ? job->targets->not_returned : 0);
+    if (result->missing > 0) {
+        lq_warning(
+            job->session.diags, NULL, "%s of the selection not found in %s",
+            lq_counted(job->session.diags->arena, result->missing, "message"),
+            job->report->from);
+    }
+}
+
 /* Reports where the chosen messages go, and which are left out. */
 static void summarize(struct lq_dlq_job *job)
 {
@@ -737,13 +750,16 @@ static void summarize(struct lq_dlq_job *job)
         job->report->to = lq_targets_summarize(job->targets);
         job->report->retry_millis = lq_targets_retry_millis(job->targets);
     }
+    if (job->selection) {
+        count_selection(job);
+    }
     if (job->lookalikes > 0) {
         lq_warning(diags, NULL,
                    "left %s without an id in queue '%s': each is either a "
                    "duplicate of a message that this run has handled, or a "
                    "separate message with the same content",
                    lq_counted(diags->arena, job->lookalikes, "message"),
-                   shown(job, job->queue.name));
+                   lq_job_shown(job, job->queue.name));
     }
 }
 
@@ -754,63 +770,45 @@ static enum lq_status decide(struct lq_dlq_job *job)
     enum lq_status status = LQ_OK;
 
     report->chosen = job->browse.chosen.count;
-    report->refused = job->options->skip_refused ? job->refused : 0;
+    report->refused = job->options.skip_refused ? job->refused : 0;
     summarize(job);
     status = check(job);
     if (status != LQ_OK) {
         return status;
     }
-    if (job->options->dry_run) {
-        report->ending = LILYQ_DLQ_DRY;
-        return LQ_OK;
+    if (job->options.dry_run) {
+        status = job->save_selection ? lq_selection_save(job) : LQ_OK;
+        report->ending = status == LQ_OK ? LILYQ_DLQ_DRY : report->ending;
+        return status;
     }
     if (report->chosen == 0) {
-        status = lq_resume_is_unaudited(&job->resume) ? record(job) : LQ_OK;
+        status =
+            lq_resume_is_unaudited(&job->resume) ? lq_record_begin(job) : LQ_OK;
         report->ending = status == LQ_OK ? LILYQ_DLQ_DONE : report->ending;
         return status;
     }
     status = ask(job);
     if (status == LQ_OK) {
-        status = record(job);
+        status = lq_record_begin(job);
     }
     return status == LQ_OK ? act(job) : status;
-}
-
-/* Where the record goes. */
-static void name_files(struct lq_dlq_job *job)
-{
-    struct lq_arena *const arena = job->session.diags->arena;
-    const struct lilyq_dlq_options *const options = job->options;
-    const char *const journal =
-        options->resume ? options->resume
-        : options->journal
-            ? options->journal
-            : lq_format(arena, "lilyq-%s-%s.jsonl", job->run.verb, job->run.id);
-    const char *const slash = strrchr(journal, '/');
-    const int folder = slash ? (int)(slash - journal) + 1 : 0;
-
-    job->files.journal = journal;
-    job->files.audit =
-        options->audit
-            ? options->audit
-            : lq_format(arena, "%.*slilyq-audit.jsonl", folder, journal);
 }
 
 static struct lilyq_dlq_report begin_report(const struct lq_dlq_job *job)
 {
     const struct lq_logical *const logical = job->logical;
-    const char *const dead = shown(job, logical->dead_letter_queue);
+    const char *const dead = lq_job_shown(job, logical->dead_letter_queue);
     const bool restores = job->verb == LQ_VERB_RESTORE;
 
     return (struct lilyq_dlq_report){
         .ending = LILYQ_DLQ_UNTOUCHED,
         .verb = job->run.verb,
         .run = job->run.id,
-        .from = restores ? shown(job, job->source.path) : dead,
+        .from = restores ? lq_job_shown(job, job->source.path) : dead,
         .to = restores                       ? dead
               : job->verb == LQ_VERB_DISCARD ? NULL
               : job->targets                 ? "their queues"
-                                             : shown(job, logical->entry->name),
+                             : lq_job_shown(job, logical->entry->name),
         .retry_millis = logical->max_wait_millis +
                         (logical->attempt_count + 1) * HANDLING_MILLIS,
     };
@@ -824,14 +822,6 @@ static void begin(struct lq_dlq_job *job)
     lq_array_init(&job->noted, sizeof(size_t));
     job->began = lq_now_millis();
     job->run = lq_run_new(job->verb, job->logical, job->session.diags->arena);
-    job->how = (struct lq_replay_how){
-        .exchange = job->logical->entry->exchange_name,
-        .routing_key = job->logical->entry->routing_key,
-        .run_id = job->run.id,
-        .continues = job->options->continues ? job->logical : NULL,
-        .any_framework = job->allow_refused || job->targets,
-    };
-    name_files(job);
     *job->report = begin_report(job);
 }
 
@@ -858,7 +848,7 @@ enum lq_status lq_dlq_job_run(struct lq_dlq_job *job)
     status = look(job);
     if (status == LQ_OK) {
         status = lq_read_audit_search(&job->session, job->logical, &job->select,
-                                      job->options->audit);
+                                      job->options.audit);
     }
     if (status == LQ_OK) {
         status = decide(job);

@@ -2,6 +2,7 @@
 #ifndef LQ_DLQ_JOB_H
 #define LQ_DLQ_JOB_H
 
+#include "dlq/result.h"
 #include "dlq/resume.h"
 #include "dlq/run.h"
 #include "dlq/source.h"
@@ -19,10 +20,16 @@
 struct lq_dlq_job {
     enum lq_verb verb; /* the caller sets all up to `data` */
     const struct lq_logical *logical;
-    const struct lilyq_dlq_options *options;
+    struct lilyq_dlq_options options;
     struct lq_session session; /* with what lq_session_open() needs */
     struct lilyq_dlq_report *report;
+    struct lq_dlq_result *result; /* zeroed */
     struct lq_filters filters;
+    const char *save_selection; /* the file that a dry run writes; or NULL */
+    const char *selection; /* such a file, in place of the filters; or NULL */
+    const char *origin_header; /* names each message's queue; or NULL */
+    bool no_copy;
+    bool allow_unroutable;      /* a second failure may reach no queue */
     const char *to_queue;       /* in place of each message's origin; or NULL */
     bool allow_refused;         /* the consumer does not use Lily */
     uint64_t canary_millis;     /* 0: as long as the retries take */
@@ -35,7 +42,9 @@ struct lq_dlq_job {
     size_t lookalikes; /* left out of a resumed run: see is_lookalike() */
     struct lq_select select;
     struct lq_source source;    /* of a restore; the caller opens it */
-    struct lq_resume resume;    /* of a resumed run */
+    struct lq_past selected;    /* the file `selection` */
+    size_t sought;              /* messages of `resume` that may yet be found */
+    struct lq_resume resume;    /* of a resumed run, or a selection */
     struct lq_array noted;      /* size_t: its letters that are still there */
     struct lq_queue_info queue; /* the dead-letter queue */
     struct lq_browse browse;
@@ -58,5 +67,14 @@ struct lq_dlq_job {
  * LQ_INVALID (an option), LQ_IO, LQ_LOST, LQ_NOMEM.
  */
 enum lq_status lq_dlq_job_run(struct lq_dlq_job *job) LQ_CHECK;
+
+/* Whether a journal or a selection lists the messages to act on. */
+static inline bool lq_job_has_list(const struct lq_dlq_job *job)
+{
+    return job->options.resume || job->selection;
+}
+
+/* Returns a name in printable form. */
+const char *lq_job_shown(const struct lq_dlq_job *job, const char *name);
 
 #endif

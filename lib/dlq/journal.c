@@ -1,6 +1,7 @@
 #include "dlq/journal.h"
 
 #include "base/clock.h"
+#include "base/sha256.h"
 #include "base/text.h"
 #include "letter/line.h"
 #include "json/dump.h"
@@ -21,6 +22,7 @@ static const char *const words[] = {
     [LQ_FATE_CONFIRMED] = "confirmed", [LQ_FATE_RETURNED] = "returned",
     [LQ_FATE_NACKED] = "nacked",       [LQ_FATE_LEFT] = "left",
     [LQ_FATE_DOUBTFUL] = "doubtful",   [LQ_FATE_UNAUDITED] = "unaudited",
+    [LQ_FATE_SETTLED] = "settled",
 };
 
 #define FATE_COUNT (sizeof(words) / sizeof(words[0]))
@@ -101,19 +103,15 @@ static json_t *pack_now(void)
     return json_string(time);
 }
 
-static enum lq_status add_run(struct lq_journal *journal,
-                              const struct lq_run *run)
+json_t *lq_journal_with_run(json_t *line, const struct lq_run *run)
 {
     struct lq_run copy = *run;
-    json_t *line =
-        json_pack("{s:s, s:i, s:o}", "format", FORMAT, "format_version",
-                  FORMAT_VERSION, "started", pack_now());
 
     for (size_t i = 0; i < MEMBER_COUNT; ++i) {
         line = lq_json_with(line, members[i].key,
                             lq_json_string(*member_of(&copy, i)));
     }
-    return add_line(journal, line);
+    return line;
 }
 
 static enum lq_status start(struct lq_journal *journal, const char *path,
@@ -125,16 +123,30 @@ static enum lq_status start(struct lq_journal *journal, const char *path,
     return lq_log_open(&journal->log, path, how, diags);
 }
 
+enum lq_status lq_journal_create_with(struct lq_journal *journal,
+                                      const char *path, json_t *header,
+                                      struct lq_diags *diags)
+{
+    enum lq_status status = start(journal, path, LQ_LOG_NEW, diags);
+
+    if (status != LQ_OK) {
+        json_decref(header);
+        return status;
+    }
+    status = add_line(journal, header);
+    return status == LQ_OK ? flush(journal) : status;
+}
+
 enum lq_status lq_journal_create(struct lq_journal *journal, const char *path,
                                  const struct lq_run *run,
                                  struct lq_diags *diags)
 {
-    enum lq_status status = start(journal, path, LQ_LOG_NEW, diags);
+    json_t *const header =
+        json_pack("{s:s, s:i, s:o}", "format", FORMAT, "format_version",
+                  FORMAT_VERSION, "started", pack_now());
 
-    if (status == LQ_OK) {
-        status = add_run(journal, run);
-    }
-    return status == LQ_OK ? flush(journal) : status;
+    return lq_journal_create_with(journal, path,
+                                  lq_journal_with_run(header, run), diags);
 }
 
 void lq_journal_close(struct lq_journal *journal)
@@ -205,7 +217,9 @@ static bool take_run(struct journal_reading *reading, const json_t *line)
 {
     const char *const format = text_of(line, "format");
 
-    if (!format || !lq_str_equal(format, FORMAT) ||
+    if (!format ||
+        !lq_str_equal(format, reading->past->is_selection ? LQ_SELECTION_FORMAT
+                                                          : FORMAT) ||
         count_of(line, "format_version") != FORMAT_VERSION) {
         return false;
     }
@@ -218,7 +232,15 @@ static bool take_run(struct journal_reading *reading, const json_t *line)
         *member_of(&reading->past->run, i) =
             *text ? lq_strdup(reading->diags->arena, text) : NULL;
     }
+    reading->past->header =
+        lq_json_keep(json_deep_copy(line), reading->diags->arena);
     return true;
+}
+
+static bool is_digest(const char *text)
+{
+    return strlen(text) == LQ_SHA256_TEXT - 1 &&
+           strspn(text, "0123456789abcdef") == LQ_SHA256_TEXT - 1;
 }
 
 static bool take_letter(struct journal_reading *reading, const json_t *line)
@@ -232,6 +254,7 @@ static bool take_letter(struct journal_reading *reading, const json_t *line)
     struct lq_past_letter *letter = NULL;
 
     if (!event_id || !reason || !digest ||
+        (reading->past->is_selection && !is_digest(digest)) ||
         count_of(line, "letter") != letters->count + 1) {
         return false;
     }
@@ -262,6 +285,10 @@ static bool take_fate(struct journal_reading *reading, const json_t *line)
         return false;
     }
     for (size_t i = first - 1; i < last; ++i) {
+        if (fate == LQ_FATE_SETTLED) {
+            letters[i].settled = letters[i].fate == LQ_FATE_CONFIRMED;
+            continue;
+        }
         letters[i].unaudited = fate == LQ_FATE_UNAUDITED;
         if (!letters[i].unaudited) {
             letters[i].fate = (enum lq_fate)fate;
@@ -272,9 +299,31 @@ static bool take_fate(struct journal_reading *reading, const json_t *line)
 
 static bool take_line(struct journal_reading *reading, const json_t *line)
 {
-    return reading->lines.number == 1      ? take_run(reading, line)
-           : json_object_get(line, "fate") ? take_fate(reading, line)
-                                           : take_letter(reading, line);
+    if (reading->past->end == 0) {
+        return take_run(reading, line);
+    }
+    return json_object_get(line, "fate") && !reading->past->is_selection
+               ? take_fate(reading, line)
+               : take_letter(reading, line);
+}
+
+static enum lq_status reject_line(const struct journal_reading *reading)
+{
+    const struct lq_place place = {.file = reading->lines.shown,
+                                   .line = (unsigned)reading->lines.number};
+    const bool first = reading->past->end == 0;
+
+    if (reading->past->is_selection) {
+        return lq_error(
+            reading->diags, &place,
+            first ? "not a selection: '--dry-run --save-selection' writes one"
+                  : "expected message %zu of the selection, with its digest",
+            reading->past->letters.count + 1);
+    }
+    return lq_error(reading->diags, NULL,
+                    first ? "'%s' is no journal of a run"
+                          : "'%s' is damaged in line %" PRIu64,
+                    reading->lines.shown, reading->lines.number);
 }
 
 static enum lq_status read_line(struct journal_reading *reading)
@@ -285,11 +334,7 @@ static enum lq_status read_line(struct journal_reading *reading)
     enum lq_status status = lq_arena_status(&reading->scratch, LQ_OK);
 
     if (status == LQ_OK && !take_line(reading, line)) {
-        status = lq_error(reading->diags, NULL,
-                          reading->lines.number == 1
-                              ? "'%s' is no journal of a run"
-                              : "'%s' is damaged in line %" PRIu64,
-                          reading->lines.shown, reading->lines.number);
+        status = reject_line(reading);
     }
     lq_arena_release(&reading->scratch, &mark);
     return lq_arena_status(reading->diags->arena, status);
@@ -308,19 +353,17 @@ static enum lq_status read_lines(struct journal_reading *reading)
         status = read_line(reading);
         reading->past->end = reading->lines.end;
     }
-    return status == LQ_OK && reading->past->end == 0
-               ? lq_error(reading->diags, NULL, "'%s' is no journal of a run",
-                          reading->lines.shown)
-               : status;
+    return status == LQ_OK && reading->past->end == 0 ? reject_line(reading)
+                                                      : status;
 }
 
-enum lq_status lq_journal_read(const char *path, struct lq_diags *diags,
-                               struct lq_past *out)
+static enum lq_status read_file(const char *path, bool is_selection,
+                                struct lq_diags *diags, struct lq_past *out)
 {
     struct journal_reading reading = {.diags = diags, .past = out};
     enum lq_status status = LQ_OK;
 
-    *out = (struct lq_past){.end = 0};
+    *out = (struct lq_past){.is_selection = is_selection};
     lq_array_init(&out->letters, sizeof(struct lq_past_letter));
     lq_arena_init(&reading.scratch);
     status = lq_log_lines_open(&reading.lines, path, diags);
@@ -330,6 +373,19 @@ enum lq_status lq_journal_read(const char *path, struct lq_diags *diags,
     lq_log_lines_close(&reading.lines);
     lq_arena_free(&reading.scratch);
     return status;
+}
+
+enum lq_status lq_journal_read(const char *path, struct lq_diags *diags,
+                               struct lq_past *out)
+{
+    return read_file(path, false, diags, out);
+}
+
+enum lq_status lq_journal_read_selection(const char *path,
+                                         struct lq_diags *diags,
+                                         struct lq_past *out)
+{
+    return read_file(path, true, diags, out);
 }
 
 enum lq_status lq_journal_resume(struct lq_journal *journal, const char *path,

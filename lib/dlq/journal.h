@@ -10,6 +10,9 @@
 #include "dlq/log.h"
 #include "letter/line.h"
 
+/* A saved selection has the lines of a journal, without any outcome. */
+#define LQ_SELECTION_FORMAT "lilyq-selection"
+
 /* What a run does, and where. */
 struct lq_run {
     const char *id;    /* a UUID */
@@ -40,6 +43,14 @@ enum lq_status lq_journal_create(struct lq_journal *journal, const char *path,
                                  const struct lq_run *run,
                                  struct lq_diags *diags) LQ_CHECK;
 
+/* The same with that first line. Takes the reference. */
+enum lq_status lq_journal_create_with(struct lq_journal *journal,
+                                      const char *path, json_t *header,
+                                      struct lq_diags *diags) LQ_CHECK;
+
+/* Sets the members that describe a run, as lq_json_with() sets one. */
+json_t *lq_journal_with_run(json_t *line, const struct lq_run *run);
+
 void lq_journal_close(struct lq_journal *journal);
 
 /*
@@ -68,11 +79,14 @@ struct lq_past_letter {
     struct lq_brief brief;
     enum lq_fate fate;
     bool unaudited; /* the audit could not be told of the fate */
+    bool settled;   /* confirmed, and its acknowledgement has arrived */
 };
 
 /* An earlier run, as its journal tells it. */
 struct lq_past {
     struct lq_run run;
+    bool is_selection;
+    const json_t *header;    /* the first line */
     struct lq_array letters; /* struct lq_past_letter */
     uint64_t end; /* of the complete lines, in bytes: the run died while it
                      wrote the next one */
@@ -85,6 +99,11 @@ struct lq_past {
  */
 enum lq_status lq_journal_read(const char *path, struct lq_diags *diags,
                                struct lq_past *out) LQ_CHECK;
+
+/* The same for a saved selection. */
+enum lq_status lq_journal_read_selection(const char *path,
+                                         struct lq_diags *diags,
+                                         struct lq_past *out) LQ_CHECK;
 
 static inline const struct lq_past_letter *
 lq_past_letter(const struct lq_past *past, size_t index)

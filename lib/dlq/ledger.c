@@ -185,6 +185,14 @@ enum lq_status lq_ledger_sync(struct lq_ledger *ledger)
     return write_both(ledger, false);
 }
 
+enum lq_status lq_ledger_settle(struct lq_ledger *ledger)
+{
+    return ledger->status == LQ_OK
+               ? keep(ledger, lq_journal_note(&ledger->journal, LQ_FATE_SETTLED,
+                                              0, ledger->briefs.count))
+               : ledger->status;
+}
+
 const struct lq_brief *lq_ledger_brief(const struct lq_ledger *ledger,
                                        size_t letter)
 {

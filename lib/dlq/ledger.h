@@ -56,6 +56,9 @@ enum lq_status lq_ledger_note(struct lq_ledger *ledger, enum lq_fate fate,
  */
 enum lq_status lq_ledger_sync(struct lq_ledger *ledger) LQ_CHECK;
 
+/* Notes LQ_FATE_SETTLED, in the journal only. The same returns. */
+enum lq_status lq_ledger_settle(struct lq_ledger *ledger) LQ_CHECK;
+
 /* What is written down of a letter. */
 const struct lq_brief *lq_ledger_brief(const struct lq_ledger *ledger,
                                        size_t letter);

@@ -2,6 +2,8 @@
 #ifndef LQ_DLQ_RESULT_H
 #define LQ_DLQ_RESULT_H
 
+#include "base/diag.h"
+
 #include <stddef.h>
 
 /* Texts are printable. */
@@ -12,6 +14,10 @@ struct lq_dlq_result {
     size_t done_before;    /* those of them that earlier runs have handled */
     size_t missing;        /* those neither handled nor found */
     size_t no_consumer;    /* destinations of a replay without a consumer */
+    /* The run's problems are those from `first_diag` up to `end_diag`. */
+    const struct lq_diags *diags;
+    size_t first_diag;
+    size_t end_diag;
 };
 
 #endif

@@ -88,23 +88,40 @@ static bool is_same_subject(const struct lq_run *a, const struct lq_run *b)
                                                 b->dead_letter_queue);
 }
 
-static enum lq_status check_run(const struct lq_run *past,
-                                const struct lq_run *run, const char *path,
-                                struct lq_diags *diags)
+enum lq_status lq_resume_check_run(const struct lq_past *past,
+                                   const struct lq_run *run, const char *path,
+                                   struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
     const char *const file = lq_printable(arena, path, strlen(path));
+    const char *const kind = past->is_selection ? "selection" : "journal";
+    const char *const verb = past->run.verb;
 
-    if (!lq_str_equal(past->verb, run->verb)) {
-        return lq_error(diags, NULL, "'%s' is the journal of a %s, not of a %s",
-                        file, past->verb, run->verb);
+    if (!lq_str_equal(verb, run->verb)) {
+        return lq_error(diags, NULL, "'%s' is the %s of a %s, not of a %s",
+                        file, kind, lq_printable(arena, verb, strlen(verb)),
+                        run->verb);
     }
-    return is_same_subject(past, run)
+    return is_same_subject(&past->run, run)
                ? LQ_OK
                : lq_error(diags, NULL,
-                          "'%s' is the journal of a run on '%s', not on '%s'",
-                          file, subject_of(past, arena),
+                          "'%s' is the %s of a run on '%s', not on '%s'", file,
+                          kind, subject_of(&past->run, arena),
                           subject_of(run, arena));
+}
+
+enum lq_status lq_resume_index(struct lq_resume *resume, struct lq_arena *arena)
+{
+    const size_t count = resume->past.letters.count;
+    enum lq_status status = LQ_OK;
+
+    lq_map_init(&resume->first, arena);
+    resume->links = lq_alloc_array(arena, count + 1, sizeof(*resume->links));
+    status = resume->links ? lq_map_reserve(&resume->first, count) : LQ_NOMEM;
+    if (status == LQ_OK) {
+        status = push_all(resume, true);
+    }
+    return status == LQ_OK ? push_all(resume, false) : status;
 }
 
 enum lq_status lq_resume_open(struct lq_resume *resume, const char *path,
@@ -113,16 +130,75 @@ enum lq_status lq_resume_open(struct lq_resume *resume, const char *path,
     enum lq_status status = lq_journal_read(path, diags, &resume->past);
 
     if (status == LQ_OK) {
-        status = check_run(&resume->past.run, run, path, diags);
+        status = lq_resume_check_run(&resume->past, run, path, diags);
     }
-    if (status != LQ_OK) {
-        return status;
+    resume->recorded = resume->past.letters.count;
+    return status == LQ_OK ? lq_resume_index(resume, diags->arena) : status;
+}
+
+/* Appends the selected messages that no run has found so far. */
+static enum lq_status add_unrecorded(struct lq_resume *resume,
+                                     const struct lq_past *selected,
+                                     struct lq_arena *arena)
+{
+    for (size_t i = 0; i < selected->letters.count; ++i) {
+        const struct lq_past_letter *const letter = lq_past_letter(selected, i);
+        struct lq_past_letter *slot = NULL;
+        size_t noted = 0;
+
+        if (lq_resume_find(resume, letter->brief.digest, &noted)) {
+            continue;
+        }
+        slot = lq_array_push(&resume->past.letters, arena);
+        if (!slot) {
+            return LQ_NOMEM;
+        }
+        *slot = *letter;
     }
-    lq_map_init(&resume->first, diags->arena);
-    resume->links = lq_alloc_array(diags->arena, resume->past.letters.count + 1,
-                                   sizeof(*resume->links));
-    status = resume->links ? push_all(resume, true) : LQ_NOMEM;
-    return status == LQ_OK ? push_all(resume, false) : status;
+    return lq_resume_index(resume, arena);
+}
+
+enum lq_status lq_resume_select(struct lq_resume *resume, const char *path,
+                                const struct lq_past *selected,
+                                struct lq_diags *diags)
+{
+    enum lq_status status = LQ_OK;
+
+    if (!path) {
+        resume->past = *selected;
+        resume->past.end = 0;
+        return lq_resume_index(resume, diags->arena);
+    }
+    status = lq_resume_open(resume, path, &selected->run, diags);
+    if (status == LQ_OK &&
+        !lq_str_equal(resume->past.run.id, selected->run.id)) {
+        return lq_error(
+            diags, NULL,
+            "'%s' is the journal of another run than this selection's",
+            lq_printable(diags->arena, path, strlen(path)));
+    }
+    resume->past.is_selection = true;
+    return status == LQ_OK && resume->recorded < selected->letters.count
+               ? add_unrecorded(resume, selected, diags->arena)
+               : status;
+}
+
+bool lq_resume_is_gone(const struct lq_resume *resume, size_t letter)
+{
+    return lq_past_letter(&resume->past, letter)->settled ||
+           (resume->past.is_selection && lq_resume_is_moved(resume, letter) &&
+            !lq_str_equal(resume->past.run.verb, "replay"));
+}
+
+size_t lq_resume_count(const struct lq_resume *resume,
+                       bool (*test)(const struct lq_resume *, size_t))
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < resume->recorded; ++i) {
+        count += test(resume, i);
+    }
+    return count;
 }
 
 bool lq_resume_find(struct lq_resume *resume, const char *digest, size_t *out)
@@ -150,31 +226,23 @@ bool lq_resume_is_unaudited(const struct lq_resume *resume)
     return letter < count;
 }
 
-enum lq_status lq_resume_audit(const struct lq_resume *resume,
-                               struct lq_ledger *ledger)
+enum lq_status lq_resume_ledger(struct lq_resume *resume,
+                                const struct lq_ledger_files *files,
+                                struct lq_diags *diags, struct lq_ledger **out)
 {
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < resume->past.letters.count && status == LQ_OK; ++i) {
+    resume->past.letters.count = resume->recorded;
+    status = lq_ledger_resume(&resume->past, files, diags, out);
+    for (size_t i = 0; i < resume->recorded && status == LQ_OK; ++i) {
         const struct lq_past_letter *const letter =
             lq_past_letter(&resume->past, i);
 
         if (letter->unaudited) {
-            status = lq_ledger_note(ledger, letter->fate, i, 1);
+            status = lq_ledger_note(*out, letter->fate, i, 1);
         }
     }
     return status;
-}
-
-/* Letters that must still be in the queue, unless somebody else took them. */
-static size_t count_left(const struct lq_resume *resume)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < resume->past.letters.count; ++i) {
-        count += !lq_resume_may_be_gone(resume, i);
-    }
-    return count;
 }
 
 /* Waits until the queue has as many letters, but no longer than so long. */
@@ -216,10 +284,9 @@ static enum lq_status check_vhost(const struct lq_resume *resume,
     return lq_str_equal(vhost, session->connection.vhost)
                ? LQ_OK
                : lq_session_refuse(
-                     session,
-                     "the journal is of a run on vhost '%s', not on "
-                     "'%s'",
-                     vhost, session->connection.vhost);
+                     session, "the %s is of a run on vhost '%s', not on '%s'",
+                     resume->past.is_selection ? "selection" : "journal", vhost,
+                     session->connection.vhost);
 }
 
 static enum lq_status await_letters(const struct lq_resume *resume,
@@ -227,7 +294,8 @@ static enum lq_status await_letters(const struct lq_resume *resume,
                                     struct lq_queue_info *queue)
 {
     const bool discards = lq_str_equal(resume->past.run.verb, "discard");
-    const size_t left = count_left(resume);
+    const size_t left =
+        resume->recorded - lq_resume_count(resume, lq_resume_may_be_gone);
     /* even a letter that was moved, or was to be deleted, may still be there */
     const enum lq_status status = await(session, queue, left > 0 ? left : 1,
                                         patience(queue, left, discards));
@@ -249,7 +317,8 @@ enum lq_status lq_resume_await(const struct lq_resume *resume,
 {
     const enum lq_status status = check_vhost(resume, session);
 
-    return status == LQ_OK && !lq_str_equal(resume->past.run.verb, "restore")
+    return status == LQ_OK && !lq_str_equal(resume->past.run.verb, "restore") &&
+                   lq_resume_count(resume, lq_resume_is_gone) < resume->recorded
                ? await_letters(resume, session, queue)
                : status;
 }

@@ -12,6 +12,8 @@
 
 struct lq_resume {
     struct lq_past past;
+    size_t recorded; /* its first messages, which the journal lists; the rest
+                        are only selected */
     struct lq_map first; /* by digest, the first letter not found again: a link
                             in `links` */
     struct lq_twin *links;
@@ -27,6 +29,23 @@ enum lq_status lq_resume_open(struct lq_resume *resume, const char *path,
                               struct lq_diags *diags) LQ_CHECK;
 
 /*
+ * The same for a selection, whose journal is `path`, or NULL before its first
+ * run.
+ */
+enum lq_status lq_resume_select(struct lq_resume *resume, const char *path,
+                                const struct lq_past *selected,
+                                struct lq_diags *diags) LQ_CHECK;
+
+/* Prepares lq_resume_find() for a `past` of the caller. LQ_OK or LQ_NOMEM. */
+enum lq_status lq_resume_index(struct lq_resume *resume,
+                               struct lq_arena *arena) LQ_CHECK;
+
+/* LQ_INVALID, with an error, if the file is for another command or queue. */
+enum lq_status lq_resume_check_run(const struct lq_past *past,
+                                   const struct lq_run *run, const char *path,
+                                   struct lq_diags *diags) LQ_CHECK;
+
+/*
  * Finds which letter of the earlier run has that digest; each only once. Of
  * those that are alike, the ones that were not moved come first: moving one
  * twice is better than losing it. False: it was not among them, or there are no
@@ -37,12 +56,24 @@ bool lq_resume_find(struct lq_resume *resume, const char *digest, size_t *out);
 /* Whether the earlier run may have acknowledged that message. */
 bool lq_resume_may_be_gone(const struct lq_resume *resume, size_t letter);
 
+/* Whether it surely has, so that a message with its digest is another one. */
+bool lq_resume_is_gone(const struct lq_resume *resume, size_t letter);
+
+/* Counts the messages of the journal that pass a test, such as those above. */
+size_t lq_resume_count(const struct lq_resume *resume,
+                       bool (*test)(const struct lq_resume *, size_t));
+
 /* Whether the audit lacks an outcome that the journal has. */
 bool lq_resume_is_unaudited(const struct lq_resume *resume);
 
-/* Notes those outcomes once more. As lq_ledger_note(). */
-enum lq_status lq_resume_audit(const struct lq_resume *resume,
-                               struct lq_ledger *ledger) LQ_CHECK;
+/*
+ * Reopens the files, notes those outcomes once more, and drops the messages
+ * that are only selected. As lq_ledger_resume().
+ */
+enum lq_status lq_resume_ledger(struct lq_resume *resume,
+                                const struct lq_ledger_files *files,
+                                struct lq_diags *diags,
+                                struct lq_ledger **out) LQ_CHECK;
 
 /*
  * Checks that the session is in the virtual host of the earlier run. Then waits
@@ -61,7 +92,8 @@ enum lq_status lq_resume_await(const struct lq_resume *resume,
 static inline bool lq_resume_is_moved(const struct lq_resume *resume,
                                       size_t letter)
 {
-    return lq_past_letter(&resume->past, letter)->fate == LQ_FATE_CONFIRMED;
+    return letter < resume->recorded &&
+           lq_past_letter(&resume->past, letter)->fate == LQ_FATE_CONFIRMED;
 }
 
 #endif

@@ -1,11 +1,15 @@
 #include "dlq/source.h"
 
 #include "base/text.h"
+#include "dlq/copy.h"
+#include "dlq/resume.h"
+#include "letter/digest.h"
 #include "letter/line.h"
 #include "json/parse.h"
 #include "json/value.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #define JOURNAL_FORMAT "lilyq-journal"
 /* How lilyq begins a journal; also identifies a damaged header. */
@@ -20,6 +24,10 @@ struct source_reading {
     struct lq_log_lines lines;
     struct lq_arena scratch; /* of one line */
     size_t letters;          /* so far */
+    /* For the copy of a replay. */
+    struct lq_resume listed; /* the journal's messages, by digest */
+    size_t uncopied;  /* replayed messages that it has not shown so far */
+    unsigned damaged; /* its first line that cannot be read; or 0 */
 };
 
 /* Finds the entry or the queue that a line of an export names. */
@@ -89,6 +97,21 @@ static enum lq_status look_at_first_line(struct lq_source *source,
     return status;
 }
 
+static enum lq_status find_copy(struct lq_source *source,
+                                struct lq_diags *diags)
+{
+    const char *const shown =
+        lq_printable(diags->arena, source->path, strlen(source->path));
+
+    source->copy = lq_format(diags->arena, "%s" LQ_COPY_SUFFIX, source->path);
+    return access(source->copy, F_OK) == 0
+               ? LQ_OK
+               : lq_error(diags, NULL,
+                          "'%s' is the journal of a replay, and its copy "
+                          "'%s" LQ_COPY_SUFFIX "' is not there",
+                          shown, shown);
+}
+
 enum lq_status lq_source_open(struct lq_source *source, const char *path,
                               struct lq_diags *diags)
 {
@@ -97,6 +120,7 @@ enum lq_status lq_source_open(struct lq_source *source, const char *path,
     source->path = path;
     source->queue = NULL;
     source->dlq = NULL;
+    source->copy = NULL;
     status = look_at_first_line(source, diags);
     if (status != LQ_OK || !source->is_journal) {
         return status;
@@ -104,6 +128,9 @@ enum lq_status lq_source_open(struct lq_source *source, const char *path,
     status = lq_journal_read(path, diags, &source->past);
     source->queue = source->past.run.queue;
     source->dlq = source->queue ? NULL : source->past.run.dead_letter_queue;
+    if (status == LQ_OK && lq_str_equal(source->past.run.verb, "replay")) {
+        return find_copy(source, diags);
+    }
     return status == LQ_OK && !lq_str_equal(source->past.run.verb, "discard")
                ? lq_error(diags, NULL,
                           "'%s' is the journal of a %s, which deleted nothing",
@@ -123,16 +150,38 @@ static bool is_gone(const struct lq_source *source, size_t letter)
            fate == LQ_FATE_INTENDED || fate == LQ_FATE_DOUBTFUL;
 }
 
+/* Whether the next message of the file is one to give back. */
+static bool is_next_gone(struct source_reading *reading, const char *digest)
+{
+    size_t noted = 0;
+
+    if (!reading->source->copy) {
+        return is_gone(reading->source, reading->letters++);
+    }
+    if (!lq_resume_find(&reading->listed, digest, &noted) ||
+        !is_gone(reading->source, noted)) {
+        return false;
+    }
+    --reading->uncopied;
+    return true;
+}
+
 static enum lq_status keep(struct source_reading *reading,
                            const struct lq_letter_line *line)
 {
     struct lq_browse *const browse = reading->browse;
     struct lq_held *held = NULL;
-    bool wanted = is_gone(reading->source, reading->letters++);
-    enum lq_status status = LQ_OK;
+    char computed[LQ_SHA256_TEXT];
+    const char *const digest =
+        *line->brief.digest ? line->brief.digest : computed;
+    enum lq_status status =
+        digest == computed
+            ? lq_digest(&line->message, &reading->scratch, computed)
+            : LQ_OK;
+    bool wanted = status == LQ_OK && is_next_gone(reading, digest);
 
     if (wanted && reading->wants) {
-        status = reading->wants(reading->data, line->brief.digest, &wanted);
+        status = reading->wants(reading->data, digest, &wanted);
     }
     if (status != LQ_OK || !wanted) {
         return status;
@@ -166,7 +215,12 @@ static enum lq_status take_line(struct source_reading *reading)
 
     lq_diags_init(&own, &reading->scratch);
     status = lq_line_read(text, &place, &own, &line);
-    if (status == LQ_INVALID && own.items.count > 0) {
+    if (status == LQ_INVALID && reading->source->copy) {
+        /* a killed run leaves half a line, which the next one writes again */
+        reading->damaged = reading->damaged ? reading->damaged : place.line;
+        line.has_message = false;
+        status = LQ_OK;
+    } else if (status == LQ_INVALID && own.items.count > 0) {
         status = lq_error(diags, &place, "%s", lq_diags_at(&own, 0)->text);
     }
     if (status == LQ_OK && line.has_message && is_stray(reading, &line)) {
@@ -204,6 +258,50 @@ static void check_vhost(const struct lq_source *source,
     }
 }
 
+static enum lq_status open_lines(struct source_reading *reading,
+                                 struct lq_diags *diags)
+{
+    const struct lq_source *const source = reading->source;
+    const enum lq_status status = lq_log_lines_open(
+        &reading->lines, source->copy ? source->copy : source->path, diags);
+
+    if (status != LQ_OK || !source->copy) {
+        return status;
+    }
+    for (size_t i = 0; i < source->past.letters.count; ++i) {
+        reading->uncopied += is_gone(source, i);
+    }
+    /* with none `recorded`, identical messages are found in their order */
+    reading->listed.past = source->past;
+    return lq_resume_index(&reading->listed, diags->arena);
+}
+
+static enum lq_status check_copy(const struct source_reading *reading,
+                                 struct lq_diags *diags)
+{
+    const struct lq_place place = {.file = reading->lines.shown,
+                                   .line = reading->damaged};
+    const char *const lacking =
+        lq_counted(diags->arena, reading->uncopied, "replayed message");
+
+    if (reading->uncopied > 0 && reading->damaged) {
+        return lq_error(diags, &place,
+                        "the line is damaged, and the copy lacks %s; delete "
+                        "the line to restore the others",
+                        lacking);
+    }
+    if (reading->uncopied > 0) {
+        lq_warning(diags, &place, "the copy lacks %s", lacking);
+    }
+    if (reading->browse->chosen.count > 0) {
+        lq_warning(
+            diags, NULL,
+            "these messages were replayed: restoring makes duplicates of those "
+            "that a consumer has handled, or that are still in a queue");
+    }
+    return LQ_OK;
+}
+
 enum lq_status lq_source_take(
     const struct lq_source *source, struct lq_browse *browse,
     enum lq_status (*wants)(void *data, const char *digest, bool *out),
@@ -218,8 +316,7 @@ enum lq_status lq_source_take(
     lq_array_init(&browse->chosen, sizeof(struct lq_held));
     browse->spill.diags = browse->session->diags;
     lq_arena_init(&reading.scratch);
-    status =
-        lq_log_lines_open(&reading.lines, source->path, browse->session->diags);
+    status = open_lines(&reading, browse->session->diags);
     while (status == LQ_OK && more) {
         status = lq_log_records_next(&reading.lines, &more);
         /* a run may have died within the last line */
@@ -233,6 +330,9 @@ enum lq_status lq_source_take(
             lq_warning(browse->session->diags, &place,
                        "the line is incomplete, and is left out");
         }
+    }
+    if (status == LQ_OK && source->copy) {
+        status = check_copy(&reading, browse->session->diags);
     }
     lq_log_lines_close(&reading.lines);
     lq_arena_free(&reading.scratch);

@@ -1,4 +1,4 @@
-/* Letters in a file: the journal of a discard, or an export. */
+/* Letters in a file: the journal of a discard or replay, or an export. */
 #ifndef LQ_DLQ_SOURCE_H
 #define LQ_DLQ_SOURCE_H
 
@@ -11,7 +11,8 @@ struct lq_source {
     const char *path;
     const char *queue; /* the entry that all letters must be of; NULL: any */
     const char *dlq;   /* the queue that the file names instead; or NULL */
-    bool is_journal;   /* `past` is that of the run that discarded them */
+    bool is_journal;   /* `past` is that of the run that removed them */
+    const char *copy;  /* the file with the messages of a replay; else NULL */
     struct lq_past past;
 };
 

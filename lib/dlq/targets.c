@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "dlq/access.h"
 #include "dlq/queue.h"
+#include "letter/digest.h"
 #include "model/names.h"
 
 #include <string.h>
@@ -49,6 +50,7 @@ void lq_targets_init(struct lq_targets *targets, struct lq_session *session,
     lq_map_init(&targets->denials, arena_of(targets));
     lq_map_init(&targets->texts, arena_of(targets));
     lq_array_init(&targets->routes, sizeof(struct lq_target_route));
+    lq_array_init(&targets->left, sizeof(struct lq_left_message));
 }
 
 /* Returns a lasting copy; "" when out of memory. */
@@ -273,6 +275,28 @@ static enum lq_status find_route(struct lq_targets *targets,
     return target->denial ? route_by_name(targets, route) : LQ_OK;
 }
 
+/* Lists a message as not returned. */
+static enum lq_status leave(struct lq_targets *targets,
+                            const struct lq_target_queue *target,
+                            const struct lq_letter *letter)
+{
+    const struct lq_bytes id =
+        letter->event_id.length > 0 ? letter->event_id : letter->message_id;
+    struct lq_left_message *const left =
+        lq_array_push(&targets->left, arena_of(targets));
+    char *const digest = lq_alloc(arena_of(targets), LQ_SHA256_TEXT);
+
+    ++targets->not_returned;
+    if (!left || !digest) {
+        return LQ_NOMEM;
+    }
+    *left = (struct lq_left_message){
+        target, digest,
+        id.length > 0 ? lq_strdup(arena_of(targets), lq_short_text_of(id).text)
+                      : NULL};
+    return lq_digest(&letter->message, arena_of(targets), digest);
+}
+
 enum lq_status lq_targets_add(struct lq_targets *targets,
                               const struct lq_letter *letter, bool *routed)
 {
@@ -286,8 +310,7 @@ enum lq_status lq_targets_add(struct lq_targets *targets,
     }
     ++target->messages;
     if (target->obstacle != LQ_OBSTACLE_NONE) {
-        ++targets->not_returned;
-        return LQ_OK;
+        return leave(targets, target, letter);
     }
     route = lq_array_push(&targets->routes, arena_of(targets));
     if (!route) {
@@ -317,7 +340,9 @@ enum lq_status lq_targets_skip(struct lq_targets *targets)
 const struct lq_target_route *lq_targets_route(const struct lq_targets *targets,
                                                size_t index)
 {
-    return (const struct lq_target_route *)targets->routes.items + index;
+    return targets && index < targets->routes.count
+               ? (const struct lq_target_route *)targets->routes.items + index
+               : NULL;
 }
 
 static enum lq_status declare(struct lq_session *session,

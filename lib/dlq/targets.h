@@ -46,14 +46,22 @@ struct lq_target_route {
     const char *key;
 };
 
+/* A message that is not returned. */
+struct lq_left_message {
+    const struct lq_target_queue *target; /* has the obstacle */
+    const char *digest;
+    const char *id; /* its event id or message id; or NULL */
+};
+
 /* Functions return the statuses of transfer/session.h. */
 struct lq_targets {
     struct lq_session *session;         /* valid during the run only */
     const struct lq_queue_graph *graph; /* NULL: no management API */
     const char *source;                 /* the queue that is read; or NULL */
     struct lq_target_queue *first;
-    size_t not_returned; /* messages with an obstacle */
-    const char *summary; /* set by lq_targets_summarize() */
+    size_t not_returned;  /* messages with an obstacle */
+    struct lq_array left; /* struct lq_left_message: the same */
+    const char *summary;  /* set by lq_targets_summarize() */
     /* Private. */
     struct lq_target_queue **end;
     struct lq_target_queue *unnamed[LQ_OBSTACLE_MISSING]; /* by obstacle */
@@ -82,6 +90,7 @@ enum lq_status lq_targets_add(struct lq_targets *targets,
 /* Appends an empty route, for a message that is only acknowledged. */
 enum lq_status lq_targets_skip(struct lq_targets *targets) LQ_CHECK;
 
+/* NULL if `targets` is, or if the entry gives the route. */
 const struct lq_target_route *lq_targets_route(const struct lq_targets *targets,
                                                size_t index);
 

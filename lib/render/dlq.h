@@ -86,6 +86,7 @@ struct lq_targets;
 
 /* The document of man/lilyq-dlq-report.schema.json. `targets` may be NULL. */
 enum lq_status lq_dlq_report_render(const struct lilyq_dlq_report *report,
+                                    const struct lq_dlq_result *result,
                                     const struct lq_targets *targets,
                                     const struct lilyq_sink *sink) LQ_CHECK;
 

@@ -42,6 +42,7 @@ static void write_targets(struct lq_json *json,
             lq_json_object_begin(json, NULL);
             lq_json_text(json, "queue", at->queue);
             lq_json_count(json, "messages", at->messages);
+            lq_json_count(json, "consumers", at->info.stats.consumers);
             lq_json_count(json, "routing_key_changed", at->rekeyed);
             lq_json_text_or_null(json, "replay_exchange",
                                  lq_target_exchange(at));
@@ -67,7 +68,52 @@ static void write_not_returned(struct lq_json *json,
     lq_json_array_end(json);
 }
 
+static void write_left_messages(struct lq_json *json,
+                                const struct lq_targets *targets)
+{
+    const struct lq_left_message *const left = targets->left.items;
+
+    lq_json_array_begin(json, "not_returned_messages");
+    for (size_t i = 0; i < targets->left.count; ++i) {
+        lq_json_object_begin(json, NULL);
+        lq_json_text(json, "digest", left[i].digest);
+        lq_json_text_or_null(json, "id", left[i].id);
+        lq_json_text_or_null(json, "queue", left[i].target->queue);
+        lq_json_text(json, "reason",
+                     lq_obstacle_code(left[i].target->obstacle));
+        lq_json_object_end(json);
+    }
+    lq_json_array_end(json);
+}
+
+static void write_selection(struct lq_json *json,
+                            const struct lq_dlq_result *result)
+{
+    lq_json_object_begin(json, "selection");
+    lq_json_text(json, "file", result->selection);
+    lq_json_count(json, "messages", result->selected);
+    lq_json_count(json, "done_before", result->done_before);
+    lq_json_count(json, "missing", result->missing);
+    lq_json_object_end(json);
+}
+
+static void write_problems(struct lq_json *json, const char *key,
+                           const struct lq_dlq_result *result,
+                           enum lq_severity severity)
+{
+    lq_json_array_begin(json, key);
+    for (size_t i = result->first_diag; i < result->end_diag; ++i) {
+        const struct lq_diag *const diag = lq_diags_at(result->diags, i);
+
+        if (diag->severity == severity) {
+            lq_json_text(json, NULL, diag->text);
+        }
+    }
+    lq_json_array_end(json);
+}
+
 enum lq_status lq_dlq_report_render(const struct lilyq_dlq_report *report,
+                                    const struct lq_dlq_result *result,
                                     const struct lq_targets *targets,
                                     const struct lilyq_sink *sink)
 {
@@ -86,13 +132,21 @@ enum lq_status lq_dlq_report_render(const struct lilyq_dlq_report *report,
     lq_json_text_or_null(&json, "stop", stops[report->stop]);
     lq_json_text_or_null(&json, "words", report->words);
     write_counts(&json, report);
+    lq_json_count(&json, "left", report->chosen - report->done);
     if (targets) {
         write_targets(&json, targets);
         write_not_returned(&json, targets);
+        write_left_messages(&json, targets);
+    }
+    if (result->selection) {
+        write_selection(&json, result);
     }
     lq_json_count(&json, "millis", report->millis);
     lq_json_count(&json, "retry_millis", report->retry_millis);
     lq_json_text_or_null(&json, "journal", report->journal);
     lq_json_text_or_null(&json, "audit", report->audit);
+    lq_json_text_or_null(&json, "copy", result->copy);
+    write_problems(&json, "errors", result, LQ_ERROR);
+    write_problems(&json, "warnings", result, LQ_WARNING);
     return lq_json_end(&json);
 }

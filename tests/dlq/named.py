@@ -1,12 +1,10 @@
 """Cases of named.t. Arguments select cases by name."""
 
-import concurrent.futures
 import json
 import sys
-import traceback
 
 import broker
-from shop import ROOT, new_shop, validate
+from shop import AMQP, API, BOTH, ROOT, run_cases, validate
 
 REPLAY = "dlq replay --dlq dead --allow-no-consumer"
 
@@ -227,7 +225,6 @@ def replays_for_an_entry_whose_consumer_is_not_lily(shop):
     shop.run("diff")  # the replay exchange is no drift
 
 
-AMQP, API, BOTH = [False], [True], [False, True]
 CASES = {
     returns_each_message_to_its_queue_alone: BOTH,
     uses_the_original_exchange_if_nobody_else_subscribes: API,
@@ -245,29 +242,5 @@ CASES = {
 }
 
 
-def failure_of(case, managed):
-    """Run a case, and return its traceback, or "" if it passes."""
-    try:
-        with new_shop(managed) as shop:
-            case(shop)
-    except Exception:
-        return traceback.format_exc()
-    return ""
-
-
-def main(names):
-    runs = [(case, managed) for case, modes in CASES.items() for managed in modes
-            if not names or case.__name__ in names]
-    print(f"1..{len(runs)}")
-    with concurrent.futures.ThreadPoolExecutor(6) as pool:
-        failures = list(pool.map(failure_of, *zip(*runs)))
-    for number, ((case, managed), failure) in enumerate(zip(runs, failures), 1):
-        print("not ok" if failure else "ok", number, "-", case.__name__.replace("_", " "),
-              "(management API)" if managed else "(AMQP alone)")
-        for line in failure.splitlines():
-            print("#", line)
-    return any(failures)
-
-
 if __name__ == "__main__":
-    raise SystemExit(main(sys.argv[1:]))
+    raise SystemExit(run_cases(CASES, sys.argv[1:]))

@@ -1,11 +1,13 @@
 """A hand-made topology without an entry file, for tests of `lilyq dlq --dlq`."""
 
+import concurrent.futures
 import contextlib
 import json
 import os
 import pathlib
 import subprocess
 import tempfile
+import traceback
 
 import jsonschema
 import pika
@@ -13,6 +15,7 @@ import pika
 import broker
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+AMQP, API, BOTH = [False], [True], [False, True]  # whether a case gets the management API
 
 
 def validate(document, name):
@@ -110,3 +113,28 @@ class Shop:
 def new_shop(managed):
     with broker.Vhost("named") as vhost, tempfile.TemporaryDirectory() as directory:
         yield Shop(vhost, directory, managed)
+
+
+def failure_of(case, managed):
+    """Run a case, and return its traceback, or "" if it passes."""
+    try:
+        with new_shop(managed) as shop:
+            case(shop)
+    except Exception:
+        return traceback.format_exc()
+    return ""
+
+
+def run_cases(cases, names):
+    """Run the named cases, or all, and print TAP; return whether any failed."""
+    runs = [(case, managed) for case, modes in cases.items() for managed in modes
+            if not names or case.__name__ in names]
+    print(f"1..{len(runs)}")
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        failures = list(pool.map(failure_of, *zip(*runs)))
+    for number, ((case, managed), failure) in enumerate(zip(runs, failures), 1):
+        print("not ok" if failure else "ok", number, "-", case.__name__.replace("_", " "),
+              "(management API)" if managed else "(AMQP alone)")
+        for line in failure.splitlines():
+            print("#", line)
+    return any(failures)
