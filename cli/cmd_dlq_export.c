@@ -57,7 +57,7 @@ static enum exit_code run_command(struct invocation *invocation)
     enum exit_code code = EXIT_INVALID;
 
     if (asked.queue) {
-        code = input_dlq(invocation);
+        code = letters_input(invocation, asked.queue);
     }
     if (code == EXIT_DONE) {
         letters_ask(invocation, &asked);

@@ -1,8 +1,10 @@
 #include "letters.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "connection.h"
 #include "input.h"
+#include "remedy.h"
 
 static const struct option_row event_id_option = {
     .name = "event-id",
@@ -14,6 +16,11 @@ static const struct option_row message_id_option = {
     .kind = OPTION_LIST,
     .metavar = "ID",
     .help = "only messages with one of these message ids"};
+static const struct option_row digest_option = {
+    .name = "digest",
+    .kind = OPTION_LIST,
+    .metavar = "HEX",
+    .help = "only messages with one of these digests, as in JSON and exports"};
 static const struct option_row from_queue_option = {
     .name = "from-queue",
     .kind = OPTION_LIST,
@@ -80,8 +87,8 @@ const struct option_row option_limit = {
     .help = "at most this many messages, the first ones; 0 means all"};
 const struct option_row option_spend_delivery = {
     .name = "spend-delivery",
-    .help = "read messages even if the broker counts that as a delivery, and "
-            "deletes a message at its delivery limit"};
+    .help = "read messages even if lilyq cannot rule out that the broker then "
+            "deletes some"};
 const struct option_row option_read_audit = {
     .name = "audit",
     .kind = OPTION_FILE,
@@ -97,15 +104,23 @@ const struct option_row option_group_by = {
     .choices = group_keys,
     .help = "count all messages by this key instead of listing them"};
 
-const struct option_row *const letters_options[] = {
-    &event_id_option,       &message_id_option,
-    &from_queue_option,     &header_option,
-    &code_option,           &reason_option,
-    &kind_option,           &schema_version_option,
-    &before_option,         &after_option,
-    &undated_option,        &min_attempt_option,
-    &match_option,          &option_limit,
-    &option_spend_delivery, NULL};
+const struct option_row *const letters_options[] = {&event_id_option,
+                                                    &message_id_option,
+                                                    &digest_option,
+                                                    &from_queue_option,
+                                                    &header_option,
+                                                    &code_option,
+                                                    &reason_option,
+                                                    &kind_option,
+                                                    &schema_version_option,
+                                                    &before_option,
+                                                    &after_option,
+                                                    &undated_option,
+                                                    &min_attempt_option,
+                                                    &match_option,
+                                                    &option_limit,
+                                                    &option_spend_delivery,
+                                                    NULL};
 
 enum exit_code letters_configure(struct invocation *invocation)
 {
@@ -114,6 +129,7 @@ enum exit_code letters_configure(struct invocation *invocation)
         enum lilyq_option option;
     } texts[] = {{&from_queue_option, LILYQ_OPTION_FROM_QUEUES},
                  {&message_id_option, LILYQ_OPTION_MESSAGE_IDS},
+                 {&digest_option, LILYQ_OPTION_DIGESTS},
                  {&header_option, LILYQ_OPTION_HEADERS},
                  {&option_group_by, LILYQ_OPTION_GROUP_BY},
                  {&option_read_audit, LILYQ_OPTION_READ_AUDIT}};
@@ -131,6 +147,40 @@ enum exit_code letters_configure(struct invocation *invocation)
         }
     }
     return EXIT_DONE;
+}
+
+enum exit_code letters_input(struct invocation *invocation, const char *queue)
+{
+    enum exit_code code = EXIT_DONE;
+
+    if (!*queue || input_is_given(invocation) ||
+        !connection_is_named(invocation)) {
+        return input_dlq(invocation);
+    }
+    code = input_optional(invocation);
+    return code == EXIT_DONE
+               ? input_conclude(invocation,
+                                lilyq_set_option_text(invocation->run,
+                                                      LILYQ_OPTION_DLQ, queue))
+               : code;
+}
+
+bool letters_have_target(const struct invocation *invocation, const char *queue)
+{
+    if (!queue || !*queue || input_is_given(invocation) ||
+        !connection_is_named(invocation)) {
+        return true;
+    }
+    report_error(
+        &invocation->reporter,
+        "there is no entry file here, so '%s' needs '--dlq' to change a "
+        "queue:\n  %s",
+        invocation->command->name,
+        remedy_command(invocation,
+                       lq_format(invocation->arena, "--dlq %s",
+                                 lq_shell_quoted(invocation->arena, queue)),
+                       ""));
+    return false;
 }
 
 void letters_read(const struct invocation *invocation,
@@ -202,7 +252,9 @@ enum exit_code letters_look(struct invocation *invocation,
     watch_begin(&watch, invocation);
     status = lilyq_dlq_look(invocation->run, &target.connection, asked,
                             &watch.hooks, out);
-    return letters_outcome(invocation, &watch, status, out->declined, done);
+    code = letters_outcome(invocation, &watch, status, out->declined, done);
+    remedy_report(invocation, asked->queue);
+    return code;
 }
 
 /* "20 of 4211 messages", "no messages" */

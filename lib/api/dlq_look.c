@@ -85,6 +85,7 @@ enum lilyq_status lilyq_dlq_look(struct lilyq *run,
     enum lq_status status = renew(run);
 
     *out = (struct lilyq_look){.ready = 0};
+    run->remedy = (struct lq_run_remedy){.options = NULL};
     if (status == LQ_OK) {
         status = begin(run, options, run->look);
     }
@@ -93,6 +94,7 @@ enum lilyq_status lilyq_dlq_look(struct lilyq *run,
         run->look->session.hooks = hooks ? hooks : &no_hooks;
         status = lq_look_run(run->look);
         sum_up(run, run->look, out);
+        run->remedy = lq_session_remedy(&run->look->session);
     }
     if (status == LQ_OK) {
         status = lq_read_audit_search(
@@ -126,6 +128,7 @@ static enum lq_status render(struct lilyq *run,
         .look = run->look,
         .now_millis = lq_unix_millis(),
         .bodies = bodies,
+        .max_body = (size_t)lq_option_number(run, LILYQ_OPTION_MAX_BODY),
         .columns = (size_t)lq_option_number(run, LILYQ_OPTION_COLUMNS)};
     size_t skipped = 0;
 

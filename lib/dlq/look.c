@@ -50,6 +50,7 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     struct lq_bytes routed_queue = {NULL, 0};
     struct lq_letter letter;
 
+    ++look->examined;
     read_letter(look, message, &letter);
     if (letter.origin.queue.length == 0) {
         lq_routing_complete(look->graph, look->queue.name, &letter);
@@ -108,6 +109,7 @@ enum lq_status lq_look_at(struct lq_look *look)
     /* a block that stays when a letter is done with */
     (void)lq_alloc(&look->scratch, 1);
     lq_array_init(&look->results, sizeof(struct look_result));
+    look->examined = 0;
     look->refused = 0;
     look->browse = (struct lq_browse){.session = session,
                                       .queue = &look->queue,

@@ -22,6 +22,7 @@ struct lq_look {
     struct lq_browse browse;
     struct lq_arena scratch;
     struct lq_array results; /* struct look_result of each chosen letter */
+    size_t examined;         /* messages that were tested against `select` */
     size_t refused;          /* chosen ones that would be refused again */
 };
 
@@ -45,6 +46,12 @@ void lq_look_close(struct lq_look *look);
 static inline size_t lq_look_count(const struct lq_look *look)
 {
     return look->browse.chosen.count;
+}
+
+/* Whether the limit ended the look before the end of the queue. */
+static inline bool lq_look_is_truncated(const struct lq_look *look)
+{
+    return look->browse.enough && look->examined < look->queue.stats.ready;
 }
 
 /*

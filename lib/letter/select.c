@@ -3,9 +3,12 @@
 #include "base/clock.h"
 #include "base/quantity.h"
 #include "base/text.h"
+#include "letter/digest.h"
+#include "letter/reason.h"
 #include "json/dump.h"
 #include "json/parse.h"
 
+#include <ctype.h>
 #include <string.h>
 
 /* A reading of the conditions under way. */
@@ -96,6 +99,31 @@ static void read_set(struct condition_reading *reading, const char *what,
     }
 }
 
+static void read_digests(struct condition_reading *reading, const char *list,
+                         struct lq_map *out)
+{
+    struct lq_arena *const arena = reading->diags->arena;
+
+    lq_map_init(out, arena);
+    while (list) {
+        const size_t length = strcspn(list, ",");
+        char *const digest = lq_copy(arena, list, length);
+
+        if (!digest) {
+            return;
+        }
+        if (length != LQ_SHA256_TEXT - 1 ||
+            digest[strspn(digest, "0123456789abcdefABCDEF")]) {
+            refuse(reading, "a digest", "64 hexadecimal digits", digest);
+        }
+        for (size_t i = 0; i < length; ++i) {
+            digest[i] = (char)tolower((unsigned char)digest[i]);
+        }
+        (void)lq_map_keep(out, digest, out);
+        list = list[length] ? list + length + 1 : NULL;
+    }
+}
+
 /* Reads a moment, or how long ago it was; false when there is none. */
 static bool read_time(struct condition_reading *reading, const char *what,
                       const char *text, int64_t *out)
@@ -166,6 +194,7 @@ enum lq_status lq_select_add(struct lq_select *select,
         lq_header_filter_read(filters->headers, diags, &select->headers),
         false};
 
+    read_digests(&reading, filters->digests, &select->digests);
     read_set(&reading, "queues", filters->from_queues, &select->from_queues);
     read_set(&reading, "message ids", filters->message_ids,
              &select->message_ids);
@@ -184,12 +213,15 @@ static bool has_one(const struct lq_words *words, struct lq_bytes text)
 
 /* A final '*' is any text: exception messages often end in an id. */
 static bool has_reason(const struct lq_words *words,
-                       const struct lq_letter *letter)
+                       const struct lq_letter *letter, struct lq_arena *arena)
 {
     for (size_t i = 0; i < words->count; ++i) {
         const char *const word = words->items[i];
         const size_t length = strlen(word) - 1;
 
+        if (lq_reason_has_key(letter, word, arena)) {
+            return true;
+        }
         if (word[length] == '*' && letter->reason.length > 0 &&
             letter->reason.length >= length &&
             memcmp(letter->reason.at, word, length) == 0) {
@@ -215,6 +247,16 @@ static bool is_in(const struct lq_map *set, struct lq_bytes id,
     found = text && strlen(text) == id.length && lq_map_get(set, text);
     lq_arena_release(arena, &mark);
     return found;
+}
+
+static bool has_digest(const struct lq_map *set, const struct lq_letter *letter,
+                       struct lq_arena *arena)
+{
+    char digest[LQ_SHA256_TEXT];
+
+    return set->count == 0 ||
+           (lq_digest(&letter->message, arena, digest) == LQ_OK &&
+            lq_map_get(set, digest));
 }
 
 /* Whether a time is asked for that the letter does not have. */
@@ -329,10 +371,11 @@ static bool is_meant(struct lq_select *select, const struct lq_letter *letter,
            is_in(&select->from_queues, letter->origin.queue, arena) &&
            lq_header_filter_matches(&select->headers, headers) &&
            has_one(&select->codes, letter->code) &&
-           has_reason(&select->reasons, letter) &&
+           has_reason(&select->reasons, letter, arena) &&
            has_one(&select->kinds, letter->content_kind) &&
            has_one(&select->schema_versions, letter->schema_version) &&
            (uint64_t)letter->attempt >= select->min_attempt &&
+           has_digest(&select->digests, letter, arena) &&
            has_match(select, letter, arena);
 }
 

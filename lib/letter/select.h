@@ -22,6 +22,7 @@ struct lq_words {
 struct lq_select {
     struct lq_map event_ids; /* what they map to means nothing */
     struct lq_map message_ids;
+    struct lq_map digests; /* in lower case */
     struct lq_map from_queues;
     struct lq_header_filter headers;
     struct lq_body_tally bodies; /* searched so far */
@@ -55,6 +56,7 @@ struct lq_filters {
     const char *from_queues; /* separated by commas, like the next */
     const char *message_ids;
     const char *headers; /* lines of NAME or NAME=VALUE */
+    const char *digests; /* separated by commas */
 };
 
 /* Adds conditions to those of lq_select_read(), and returns as that does. */

@@ -1,6 +1,7 @@
 /* The chosen messages, counted by reason or by origin. */
 #include "base/clock.h"
 #include "base/text.h"
+#include "letter/reason.h"
 #include "render/dlq.h"
 #include "render/dlq_cell.h"
 #include "render/grid.h"
@@ -9,8 +10,6 @@
 #include <stdlib.h>
 
 #define TABLE_ROWS ((size_t)20)
-/* Reasons that differ only after so many characters are one group. */
-#define KEY_COLUMNS ((size_t)255)
 /* Reserved for the text column that is not the key. */
 #define OTHER_COLUMNS ((size_t)20)
 
@@ -23,7 +22,8 @@ struct group_time {
 
 /* Texts are printable, and empty if unknown. */
 struct message_group {
-    const char *key;
+    const char *pattern; /* that all its messages have */
+    const char *key;     /* their text if it is the same, else `pattern` */
     const char
         *other; /* the origin of a reason, or the reverse; NULL: varies */
     size_t count;
@@ -41,7 +41,8 @@ struct message_groups {
 
 static const char *key_text(struct lq_bytes text, struct lq_arena *scratch)
 {
-    return text.length > 0 ? lq_cell_text(text, KEY_COLUMNS, scratch) : "";
+    return text.length > 0 ? lq_cell_text(text, LQ_GROUP_KEY_COLUMNS, scratch)
+                           : "";
 }
 
 /* NULL: out of memory. */
@@ -59,9 +60,9 @@ static struct message_group *find_or_add(struct message_groups *groups,
     if (!group || !slot) {
         return NULL;
     }
-    group->key = lq_strdup(groups->arena, key);
+    group->pattern = lq_strdup(groups->arena, key);
     *slot = group;
-    return lq_map_keep(&groups->by_key, group->key, group);
+    return lq_map_keep(&groups->by_key, group->pattern, group);
 }
 
 static void add_time(struct message_group *group, struct group_time time)
@@ -83,17 +84,24 @@ static enum lq_status add_message(struct message_groups *groups,
     const char *const reason = key_text(letter->reason, scratch);
     const char *const origin =
         key_text(lq_origin_label(letter, scratch), scratch);
+    const char *const key = groups->by_origin ? origin : reason;
     const char *const other = groups->by_origin ? reason : origin;
-    struct message_group *const group =
-        find_or_add(groups, groups->by_origin ? origin : reason);
+    struct message_group *const group = find_or_add(
+        groups, groups->by_origin
+                    ? origin
+                    : key_text(lq_reason_pattern(letter, scratch), scratch));
 
     if (!group) {
         return LQ_NOMEM;
     }
     if (group->count++ == 0) {
+        group->key = lq_strdup(groups->arena, key);
         group->other = lq_strdup(groups->arena, other);
     } else if (group->other && !lq_str_equal(group->other, other)) {
         group->other = NULL;
+    }
+    if (!lq_str_equal(group->key, key)) {
+        group->key = group->pattern;
     }
     if (letter->age_source != LQ_AGE_UNKNOWN) {
         add_time(group,

@@ -207,27 +207,34 @@ static void write_bytes(struct lq_writer *writer, struct lq_bytes bytes,
     lq_write_text(writer, "\n");
 }
 
-/* The beginning of a text, without a part of a character at its end. */
-static size_t head_of(struct lq_bytes text)
+static bool is_utf8(struct lq_bytes body)
 {
-    size_t length = text.length < BODY_MOST ? text.length : BODY_MOST;
+    return body.length == 0 ||
+           lq_utf8_valid((const char *)body.at, body.length);
+}
 
-    while (length > 0 && length < text.length &&
-           (text.at[length] & 0xc0) == 0x80) {
-        --length;
+/* The length of a body cut to `most` bytes (0: all) between two characters. */
+static size_t head_of(struct lq_bytes body, size_t most)
+{
+    if (most == 0 || body.length <= most) {
+        return body.length;
     }
-    return length;
+    if (is_utf8(body)) {
+        while ((body.at[most] & 0xc0) == 0x80) {
+            --most;
+        }
+    }
+    return most;
 }
 
 static void write_body(struct lq_writer *writer, struct lq_bytes body,
-                       struct lq_arena *arena)
+                       size_t most, struct lq_arena *arena)
 {
-    const bool is_text =
-        body.length == 0 || lq_utf8_valid((const char *)body.at, body.length);
-    size_t shown = body.length < HEX_MOST ? body.length : HEX_MOST;
+    const bool is_text = is_utf8(body);
+    const size_t preset = is_text ? BODY_MOST : HEX_MOST;
+    const size_t shown = head_of(body, most > 0 ? most : preset);
 
     if (is_text) {
-        shown = head_of(body);
         write_lines(writer, (const char *)body.at, shown, arena);
     } else {
         write_bytes(writer, (struct lq_bytes){body.at, shown}, arena);
@@ -241,7 +248,7 @@ static void write_body(struct lq_writer *writer, struct lq_bytes body,
 
 static enum lq_body_state write_decoded(struct lq_writer *writer,
                                         const struct lq_letter *letter,
-                                        struct lq_arena *arena)
+                                        size_t most, struct lq_arena *arena)
 {
     struct lq_bytes body;
     const enum lq_body_state state = lq_body_read(letter, arena, &body);
@@ -250,7 +257,7 @@ static enum lq_body_state write_decoded(struct lq_writer *writer,
         lq_write_texts(writer, DETAIL_MARGIN "body, ",
                        lq_body_state_text(state), ":\n", NULL);
     }
-    write_body(writer, body, arena);
+    write_body(writer, body, most, arena);
     return state;
 }
 
@@ -302,7 +309,8 @@ enum lq_status lq_letters_text_render(const struct lq_letters *letters,
             write_details(&writer, &grid, cells);
         }
         if (status == LQ_OK && letters->bodies) {
-            ++tally.counts[write_decoded(&writer, &letter, arena)];
+            ++tally.counts[write_decoded(&writer, &letter, letters->max_body,
+                                         arena)];
         }
         lq_arena_release(arena, &mark);
     }
@@ -358,12 +366,16 @@ static void write_origin(struct lq_json *json, const struct lq_letter *letter,
 /* "message" keeps the bytes that are in the queue. */
 static enum lq_body_state write_inflated(struct lq_json *json,
                                          const struct lq_letter *letter,
-                                         struct lq_arena *arena)
+                                         size_t most, struct lq_arena *arena)
 {
     struct lq_message inflated = letter->message;
     const enum lq_body_state state =
         lq_body_read(letter, arena, &inflated.body);
 
+    lq_json_bool(json, "body_truncated",
+                 most > 0 && (letter->message.body.length > most ||
+                              inflated.body.length > most));
+    inflated.body.length = head_of(inflated.body, most);
     if (state == LQ_BODY_INFLATED) {
         json_t *const message = lq_line_message(&inflated);
 
@@ -404,16 +416,18 @@ static enum lq_status write_message(struct lq_json *json,
                                     const struct lq_letter *letter,
                                     struct lq_arena *arena)
 {
+    struct lq_message message = letter->message;
     struct lq_brief brief;
     const enum lq_status status = lq_brief_of(letter, arena, &brief);
 
     if (status != LQ_OK) {
         return status;
     }
+    message.body.length = head_of(message.body, letters->max_body);
     lq_json_text(json, "digest", brief.digest);
     lq_json_value(json, "message",
-                  letters->bodies ? lq_line_message(&letter->message)
-                                  : lq_line_envelope(&letter->message));
+                  letters->bodies ? lq_line_message(&message)
+                                  : lq_line_envelope(&message));
     return LQ_OK;
 }
 
@@ -431,6 +445,7 @@ void lq_letters_json_begin(struct lq_json *json, const char *format,
     lq_json_text(json, "queue", look->logical->entry->name);
     lq_json_text(json, "dead_letter_queue", look->logical->dead_letter_queue);
     lq_json_count(json, "ready", look->queue.stats.ready);
+    lq_json_bool(json, "truncated", lq_look_is_truncated(look));
 }
 
 enum lq_status lq_letters_json_render(const struct lq_letters *letters,
@@ -454,7 +469,8 @@ enum lq_status lq_letters_json_render(const struct lq_letters *letters,
             write_letter(&json, &letter, verdict_code(letters->look, i), arena);
             status = write_message(&json, letters, &letter, arena);
             if (letters->bodies) {
-                ++tally.counts[write_inflated(&json, &letter, arena)];
+                ++tally.counts[write_inflated(&json, &letter, letters->max_body,
+                                              arena)];
             }
             lq_json_object_end(&json);
         }

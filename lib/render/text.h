@@ -2,6 +2,7 @@
 #ifndef LQ_RENDER_TEXT_H
 #define LQ_RENDER_TEXT_H
 
+#include "base/shell.h"
 #include "base/writer.h"
 #include "model/topology.h"
 
@@ -38,19 +39,6 @@ void lq_write_shown(struct lq_writer *writer, const char *text);
 
 /* The entity of a character that is always markup in XML, or NULL. */
 const char *lq_xml_entity(uint32_t code);
-
-/* Writes one word of a command for a POSIX shell, in quotes if need be. */
-void lq_shell_word(struct lq_writer *writer, const char *word);
-
-/*
- * Writes a text between two single quotes of a shell. Quotes in it, and
- * characters for which lq_is_shown() is false, leave the quotes; the latter
- * become bytes in octal.
- */
-void lq_shell_inner(struct lq_writer *writer, const char *text);
-
-/* Writes the option of rabbitmqctl that names a virtual host. */
-void lq_shell_vhost(struct lq_writer *writer, const char *vhost);
 
 /* holds " (", any duration or size, and ")" */
 struct lq_aside {

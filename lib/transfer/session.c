@@ -66,6 +66,46 @@ enum lq_status lq_session_refuse(struct lq_session *session, const char *format,
     return LQ_REFUSED;
 }
 
+static void add_option(struct lq_session *session, const char *option)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const char **const options = &session->remedy.options;
+
+    ++session->liftable;
+    if (!*options) {
+        *options = lq_strdup(arena, option);
+    } else if (!strstr(lq_format(arena, "%s ", *options),
+                       lq_format(arena, "%s ", option))) {
+        *options = lq_format(arena, "%s %s", *options, option);
+    }
+}
+
+enum lq_status lq_session_refuse_unless(struct lq_session *session,
+                                        const char *option, const char *format,
+                                        ...)
+{
+    const char *text = NULL;
+    va_list args;
+
+    if (option) {
+        add_option(session, option);
+    }
+    va_start(args, format);
+    text = lq_vformat(session->diags->arena, format, args);
+    va_end(args);
+    return lq_session_refuse(session, "%s", text);
+}
+
+struct lq_run_remedy lq_session_remedy(const struct lq_session *session)
+{
+    struct lq_run_remedy remedy = session->remedy;
+
+    if (session->liftable < session->refused) {
+        remedy.options = NULL;
+    }
+    return remedy;
+}
+
 /* The broker closes a connection that stays silent while another waits. */
 static bool send_heartbeat(void *data)
 {

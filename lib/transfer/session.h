@@ -8,6 +8,14 @@
 #include "broker/route.h"
 #include "live/live.h"
 
+/* What the user can do about a run that failed. NULL: does not apply. */
+struct lq_run_remedy {
+    const char *options;     /* that lift its refusals, as words of a shell */
+    const char *policy;      /* a command that lifts the delivery limit */
+    const char *rescue_file; /* has the messages that the broker deleted */
+    size_t rescue_count;     /* messages in it */
+};
+
 /*
  * Unless they say otherwise, the functions of this folder return LQ_OK;
  * LQ_REFUSED with an error, or without one when the run is cancelled; LQ_LOST;
@@ -35,6 +43,8 @@ struct lq_session {
     struct lq_management *management;
     const char *lock; /* the lock queue declared last, or NULL */
     size_t refused;   /* errors added by lq_session_refuse() */
+    size_t liftable;  /* those of them that `remedy.options` lift */
+    struct lq_run_remedy remedy;
 };
 
 /*
@@ -75,6 +85,18 @@ enum lq_status lq_session_unlock(struct lq_session *session) LQ_CHECK;
 /* Adds an error, made printable, and counts it. Returns LQ_REFUSED. */
 enum lq_status lq_session_refuse(struct lq_session *session, const char *format,
                                  ...) __attribute__((format(printf, 2, 3)));
+
+/*
+ * The same for an obstacle that an option lifts, such as "--expect 7": words of
+ * a shell, quoted by the caller. NULL: none does.
+ */
+enum lq_status lq_session_refuse_unless(struct lq_session *session,
+                                        const char *option, const char *format,
+                                        ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* Returns the remedy, with options only if they lift every refusal. */
+struct lq_run_remedy lq_session_remedy(const struct lq_session *session);
 
 /* Whether the `stop` hook asks to end the run. */
 bool lq_session_is_cancelled(const struct lq_session *session);

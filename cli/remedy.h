@@ -1,0 +1,29 @@
+/* Commands that a message suggests, ready to paste into a POSIX shell. */
+#ifndef CLI_REMEDY_H
+#define CLI_REMEDY_H
+
+#include "base/buffer.h"
+#include "command.h"
+
+/* Appends a blank and a word, quoted if need be. */
+void remedy_add_word(struct lq_buffer *line, const char *word);
+
+/* Appends an option, once for each value, without the passwords of URLs. */
+void remedy_add_option(struct lq_buffer *line,
+                       const struct option_value *value);
+
+/*
+ * Returns the user's command with `added`, words of a shell that replace
+ * options of the same names. `queue` is the operand before its files, or "".
+ */
+const char *remedy_command(const struct invocation *invocation,
+                           const char *added, const char *queue);
+
+/*
+ * Prints what to run after a dlq command was refused, or after the broker
+ * deleted messages that it read; otherwise nothing. `queue` is the operand that
+ * the command took before its files: NULL or "" if there was none.
+ */
+void remedy_report(const struct invocation *invocation, const char *queue);
+
+#endif
