@@ -130,6 +130,10 @@ enum lilyq_option {
     LILYQ_OPTION_SINCE_REVIEW,
     /* 0 or 1: replay even if a second failure would reach no queue */
     LILYQ_OPTION_ALLOW_UNROUTABLE,
+    /* text: selects messages by their digests, with commas */
+    LILYQ_OPTION_DIGESTS,
+    /* the bytes of each body that lilyq_render_letters() shows at most */
+    LILYQ_OPTION_MAX_BODY,
 };
 
 /*
@@ -168,6 +172,14 @@ enum lilyq_info {
     LILYQ_INFO_DONE_BEFORE_COUNT,
     /* number: the destinations of a replay that have no consumer */
     LILYQ_INFO_NO_CONSUMER_COUNT,
+    /* text: the program's options that lift all refusals of a dlq function */
+    LILYQ_INFO_REMEDY_OPTIONS,
+    /* text: a shell command that lifts the delivery limit that it refused */
+    LILYQ_INFO_REMEDY_POLICY,
+    /* text: the file with the messages that the broker deleted in a read */
+    LILYQ_INFO_RESCUE_FILE,
+    /* number: the messages in that file */
+    LILYQ_INFO_RESCUE_COUNT,
 };
 
 /*

@@ -31,6 +31,26 @@ static const char *first_error(const struct lilyq *run)
     return NULL;
 }
 
+static const char *remedy_options(const struct lilyq *run)
+{
+    return run->remedy.options;
+}
+
+static const char *remedy_policy(const struct lilyq *run)
+{
+    return run->remedy.policy;
+}
+
+static const char *rescue_file(const struct lilyq *run)
+{
+    return run->remedy.rescue_file;
+}
+
+static int64_t rescue_count(const struct lilyq *run)
+{
+    return (int64_t)run->remedy.rescue_count;
+}
+
 static int64_t neighbour_count(const struct lilyq *run)
 {
     return run->compared ? (int64_t)run->drift.neighbours.findings.count : -1;
@@ -70,6 +90,10 @@ static int64_t no_consumer_count(const struct lilyq *run)
 static const struct info_getter getters[] = {
     [LILYQ_INFO_WARNING_COUNT] = {.number = warning_count},
     [LILYQ_INFO_FIRST_ERROR] = {.text = first_error},
+    [LILYQ_INFO_REMEDY_OPTIONS] = {.text = remedy_options},
+    [LILYQ_INFO_REMEDY_POLICY] = {.text = remedy_policy},
+    [LILYQ_INFO_RESCUE_FILE] = {.text = rescue_file},
+    [LILYQ_INFO_RESCUE_COUNT] = {.number = rescue_count},
     [LILYQ_INFO_NEIGHBOUR_COUNT] = {.number = neighbour_count},
     [LILYQ_INFO_ROLLBACK] = {.text = rollback},
     [LILYQ_INFO_DESTINATIONS] = {.text = destinations},

@@ -38,6 +38,8 @@ static const struct option_spec options[] = {
     TEXT(LILYQ_OPTION_FROM_QUEUES, NULL),
     TEXT(LILYQ_OPTION_MESSAGE_IDS, NULL),
     TEXT(LILYQ_OPTION_HEADERS, NULL),
+    TEXT(LILYQ_OPTION_DIGESTS, NULL),
+    NUMBER(LILYQ_OPTION_MAX_BODY, UINT32_MAX),
     TEXT(LILYQ_OPTION_GROUP_BY, "reason|origin"),
     TEXT(LILYQ_OPTION_READ_AUDIT, NULL),
     NUMBER(LILYQ_OPTION_COLUMNS, 65535),
@@ -154,5 +156,6 @@ struct lq_filters lq_option_filters(const struct lilyq *run)
 {
     return (struct lq_filters){lq_option_text(run, LILYQ_OPTION_FROM_QUEUES),
                                lq_option_text(run, LILYQ_OPTION_MESSAGE_IDS),
-                               lq_option_text(run, LILYQ_OPTION_HEADERS)};
+                               lq_option_text(run, LILYQ_OPTION_HEADERS),
+                               lq_option_text(run, LILYQ_OPTION_DIGESTS)};
 }
