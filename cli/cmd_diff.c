@@ -3,6 +3,7 @@
 #include "input.h"
 #include "output.h"
 #include "policy.h"
+#include "remedy.h"
 #include "watch.h"
 
 #include "base/buffer.h"
@@ -225,55 +226,6 @@ static void conclude_drift(const struct invocation *invocation,
     tell_neighbours(invocation);
 }
 
-/* Writes one word of a command for a POSIX shell. */
-static void add_word(struct lq_buffer *buffer, const char *word)
-{
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyz"
-                                "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                                "0123456789_./:=@%+,-";
-    const bool quoted = !*word || word[strspn(word, plain)];
-
-    lq_buffer_add(buffer, quoted ? " '" : " ");
-    for (; *word; ++word) {
-        if (*word == '\'') {
-            lq_buffer_add(buffer, "'\\''");
-        } else {
-            lq_buffer_add_bytes(buffer, word, 1);
-        }
-    }
-    lq_buffer_add(buffer, quoted ? "'" : "");
-}
-
-/* The last '@' of the first `length` bytes, or NULL. */
-static const char *find_host(const char *text, size_t length)
-{
-    while (length > 0 && text[length - 1] != '@') {
-        --length;
-    }
-    return length > 0 ? text + length - 1 : NULL;
-}
-
-/* URLs without their passwords, which must not be shown; others as they are. */
-static const char *without_passwords(struct lq_arena *arena, const char *text)
-{
-    const char *done = text;
-    struct lq_buffer buffer;
-
-    lq_buffer_init(&buffer, arena);
-    for (const char *at = strstr(text, "://"); at; at = strstr(at, "://")) {
-        const size_t length = strcspn(at += strlen("://"), "/");
-        const char *const password = memchr(at, ':', length);
-        const char *const host = find_host(at, length);
-
-        if (host && password && password < host) {
-            lq_buffer_add_bytes(&buffer, done, (size_t)(password - done));
-            done = host;
-        }
-    }
-    lq_buffer_add(&buffer, done);
-    return lq_buffer_text(&buffer);
-}
-
 /* The commands that mend findings, and what they do. */
 struct mending {
     unsigned bits; /* enum lilyq_mender */
@@ -298,26 +250,6 @@ static const char *name_there(const struct command *command,
                : NULL;
 }
 
-/* Adds an option, as often as it has values. */
-static void add_option(struct lq_buffer *buffer, const char *name,
-                       const struct option_value *value)
-{
-    struct lq_arena *const arena = buffer->arena;
-    const char *text = value->text;
-
-    do {
-        const size_t length =
-            strcspn(text, value->row->kind == OPTION_QUEUES ? "\n" : "");
-
-        add_word(buffer, lq_format(arena, "--%s", name));
-        if (value->row->kind != OPTION_FLAG) {
-            add_word(buffer,
-                     without_passwords(arena, lq_strndup(arena, text, length)));
-        }
-        text += length + (text[length] != '\0');
-    } while (*text);
-}
-
 /* "lilyq migrate --vhost shop orders.ini": with the options of this one */
 static const char *command_line(const struct invocation *invocation,
                                 const struct command *command,
@@ -331,10 +263,9 @@ static const char *command_line(const struct invocation *invocation,
     lq_buffer_add(&buffer, command->name);
     for (size_t i = 0; i < given->count; ++i) {
         const struct option_value *const value = &given->values[i];
-        const char *const name = name_there(command, value->row);
 
-        if (name) {
-            add_option(&buffer, name, value);
+        if (name_there(command, value->row)) {
+            remedy_add_option(&buffer, value);
         }
     }
     if (drift->kind == LILYQ_SOURCE_AMQP &&
@@ -342,7 +273,7 @@ static const char *command_line(const struct invocation *invocation,
         lq_buffer_add(&buffer, " --management-url URL"); /* none is known */
     }
     for (size_t i = 0; i < given->operand_count; ++i) {
-        add_word(&buffer, given->operands[i]);
+        remedy_add_word(&buffer, given->operands[i]);
     }
     return words_shown(invocation->arena, lq_buffer_text(&buffer));
 }

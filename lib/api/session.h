@@ -55,6 +55,7 @@ struct lilyq {
     struct lq_look *look; /* the last one; NULL: there are no letters */
     void (*forget)(struct lq_look *look); /* set with `look`, so that only
                                              programs with letters link them */
+    struct lq_run_remedy remedy; /* of the last run on dead letters */
     bool verified; /* there is a verdict on an audit to render */
     struct lq_verdict verdict;
     struct lilyq_dlq_report dlq_report; /* of the last run on dead letters;
