@@ -77,6 +77,8 @@ struct lq_answer {
     /* of a queue that was checked, or declared among a few; else 0 */
     uint32_t messages; /* ready to be delivered */
     uint32_t consumers;
+    bool uncounted;   /* both are 0, but may be a timeout: transfer/count.h */
+    uint64_t sent_at; /* lq_now_millis() of the request */
 };
 
 /*
@@ -137,6 +139,7 @@ struct lq_broker {
     const char *foreign;
     struct lq_version version; /* of RabbitMQ; unknown for other servers */
     bool identified; /* the management API is proven to be this broker's */
+    uint64_t round_trip_millis; /* the shortest one of the login */
 };
 
 /* Requests to one broker, stage by stage; each stage is a batch. */
