@@ -14,6 +14,10 @@ void lq_amqp_recognise(struct lq_link *link, const char *platform)
     /* an operator can change the product's name */
     link->is_rabbitmq =
         strstr(product, "RabbitMQ") || strstr(platform, "Erlang");
+    if (link->is_rabbitmq) {
+        link->broker.version = lq_version_of(link->version);
+        lq_warn_old_broker(link->broker.version, link->diags);
+    }
     /* AMQProxy greets in its own name, and passes every request on */
     if (link->is_rabbitmq || !*product || lq_str_equal(product, "AMQProxy")) {
         return;
