@@ -3,6 +3,7 @@
 #include "apply/job.h"
 
 #include "base/text.h"
+#include "policy/settings.h"
 
 #include <inttypes.h>
 
@@ -70,6 +71,32 @@ static void check_transient(struct lq_job *job, enum lq_live_flag permitted)
     }
 }
 
+static void check_quorum_ttl(struct lq_job *job, struct lq_version broker)
+{
+    const char *first = NULL;
+
+    if (lq_broker_may(broker, LQ_DOES_QUORUM_MESSAGE_TTL)) {
+        return;
+    }
+    for (size_t i = 0; i < job->plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &job->plan->queues[i];
+        const struct lq_queue_limits limits =
+            lq_limits_of_planned(queue, NULL, job->stages.diags->arena);
+
+        if (is_to_create(job, i) && limits.quorum &&
+            limits.ttl_millis != LQ_UNLIMITED) {
+            first = first ? first : queue->name;
+            refuse(job, i, "the broker's quorum queues have no message TTL");
+        }
+    }
+    if (first) {
+        lq_error(job->stages.diags, NULL,
+                 "queue '%s': quorum queues of RabbitMQ %u.%u have no message "
+                 "TTL: upgrade the broker, or use classic queues",
+                 first, broker.major, broker.minor);
+    }
+}
+
 void lq_job_check_limits(struct lq_job *job)
 {
     const struct lq_live *const live = job->options->live;
@@ -77,5 +104,7 @@ void lq_job_check_limits(struct lq_job *job)
     if (live) {
         check_max_queues(job, live);
     }
+    check_quorum_ttl(job, live ? lq_version_of(live->version)
+                               : job->stages.broker->version);
     check_transient(job, live ? live->permits_transient : LQ_LIVE_UNKNOWN);
 }

@@ -352,6 +352,10 @@ static const struct finding_row rows[] = {
     [LQ_OWN_POLICY_SHADOWED] =
         {"own-policy-shadowed", LILYQ_SHADOWED, LQ_REMEDY_LEAVE, true,
          "only one policy is in force for a queue: " OUTRANK},
+    [LQ_POLICY_NOT_IN_FORCE] =
+        {"policy-not-in-force", LILYQ_SHADOWED, LQ_REMEDY_LEAVE, true,
+         "its policy is listed, but not in force: raise the policy's priority "
+         "by one and lower it again, so that the queue applies it"},
     [LQ_OWN_POLICY_NOT_SEEN] = {"own-policy-unverified", LILYQ_UNVERIFIED,
                                 LQ_REMEDY_LEAVE, false, NULL},
     [LQ_OWN_POLICY_CREATED] = {"own-policy-created", LILYQ_MISSING,
