@@ -1,10 +1,10 @@
 #!/bin/bash
 #
-# The shared library keeps the binary interface of release 44a0f29.
+# The shared library keeps the binary interface of releases 44a0f29 and 432fd86.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
-baseline=$root/tests/release/44a0f29/liblilyq.abi
+baseline=$root/tests/release/432fd86/liblilyq.abi
 
 [[ $(getconf LONG_BIT) == 64 ]] || skip_all 'the baseline is for 64 bits'
 (cd "$root" && tests/release/dump-abi "$build/liblilyq.so") >now.abi
@@ -22,9 +22,11 @@ detects() {
     is $((status & 5)) 4 "abidiff reports $2"
 }
 
-compare "$baseline"
-exits 0 'no released function, structure or enum value has changed'
-((status == 0)) || diag "$out"
+for name in 44a0f29 432fd86; do
+    compare "$root/tests/release/$name/liblilyq.abi"
+    exits 0 "$name: no function, structure or enum value has changed"
+    ((status == 0)) || diag "$out"
+done
 
 detects "s/'lilyq_choose'/'lilyq_gone'/g" 'a removed function'
 detects "s/\('LILYQ_FORMAT_DOT' value=\)'5'/\1'9'/" 'a renumbered enum value'

@@ -35,7 +35,7 @@ resume() {
     exits 0 "$2.jsonl is resumed"
 }
 
-for name in a433360 44a0f29; do
+for name in a433360 44a0f29 432fd86; do
     stored=$releases/$name
     run "$lilyq" plan "$stored/init.ini"
     exits 0 "$name: the file from 'init' is planned"
@@ -49,73 +49,112 @@ for name in a433360 44a0f29; do
     exits 3 "$name: and differs from entries with 2^53 in place of 2^53 + 1"
 done
 
-cp "$releases"/44a0f29/* .
-release_vhost
-must apply
+if [[ ${TOML-} != no ]]; then
+    must plan -o definitions "$releases/432fd86/lily.toml"
+    ok '432fd86: lily.toml gives the same definitions' \
+        has_all_of "$releases/432fd86/toml-definitions.json" "$out_file"
+fi
 
-run "$lilyq" dlq verify -o json
-exits 0 'the audit verifies'
-is "$(jq .lines <<<"$out")" "$(wc -l <lilyq-audit.jsonl)" 'with all its lines'
+check_exports() {
+    run "$lilyq" dlq verify -o json
+    exits 0 'the audit verifies'
+    is "$(jq .lines <<<"$out")" "$(wc -l <lilyq-audit.jsonl)" 'with all its lines'
 
-for file in export.jsonl discard.jsonl; do
+    for file in export.jsonl discard.jsonl; do
+        refill
+        run "$lilyq" dlq restore --expect 6 "$file"
+        exits 0 "$file is restored"
+        export_queue
+        ok 'with every property, header, body and digest' \
+            has_all_of export.jsonl now.jsonl
+    done
+    must dlq export orders --output-file export.jsonl
+    same export.jsonl "$releases/$name/export.jsonl" \
+        'continuing the export adds no message that it has'
+    run "$lilyq" dlq verify
+    exits 0 'the audit verifies with new lines after the old ones'
+}
+
+check_journals() {
     refill
-    run "$lilyq" dlq restore --expect 6 "$file"
-    exits 0 "$file is restored"
+    resume discard discard orders
+    resume restore restore discard.jsonl
+    resume replay replay --allow-no-consumer orders
+    is "$(events orders),$(events orders.dlq.v2)" , 'finished runs repeat nothing'
+
+    refill replay-interrupted.queue.jsonl
+    resume replay replay-interrupted --allow-no-consumer orders
+    is "$(events orders),$(events orders.dlq.v2)" '3 4 5 5,' \
+        'and the remaining messages are replayed'
+
+    # The third message was in doubt, so it may be there twice.
+    refill restore-interrupted.queue.jsonl
+    resume restore restore-interrupted discard.jsonl
     export_queue
-    ok 'with every property, header, body and digest' \
-        has_all_of export.jsonl now.jsonl
+    is "$(digests now.jsonl | awk 'NR != 4 || $0 != last; { last = $0 }')" \
+        "$(digests export.jsonl)" 'and the remaining messages are restored'
+
+    refill discard-interrupted.queue.jsonl
+    resume discard discard-interrupted orders
+    is "$(events orders.dlq.v2)" '' 'and the remaining messages are deleted'
+    must dlq restore --expect 6 discard-interrupted.jsonl
+    export_queue
+    ok 'that journal restores all messages' has_all_of export.jsonl now.jsonl
+
+    for verb in discard restore replay; do
+        run "$lilyq" dlq verify "$verb-interrupted.audit.jsonl"
+        exits 0 "the audit of the interrupted $verb verifies"
+    done
+}
+
+check_steps() {
+    # A later version may take other steps, but must then name the difference.
+    refill
+    for verb in migrate prune; do
+        run "$lilyq" $verb -n -o json $verb.ini
+        steps=$(jq -S .steps <<<"$out")
+        run "$lilyq" $verb -n --steps $verb-steps.json $verb.ini
+        if [[ $steps == "$(jq -S .steps $verb-steps.json)" ]]; then
+            exits 3 "$verb accepts its saved steps"
+        else
+            like "$status $err" '^3 |^4 .*step [0-9]+ ' \
+                "$verb accepts its saved steps, or names the one that differs"
+        fi
+        run "$lilyq" $verb --steps $verb-steps.json lilyq.ini
+        exits 4 "$verb refuses them for another file"
+        like "$err" "step 1 .*'[^']*orders" 'and names the difference'
+    done
+}
+
+for name in 44a0f29 432fd86; do
+    diag "the files of $name"
+    cp -r "$releases/$name" "$tmp" && cd "$tmp/$name" || exit
+    release_vhost
+    must apply
+    check_exports
+    check_journals
+    check_steps
 done
-must dlq export orders --output-file export.jsonl
-same export.jsonl "$releases/44a0f29/export.jsonl" \
-    'continuing the export adds no message that it has'
-run "$lilyq" dlq verify
-exits 0 'the audit verifies with new lines after the old ones'
 
-refill
-resume discard discard orders
-resume restore restore discard.jsonl
-resume replay replay --allow-no-consumer orders
-is "$(events orders),$(events orders.dlq.v2)" , 'finished runs repeat nothing'
-
-refill replay-interrupted.queue.jsonl
-resume replay replay-interrupted --allow-no-consumer orders
+# Only 432fd86 has stored files of the remaining kinds.
+refill replay-named-interrupted.queue.jsonl
+resume replay replay-named-interrupted --allow-no-consumer --dlq orders.dlq.v2 --to-queue orders
 is "$(events orders),$(events orders.dlq.v2)" '3 4 5 5,' \
-    'and the remaining messages are replayed'
+    'and the remaining messages of a named queue are replayed'
 
-# The third message was in doubt, so it may be there twice.
-refill restore-interrupted.queue.jsonl
-resume restore restore-interrupted discard.jsonl
-export_queue
-is "$(digests now.jsonl | awk 'NR != 4 || $0 != last; { last = $0 }')" \
-    "$(digests export.jsonl)" 'and the remaining messages are restored'
-
-refill discard-interrupted.queue.jsonl
-resume discard discard-interrupted orders
-is "$(events orders.dlq.v2)" '' 'and the remaining messages are deleted'
-must dlq restore --expect 6 discard-interrupted.jsonl
-export_queue
-ok 'that journal restores all messages' has_all_of export.jsonl now.jsonl
-
-for verb in discard restore replay; do
-    run "$lilyq" dlq verify "$verb-interrupted.audit.jsonl"
-    exits 0 "the audit of the interrupted $verb verifies"
-done
-
-# A later version may take other steps, but must then name the difference.
 refill
-for verb in migrate prune; do
-    run "$lilyq" $verb -n -o json $verb.ini
-    steps=$(jq -S .steps <<<"$out")
-    run "$lilyq" $verb -n --steps $verb-steps.json $verb.ini
-    if [[ $steps == "$(jq -S .steps $verb-steps.json)" ]]; then
-        exits 3 "$verb accepts its saved steps"
-    else
-        like "$status $err" '^3 |^4 .*step [0-9]+ ' \
-            "$verb accepts its saved steps, or names the one that differs"
-    fi
-    run "$lilyq" $verb --steps $verb-steps.json lilyq.ini
-    exits 4 "$verb refuses them for another file"
-    like "$err" "step 1 .*'[^']*orders" 'and names the difference'
-done
+run "$lilyq" dlq restore --expect 1 --queue orders rescue.jsonl
+exits 0 'the rescue file is restored'
+export_queue
+is "$(digests now.jsonl)" "$(digests rescue.jsonl)" 'with the same digest'
+
+release_vhost
+api POST "definitions/$vhost" @migration.definitions.json
+must dlq restore --expect 6 --dlq orders.dlq.v2.lilyq-migrate migration.queue.jsonl
+run "$lilyq" migrate migrate.ini
+exits 0 'the killed migration is finished'
+is "$(events orders.dlq.v2)" '1 2 3 4 5' \
+    'with all events in order; identical copies of one return once, as after any kill'
+hasnt "$(api GET "definitions/$vhost")" lilyq-migrate 'and no temporary queue is left'
 
 done_testing

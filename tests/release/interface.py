@@ -16,7 +16,7 @@ import sys
 SAMPLES = {"DURATION": "1s", "RATE": "1/s", "TIME": "1h", "VERSION": "4.0",
            "CONDITION": "/a=b", "HEADER": "a=b", "URL": "amqp://localhost"}
 OPTION = re.compile(r"(?:(-\w), )?(--[\w-]+)(?: ([A-Z]+)\b)?(.*)")
-CHOICES = re.compile(r": ((?:\w+, )*(?:\w+ or )?\w+) \(default")
+CHOICES = re.compile(r": ((?:\w+, )*(?:\w+ or )?\w+)(?: \(default|$)")
 TYPES = {dict: "object", list: "array", str: "string", bool: "boolean", int: "number",
          float: "number"}
 
@@ -25,15 +25,25 @@ def output(*command):
     return subprocess.run(command, check=True, capture_output=True, text=True).stdout
 
 
-def section(text, title):
-    return text.partition(f"\n{title}:")[2].partition("\n\n")[0]
+def options(text):
+    """Returns the entry of each option, under whichever heading."""
+    groups = re.findall(r"\n\n[A-Z].*:(\n +-.*(?:\n .*)*)", text)
+    return [entry for entry in re.split(r"\n {2,6}(?=-)", "".join(groups))
+            if OPTION.match(entry)]
+
+
+def commands(program, *command):
+    """Returns the words that start a line of the help and have a help of their own."""
+    words = set(re.findall(r"^  ([a-z]+)  ", output(program, *command, "--help"), re.M))
+    return [word for word in words if " ".join(["usage: lilyq", *command, word]) in subprocess.run(
+        [program, *command, word, "--help"], capture_output=True, text=True).stdout]
 
 
 def flags(program, *command):
     """Yields command lines. The n-th of a command gives each flag its n-th choice."""
     text = output(program, *command, "--help")
     lines = {}
-    for entry in re.split(r"\n {2,6}(?=-)", section(text, "Options"))[1:]:
+    for entry in options(text):
         short, long, placeholder, meaning = OPTION.match(" ".join(entry.split())).groups()
         if long in ("--help", "--version"):
             continue
@@ -45,7 +55,7 @@ def flags(program, *command):
         for index, form in enumerate(forms, first):
             lines.setdefault(index, list(command)).extend(form if placeholder else form[:1])
     yield from map(" ".join, lines.values())
-    for name in re.findall(r"^  (\w+)", section(text, "Commands"), re.M):
+    for name in commands(program, *command):
         yield from flags(program, *command, name)
 
 

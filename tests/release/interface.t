@@ -63,6 +63,12 @@ observe prune prune -n -o json prune.ini "$management"
 observe restore dlq restore -o json --expect 6 export.jsonl
 observe list dlq list -o json --scan 6 --fail-above 0
 observe show dlq show -o json --body orders
+observe lint-all lint -o json --all-queues --fail-on note "$management"
+observe list-all dlq list -o json --all-queues --scan 6 "$management"
+observe show-named dlq show -o json --dlq orders.dlq.v2 "$management"
+observe show-grouped dlq show -o json --group-by reason orders
+observe replay-named dlq replay -n -o json --dlq orders.dlq.v2 --to-queue orders \
+    --allow-no-consumer "$management"
 observe wrong-count dlq discard --expect 5 orders
 observe replay dlq replay -o json --expect 6 --allow-no-consumer orders
 observe verify dlq verify -o json
@@ -85,7 +91,7 @@ if [[ -n ${RECORD:-} ]]; then
 fi
 
 list schemas "$root/man" >schemas.txt
-for name in a433360 44a0f29; do
+for name in a433360 44a0f29 432fd86; do
     is "$(refused 2>&1 <"$releases/$name/flags.txt")" '' \
         "$name: every command, flag and choice is accepted"
     for kind in keys exits fields schemas; do

@@ -1,4 +1,4 @@
-/* What the programs of both releases share; valid as C and as C++. */
+/* What the programs of all releases share; valid as C and as C++. */
 #ifndef RELEASE_PROGRAM_H
 #define RELEASE_PROGRAM_H
 

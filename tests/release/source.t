@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# Source written for either release compiles without a warning, and works.
+# Source written for any release compiles without a warning, and works.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
@@ -18,15 +18,16 @@ works() {
 # detects SED NAME: the uses do not compile with a header changed in this way.
 detects() {
     sed "$1" "$root/lib/lilyq.h" >lilyq.h
-    run gcc "${strict[@]}" -I. -fsyntax-only a433360.c 44a0f29.c
-    like "$err" '(a433360|44a0f29)\.c:[0-9:]+ error' "$2 is detected"
+    run gcc "${strict[@]}" -I. -fsyntax-only a433360.c 44a0f29.c 432fd86.c
+    like "$err" '(a433360|44a0f29|432fd86)\.c:[0-9:]+ error' "$2 is detected"
 }
 
 sed 's/^retry_attempts.*/queue_type = quorum/' "$releases/44a0f29/lilyq.ini" >lilyq.ini
 /usr/bin/python3 "$releases/uses.py" "$releases/a433360/lilyq.h" >a433360.c
 /usr/bin/python3 "$releases/uses.py" "$releases/44a0f29/lilyq.h" --values >44a0f29.c
+/usr/bin/python3 "$releases/uses.py" "$releases/432fd86/lilyq.h" --values >432fd86.c
 
-for name in a433360 44a0f29; do
+for name in a433360 44a0f29 432fd86; do
     run gcc "${strict[@]}" -I"$releases/$name" -fsyntax-only \
         "$releases/$name/program.c" "$name.c"
     exits 0 "$name: the source is valid for that release"
@@ -36,12 +37,15 @@ for name in a433360 44a0f29; do
     done
 done
 
-run works gcc "$releases/44a0f29" "$releases/44a0f29/program.c" 44a0f29.c
-exits 0 'a binary built with the header of 44a0f29 runs with this library'
+for name in 44a0f29 432fd86; do
+    run works gcc "$releases/$name" "$releases/$name/program.c" "$name.c"
+    exits 0 "a binary built with the header of $name runs with this library"
+done
 
 detects '1i #define LILYQ_NO_OVERLOADS' 'a changed parameter type'
 detects 's/bool colour;/bool color;/' 'a renamed member'
 detects 's/size_t ignored;/long ignored;/' 'a changed member type'
 detects 's/^    LILYQ_MISSING,/    LILYQ_NEW, &/' 'a renumbered constant'
+detects 's/^    LILYQ_OPTION_COLUMNS,/    LILYQ_OPTION_NEW, &/' 'a renumbered option'
 
 done_testing

@@ -33,6 +33,7 @@ def members(header):
 
 def constants(header):
     yield from re.findall(r"#define (LILYQ_\w+) (\d+)", header)
+    yield from re.findall(r"#define (LILYQ_\w+) \(\(enum \w+\)(\d+)\)", header)
     for body in re.findall(r"enum \w+ \{(.*?)\};", header):
         for index, constant in enumerate(body.strip(", ").split(",")):
             name, _, value = constant.partition("=")
