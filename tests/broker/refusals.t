@@ -194,7 +194,7 @@ user_limits '{"max-channels": -1, "max-connections": 0}'
 apply_to "$user_url" lilyq.ini
 exits 1 'a user without a connection can do nothing'
 has "$err" 'the broker takes no more connections: NOT_ALLOWED - ' 'which is said'
-hasnt "$err" 'running it again' 'and no other run is said to help'
+hasnt "$err" 'apply again' 'and no other run is said to help'
 user_limits '{}'
 export LILYQ_PASSWORD=$BROKER_PASSWORD
 

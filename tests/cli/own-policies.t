@@ -63,7 +63,7 @@ is "$(jq .policies "$out_file")" false 'and so does the document'
 sed 's/= quorum/= classic/' lilyq.ini >classic.ini
 "$lilyq" plan -q -o definitions classic.ini | jq '. + {policies: []}' >classic.json
 run "$lilyq" diff --definitions classic.json classic.ini
-hasnt "$err" 'not looked for' 'but not of a plan that has none'
+hasnt "$err" 'policies were not compared' 'but not of a plan that has none'
 
 changed '.policies = []'
 exits 3 'missing policies are drift'
@@ -126,7 +126,7 @@ has "$out" "  ? policy 'lilyq-shop-dlq': policy 'strict' of priority 9 may be in
 changed '.policies[1].pattern = "^c" | .queues += [.queues[0] | .name = "c.dlq.v2"]'
 has "$out" "  ~ policy 'lilyq-shop-dlq': not as planned, and in force for queue 'c.dlq.v2', which the plan does not have" \
     'one that may belong to another topology is left alone'
-hasnt "$out" 'sets it as planned' 'as apply would not'
+hasnt "$out" "update with 'lilyq apply" 'as apply would not'
 
 changed 'del(.rabbit_version, .policies[1])'
 exits 3 'what any broker should have is drift if the version is unknown'
@@ -179,7 +179,7 @@ run "$lilyq" diff --against lilyq.ini --policies
 exits 0 'the same plan has the same ones'
 sed 's/^routing_key = b/&\nprefetch_count = 7/' lilyq.ini >same.ini
 run "$lilyq" diff --against same.ini
-hasnt "$err" 'not looked for' 'and then there is no need to mention them'
+hasnt "$err" 'policies were not compared' 'and then there is no need to mention them'
 
 # --- lint --policies -------------------------------------------------------------------
 

@@ -28,7 +28,7 @@ for ((i = 0; i < runs; i++)); do
         diag "$err"
     fi
 done
-pass "$runs runs ended: ${ends[0]:-0} with 0, ${ends[1]:-0} with 1, ${ends[5]:-0} with 5"
+diag "$runs runs ended: ${ends[0]:-0} with 0, ${ends[1]:-0} with 1, ${ends[5]:-0} with 5"
 for code in 0 1 5; do
     ok "some ended with $code" test "${ends[$code]:-0}" -gt 0
 done
