@@ -418,6 +418,28 @@ static const char *find_habit(const char *option)
     return NULL;
 }
 
+/* What a user of kubectl or terraform needs in place of an option, or NULL. */
+static const char *find_advice(const struct command *command,
+                               const char *option)
+{
+    if (!command || !strstr(command->synopsis, "FILE")) {
+        return NULL;
+    }
+    if (lq_str_equal(option, "-f") || lq_str_equal(option, "--file") ||
+        lq_str_equal(option, "--filename")) {
+        return "name files without an option";
+    }
+    if (!lq_str_equal(option, "-y") && !lq_str_equal(option, "--yes") &&
+        !lq_str_equal(option, "--auto-approve")) {
+        return NULL;
+    }
+    if (find_row(command, "expect")) {
+        return "'--expect COUNT' answers the question, and '--dry-run' counts";
+    }
+    return find_row(command, "no-confirm") ? "'--no-confirm' skips the question"
+                                           : "it asks nothing";
+}
+
 /* `option` has its dashes, and is printable. */
 static void report_unknown(const struct invocation *invocation,
                            const char *option)
@@ -425,8 +447,12 @@ static void report_unknown(const struct invocation *invocation,
     const struct reporter *const reporter = &invocation->reporter;
     const struct command *const command = invocation->command;
     const char *const habit = find_habit(option);
+    const char *const advice = find_advice(command, option);
 
-    if (habit) {
+    if (advice) {
+        report_error(reporter, "'%s' has no option '%s': %s", command->name,
+                     option, advice);
+    } else if (habit) {
         report_error(reporter, "unknown option '%s'; did you mean '%s'?",
                      option, habit);
     } else if (command) {
@@ -454,6 +480,10 @@ static void report_unknown_long(const struct invocation *invocation,
     owner = owner_of(argument + 2, is_early ? command : NULL);
     near = lq_suggest(argument + 2, grammar->names, grammar->count);
     candidates = find_ambiguity(grammar, argument + 2, invocation->arena);
+    if (find_advice(command, given)) {
+        report_unknown(invocation, given);
+        return;
+    }
     if (owner && !is_early) {
         report_error(reporter, "'%s' is an option of '%s', not of '%s'", given,
                      owner->name, command->name);

@@ -112,7 +112,15 @@ usage 'names the options that an abbreviation could be' \
     "option '--o' is ambiguous: it could be '--output' or '--only'" plan --o tree
 usage 'knows the usual word for the version' \
     "unknown command 'version'; did you mean '--version'?" version
-usage 'knows the usual letter for it' \
+usage 'knows the usual word for checking a file' \
+    "unknown command 'validate'; did you mean 'lint'?" validate
+usage 'says how to name a file' \
+    "'apply' has no option '-f': name files without an option" apply -f lilyq.ini
+usage 'says how to skip a question' \
+    "'apply' has no option '--yes': '--no-confirm' skips the question" apply --yes
+usage 'says how to answer one' \
+    "'prune' has no option '-y': '--expect COUNT' answers the question, and '--dry-run' counts" prune -y
+usage 'knows the usual letter for the version' \
     "unknown option '-V'; did you mean 'lilyq --version'?" -V
 usage 'knows the usual option for colour' \
     "unknown option '--colour'; did you mean '--color'?" plan --colour=always
