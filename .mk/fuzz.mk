@@ -17,8 +17,10 @@ fuzzers: $(FUZZERS:%=$(BUILD)/fuzz_%) $(BUILD)/keys.dict
 
 $(FUZZERS:%=$(BUILD)/fuzz_%): $(BUILD)/%: $(BUILD)/obj/tests/fuzz/%.o \
 		$(BUILD)/obj/tests/fuzz/document.o $(BUILD)/liblilyq.a
-	$(call say,LINK,$@)$(CC) -fsanitize=fuzzer $(LDFLAGS) -o $@ $^ \
-		$(TEST_LIBS) -lm
+	$(call say,LINK,$@)$(CC) -fsanitize=fuzzer $(LDFLAGS) -o $@ $(filter %.o,$^) \
+		$(filter %.a,$^) $(TEST_LIBS) -lm
+
+$(BUILD)/fuzz_mcp: $(patsubst %,$(BUILD)/obj/cli/mcp/%.o,protocol request shorten tools)
 
 $(BUILD)/dictionary: $(BUILD)/obj/tests/fuzz/dictionary.o $(BUILD)/liblilyq.a
 	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ $(TEST_LIBS) -lm

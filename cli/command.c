@@ -9,8 +9,9 @@ const struct command *const commands[COMMAND_COUNT] = {
     &cmd_explain,    &cmd_rehearse,    &cmd_migrate,     &cmd_prune,
     &cmd_dlq,        &cmd_dlq_list,    &cmd_dlq_show,    &cmd_dlq_export,
     &cmd_dlq_replay, &cmd_dlq_discard, &cmd_dlq_restore, &cmd_dlq_verify,
-    &cmd_policies,   &cmd_permissions, &cmd_alerts,      &cmd_init,
-    &cmd_import,     &cmd_keys,        &cmd_completion,  &cmd_help,
+    &cmd_mcp,        &cmd_policies,    &cmd_permissions, &cmd_alerts,
+    &cmd_init,       &cmd_import,      &cmd_keys,        &cmd_completion,
+    &cmd_help,
 };
 
 const char *command_verb(const struct command *command,
@@ -50,6 +51,10 @@ static const char *guess(const struct command *group, const char *name)
     const char *names[COMMAND_COUNT + 1];
     const size_t count = list_verbs(group, names);
 
+    if (!group &&
+        (lq_str_equal(name, "validate") || lq_str_equal(name, "check"))) {
+        return "lint";
+    }
     for (size_t i = 0; !group && i < COMMAND_COUNT; ++i) {
         const char *const space = strchr(commands[i]->name, ' ');
 

@@ -19,6 +19,7 @@ struct invocation {
     struct lilyq *run;      /* what input_plan() planned; NULL before */
     const char *saved_plan; /* the file of an OPERAND_PLAN, or NULL */
     size_t shown;           /* how many of its problems the user has seen */
+    bool rendered;          /* the library has written to standard output */
 };
 
 /* What a command's operands are. */
@@ -52,7 +53,7 @@ struct command {
     enum exit_code (*run)(struct invocation *invocation); /* NULL for a group */
 };
 
-#define COMMAND_COUNT 24
+#define COMMAND_COUNT 25
 
 /* In the order of 'lilyq help'. */
 extern const struct command *const commands[COMMAND_COUNT];
@@ -78,6 +79,9 @@ const struct command *command_find(const struct invocation *invocation,
  */
 enum exit_code command_missing(const struct invocation *invocation);
 
+/* Runs a whole command line, as the program does. In main.c. */
+enum exit_code command_line_run(int argc, char **argv);
+
 /* Reports that memory ran out. */
 enum exit_code command_out_of_memory(const struct invocation *invocation);
 
@@ -98,6 +102,7 @@ extern const struct command cmd_dlq_replay;
 extern const struct command cmd_dlq_discard;
 extern const struct command cmd_dlq_restore;
 extern const struct command cmd_dlq_verify;
+extern const struct command cmd_mcp;
 extern const struct command cmd_policies;
 extern const struct command cmd_permissions;
 extern const struct command cmd_alerts;

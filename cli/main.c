@@ -1,5 +1,6 @@
 #include "command.h"
 
+#include "failure.h"
 #include "output.h"
 
 #include <fcntl.h>
@@ -132,26 +133,33 @@ static void hold_standard_descriptors(void)
     }
 }
 
-int main(int argc, char **argv)
+enum exit_code command_line_run(int argc, char **argv)
 {
-    static char buffer[1 << 16];
     struct lq_arena arena;
     struct invocation invocation = {.arena = &arena};
     enum exit_code code = EXIT_DONE;
 
-    hold_standard_descriptors();
-    (void)setvbuf(stdout, buffer, _IOFBF, sizeof(buffer));
-    (void)setvbuf(stderr, NULL, _IOLBF, 0);
-    (void)signal(SIGPIPE, SIG_IGN); /* a closed pipe is a failure instead */
     lq_arena_init(&arena);
     report_init(&invocation.reporter, COLOUR_AUTO);
     /* the first block holds every message, and all of help and the tables */
     code = lq_alloc(&arena, 1) ? run(&invocation, argc, argv) : EXIT_DONE;
+    failure_print(&invocation, code);
     if (arena.failed &&
         (code == EXIT_DONE || code == EXIT_INVALID || code == EXIT_DRIFT)) {
         code = command_out_of_memory(&invocation);
     }
     lilyq_free(invocation.run);
     lq_arena_free(&arena);
-    return (int)code;
+    return code;
+}
+
+int main(int argc, char **argv)
+{
+    static char buffer[1 << 16];
+
+    hold_standard_descriptors();
+    (void)setvbuf(stdout, buffer, _IOFBF, sizeof(buffer));
+    (void)setvbuf(stderr, NULL, _IOLBF, 0);
+    (void)signal(SIGPIPE, SIG_IGN); /* a closed pipe is a failure instead */
+    return (int)command_line_run(argc, argv);
 }

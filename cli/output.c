@@ -96,6 +96,7 @@ bool output_close(struct output *output, const struct reporter *reporter)
 enum exit_code rendering_end(struct invocation *invocation,
                              enum lilyq_status status, struct output *output)
 {
+    invocation->rendered = true;
     if (status == LILYQ_NOMEM) {
         return command_out_of_memory(invocation);
     }

@@ -59,12 +59,12 @@ for room in "${rooms[@]}"; do
     is "$(strays "lib/$name" "$name${below// /|}")" '' "$name knows of:${below:- nothing}"
 done
 
-# The program is a client of the library: it uses what anyone may, and base and
-# the schema besides. A header without a folder is its own.
+# The program is a client of the library: it uses what anyone may, and base, json,
+# the schema and the names besides. A header without a folder is its own.
 own_headers=$(find cli -name '*.h' -printf '%f\n' | sed 's/\./\\./' | paste -sd '|')
 isnt "$(strays cli none)" '' 'the includes of the program can be read'
-is "$(strays cli base | grep -Ev "\"($own_headers|model/schema\.h)\"")" '' \
-    'cli knows of the public header, base and the schema only'
+is "$(strays cli 'base|json|mcp|\.\.' | grep -Ev "\"($own_headers|model/(schema|names)\.h)\"")" '' \
+    'cli knows of the public header, base, json, the schema and the names only'
 
 like "$(users 'std.*' none)" ': <stddef\.h>' 'the users of a header can be listed'
 is "$(users 'ini\.h' 'lib/config/ini\.c')" '' \

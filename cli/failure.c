@@ -1,0 +1,53 @@
+#include "failure.h"
+
+#include "base/text.h"
+#include "output.h"
+#include "json/write.h"
+
+static bool wants_json(const struct options *given)
+{
+    for (size_t i = 0; i < given->count; ++i) {
+        if (given->values[i].row->letter == 'o') {
+            return lq_str_equal(given->values[i].text, "json");
+        }
+    }
+    return false;
+}
+
+static void write_errors(struct lq_json *json, const struct lilyq *run)
+{
+    lq_json_array_begin(json, "errors");
+    for (size_t i = 0; i < lilyq_problem_count(run); ++i) {
+        const struct lilyq_problem *const problem = lilyq_problem_at(run, i);
+
+        if (!problem->warning) {
+            lq_json_text(json, NULL, problem->message);
+        }
+    }
+    lq_json_array_end(json);
+}
+
+void failure_print(const struct invocation *invocation, enum exit_code code)
+{
+    struct output output = {0};
+    const struct lilyq_sink sink = output_sink(&output);
+    const char *first = NULL;
+    struct lq_json json;
+
+    if ((code != EXIT_CONFLICT && code != EXIT_FAILED) ||
+        invocation->rendered || !invocation->run ||
+        !command_verb(invocation->command, &cmd_dlq) ||
+        !wants_json(&invocation->options) ||
+        lilyq_get_info_text(invocation->run, LILYQ_INFO_FIRST_ERROR, &first) !=
+            LILYQ_OK ||
+        !first) {
+        return;
+    }
+    lq_json_begin(&json, &sink);
+    lq_json_text(&json, "format", "lilyq-dlq-error");
+    lq_json_count(&json, "format_version", 1);
+    lq_json_bool(&json, "refused", code == EXIT_CONFLICT);
+    write_errors(&json, invocation->run);
+    lq_arena_note(invocation->arena, lq_json_end(&json));
+    (void)output_close(&output, &invocation->reporter);
+}

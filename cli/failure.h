@@ -1,0 +1,13 @@
+/* The JSON document of a dlq command that failed before it had a result. */
+#ifndef CLI_FAILURE_H
+#define CLI_FAILURE_H
+
+#include "command.h"
+
+/*
+ * Prints the errors of the run if a dlq command with '-o json' was refused or
+ * failed with `code`, and has printed nothing. Otherwise does nothing.
+ */
+void failure_print(const struct invocation *invocation, enum exit_code code);
+
+#endif

@@ -1,0 +1,92 @@
+#include "preview.h"
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "json/value.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define ARGUMENTS_FILE "arguments.json"
+
+static const char *path_of(const struct mcp_call *call, const char *file)
+{
+    return lq_format(call->arena, "%s/%s/%s", call->settings->directory,
+                     call->handle, file);
+}
+
+const char *mcp_preview_selection(const struct mcp_call *call)
+{
+    return path_of(call, "selection");
+}
+
+const char *mcp_preview_create(struct mcp_call *call)
+{
+    const char *const directory = call->settings->directory;
+    char now[LQ_TIME_TEXT] = "";
+    const char *pattern = NULL;
+    char *path = NULL;
+
+    (void)lq_time_text(lq_unix_millis(), now);
+    pattern = lq_format(call->arena, "%s/%s-%.10s-XXXXXX", directory,
+                        call->tool->verb, now);
+    path = lq_copy(call->arena, pattern, strlen(pattern));
+    if (path && mkdtemp(path)) {
+        call->handle = path + strlen(directory) + 1;
+        call->previews = true;
+        if (json_dump_file(call->arguments, path_of(call, ARGUMENTS_FILE), 0) ==
+            0) {
+            return NULL;
+        }
+    }
+    return lq_format(call->arena, "cannot save the preview in '%s': %s",
+                     directory, strerror(errno));
+}
+
+/* The arguments of the preview; NULL if this tool made none of that name. */
+static json_t *load_arguments(const struct mcp_call *call)
+{
+    const char *const verb = call->tool->verb;
+    json_t *saved = NULL;
+
+    if (strncmp(call->handle, verb, strlen(verb)) == 0 &&
+        !strchr(call->handle, '/')) {
+        saved = json_load_file(path_of(call, ARGUMENTS_FILE), 0, NULL);
+    }
+    return saved ? lq_json_keep(saved, call->arena) : NULL;
+}
+
+const char *mcp_preview_open(struct mcp_call *call)
+{
+    const json_t *const saved = load_arguments(call);
+
+    call->queue = lq_json_get_text(saved, "queue", NULL);
+    if (!call->queue) {
+        return "this tool made no preview with that handle; call it with "
+               "'queue' for a new one";
+    }
+    for (void *at = json_object_iter(call->arguments); at;
+         at = json_object_iter_next(call->arguments, at)) {
+        const char *const name = json_object_iter_key(at);
+
+        if (!lq_str_equal(name, "handle") &&
+            !lq_str_equal(name, "expectedCount") &&
+            !json_equal(json_object_iter_value(at),
+                        json_object_get(saved, name))) {
+            return lq_format(call->arena,
+                             "'%s' differs from the preview; leave it out, or "
+                             "make a new preview",
+                             name);
+        }
+    }
+    return NULL;
+}
+
+void mcp_preview_remove(const struct mcp_call *call)
+{
+    (void)unlink(path_of(call, ARGUMENTS_FILE));
+    (void)unlink(mcp_preview_selection(call));
+    (void)rmdir(path_of(call, ""));
+}

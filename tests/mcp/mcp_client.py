@@ -1,0 +1,60 @@
+"""A client of `lilyq mcp` for a Shop."""
+
+import json
+import os
+import subprocess
+
+import broker
+
+
+def environment_of(shop):
+    """Return the variables that lead a server to the shop."""
+    address = f"{broker.HOST}:{broker.setting('PORT')}"
+    return {**os.environ, "XDG_STATE_HOME": str(shop.directory / "state"),
+            "LILYQ_PASSWORD": broker.setting("PASSWORD"),
+            "LILYQ_URL": f"amqp://{shop.user}@{address}/{shop.vhost.name}",
+            "LILYQ_MANAGEMENT_URL": f"http://{broker.HOST}:{broker.setting('API_PORT')}"}
+
+
+class Server(subprocess.Popen):
+    """A running server, which ends with its `with` block."""
+
+    def __init__(self, shop, *options):
+        super().__init__(
+            [os.environ["LILYQ"], "mcp", "--allow-writes", f"--call-timeout={broker.PATIENCE}",
+             f"--connect-timeout={broker.PATIENCE}", *options],
+            cwd=shop.directory, env=environment_of(shop), start_new_session=True,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.last_id = 0
+
+    def send(self, **message):
+        self.stdin.write(json.dumps({"jsonrpc": "2.0", **message}).encode() + b"\n")
+        self.stdin.flush()
+
+    def begin(self, verb, **arguments):
+        name = "inspect_dead_letter" if verb == "inspect" else f"{verb}_dead_letters"
+        self.last_id += 1
+        self.send(id=self.last_id, method="tools/call",
+                  params={"name": name, "arguments": arguments})
+
+    def result(self, request_id=None):
+        """Read the next answer, which must be that of the last call or of this one."""
+        line = self.stdout.readline()
+        answer = json.loads(line)
+        assert len(line) <= 100 * 1024 and answer["id"] == (request_id or self.last_id), line[:200]
+        result = answer["result"]["structuredContent"]
+        assert json.loads(answer["result"]["content"][0]["text"]) == result
+        assert answer["result"]["isError"] == ("error" in result)
+        return result
+
+    def call(self, verb, refused=None, **arguments):
+        """Call a tool, which must succeed unless `refused` is a part of its reason."""
+        self.begin(verb, **arguments)
+        result = self.result()
+        assert refused in result.get("error", "") if refused else "error" not in result, result
+        return result
+
+    def preview(self, verb, queue="dead", **arguments):
+        """Return the arguments that act on a new preview."""
+        result = self.call(verb, queue=queue, **arguments)
+        return {"handle": result["handle"], "expectedCount": result["count"]}
