@@ -682,6 +682,7 @@ enum lq_status lq_lazy_connect(struct lq_lazy *lazy)
     if (status == LQ_OK) {
         lazy->used = used;
         lazy->broker.foreign = lazy->inner->foreign;
+        lazy->broker.version = lazy->inner->version;
     }
     return status;
 }
