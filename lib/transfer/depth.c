@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/url.h"
+#include "transfer/count.h"
 #include "json/value.h"
 
 #include <inttypes.h>
@@ -49,19 +50,41 @@ static enum lq_status stats_of(struct lq_session *session, const char *queue,
                                    queue, reason ? reason : "");
 }
 
+static bool send_heartbeat(void *data, size_t answered)
+{
+    (void)answered;
+    if (data) {
+        lq_consumer_heartbeat(data);
+    }
+    return false;
+}
+
 enum lq_status lq_queue_stats_read(struct lq_session *session,
                                    const char *queue,
                                    struct lq_queue_stats *out)
 {
     const struct lq_queue named = {.name = queue};
+    const struct lq_request request = {LQ_CHECK_QUEUE, {.queue = &named}};
     struct lq_answer answer = {.kind = LQ_UNSENT};
-    enum lq_status status = LQ_OK;
+    const struct lq_batch batch = {.requests = &request,
+                                   .count = 1,
+                                   .answers = &answer,
+                                   .tick = send_heartbeat,
+                                   .data = session->consumer};
+    const enum lq_status status =
+        session->diags->arena->failed
+            ? LQ_NOMEM
+            : lq_count_queues(session->control, &batch);
 
     *out = (struct lq_queue_stats){.exists = false};
-    lq_stages_add(&session->stages,
-                  (struct lq_request){LQ_CHECK_QUEUE, {.queue = &named}},
-                  &answer);
-    status = lq_stages_run(&session->stages, false);
+    if (status == LQ_OK && answer.uncounted) {
+        return lq_session_refuse(
+            session,
+            "cannot count the messages of queue '%s': its leader has not "
+            "answered in time for %d s; check it with 'rabbitmq-queues "
+            "quorum_status'",
+            queue, LQ_COUNT_PATIENCE_MILLIS / 1000);
+    }
     return status == LQ_OK ? stats_of(session, queue, &answer, out) : status;
 }
 
@@ -245,13 +268,6 @@ static enum lq_status read_totals(struct lq_session *session,
     return status;
 }
 
-static bool send_heartbeat(void *data, size_t answered)
-{
-    (void)answered;
-    lq_consumer_heartbeat(data);
-    return false;
-}
-
 /* Declares all queues passively, in one batch. */
 static enum lq_status declare_all(struct lq_session *session,
                                   const struct lq_depth *depths, size_t count,
@@ -279,7 +295,7 @@ static enum lq_status declare_all(struct lq_session *session,
             (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queues[i]}};
     }
     *out = batch.answers;
-    return session->control->run(session->control, &batch);
+    return lq_count_queues(session->control, &batch);
 }
 
 enum lq_status lq_depth_read(struct lq_session *session,
@@ -303,10 +319,11 @@ enum lq_status lq_depth_read(struct lq_session *session,
         status = declare_all(session, depths, count, &scratch, &answers);
     }
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
-        const struct lq_queue_totals totals =
-            lq_totals_of(&all, depths[i].queue);
+        struct lq_queue_totals totals = lq_totals_of(&all, depths[i].queue);
         struct lq_queue_stats stats;
 
+        /* a leader that does not answer does not update its totals either */
+        totals.messages.known &= totals.classic || !answers[i].uncounted;
         status = stats_of(session, depths[i].queue, &answers[i], &stats);
         if (status == LQ_OK) {
             lq_depth_update(&depths[i], &totals, &stats, began);

@@ -29,10 +29,19 @@ struct lq_queue_stats {
     uint64_t consumers;
 };
 
+/* Whether the queue itself has answered: one without a leader gives zeros. */
+static inline bool lq_stats_are_proven(const struct lq_queue_stats *stats)
+{
+    return stats->ready > 0 || stats->consumers > 0;
+}
+
 /* A queue whose node is down gives a 404 too, but it is not missing. */
 bool lq_is_missing_queue(const struct lq_answer *answer);
 
-/* Returns the number of ready messages and consumers, in one round trip. */
+/*
+ * Returns the number of ready messages and consumers, usually in one round
+ * trip. Refuses if the queue stays too slow to be counted: see count.h.
+ */
 enum lq_status lq_queue_stats_read(struct lq_session *session,
                                    const char *queue,
                                    struct lq_queue_stats *out) LQ_CHECK;

@@ -182,7 +182,8 @@ static enum lq_status check_source(struct drain_round *round)
     if (status == LQ_OK && drain->tick) {
         status = drain->tick(drain->data);
     }
-    if (status != LQ_OK) {
+    /* a leader would have counted this consumer */
+    if (status != LQ_OK || (stats.exists && !lq_stats_are_proven(&stats))) {
         return status;
     }
     if (stats.consumers > 1) {
@@ -533,6 +534,8 @@ enum lq_status lq_drain_run(struct lq_drain *drain)
     }
     if (status == LQ_OK && stats.ready > 0) {
         status = run_round(drain, stats.ready, &left);
+    } else if (status == LQ_OK && stats.exists && drain->doubts_zero) {
+        status = run_round(drain, 1, &left);
     }
     while (status == LQ_OK && left && !drain->is_fed) {
         status = run_round(drain, 1, &left);

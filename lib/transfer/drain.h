@@ -35,10 +35,11 @@ struct lq_drain {
     /* Called twice a second, under the same rules. May be NULL. */
     enum lq_status (*tick)(void *data);
     void *data;
-    bool may_fill; /* LQ_DRAIN_FULL is LQ_REFUSED without an error */
-    bool is_fed;   /* messages keep arriving: end once the backlog stops
-                      shrinking */
-    size_t window; /* 1 to LQ_DRAIN_WINDOW; 0: the latter */
+    bool may_fill;    /* LQ_DRAIN_FULL is LQ_REFUSED without an error */
+    bool is_fed;      /* messages keep arriving: end once the backlog stops
+                         shrinking */
+    bool doubts_zero; /* consume even if it counts 0: only a leader delivers */
+    size_t window;    /* 1 to LQ_DRAIN_WINDOW; 0: the latter */
     /* Results, valid whatever the status. */
     enum lq_drain_end end;
     uint64_t moved;    /* confirmed by the target */
