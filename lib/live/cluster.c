@@ -1,5 +1,6 @@
 #include "live/cluster.h"
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "broker/url.h"
 
@@ -7,12 +8,14 @@
 
 #define HTTP_OK 200
 #define HTTP_NOT_FOUND 404
+#define HTTP_NOT_ACCEPTABLE 406
+
+/* The longest that a mere warning may hold a command up. */
+#define WARNING_MILLIS 10000
 
 #define NODES_PATH "nodes?disable_stats=true&columns=name,running,being_drained"
 #define MEMBERS_QUERY                                                          \
     "disable_stats=true&columns=name,type,members,online,slave_nodes"
-/* With the totals, `online` lists running processes instead of nodes. */
-#define PROCESSES_QUERY MEMBERS_QUERY "&enable_queue_totals=true"
 /* Only the statistics remember a mirror whose node is down. */
 #define MIRRORS_QUERY "columns=name,slave_nodes,recoverable_slaves"
 
@@ -96,6 +99,7 @@ static void take_members(struct cluster_reader *reader, const json_t *queue,
     reader->has_classic |=
         lq_str_equal(lq_json_get_text(queue, "type", ""), "classic");
     if (json_array_size(nodes) > 1) {
+        members->quorum = true;
         members->count = json_array_size(nodes);
         members->offline =
             first_offline(reader, nodes, json_object_get(queue, "online"));
@@ -103,9 +107,6 @@ static void take_members(struct cluster_reader *reader, const json_t *queue,
         members->count = json_array_size(mirrors) + 1;
         /* until the statistics tell whether that node had a mirror */
         members->offline = reader->cluster->down;
-    }
-    if (!reader->cluster->down && reader->cluster->nodes == 0) {
-        reader->cluster->down = members->offline;
     }
 }
 
@@ -138,30 +139,43 @@ static void visit_queue(struct cluster_reader *reader, const json_t *queue,
     if (members) {
         (void)lq_map_keep(&reader->cluster->queues, name, members);
         take(reader, queue, members);
+        if (members->offline) {
+            reader->cluster->offline = members->offline;
+        }
     }
+}
+
+/* `*out` stays NULL if the broker has no such queue or request. */
+static enum lq_status get(const struct cluster_reader *reader, const char *path,
+                          json_t **out)
+{
+    struct lq_response response;
+    enum lq_status status =
+        lq_management_get(reader->management, path, &response);
+
+    if (status != LQ_OK || response.status == HTTP_NOT_FOUND ||
+        response.status == HTTP_NOT_ACCEPTABLE) {
+        return status;
+    }
+    status = lq_management_expect(reader->management, &response);
+    return status == LQ_OK ? lq_response_json(&response, reader->diags, out)
+                           : status;
 }
 
 static enum lq_status read_queues(struct cluster_reader *reader,
                                   const char *parameters, queue_fn *take)
 {
     struct lq_arena *const arena = reader->diags->arena;
-    const char *const queue = reader->query->queue;
-    struct lq_response response;
+    const char *const queue =
+        reader->query->count == 1 ? reader->query->queues[0] : NULL;
     json_t *found = NULL;
-    enum lq_status status = lq_management_get(
-        reader->management,
+    const enum lq_status status = get(
+        reader,
         lq_format(arena, "queues/%s%s%s?%s",
                   lq_url_encode(arena, reader->query->vhost), queue ? "/" : "",
                   queue ? lq_url_encode(arena, queue) : "", parameters),
-        &response);
+        &found);
 
-    if (status != LQ_OK || response.status == HTTP_NOT_FOUND) {
-        return status;
-    }
-    status = lq_management_expect(reader->management, &response);
-    if (status == LQ_OK) {
-        status = lq_response_json(&response, reader->diags, &found);
-    }
     if (json_is_object(found)) {
         visit_queue(reader, found, take);
     }
@@ -171,12 +185,60 @@ static enum lq_status read_queues(struct cluster_reader *reader,
     return status;
 }
 
+/* Others are "noproc", "timeout", and those of a start or a deletion. */
+static bool is_running(const char *raft_state)
+{
+    static const char *const states[] = {"leader",          "follower",
+                                         "pre_vote",        "candidate",
+                                         "await_condition", "receive_snapshot"};
+
+    for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); ++i) {
+        if (lq_str_equal(raft_state, states[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * From RabbitMQ 3.13 on, `online` has every member whose node runs. Earlier
+ * versions lack this request, but list only members that run themselves.
+ */
+static enum lq_status read_raft_states(struct cluster_reader *reader,
+                                       const char *queue)
+{
+    struct lq_arena *const arena = reader->diags->arena;
+    struct lq_members *const members =
+        lq_map_get(&reader->cluster->queues, queue);
+    json_t *list = NULL;
+    enum lq_status status = LQ_OK;
+
+    if (!members || !members->quorum || members->offline) {
+        return LQ_OK;
+    }
+    status = get(reader,
+                 lq_format(arena, "queues/quorum/%s/%s/status",
+                           lq_url_encode(arena, reader->query->vhost),
+                           lq_url_encode(arena, queue)),
+                 &list);
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        const json_t *const member = json_array_get(list, i);
+
+        if (!is_running(lq_json_get_text(member, "Raft State", ""))) {
+            members->offline =
+                shown(reader, lq_json_get_text(member, "Node Name", ""));
+        }
+    }
+    return status;
+}
+
 static bool needs_queues(const struct lq_cluster_query *query,
                          const struct lq_cluster *cluster)
 {
     const bool all_run = cluster->nodes > 0 && !cluster->down;
 
-    return query->vhost && cluster->nodes != 1 && !(query->by_node && all_run);
+    return query->vhost && cluster->nodes != 1 &&
+           (query->count > 0 || !all_run);
 }
 
 enum lq_status lq_cluster_read(struct lq_management *management,
@@ -194,13 +256,14 @@ enum lq_status lq_cluster_read(struct lq_management *management,
     lq_map_init(&reader.down, diags->arena);
     status = read_nodes(&reader);
     if (status == LQ_OK && needs_queues(query, out)) {
-        status = read_queues(&reader,
-                             query->by_node ? MEMBERS_QUERY : PROCESSES_QUERY,
-                             take_members);
+        status = read_queues(&reader, MEMBERS_QUERY, take_members);
     }
     if (status == LQ_OK && reader.has_classic &&
-        (out->down || !query->by_node)) {
+        (out->down || query->count > 0)) {
         status = read_queues(&reader, MIRRORS_QUERY, take_mirrors);
+    }
+    for (size_t i = 0; i < query->count && status == LQ_OK; ++i) {
+        status = read_raft_states(&reader, query->queues[i]);
     }
     return lq_arena_status(diags->arena,
                            status == LQ_INVALID ? LQ_REFUSED : status);
@@ -217,5 +280,66 @@ struct lq_members lq_cluster_members(const struct lq_cluster *cluster,
 /* The broker prefers nodes that run. */
 const char *lq_cluster_lacks(const struct lq_cluster *cluster)
 {
+    if (cluster->nodes == 0) {
+        return cluster->offline;
+    }
     return cluster->running < LQ_DEFAULT_MEMBERS ? cluster->down : NULL;
+}
+
+const char *lq_offline_text(const struct lq_cluster *cluster, const char *queue,
+                            size_t count, struct lq_arena *arena)
+{
+    return lq_format(
+        arena, "queue '%s' %s an offline member, on node '%s'",
+        lq_printable(arena, queue, strlen(queue)),
+        count > 1 ? lq_format(arena, "and %zu more have", count - 1) : "has",
+        lq_cluster_members(cluster, queue).offline);
+}
+
+static void warn(const struct lq_cluster *cluster,
+                 const struct lq_topology *plan, struct lq_diags *diags)
+{
+    const char *first = NULL;
+    size_t count = 0;
+
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        if (lq_cluster_members(cluster, plan->queues[i].name).offline &&
+            count++ == 0) {
+            first = plan->queues[i].name;
+        }
+    }
+    if (first) {
+        lq_warning(diags, NULL,
+                   "%s; 'lilyq migrate' and 'lilyq prune' need it back",
+                   lq_offline_text(cluster, first, count, diags->arena));
+    } else if (lq_cluster_lacks(cluster)) {
+        lq_warning(diags, NULL,
+                   "node '%s' is offline; new replicated queues lack a member "
+                   "until it is back",
+                   lq_cluster_lacks(cluster));
+    }
+}
+
+enum lq_status lq_cluster_warn(const struct lq_management_settings *settings,
+                               const struct lq_topology *plan,
+                               const char *vhost, struct lq_diags *diags)
+{
+    const struct lq_cluster_query query = {.vhost = vhost};
+    struct lq_management_settings brief = *settings;
+    struct lq_management *management = NULL;
+    struct lq_cluster cluster;
+    struct lq_diags ignored;
+    enum lq_status status = LQ_OK;
+
+    lq_diags_init(&ignored, diags->arena);
+    brief.peer.deadline = lq_now_millis() + WARNING_MILLIS;
+    status = lq_management_open(&brief, &ignored, &management);
+    if (status == LQ_OK) {
+        status = lq_cluster_read(management, &query, &ignored, &cluster);
+    }
+    lq_management_close(management);
+    if (status == LQ_OK) {
+        warn(&cluster, plan, diags);
+    }
+    return status == LQ_NOMEM ? LQ_NOMEM : LQ_OK;
 }

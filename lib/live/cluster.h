@@ -12,6 +12,7 @@
 struct lq_members {
     size_t count;        /* less than 2: not replicated, or missing */
     const char *offline; /* the node of one that does not run, or NULL */
+    bool quorum;         /* it has members, not mirrors */
 };
 
 /* Names of nodes are printable. */
@@ -19,15 +20,20 @@ struct lq_cluster {
     size_t nodes;         /* 0: unknown; the user lacks the monitoring tag */
     size_t running;       /* of those, and not in maintenance mode */
     const char *down;     /* one that is not, or NULL */
+    const char *offline;  /* of an offline member of any queue, or NULL */
     struct lq_map queues; /* struct lq_members by name */
 };
 
 /* What to read. */
 struct lq_cluster_query {
     const char *vhost; /* NULL: only the nodes */
-    const char *queue; /* NULL: all */
-    /* Takes a member for online if its node runs, and asks no queue. */
-    bool by_node;
+    /*
+     * The queues whose members are asked, at a request each. A member of
+     * another queue counts as online if its node runs, and the queue may be
+     * left out.
+     */
+    const char *const *queues;
+    size_t count;
 };
 
 /*
@@ -45,5 +51,18 @@ struct lq_members lq_cluster_members(const struct lq_cluster *cluster,
 
 /* A node that is down and would be a member of a new quorum queue, or NULL. */
 const char *lq_cluster_lacks(const struct lq_cluster *cluster);
+
+/* "queue 'a' and 2 more have an offline member, on node 'n'", of `count`. */
+const char *lq_offline_text(const struct lq_cluster *cluster, const char *queue,
+                            size_t count, struct lq_arena *arena);
+
+/*
+ * Warns of offline members of the plan's queues, present or future. An API that
+ * does not tell is no failure: LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_cluster_warn(const struct lq_management_settings *settings,
+                               const struct lq_topology *plan,
+                               const char *vhost,
+                               struct lq_diags *diags) LQ_CHECK;
 
 #endif

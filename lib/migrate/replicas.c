@@ -1,5 +1,9 @@
 #include "migrate/replicas.h"
 
+#include "base/text.h"
+#include "migrate/temporary.h"
+#include "policy/settings.h"
+
 /* Whether a step declares a temporary or replacement quorum queue. */
 static bool declares_quorum(const struct lq_step *step)
 {
@@ -52,12 +56,13 @@ enum lq_status lq_replicas_check(struct lq_session *session,
                                  struct lq_cluster *out)
 {
     struct lq_arena *const arena = session->diags->arena;
-    const struct lq_cluster_query query = {.vhost = session->connection.vhost};
     const char **const queues = (const char **)lq_alloc_array(
         arena, 2 * steps->items.count + 1, sizeof(*queues));
     const struct lq_members_check check = {
         .queues = queues,
         .count = queues ? list_queues(steps, arena, queues) : 0};
+    const struct lq_cluster_query query = {session->connection.vhost, queues,
+                                           check.count};
     enum lq_status status = lq_arena_status(arena, LQ_OK);
 
     *out = (struct lq_cluster){.nodes = 0};
@@ -74,4 +79,49 @@ enum lq_status lq_replicas_check(struct lq_session *session,
         status = lq_members_judge(session, out, &check);
     }
     return status == LQ_OK ? check_new_queues(session, steps, out) : status;
+}
+
+/* The copies that its policies give a classic queue; SIZE_MAX: on all nodes. */
+static size_t classic_copies(const struct lq_queue_facts *facts)
+{
+    const char *const mode = lq_setting_of(facts, "ha-mode").text;
+    const struct lq_setting parameter = lq_setting_of(facts, "ha-params");
+    size_t nodes = 1;
+
+    if (!mode || !lq_broker_may(facts->broker, LQ_DOES_CLASSIC_MIRRORING)) {
+        return 1;
+    }
+    if (lq_str_equal(mode, "all") || !parameter.value) {
+        return SIZE_MAX;
+    }
+    if (lq_str_equal(mode, "exactly")) {
+        return (size_t)parameter.number;
+    }
+    /* a JSON list of node names, which have no commas */
+    for (const char *at = parameter.value->text; *at; ++at) {
+        nodes += *at == ',';
+    }
+    return nodes;
+}
+
+bool lq_replicas_are_fewer(const struct lq_step *step,
+                           const struct lq_cluster *cluster,
+                           const struct lq_policies *policies,
+                           struct lq_arena *arena)
+{
+    struct lq_queue_facts facts;
+    size_t before = 0;
+
+    if (!step->queue || !step->partner) {
+        return false;
+    }
+    before =
+        lq_cluster_members(cluster, lq_is_temporary(step->name) ? step->partner
+                                                                : step->name)
+            .count;
+    if (before < 2 || declares_quorum(step)) {
+        return before > LQ_DEFAULT_MEMBERS;
+    }
+    facts = lq_facts_of_planned(step->queue, policies, arena);
+    return before > classic_copies(&facts);
 }

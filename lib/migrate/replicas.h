@@ -13,4 +13,13 @@ enum lq_status lq_replicas_check(struct lq_session *session,
                                  const struct lq_steps *steps,
                                  struct lq_cluster *out) LQ_CHECK;
 
+/*
+ * Whether a step declares a temporary or replacement queue that will be on
+ * fewer nodes than the queue that it replaces is in `cluster`. Does no I/O.
+ */
+bool lq_replicas_are_fewer(const struct lq_step *step,
+                           const struct lq_cluster *cluster,
+                           const struct lq_policies *policies,
+                           struct lq_arena *arena);
+
 #endif

@@ -143,7 +143,7 @@ static enum lq_status perform(struct lq_rehearsal *rehearsal,
     if (status == LQ_OK) {
         status = lq_play(&play);
     }
-    if (rehearsal->broker) {
+    if (rehearsal->broker && lq_scratch_is_online(scratch)) {
         strike(rehearsal, &carrying);
     }
     return status;
@@ -252,6 +252,16 @@ static enum lq_status explain_all(struct lq_rehearsal *rehearsal,
     return lq_arena_status(arena, status);
 }
 
+static bool has_quorum(const struct lq_topology *plan)
+{
+    for (size_t i = 0; i < plan->logical_count; ++i) {
+        if (plan->logicals[i].entry->queue_type == LQ_QUORUM) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum lq_status rehearse(struct lq_rehearsal *rehearsal,
                                const struct lq_management_settings *settings,
                                const struct lq_route *route,
@@ -261,6 +271,8 @@ static enum lq_status rehearse(struct lq_rehearsal *rehearsal,
                                  .diags = diags,
                                  .name = rehearsal->scratch,
                                  .given = rehearsal->given,
+                                 .has_quorum =
+                                     has_quorum(rehearsal->scenery.plan),
                                  .user = route->ways[0].username};
     enum lq_status status = lq_scratch_make(&scratch);
     enum lq_status closed = LQ_OK;

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/url.h"
+#include "live/cluster.h"
 #include "live/source.h"
 #include "model/names.h"
 #include "json/dump.h"
@@ -135,12 +136,33 @@ static enum lq_status make(struct lq_scratch *scratch)
     return status == LQ_OK ? allow(scratch) : status;
 }
 
+/* Queues that lack a member could not be deleted afterwards. */
+static enum lq_status check_nodes(const struct lq_scratch *scratch)
+{
+    static const struct lq_cluster_query nodes;
+    struct lq_cluster cluster;
+    const enum lq_status status =
+        lq_cluster_read(scratch->management, &nodes, scratch->diags, &cluster);
+
+    if (status != LQ_OK || !lq_cluster_lacks(&cluster)) {
+        return status;
+    }
+    (void)lq_error(scratch->diags, NULL,
+                   "node '%s' is offline, so the rehearsal's quorum queues "
+                   "could not be deleted safely: start that node first",
+                   cluster.down);
+    return LQ_REFUSED;
+}
+
 enum lq_status lq_scratch_make(struct lq_scratch *scratch)
 {
-    const enum lq_status status = lq_management_open(
+    enum lq_status status = lq_management_open(
         scratch->settings, scratch->diags, &scratch->management);
 
     scratch->path = lq_url_encode(scratch->diags->arena, scratch->name);
+    if (status == LQ_OK && scratch->has_quorum) {
+        status = check_nodes(scratch);
+    }
     if (status != LQ_OK) {
         return status;
     }
@@ -212,16 +234,50 @@ static void empty(struct farewell *farewell)
     }
 }
 
+/* Connects, and refuses while a queue has an offline member. */
+static void begin_cleanup(struct farewell *farewell)
+{
+    const struct lq_cluster_query query = {.vhost = farewell->scratch->name};
+    struct lq_cluster cluster = {.offline = NULL};
+
+    farewell->settings = *farewell->scratch->settings;
+    farewell->settings.stop = NULL;
+    farewell->settings.peer.deadline = lq_now_millis() + DELETION_MILLIS;
+    farewell->status = lq_management_open(&farewell->settings, farewell->diags,
+                                          &farewell->management);
+    if (farewell->status == LQ_OK) {
+        farewell->status = lq_cluster_read(farewell->management, &query,
+                                           farewell->diags, &cluster);
+    }
+    if (farewell->status == LQ_OK && cluster.offline) {
+        (void)lq_error(farewell->diags, NULL,
+                       "its queues have an offline member, on node '%s'; "
+                       "delete them once that node runs",
+                       cluster.offline);
+        farewell->status = LQ_REFUSED;
+    }
+}
+
+bool lq_scratch_is_online(const struct lq_scratch *scratch)
+{
+    struct lq_arena arena;
+    struct lq_diags ignored;
+    struct farewell farewell = {.scratch = scratch, .diags = &ignored};
+
+    lq_arena_init(&arena);
+    lq_diags_init(&ignored, &arena);
+    begin_cleanup(&farewell);
+    lq_management_close(farewell.management);
+    lq_arena_free(&arena);
+    return farewell.status == LQ_OK;
+}
+
 static enum lq_status leave_once(const struct lq_scratch *scratch,
                                  struct lq_diags *diags)
 {
-    struct farewell farewell = {
-        .scratch = scratch, .settings = *scratch->settings, .diags = diags};
+    struct farewell farewell = {.scratch = scratch, .diags = diags};
 
-    farewell.settings.stop = NULL;
-    farewell.settings.peer.deadline = lq_now_millis() + DELETION_MILLIS;
-    farewell.status =
-        lq_management_open(&farewell.settings, diags, &farewell.management);
+    begin_cleanup(&farewell);
     if (farewell.status == LQ_OK && scratch->given) {
         empty(&farewell);
     } else if (farewell.status == LQ_OK) {

@@ -19,6 +19,7 @@ struct lq_scratch {
     const char *name;
     bool given;       /* it exists already */
     const char *user; /* who works in it over AMQP; NULL: that of the API */
+    bool has_quorum;  /* quorum queues will be declared in it */
     struct lq_management *management;
     const char *path; /* of its name, percent-encoded */
     bool used;        /* perhaps: it is to be deleted, or emptied */
@@ -30,10 +31,14 @@ const char *lq_scratch_name(struct lq_arena *arena);
 /*
  * Opens the management API, and makes the virtual host unless it is given.
  * LQ_OK; LQ_REFUSED, also when there is one of that name, or when the one that
- * is given is not empty; or as lq_management_open() and lq_management_put().
- * The caller closes it in any case.
+ * is given is not empty, or a quorum queue would lack a member; or as
+ * lq_management_open() and lq_management_put(). The caller closes it in any
+ * case.
  */
 enum lq_status lq_scratch_make(struct lq_scratch *scratch) LQ_CHECK;
+
+/* Whether all members of its queues are known to be online. */
+bool lq_scratch_is_online(const struct lq_scratch *scratch);
 
 /* Imports definitions. As lq_management_post(), or LQ_REFUSED. */
 enum lq_status lq_scratch_import(struct lq_scratch *scratch,
@@ -42,7 +47,8 @@ enum lq_status lq_scratch_import(struct lq_scratch *scratch,
 /*
  * Deletes the virtual host, or empties the one that was given, whatever has
  * happened: memory may have run out, and a stop does not count. Reports a
- * failure: LQ_OK, LQ_REFUSED or LQ_LOST.
+ * failure, such as a queue with an offline member: LQ_OK, LQ_REFUSED or
+ * LQ_LOST.
  */
 enum lq_status lq_scratch_close(struct lq_scratch *scratch) LQ_CHECK;
 

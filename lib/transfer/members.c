@@ -1,7 +1,6 @@
 #include "transfer/members.h"
 
 #include "base/clock.h"
-#include "base/text.h"
 
 #define POLL_MILLIS 500
 
@@ -37,14 +36,9 @@ enum lq_status lq_members_judge(struct lq_session *session,
     }
     return lq_session_refuse(
         session,
-        "queue '%s' %s an offline member, on node '%s', and deleting or "
-        "replacing such a queue can lose messages: start or restart that node "
-        "first",
-        queue,
-        count > 1
-            ? lq_format(session->diags->arena, "and %zu more have", count - 1)
-            : "has",
-        lq_cluster_members(cluster, queue).offline);
+        "%s, and deleting or replacing such a queue can lose messages: start "
+        "or restart that node first",
+        lq_offline_text(cluster, queue, count, session->diags->arena));
 }
 
 /* Reads into `scratch`, since a run makes many readings. */
@@ -53,9 +47,9 @@ static enum lq_status read_cluster(struct lq_session *session,
                                    struct lq_arena *scratch,
                                    struct lq_cluster *out)
 {
-    const struct lq_cluster_query query = {
-        .vhost = session->connection.vhost,
-        .queue = check->count == 1 ? check->queues[0] : NULL};
+    const struct lq_cluster_query query = {.vhost = session->connection.vhost,
+                                           .queues = check->queues,
+                                           .count = check->count};
     struct lq_diags own;
     enum lq_status status = LQ_OK;
 
