@@ -16,6 +16,7 @@ struct migrate_job {
     struct lq_migration migration;
     struct lq_policy_job policies;
     struct lq_cluster cluster;
+    struct lq_map amqp10; /* set of the queues that have such messages */
 };
 
 /* The entries that the caller names; NULL: all. */
@@ -129,6 +130,17 @@ static void warn_if_unfinished(const struct lq_migration *migration,
     }
 }
 
+static void note_amqp10(const struct lq_flows *flows, struct lq_map *queues)
+{
+    struct lq_backlog *const *const backlogs = flows->backlogs.items;
+
+    for (size_t i = 0; i < flows->backlogs.count; ++i) {
+        if (backlogs[i]->has_amqp10) {
+            (void)lq_map_keep(queues, backlogs[i]->queue->name, backlogs[i]);
+        }
+    }
+}
+
 /* Adds an error for each reason not to migrate, and updates the counts. */
 static enum lq_status check(struct lq_steps_job *job)
 {
@@ -158,6 +170,7 @@ static enum lq_status check(struct lq_steps_job *job)
     }
     if (status == LQ_OK) {
         lq_capacity_check(&flows, diags);
+        note_amqp10(&flows, &own->amqp10);
     }
     if (diags->error_count > errors) {
         warn_if_unfinished(&own->migration, diags);
@@ -178,6 +191,7 @@ static enum lq_status plan_queues(struct lq_steps_job *job,
         lq_policies_init(&policies, future, &matcher, arena);
 
     own->input.policies = &policies;
+    lq_map_init(&own->amqp10, arena);
     if (status == LQ_OK) {
         status = lq_migration_plan(&own->input, arena, &own->migration);
     }
@@ -189,7 +203,15 @@ static enum lq_status plan_queues(struct lq_steps_job *job,
     }
     own->input.policies = NULL;
     for (size_t i = 0; i < own->migration.steps.items.count; ++i) {
-        lq_steps_add(&job->steps, lq_step_at(&own->migration.steps, i), arena);
+        struct lq_step step = *lq_step_at(&own->migration.steps, i);
+
+        if (status == LQ_OK) {
+            step.amqp10 = step.to && (lq_map_get(&own->amqp10, step.name) ||
+                                      lq_map_get(&own->amqp10, step.to));
+            step.fewer_replicas =
+                lq_replicas_are_fewer(&step, &own->cluster, &policies, arena);
+        }
+        lq_steps_add(&job->steps, &step, arena);
     }
     job->report->extras = count_extras(&own->migration.extras);
     return lq_arena_status(arena, status);
@@ -275,6 +297,34 @@ static enum lq_status restore(struct lq_session *session,
     return status == LQ_OK && renewed ? lq_leader_settle(session) : status;
 }
 
+/* An earlier run may have ended before it saw a replacement's members. */
+static enum lq_status renew_replacements(struct lq_steps_job *job)
+{
+    const struct migrate_job *const own = job->data;
+    struct lq_replaced *const *const items = own->migration.replaced.items;
+    struct lq_array queues;
+
+    lq_array_init(&queues, sizeof(const struct lq_queue *));
+    for (size_t i = 0; i < own->migration.replaced.count; ++i) {
+        const struct lq_queue *const queue = items[i]->planned[LQ_ORIGINAL];
+        const struct lq_queue **const place =
+            !items[i]->why &&
+                    lq_cluster_members(&own->cluster, queue->name).quorum
+                ? (const struct lq_queue **)lq_array_push(&queues,
+                                                          &job->run->arena)
+                : NULL;
+
+        if (place) {
+            *place = queue;
+        }
+    }
+    return job->run->arena.failed
+               ? LQ_NOMEM
+               : lq_leader_renew(&job->session,
+                                 (const struct lq_queue *const *)queues.items,
+                                 queues.count);
+}
+
 static enum lq_status begin(struct lq_steps_job *job)
 {
     const struct migrate_job *const own = job->data;
@@ -285,6 +335,9 @@ static enum lq_status begin(struct lq_steps_job *job)
     }
     if (status == LQ_OK) {
         status = restore(&job->session, &own->migration);
+    }
+    if (status == LQ_OK) {
+        status = renew_replacements(job);
     }
     if (status == LQ_OK && !job->options->steps) {
         lq_steps_announce(&job->run->steps, job->hooks, &job->run->arena);
@@ -312,6 +365,7 @@ static void roll_back(struct lq_steps_job *job,
     struct lq_rollback rollback = {.failed = &job->session,
                                    .plan = job->run->topology,
                                    .migration = migration,
+                                   .unverified = job->unverified,
                                    .lock_holder = lock_holder(job->options)};
 
     lq_roll_back(&rollback);

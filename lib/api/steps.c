@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "migrate/amqp10.h"
 #include "migrate/execute.h"
 #include "migrate/saved_steps.h"
 
@@ -103,6 +104,7 @@ static enum lq_status execute(struct lq_steps_job *job)
     report->done = execution.done;
     report->moved = execution.moved;
     report->doubled = execution.duplicates;
+    job->unverified = execution.unverified;
     if (job->end) {
         status = job->end(job, status);
     }
@@ -114,6 +116,9 @@ static enum lq_status take(struct lq_steps_job *job)
 {
     enum lq_status status = job->derive(job);
 
+    if (status == LQ_OK) {
+        status = lq_amqp10_mark_moves(&job->session, &job->steps);
+    }
     if (status == LQ_OK || status == LQ_REFUSED) {
         keep(job);
     }
@@ -137,10 +142,37 @@ static enum lq_status take(struct lq_steps_job *job)
     return status == LQ_OK ? execute(job) : status;
 }
 
+/*
+ * Drops what the problems from `first` on repeat: a rollback meets those of its
+ * migration, and reviewed steps get the warnings of their dry run.
+ */
+static void drop_repeats(const struct lq_steps_job *job, size_t first)
+{
+    struct lq_diags *const diags = &job->run->diags;
+    struct lq_diag *const items = diags->items.items;
+    struct lq_map said;
+    size_t kept = first;
+
+    lq_map_init(&said, diags->arena);
+    for (size_t i = 0; i < first && job->options->steps; ++i) {
+        if (items[i].severity == LQ_WARNING) {
+            (void)lq_map_keep(&said, items[i].text, &said);
+        }
+    }
+    for (size_t i = first; i < diags->items.count; ++i) {
+        if (items[i].place.file || !lq_map_get(&said, items[i].text)) {
+            (void)lq_map_keep(&said, items[i].text, &said);
+            items[kept++] = items[i];
+        }
+    }
+    diags->items.count = kept;
+}
+
 enum lq_status lq_steps_job_run(struct lq_steps_job *job)
 {
     static const struct lilyq_steps_options no_options;
     static const struct lilyq_hooks no_hooks;
+    const size_t first = job->run->diags.items.count;
     const uint64_t began = lq_now_millis();
     enum lq_status status = LQ_OK;
 
@@ -154,6 +186,7 @@ enum lq_status lq_steps_job_run(struct lq_steps_job *job)
         status = take(job);
     }
     lq_session_close(&job->session);
+    drop_repeats(job, first);
     job->report->millis = lq_now_millis() - began;
     job->run->steps.report = *job->report;
     return status;

@@ -29,6 +29,7 @@ struct lq_steps_job {
     struct lq_policy_job *policies; /* if `derive` makes steps that set some */
     struct lq_session session;
     struct lq_steps steps;
+    const struct lq_queue *unverified; /* for `end`: see struct lq_execution */
 };
 
 /*

@@ -10,6 +10,7 @@ struct lq_backlog {
     struct lq_live_queue *queue;
     bool is_own;       /* of a migrated entry, so that the user may read it */
     bool is_deleted;   /* by the migration */
+    bool has_amqp10;   /* messages with a sign of AMQP 1.0 */
     bool is_moved;     /* lilyq publishes its messages again */
     bool needs_size;   /* its bytes count towards a replaced queue */
     uint64_t held;     /* at-least-once dead letters among the messages */

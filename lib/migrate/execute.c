@@ -4,8 +4,10 @@
 #include "migrate/demand.h"
 #include "migrate/exchange.h"
 #include "migrate/leader.h"
+#include "migrate/preflight.h"
 #include "migrate/stage.h"
 #include "transfer/delete.h"
+#include "transfer/members.h"
 
 /* For a quorum queue to count what it was sent. */
 #define COMMIT_MILLIS 50
@@ -67,6 +69,23 @@ static enum lq_status send_requests(const struct lq_stage *stage)
                                          .at_rest = true});
 }
 
+/* A rollback makes do with a majority, to put queues back in service. */
+static enum lq_status await_members(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    const char **const queues =
+        lq_alloc_array(session->diags->arena, stage->count, sizeof(*queues));
+    struct lq_members_check check = {.queues = queues,
+                                     .wait_millis = LQ_MEMBERS_WAIT_MILLIS};
+
+    for (size_t i = 0; queues && i < stage->count; ++i) {
+        if (stage->steps[i].partner && !stage->execution->rollback) {
+            queues[check.count++] = stage->steps[i].name;
+        }
+    }
+    return queues ? lq_members_require(session, &check) : LQ_NOMEM;
+}
+
 /* Nothing leads to a new queue before it would survive a broker crash. */
 static enum lq_status declare_queues(const struct lq_stage *stage)
 {
@@ -75,6 +94,10 @@ static enum lq_status declare_queues(const struct lq_stage *stage)
 
     if (status == LQ_OK && has_quorum_queue(stage)) {
         status = lq_leader_settle(session);
+        status = status == LQ_OK ? await_members(stage) : status;
+    }
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        status = lq_preflight_declared(session, stage->steps[i].queue);
     }
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
         status = lq_transfer_exchange_rebind(session, stage->steps[i].name);
@@ -166,8 +189,16 @@ static enum lq_status delete_guarded(const struct lq_stage *stage)
                                             .replacement = step->replacement};
         status = delete_transfer_exchange(session, step, run);
     }
-    return status == LQ_OK ? lq_delete_queues(session, deletions, stage->count)
-                           : status;
+    if (status != LQ_OK) {
+        return status;
+    }
+    status = lq_delete_queues(session, deletions, stage->count);
+    for (size_t i = 0; i < stage->count; ++i) {
+        if (deletions[i].unverified) {
+            stage->execution->unverified = deletions[i].replacement;
+        }
+    }
+    return status;
 }
 
 /* A quorum queue without a leader may report that it is empty. */

@@ -24,6 +24,7 @@ struct lq_execution {
     uint64_t moved; /* messages that reached a queue that is not temporary */
     uint64_t duplicates; /* upper bound */
     bool in_service;     /* all steps but waits and deletions are done */
+    const struct lq_queue *unverified; /* as in struct lq_deletion, or NULL */
     /* Private. */
     struct lq_map queues; /* struct lq_queue_run by name */
     struct lq_seen seen;

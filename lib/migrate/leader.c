@@ -2,7 +2,6 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "broker/url.h"
 #include "transfer/delete.h"
 
 #define SETTLE_MILLIS 2000
@@ -129,47 +128,6 @@ enum lq_status lq_leader_check(struct lq_session *session,
                                           : status;
 }
 
-/* Whether all members of a queue are up, from what the API says about it. */
-static bool is_whole(const struct lq_response *response, struct lq_diags *diags)
-{
-    json_t *about = NULL;
-    size_t members = 0;
-
-    if (response->status != 200 ||
-        lq_response_json(response, diags, &about) != LQ_OK) {
-        return false;
-    }
-    members = json_array_size(json_object_get(about, "members"));
-    return members > 0 &&
-           members == json_array_size(json_object_get(about, "online"));
-}
-
-static enum lq_status ask_members(const struct lq_session *session,
-                                  const char *queue, bool *whole)
-{
-    struct lq_arena *const arena = session->diags->arena;
-    struct lq_management_settings settings;
-    struct lq_management *management = NULL;
-    struct lq_response response;
-    enum lq_status status = lq_resolve_management(
-        session->settings, &session->route, session->diags, &settings);
-
-    if (status == LQ_OK) {
-        status = lq_management_open(&settings, session->diags, &management);
-    }
-    if (status == LQ_OK) {
-        status = lq_management_get(
-            management,
-            lq_format(arena, "queues/%s/%s?columns=members,online",
-                      lq_url_encode(arena, session->live.vhost),
-                      lq_url_encode(arena, queue)),
-            &response);
-    }
-    *whole = status == LQ_OK && is_whole(&response, session->diags);
-    lq_management_close(management);
-    return status;
-}
-
 /* Whether messages can have reached a queue. */
 static bool is_led_to(const struct lq_session *session, const char *queue)
 {
@@ -199,7 +157,6 @@ enum lq_status lq_leader_restore(struct lq_session *session,
         lq_live_queue(&session->live, queue->name);
     struct lq_queue_stats stats = {.ready = 0};
     bool found = false;
-    bool whole = false;
     enum lq_status status = LQ_OK;
 
     if (!live || !live->type || !lq_str_equal(live->type, "quorum") ||
@@ -215,11 +172,49 @@ enum lq_status lq_leader_restore(struct lq_session *session,
     if (status != LQ_OK || found || stats.ready > 0) {
         return status;
     }
-    status = ask_members(session, queue->name, &whole);
-    if (status == LQ_OK) {
-        status = whole ? declare_again(session, queue)
-                       : refuse(session, queue->name);
-        *renewed |= whole;
-    }
+    *renewed = true;
+    return declare_again(session, queue);
+}
+
+/* Whether a queue exists, but has no binding, message or consumer. */
+static enum lq_status check_unused(struct lq_session *session,
+                                   const char *queue, bool *unused)
+{
+    struct lq_depth depth = lq_depth_of(queue);
+    const enum lq_status status =
+        lq_live_queue(&session->live, queue) && !is_led_to(session, queue)
+            ? lq_depth_read(session, &depth, 1)
+            : LQ_OK;
+
+    *unused = depth.exists && depth.total.value + depth.consumers == 0;
     return status;
+}
+
+enum lq_status lq_leader_renew(struct lq_session *session,
+                               const struct lq_queue *const *queues,
+                               size_t count)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_depth *const depths =
+        lq_alloc_array(arena, count + 1, sizeof(*depths));
+    struct lq_deletion *const deletions =
+        lq_alloc_array(arena, count + 1, sizeof(*deletions));
+    enum lq_status status = depths && deletions ? LQ_OK : LQ_NOMEM;
+    size_t renewed = 0;
+
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        bool unused = false;
+
+        status = check_unused(session, queues[i]->name, &unused);
+        if (unused) {
+            depths[i] = lq_depth_of(queues[i]->name);
+            deletions[renewed++] = (struct lq_deletion){
+                .depth = &depths[i], .replacement = queues[i]};
+        }
+    }
+    if (status != LQ_OK || renewed == 0) {
+        return status;
+    }
+    status = lq_delete_queues(session, deletions, renewed);
+    return status == LQ_OK ? lq_leader_settle(session) : status;
 }

@@ -33,4 +33,12 @@ enum lq_status lq_leader_restore(struct lq_session *session,
                                  const struct lq_queue *queue,
                                  bool *renewed) LQ_CHECK;
 
+/*
+ * Deletes and declares again those of the replacement queues that were never
+ * used. That ends any member of the former queue which missed its deletion.
+ */
+enum lq_status lq_leader_renew(struct lq_session *session,
+                               const struct lq_queue *const *queues,
+                               size_t count) LQ_CHECK;
+
 #endif

@@ -7,6 +7,7 @@
 #include "migrate/headroom.h"
 #include "migrate/temporary.h"
 #include "transfer/drain.h"
+#include "transfer/inspect.h"
 #include "transfer/republish.h"
 
 #include <string.h>
@@ -30,6 +31,7 @@ struct move {
     bool resumes; /* an earlier run left the temporary queue */
     bool deduplicates;
     bool reordered;
+    bool has_amqp10;
     uint64_t moved;
     uint64_t dropped;
     uint64_t doubtful;
@@ -64,6 +66,7 @@ static enum lq_status prepare(void *data, struct lq_message *message,
     const enum lq_status status = lq_headroom_poll(&move->headroom);
 
     move->source->by_name += message->exchange.length == 0;
+    move->has_amqp10 |= lq_is_amqp10(message);
     move->target->has_exchange = true;
     message->exchange = lq_bytes_of(move->exchange.exchange.name);
     (void)lq_republish(&how, message, scratch);
@@ -81,6 +84,15 @@ static enum lq_status poll_headroom(void *data)
     return lq_headroom_poll(&move->headroom);
 }
 
+/* A backlog that was skipped during an election would be overtaken. */
+static bool doubts_zero(const struct move *move)
+{
+    const struct lq_step *const step = move->step;
+
+    return step->type == LQ_QUORUM && !step->overlaps &&
+           (step->messages > 0 || move->execution->rollback);
+}
+
 static enum lq_status attempt(struct move *move, struct lq_drain *drain)
 {
     struct lq_session *const session = move->execution->session;
@@ -94,6 +106,7 @@ static enum lq_status attempt(struct move *move, struct lq_drain *drain)
         .tick = poll_headroom,
         .data = move,
         .may_fill = true,
+        .doubts_zero = doubts_zero(move),
         .window = move->headroom.count > 0 ? OVERFILL_WINDOW : 0,
         .is_fed = move->step->is_fed};
     /* a message that was nacked comes again, and is no duplicate of itself */
@@ -239,6 +252,19 @@ static void account(const struct move *move)
     execution->moved += lq_is_temporary(move->step->to) ? 0 : move->moved;
 }
 
+/* Whether messages may now be behind newer ones. */
+static bool may_have_reordered(const struct move *move)
+{
+    const struct lq_step *const step = move->step;
+
+    /* a target that is bound gets new messages during the move */
+    return move->reordered || move->doubtful > 0 ||
+           (move->moved > 0 &&
+            (step->overlaps ||
+             (step->reorders && (!step->is_fed || step->both_bound ||
+                                 lq_stats_are_proven(&move->target_before)))));
+}
+
 static void warn_of_changes(const struct move *move, bool was_over_limit)
 {
     const struct lq_step *const step = move->step;
@@ -246,14 +272,16 @@ static void warn_of_changes(const struct move *move, bool was_over_limit)
     const bool is_final = !lq_is_temporary(step->to);
     const char *const queue = is_final ? step->to : step->name;
     const char *const name = lq_printable(diags->arena, queue, strlen(queue));
-    const bool reordered =
-        move->reordered ||
-        (step->reorders && move->moved > 0 && move->target_before.ready > 0);
 
-    if (reordered && !move->source->reordered && !move->target->reordered) {
+    if (may_have_reordered(move)) {
         lq_warning(diags, NULL,
                    "the messages of queue '%s' may be in another order", name);
-        move->target->reordered = true;
+    }
+    if (move->has_amqp10 && !step->amqp10) {
+        lq_warning(
+            diags, NULL,
+            "queue '%s' had messages published over AMQP 1.0: " LQ_AMQP10_LOSS,
+            name);
     }
     if (is_final && move->target->excess > 0 && !was_over_limit) {
         lq_warning(diags, NULL,
@@ -282,7 +310,7 @@ enum lq_status lq_move_step(struct lq_execution *execution,
         lq_queue_stats_read(session, step->name, &move.source_before);
 
     if (status == LQ_OK &&
-        move.source_before.ready + move.source_before.consumers > 0) {
+        (lq_stats_are_proven(&move.source_before) || doubts_zero(&move))) {
         move.deduplicates =
             moves_back && (move.resumes || move.source->duplicates > 0);
         lq_transfer_exchange_init(&move.exchange, session, step->to);

@@ -12,6 +12,7 @@
 
 #define ACCESS_REFUSED 403
 #define HTTP_UNAVAILABLE 503
+#define BEYOND_LATIN_1 0xc4 /* the first byte of U+0100 in UTF-8 */
 
 #define CONSUMER_MILLIS 3000 /* a consumer that has left is counted so long */
 #define POLL_MILLIS 200
@@ -28,6 +29,41 @@ static enum lq_status unless_refused(const struct lq_session *session,
 {
     return status == LQ_REFUSED && !lq_session_is_cancelled(session) ? LQ_OK
                                                                      : status;
+}
+
+static bool is_latin_1(const char *text)
+{
+    while (*text && (unsigned char)*text < BEYOND_LATIN_1) {
+        ++text;
+    }
+    return *text == '\0';
+}
+
+/* A probe provokes an error, and some brokers hang up if they cannot word it.
+ */
+static bool can_probe(const struct lq_session *session, const char *name)
+{
+    return !lq_broker_may(session->version, LQ_DOES_ERRORS_NEED_LATIN_1) ||
+           (is_latin_1(name) && is_latin_1(session->connection.vhost));
+}
+
+/* Its error may also quote an argument of the queue as it is now. */
+static bool can_compare(const struct lq_session *session,
+                        const struct lq_queue *queue)
+{
+    const struct lq_live_queue *const live =
+        lq_live_queue(&session->live, queue->name);
+    bool can = can_probe(session, queue->name);
+
+    for (size_t i = 0; i < queue->argument_count; ++i) {
+        can &= !queue->arguments[i].text ||
+               can_probe(session, queue->arguments[i].text);
+    }
+    for (size_t i = 0; live && i < live->arguments.count; ++i) {
+        can &= !live->arguments.items[i].text ||
+               can_probe(session, live->arguments.items[i].text);
+    }
+    return can;
 }
 
 /* An alarm shows over AMQP only once something is published. */
@@ -79,24 +115,31 @@ static void add_unbind(struct lq_array *requests, const char *exchange,
 /* Requests that need the permissions of the steps, and change nothing. */
 static void add_probes(struct lq_array *requests,
                        const struct lq_replaced *item,
-                       const struct lq_queue *queue, struct lq_arena *arena)
+                       const struct lq_queue *queue,
+                       const struct lq_session *session)
 {
+    struct lq_arena *const arena = session->diags->arena;
     const struct lq_inbound *const routes = item->routes.items;
     struct lq_exchange *const exchange =
         queue->role == LQ_ROLE_RETRY ? NULL
                                      : lq_alloc(arena, sizeof(*exchange));
 
-    add_request(requests,
-                (struct lq_request){LQ_COMPARE_QUEUE, {.queue = queue}}, arena);
+    if (can_compare(session, queue)) {
+        add_request(requests,
+                    (struct lq_request){LQ_COMPARE_QUEUE, {.queue = queue}},
+                    arena);
+    }
     for (size_t i = 0; i < item->routes.count; ++i) {
         add_unbind(requests, routes[i].source, queue, arena);
     }
     if (exchange) {
         exchange->name = lq_transfer_exchange_name(queue->name, arena);
-        add_request(
-            requests,
-            (struct lq_request){LQ_COMPARE_EXCHANGE, {.exchange = exchange}},
-            arena);
+        if (can_probe(session, exchange->name)) {
+            add_request(requests,
+                        (struct lq_request){LQ_COMPARE_EXCHANGE,
+                                            {.exchange = exchange}},
+                        arena);
+        }
         add_unbind(requests, exchange->name, queue, arena);
     }
 }
@@ -144,7 +187,8 @@ static enum lq_status check_readable(struct lq_session *session,
     struct lq_answer answer = {.code = 0};
     enum lq_status status = LQ_OK;
 
-    if (item->live[LQ_TEMPORARY] || queue->role == LQ_ROLE_RETRY) {
+    if (item->live[LQ_TEMPORARY] || queue->role == LQ_ROLE_RETRY ||
+        !can_probe(session, queue->name)) {
         return LQ_OK;
     }
     status = lq_consumer_start(session->consumer, queue->name, 1, &answer);
@@ -157,6 +201,31 @@ static enum lq_status check_readable(struct lq_session *session,
                            : status;
 }
 
+enum lq_status lq_preflight_declared(struct lq_session *session,
+                                     const struct lq_queue *queue)
+{
+    struct lq_surplus surplus = {.count = 0};
+    struct lq_answer answer = {.code = 0};
+    enum lq_status status = LQ_OK;
+
+    if (!lq_is_temporary(queue->name) || queue->role == LQ_ROLE_RETRY ||
+        can_probe(session, queue->name)) {
+        return LQ_OK;
+    }
+    status = lq_consumer_start(session->consumer, queue->name, 1, &answer);
+    if (status == LQ_OK && answer.kind == LQ_DONE) {
+        status = lq_consumer_stop(session->consumer, &surplus, &answer);
+        return status == LQ_OK ? lq_consumer_let_go(session->consumer, &answer)
+                               : status;
+    }
+    return lq_worse(
+        status,
+        lq_session_refuse(
+            session,
+            "cannot consume queue '%s': check that the user may read it",
+            queue->name));
+}
+
 static enum lq_status check_permissions(struct lq_session *session,
                                         const struct lq_migration *migration)
 {
@@ -167,9 +236,9 @@ static enum lq_status check_permissions(struct lq_session *session,
     lq_array_init(&requests, sizeof(struct lq_request));
     for (size_t i = 0; i < migration->replaced.count && status == LQ_OK; ++i) {
         add_probes(&requests, items[i], items[i]->planned[LQ_ORIGINAL],
-                   session->diags->arena);
+                   session);
         add_probes(&requests, items[i], items[i]->planned[LQ_TEMPORARY],
-                   session->diags->arena);
+                   session);
         status = check_readable(session, items[i]);
     }
     return status == LQ_OK ? run_probes(session, &requests) : status;
@@ -189,7 +258,7 @@ static enum lq_status check_writable(struct lq_session *session,
         const char *const exchange =
             lq_transfer_exchange_name(queue->name, session->diags->arena);
 
-        if (queue->role != LQ_ROLE_RETRY &&
+        if (queue->role != LQ_ROLE_RETRY && can_probe(session, exchange) &&
             !lq_live_exchange(&session->live, exchange)) {
             return unless_refused(session, lq_probe_write(session, exchange));
         }
@@ -416,6 +485,8 @@ static enum lq_status inspect(struct lq_session *session,
         return status;
     }
     backlog->expiring = found.expiring;
+    backlog->has_amqp10 = found.amqp10 > 0;
+    found.amqp10 = 0; /* the steps have it among their risks */
     /* held messages cannot be read, and count as average ones */
     queue->bytes = found.body_bytes * queue->messages / found.messages;
     backlog->property_bytes =

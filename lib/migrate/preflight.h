@@ -33,6 +33,13 @@ enum lq_status
 lq_preflight_transient(struct lq_session *session,
                        const struct lq_migration *migration) LQ_CHECK;
 
+/*
+ * Checks that a new temporary queue is readable, if its name kept that from
+ * being checked beforehand. LQ_REFUSED or LQ_LOST if it is not.
+ */
+enum lq_status lq_preflight_declared(struct lq_session *session,
+                                     const struct lq_queue *queue) LQ_CHECK;
+
 /* Takes the lock of a dead-letter queue; `holder` tells others who has it. */
 enum lq_status lq_letters_lock(struct lq_session *session, const char *queue,
                                const char *holder) LQ_CHECK;

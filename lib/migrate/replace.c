@@ -118,6 +118,16 @@ static void unbind_source(const struct group *group, struct lq_replaced *item)
     set_bound(group, item, group->from, false);
 }
 
+static struct lq_queue_limits limits_of_source(const struct group *group,
+                                               const struct lq_replaced *item)
+{
+    const struct lq_live_queue *const live = item->live[group->from];
+
+    return live ? lq_limits_of_live(live, NULL, group->arena)
+                : lq_limits_of_planned(item->planned[group->from], NULL,
+                                       group->arena);
+}
+
 static struct lq_step move_of(const struct group *group,
                               const struct lq_replaced *item)
 {
@@ -125,6 +135,7 @@ static struct lq_step move_of(const struct group *group,
     struct lq_step step = step_of(item, group->from, LQ_STEP_MOVE);
 
     step.to = step.partner;
+    step.type = limits_of_source(group, item).quorum ? LQ_QUORUM : LQ_CLASSIC;
     step.max_length =
         is_declared(item, to)
             ? lq_limits_of_planned(item->planned[to], NULL, group->arena)
@@ -163,16 +174,6 @@ static void move_and_switch(const struct group *group, struct lq_replaced *item)
     unbind_source(group, item);
     rest.overlaps = true;
     lq_steps_add(group->steps, &rest, group->arena);
-}
-
-static struct lq_queue_limits limits_of_source(const struct group *group,
-                                               const struct lq_replaced *item)
-{
-    const struct lq_live_queue *const live = item->live[group->from];
-
-    return live ? lq_limits_of_live(live, NULL, group->arena)
-                : lq_limits_of_planned(item->planned[group->from], NULL,
-                                       group->arena);
 }
 
 static void drain_source(const struct group *group, struct lq_replaced *item)

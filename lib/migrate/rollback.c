@@ -1,8 +1,10 @@
 #include "migrate/rollback.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "migrate/execute.h"
-#include "transfer/depth.h"
+#include "migrate/leader.h"
+#include "transfer/members.h"
 
 /* The broker notices a broken connection within three heartbeats of 10 s. */
 #define STALE_LOCK_MILLIS 35000
@@ -53,7 +55,12 @@ static enum lq_status claim_entries(const struct lq_rollback *rollback,
 static enum lq_status probe(struct lq_session *session,
                             struct lq_replaced *item)
 {
-    static const struct lq_live_queue exists = {.name = ""};
+    static const struct lq_live_queue classic = {.name = ""};
+    static const struct lq_live_queue quorum = {.name = "", .type = "quorum"};
+    const struct lq_live_queue *const exists =
+        item->planned[LQ_TEMPORARY]->logical->entry->queue_type == LQ_QUORUM
+            ? &quorum
+            : &classic;
     struct lq_inbound *const routes = item->routes.items;
     enum lq_status status = LQ_OK;
 
@@ -67,7 +74,7 @@ static enum lq_status probe(struct lq_session *session,
         struct lq_queue_stats stats;
 
         status = lq_queue_stats_read(session, item->planned[i]->name, &stats);
-        item->live[i] = stats.exists ? &exists : NULL;
+        item->live[i] = stats.exists ? exists : NULL;
     }
     return status;
 }
@@ -92,6 +99,50 @@ static enum lq_status plan_without_api(const struct lq_migration *migration,
     return status;
 }
 
+/* Makes sure that no member of the deleted queue is left in its replacement. */
+static enum lq_status verify(struct lq_session *session,
+                             const struct lq_migration *back,
+                             const struct lq_queue *queue)
+{
+    /* if the queue is missing, its temporary queue tells about the nodes */
+    const char *const names[] = {
+        queue->name,
+        lq_name_join(session->diags->arena, queue->name, LQ_TEMPORARY_SUFFIX)};
+    const struct lq_members_check check = {
+        .queues = names, .count = 2, .wait_millis = LQ_MEMBERS_WAIT_MILLIS};
+    struct lq_replaced *const *const items = back->replaced.items;
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < back->replaced.count; ++i) {
+        if (items[i]->planned[LQ_ORIGINAL] == queue && items[i]->reverted) {
+            return LQ_OK; /* it was not deleted */
+        }
+    }
+    status = lq_members_require(session, &check);
+    return status == LQ_OK ? lq_leader_renew(session, &queue, 1) : status;
+}
+
+/* Removes the steps of a queue: its messages and routes stay where they are. */
+static void leave_out(struct lq_session *session, const char *queue,
+                      struct lq_steps *steps)
+{
+    struct lq_step *const items = steps->items.items;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        if (!lq_str_equal(items[i].name, queue) &&
+            !(items[i].partner && lq_str_equal(items[i].partner, queue))) {
+            items[kept++] = items[i];
+        }
+    }
+    steps->items.count = kept;
+    (void)lq_session_refuse(
+        session,
+        "a member may have missed the deletion of queue '%s', so its messages "
+        "stay in '%s" LQ_TEMPORARY_SUFFIX "' until all nodes run",
+        queue, queue);
+}
+
 static enum lq_status restore_service(struct lq_rollback *rollback,
                                       struct lq_session *session)
 {
@@ -103,6 +154,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
                                              .live = &session->live,
                                              .rollback = true};
     struct lq_migration back;
+    enum lq_status verified = LQ_OK;
     struct lq_execution execution = {
         .session = session, .steps = &back.steps, .rollback = true};
     enum lq_status status =
@@ -113,10 +165,18 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
                                    : plan_without_api(rollback->migration,
                                                       session, &back.steps);
     }
-    if (status == LQ_OK) {
-        status = lq_execute(&execution);
+    if (status == LQ_OK && rollback->unverified) {
+        verified = session->surveyed
+                       ? verify(session, &back, rollback->unverified)
+                       : LQ_REFUSED;
+        if (verified != LQ_OK) {
+            leave_out(session, rollback->unverified->name, &back.steps);
+        }
     }
-    rollback->in_service = execution.in_service;
+    if (status == LQ_OK) {
+        status = lq_worse(lq_execute(&execution), verified);
+    }
+    rollback->in_service = execution.in_service && verified == LQ_OK;
     rollback->moved = execution.moved;
     rollback->duplicates = execution.duplicates;
     return status;

@@ -10,7 +10,8 @@ struct lq_rollback {
     struct lq_session *failed; /* the migration's; the rollback closes it */
     const struct lq_topology *plan;
     const struct lq_migration *migration;
-    const char *lock_holder; /* NULL: take no locks */
+    const char *lock_holder;           /* NULL: take no locks */
+    const struct lq_queue *unverified; /* of the failed lq_execution */
     /* Results. */
     bool in_service; /* every queue is bound and has its messages */
     bool complete;   /* and no temporary queue is left */

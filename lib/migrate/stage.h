@@ -11,7 +11,6 @@ struct lq_queue_run {
     bool observed;         /* `depth` is set */
     bool bind_failed;
     bool has_exchange;   /* its transfer exchange was declared */
-    bool reordered;      /* the user was told so */
     uint64_t duplicates; /* that this run may have put in it */
     uint64_t excess;     /* messages moved in after it was full */
     uint64_t by_name;    /* moved out; published to the default exchange */

@@ -38,7 +38,7 @@ struct lq_step {
     const struct lq_binding *binding;   /* to be bound or unbound, else NULL */
     const struct lq_logical *logical; /* whose it is; NULL: no planned one's */
     enum lq_role role;                /* of the queue or exchange */
-    enum lq_queue_type type;          /* of a queue to be deleted */
+    enum lq_queue_type type;          /* of a queue to delete or move from */
     const char
         *why; /* why it is needed, printable; NULL: as the steps before */
     uint64_t messages;     /* that the queue held when this was derived */
@@ -48,9 +48,11 @@ struct lq_step {
      * in the other one too.
      */
     bool overlaps;
-    bool is_fed;     /* a move from a queue that is still bound */
-    bool both_bound; /* a move between queues that were found bound alike */
-    bool reorders;   /* a move to a queue that may hold newer messages */
+    bool is_fed;         /* a move from a queue that is still bound */
+    bool both_bound;     /* a move between queues that were found bound alike */
+    bool reorders;       /* a move to a queue that may hold newer messages */
+    bool amqp10;         /* a move of messages that may be AMQP 1.0's */
+    bool fewer_replicas; /* declares a queue on fewer nodes than its former */
     /* the temporary queue of a replaced queue, or the reverse; else NULL */
     const char *partner;
     const struct lq_queue *replacement; /* of a deleted queue, or NULL */

@@ -37,10 +37,19 @@ static bool replaces(const struct lq_step *step)
     return step->replacement != NULL;
 }
 
-static bool moves_out(const struct lq_step *step)
+static bool moves_amqp10(const struct lq_step *step)
 {
-    return step->kind == LQ_STEP_MOVE && !step->overlaps &&
-           !lq_is_temporary(step->name);
+    return step->amqp10 && !step->overlaps && !lq_is_temporary(step->name);
+}
+
+static bool loses_replicas(const struct lq_step *step)
+{
+    return step->fewer_replicas && !lq_is_temporary(step->name);
+}
+
+static bool waits_on_fewer_nodes(const struct lq_step *step)
+{
+    return step->fewer_replicas && lq_is_temporary(step->name);
 }
 
 /* The last wait for a bucket that is replaced. */
@@ -87,7 +96,16 @@ static const struct risk risks[] = {
      "*', which "
      "stays; consumers that publish to it need the write permission",
      NULL, false},
-    {"amqp-1.0-fields", moves_out,
+    {"fewer-replicas", loses_replicas,
+     "the new queue is replicated to fewer nodes than the one it replaces; a "
+     "quorum queue starts with 3 members by default, and a classic queue has "
+     "only the mirrors of an ha-mode policy",
+     NULL, true},
+    {"temporary-fewer-replicas", waits_on_fewer_nodes,
+     "messages wait in a temporary queue '*" LQ_TEMPORARY_SUFFIX
+     "' that is replicated to fewer nodes than their own",
+     NULL, true},
+    {"amqp-1.0-fields", moves_amqp10,
      "messages that were published over AMQP 1.0 change; " LQ_AMQP10_LOSS, NULL,
      true},
 };

@@ -3,6 +3,13 @@
 #include "compare/answer.h"
 #include "transfer/members.h"
 
+#include <poll.h>
+
+/* Followers stop after delete-ok; a new member cannot start until they have. */
+#define FOLLOWER_STOP_MILLIS 100
+/* For a member that starts or is busy; too short for a node to restart. */
+#define BUSY_MEMBER_MILLIS 1500
+
 /* Updates all depths, with one wait for those that are not decided yet. */
 static enum lq_status refresh(struct lq_session *session,
                               const struct lq_deletion *deletions, size_t count)
@@ -99,7 +106,55 @@ static enum lq_status check_members(struct lq_session *session,
                                     const char *queue)
 {
     return lq_members_require(
-        session, &(struct lq_members_check){.queues = &queue, .count = 1});
+        session, &(struct lq_members_check){.queues = &queue,
+                                            .count = 1,
+                                            .wait_millis = BUSY_MEMBER_MILLIS});
+}
+
+/* Declares the replacement of a queue that was just deleted. */
+static enum lq_status replace(struct lq_session *session,
+                              struct lq_deletion *deletion)
+{
+    const struct lq_queue *const queue = deletion->replacement;
+    enum lq_status status = LQ_OK;
+
+    if (deletion->unverified) {
+        (void)poll(NULL, 0, FOLLOWER_STOP_MILLIS);
+    }
+    status = send_request(
+        session, (struct lq_request){LQ_DECLARE_QUEUE, {.queue = queue}});
+    deletion->replaced = status == LQ_OK;
+    if (status == LQ_OK && deletion->unverified) {
+        status = check_members(session, queue->name);
+        deletion->unverified = status != LQ_OK;
+    }
+    return status;
+}
+
+/* A queue that has messages or consumers stays, and that is LQ_OK too. */
+static enum lq_status run_deletion(struct lq_session *session,
+                                   struct lq_deletion *deletion,
+                                   bool replicated)
+{
+    const char *const queue = deletion->depth->queue;
+    enum lq_status status = replicated ? check_members(session, queue) : LQ_OK;
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    status = delete_if_empty(session, deletion);
+    if (status == LQ_REFUSED) {
+        return LQ_OK;
+    }
+    deletion->unverified =
+        replicated && !deletion->depth->classic && deletion->replacement &&
+        deletion->replacement->logical->entry->queue_type == LQ_QUORUM;
+    if (status != LQ_OK) {
+        return status;
+    }
+    deletion->deleted = true;
+    *deletion->depth = lq_depth_of(queue);
+    return deletion->replacement ? replace(session, deletion) : LQ_OK;
 }
 
 enum lq_status lq_delete_queues(struct lq_session *session,
@@ -114,30 +169,11 @@ enum lq_status lq_delete_queues(struct lq_session *session,
         status = refresh(session, deletions, count);
     }
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
-        struct lq_deletion *const deletion = &deletions[i];
-
         if (lq_session_is_cancelled(session)) {
             return LQ_REFUSED;
         }
-        status = replicated[i] ? check_members(session, deletion->depth->queue)
-                               : LQ_OK;
-        if (status != LQ_OK) {
-            return status;
-        }
-        status = delete_if_empty(session, deletion);
-        deletion->deleted = status == LQ_OK;
-        if (deletion->deleted) {
-            *deletion->depth = lq_depth_of(deletion->depth->queue);
-        }
-        if (status == LQ_REFUSED) {
-            kept = true;
-            status = LQ_OK;
-        } else if (status == LQ_OK && deletion->replacement) {
-            status = send_request(
-                session, (struct lq_request){LQ_DECLARE_QUEUE,
-                                             {.queue = deletion->replacement}});
-            deletion->replaced = status == LQ_OK;
-        }
+        status = run_deletion(session, &deletions[i], replicated[i]);
+        kept |= !deletions[i].deleted;
     }
     return status == LQ_OK && kept ? LQ_REFUSED : status;
 }

@@ -13,6 +13,11 @@ struct lq_deletion {
     bool never_bound;
     bool deleted;  /* result; also true for a queue that was missing */
     bool replaced; /* result */
+    /*
+     * Result: a member may have missed the deletion, as not all were seen
+     * afterwards. The replacement must get no messages: see members.h.
+     */
+    bool unverified;
 };
 
 /*

@@ -17,8 +17,7 @@
 /* No client can declare a queue of this name. */
 #define NO_QUEUE "amq.lilyq-size-probe"
 
-/* A body of binary data without annotations leaves no such sign. */
-static bool is_amqp10(const struct lq_message *message)
+bool lq_is_amqp10(const struct lq_message *message)
 {
     struct lq_properties properties;
     struct lq_field field;
@@ -59,7 +58,7 @@ void lq_inspect_message(const struct lq_session *session,
     }
     inspection->oversized += !lq_consumer_fits(session->consumer, message);
     inspection->expiring += expires_soon(message);
-    inspection->amqp10 += is_amqp10(message);
+    inspection->amqp10 += lq_is_amqp10(message);
 }
 
 struct queue_inspection {

@@ -24,6 +24,12 @@ struct lq_inspection {
     uint64_t amqp10;    /* messages with signs of an AMQP 1.0 publisher */
 };
 
+/*
+ * Whether a message has a sign of an AMQP 1.0 publisher. A body of binary data
+ * without annotations leaves none.
+ */
+bool lq_is_amqp10(const struct lq_message *message);
+
 /* Adds a message as it would be published. */
 void lq_inspect_message(const struct lq_session *session,
                         const struct lq_message *message,

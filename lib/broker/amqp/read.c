@@ -7,6 +7,7 @@
  */
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/version.h"
 #include "broker/amqp/link.h"
 
 #include <errno.h>
@@ -106,6 +107,12 @@ static const char *hint(const struct lq_link *link, unsigned code,
                          "refuse something named like %s: '--management-url' "
                          "may show beforehand what is missing or different",
                          link->unspeakable);
+    }
+    if (strcmp(text, "INTERNAL_ERROR") == 0 &&
+        lq_broker_does(lq_version_of(link->version),
+                       LQ_DOES_ERRORS_NEED_LATIN_1)) {
+        return "; the broker's log has the cause, which may be a refusal that "
+               "quotes a name beyond Latin-1";
     }
     return "";
 }

@@ -132,10 +132,7 @@ static void numbers_the_steps_and_tells_what_to_know(void **state)
         "a queue by name is lost while the queue is deleted: queue 'q'\n"
         "  ! moved messages are delivered from an exchange 'lilyq.migrate.*', "
         "which stays; consumers that publish to it need the write permission: "
-        "queue 'q'\n"
-        "  ! messages that were published over AMQP 1.0 change; a copy lacks "
-        "the fields that AMQP 0-9-1 cannot carry, such as subject and "
-        "group-sequence: queue 'q'\n");
+        "queue 'q'\n");
 }
 
 static void tells_what_a_quorum_queue_may_lose(void **state)
