@@ -19,9 +19,18 @@ class SetupError(Exception):
     """The state that a scenario asks for could not be built."""
 
 
-def setting(name):
-    """Return a setting of the node that tests/broker/node.sh started."""
-    return os.environ[f"BROKER_{name}"]
+def nodes():
+    """Return the numbers of the nodes of the cluster; none for a single broker."""
+    return (1, 2, 3) if "BROKER_NODES" in os.environ else ()
+
+
+def setting(name, node=1):
+    """Return a setting of a node that tests/broker/node.sh started."""
+    settings = dict(os.environ)
+    if nodes():
+        with open(f"{settings['BROKER_NODES']}/{node}/settings", encoding="utf-8") as lines:
+            settings.update(line.rstrip("\n").split("=", 1) for line in lines)
+    return settings[f"BROKER_{name}"]
 
 
 def version():
@@ -83,13 +92,15 @@ class Vhost:
         with contextlib.suppress(SetupError, pika.exceptions.AMQPError):
             api("PUT", f"vhosts/{self.name}")
             api("PUT", f"permissions/{self.name}/{setting('USER')}", permissions)
+            for node in nodes():
+                disconnect(self.connect(node))
             self.channel = self.connect()
         return self.channel is not None
 
-    def connect(self):
+    def connect(self, node=1):
         """Return a channel in confirm mode, on a connection of its own."""
         parameters = pika.ConnectionParameters(
-            HOST, int(setting("PORT")), self.name,
+            HOST, int(setting("PORT", node)), self.name,
             pika.PlainCredentials(setting("USER"), setting("PASSWORD")),
             heartbeat=0, socket_timeout=PATIENCE, stack_timeout=PATIENCE, connection_attempts=3)
         channel = pika.BlockingConnection(parameters).channel()

@@ -4,6 +4,7 @@ import collections
 import functools
 import time
 
+import broker
 import plans
 from state import STATISTICS_LAG
 
@@ -24,6 +25,8 @@ class Census:
         site.vhost.reconnect()
         # Consuming makes room, which would save retries that the command has doomed.
         site.await_retries(topology.queues)
+        for node in broker.nodes():
+            self._consume_one_each(site.connect(node))
         for queue in self._queues:
             site.vhost.channel.basic_consume(
                 queue, functools.partial(self._receive, queue), auto_ack=True)
@@ -45,6 +48,15 @@ class Census:
 
     def ids_in(self, *queues):
         return {delivery.id for delivery in self.deliveries if delivery.queue in queues}
+
+    def _consume_one_each(self, channel):
+        """Take the first message of each queue: a node that lacks a member delivers none."""
+        channel.basic_qos(prefetch_count=1)
+        for queue in filter(self.site.vhost.ready, self._queues):
+            method, *message = next(channel.consume(queue))
+            channel.cancel()
+            channel.basic_ack(method.delivery_tag)
+            self._receive(queue, channel, method, *message)
 
     def _silence(self):
         return time.monotonic() - self._last_activity

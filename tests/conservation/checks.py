@@ -148,14 +148,25 @@ def progress(trial):
     """What is safe succeeds: refusing everything would pass all other checks."""
     scenario = trial.scenario
     hindered = (trial.fault and not trial.killed) or scenario.unacked
+    if scenario.event == "down" and scenario.command not in ("migrate", "prune"):
+        hindered = False  # it deletes no queue
     unmovable = trial.command.republishes and "big-header" in scenario.odd
     if trial.command.is_safe(scenario) and not hindered and not unmovable:
         if trial.result.status != DONE:
             yield f"nothing is in its way, but it exited with {trial.result.status}"
 
 
+def members(trial):
+    """No replicated queue is deleted or replaced while a node is down."""
+    scenario = trial.scenario
+    if scenario.event == "down" and (scenario.mirrored or scenario.queue_type == "quorum"):
+        for queue in scenario.old.queues:
+            if trial.after.queues.get(queue) != trial.before.queues[queue]:
+                yield f"queue {queue} was deleted while a member was offline"
+
+
 CHECKS = (conservation, content, service, neighbours, duplicates, order, exit_status, last_line,
-          progress)
+          progress, members)
 
 
 def problems(trial):

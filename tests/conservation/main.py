@@ -2,7 +2,7 @@
 
 scenario.py draws a scenario, state.py builds it, trial.py runs a command of
 commands.py on it, and checks.py judges the result. A seed fixes the scenario, but
-not the broker's timing. Start this program through conservation.t.
+not the broker's timing. Start this program through conservation.t or cluster.t.
 """
 
 import argparse
@@ -13,7 +13,10 @@ import time
 import traceback
 from concurrent.futures import ThreadPoolExecutor, as_completed
 
+import broker
 import checks
+import cluster
+from cluster_trial import ClusterTrial
 from commands import COMMANDS
 from scenario import draw
 from state import new_site
@@ -42,18 +45,21 @@ def parse_arguments():
     return parser.parse_args()
 
 
-def judge(scenario):
+def judge(scenario, its_round=None):
     """Play a scenario and return its verdict."""
     start = time.monotonic()
     results = []
     try:
         with new_site(scenario) as site:
-            trial = Trial(site)
+            trial = ClusterTrial(site, its_round) if its_round else Trial(site)
             results = trial.results
             trial.play()
             problems = checks.problems(trial)
     except Exception:  # fails this scenario, and lets the others finish
         return Verdict(scenario, "not judged", [("harness", traceback.format_exc())], results[-3:])
+    finally:
+        if its_round:
+            its_round.release(scenario)
     sent = collections.Counter(message.group for message in site.ledger.confirmed())
     found = collections.Counter(delivery.queue for delivery in trial.census.deliveries)
     in_service = all(check != "service" for check, _ in problems)
@@ -94,18 +100,30 @@ def summarize(verdicts):
         comment(f"seeds that fail {check}: {' '.join(map(str, sorted(seeds)))}")
 
 
+def play_all(scenarios, pool):
+    """Yield the future verdicts as they are reached."""
+    if not broker.nodes():
+        yield from as_completed([pool.submit(judge, each) for each in scenarios])
+        return
+    for its_round in cluster.rounds(scenarios):
+        futures = [pool.submit(judge, each, its_round) for each in its_round.scenarios]
+        its_round.run()
+        yield from as_completed(futures)
+
+
 def main():
     options = parse_arguments()
-    scenarios = [draw(seed) for seeds in options.seeds for seed in seeds]
+    draw_one = cluster.draw_on_cluster if broker.nodes() else draw
+    scenarios = [draw_one(seed) for seeds in options.seeds for seed in seeds]
     scenarios = [each for each in scenarios if each.command in (options.command or COMMANDS)]
     if options.list:
         print(*scenarios, sep="\n")
         return 0
     print(f"1..{len(scenarios)}", flush=True)
     verdicts = []
-    pool = ThreadPoolExecutor(options.jobs)
+    pool = ThreadPoolExecutor(cluster.ROUND_SIZE if broker.nodes() else options.jobs)
     try:
-        for future in as_completed([pool.submit(judge, each) for each in scenarios]):
+        for future in play_all(scenarios, pool):
             verdicts.append(future.result())
             report(len(verdicts), verdicts[-1], options.verbose)
     finally:

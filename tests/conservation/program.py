@@ -34,16 +34,17 @@ class Lilyq:
     def __init__(self, vhost, directory):
         self.vhost = vhost
         self.directory = directory
+        self.node = 1  # that it connects to
         self.process = None  # the latest one
 
     def run(self, *arguments, port=None):
         """Run it to its end, through another AMQP port if one is given."""
-        address = f"{broker.HOST}:{port or broker.setting('PORT')}"
+        address = f"{broker.HOST}:{port or broker.setting('PORT', self.node)}"
         environment = {
             **os.environ,
             "LILYQ_URL": f"amqp://{broker.setting('USER')}@{address}/{self.vhost.name}",
             "LILYQ_PASSWORD": broker.setting("PASSWORD"),
-            "LILYQ_MANAGEMENT_URL": f"http://{broker.HOST}:{broker.setting('API_PORT')}"}
+            "LILYQ_MANAGEMENT_URL": f"http://{broker.HOST}:{broker.setting('API_PORT', self.node)}"}
         patience = [] if arguments[0] == "plan" else ["--connect-timeout", str(broker.PATIENCE)]
         self.process = subprocess.Popen(
             [os.environ["LILYQ"], *arguments, *patience], cwd=self.directory, env=environment,

@@ -25,13 +25,14 @@ LIMIT = 400  # messages
 class Publisher(threading.Thread):
     """Publishes with confirms. The group of its messages is its kind."""
 
-    def __init__(self, kind, vhost, ledger, entry):
+    def __init__(self, kind, vhost, ledger, entry, node=1):
         super().__init__(daemon=True)
         self.kind = kind
         self.vhost = vhost
         self.ledger = ledger
         self.entry = entry
-        self.channel = vhost.connect()
+        self.node = node
+        self.channel = vhost.connect(node)
         self.stopping = threading.Event()
 
     def __enter__(self):
@@ -55,7 +56,7 @@ class Publisher(threading.Thread):
         route_of, mandatory = PUBLISHERS[self.kind]
         route = route_of(self.entry)
         if not self.channel.is_open:
-            self.channel = self.vhost.connect()
+            self.channel = self.vhost.connect(self.node)
         if self.kind == "rebinding":
             self.channel.queue_bind(self.entry.name, *route)
         self.ledger.publish(self.channel, route, self.kind, mandatory=mandatory)

@@ -61,6 +61,11 @@ class Scenario:
     stale: bool  # the command starts before the statistics show the messages
     fault: str
     fault_at: int  # the number of lilyq's AMQP request that sets off the fault
+    # On a cluster only.
+    event: str = ""  # what happens to the last node
+    mirrored: bool = False
+    leader: int = 0  # the node that declares the queues
+    node: int = 0  # the node that lilyq connects to
 
     @property
     def at_least_once(self):

@@ -58,14 +58,19 @@ class Site:
         head = "[broker]\npolicies = yes\n" if policies else ""
         (self.directory / name).write_text(head + "".join(entry.ini() for entry in entries))
 
-    def connect(self):
+    def connect(self, node=1):
         """Return a channel that stays open until disconnect_clients()."""
-        self._clients.append(self.vhost.connect())
+        self._clients.append(self.vhost.connect(node))
         return self._clients[-1]
 
     def disconnect_clients(self):
         while self._clients:
             broker.disconnect(self._clients.pop())
+
+    def abandon_clients(self):
+        """Forget connections that hang; deleting the virtual host closes them."""
+        self._clients.clear()
+        self.vhost.channel = None
 
     def hold_unacked(self, queue):
         """Start a consumer that takes a few messages and never acknowledges them."""

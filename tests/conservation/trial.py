@@ -47,19 +47,26 @@ class Trial:
 
     def play(self):
         site = self.site
-        site.declare()
+        self._declare()
         self.command.before_fill(site)
         site.fill()
         self.command.after_fill(site)
         self.before = site.vhost.topology()
+        self._run_with_publishers()
+        site.disconnect_clients()
+        self.after = site.vhost.topology()
+        self._count()
+
+    def _declare(self):
+        self.site.declare()
+
+    def _run_with_publishers(self):
+        site = self.site
         with contextlib.ExitStack() as publishers:
             for kind in self.scenario.publishers:
                 publishers.enter_context(Publisher(kind, site.vhost, site.ledger, site.deployed))
             self._run()
             time.sleep(1)  # publishers also try the routes that the command left
-        site.disconnect_clients()
-        self.after = site.vhost.topology()
-        self._count()
 
     def _run(self):
         lilyq = self.site.lilyq

@@ -307,7 +307,29 @@ def waits_for_delayed_retries(test):
     assert sorted(test.take()) == list(range(10))
 
 
+def migrates_names_beyond_latin_1(test, name, exchange):
+    test.run(entry(name, exchange_name=exchange, retry_attempts=1), "apply")
+    test.fill(range(5), exchange, name)
+    test.run(entry(name, exchange_name=exchange, retry_attempts=1, limit=2000,
+                   dead_letter_routing_key="failed"), "migrate")
+    assert test.take(name) == list(range(5))
+
+
+def mentions_amqp_1_0_once_and_only_for_such_messages(test):
+    test.run(entry(), "apply")
+    test.fill(range(3))
+    said = test.run(entry(limit=2000), "migrate").stderr
+    assert "AMQP 1.0" not in said and "another order" not in said, said
+    test.vhost.channel.basic_publish("shop", "jobs", "3", pika.BasicProperties(type="amqp-1.0"))
+    for arguments, status in (["--dry-run"], 3), ([], 0):
+        result = test.run(entry(), "migrate", *arguments, status=status)
+        assert (result.stdout + result.stderr).count("AMQP 1.0") == 1, result
+
+
 CASES = [
+    (migrates_names_beyond_latin_1, "заказы", "shop"),
+    (migrates_names_beyond_latin_1, "jobs", "магазин"),
+    (mentions_amqp_1_0_once_and_only_for_such_messages,),
     (finishes_a_migration_that_outgrew_the_limit, "classic"),
     (finishes_a_migration_that_outgrew_the_limit, "quorum"),
     (finishes_a_migration_that_outgrew_the_limit, "quorum", "true"),

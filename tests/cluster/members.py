@@ -1,0 +1,196 @@
+"""Commands on a cluster of three nodes. Start this program through members.t."""
+
+import contextlib
+import json
+import signal
+import sys
+import threading
+import traceback
+
+import broker
+import relay
+from cluster import VICTIM, on_node, signal_victim
+from fixture import entry, fixture
+
+NODE = broker.setting("NAME", VICTIM)
+OFFLINE = f"offline member, on node '{NODE}'"
+QUORUM = entry(queue_type="quorum")
+RAISED = entry(queue_type="quorum", limit=2000)
+MIRRORS = {"ha-mode": "all", "ha-sync-mode": "automatic"}
+HAS_MIRRORS = broker.version() < (4, 0)
+NUMBERS = list(range(30))
+# The start of a method frame's payload: class, method, a reserved field, the queue.
+UNBIND_JOBS = b"\x00\x32\x00\x32\x00\x00\x04jobs"
+DELETE_JOBS = b"\x00\x32\x00\x28\x00\x00\x04jobs"
+DECLARE_DLQ = b"\x00\x32\x00\x0a\x00\x00\x0bjobs.dlq.v2"
+
+
+def stop_node():
+    on_node(VICTIM, "node_ctl stop_app")
+
+
+@contextlib.contextmanager
+def node_returns():
+    try:
+        yield
+    finally:
+        on_node(VICTIM, "node_ctl start_app")
+
+
+class Before(relay.Link):
+    """Takes the next of some actions before it forwards a request."""
+
+    def __init__(self, request, actions):
+        self.request = request
+        self.actions = actions
+
+    def forward(self, side, data):
+        if side == relay.CLIENT and self.actions and self.request in data:
+            self.actions.pop(0)()
+        super().forward(side, data)
+
+
+def before(request, *actions):
+    return relay.Relay(broker.setting("PORT"), Before, request, list(actions))
+
+
+def replica_risks(test, plan):
+    steps = json.loads(test.run(plan, "migrate", "-n", "-o", "json", status=3).stdout)
+    return {risk["code"] for risk in steps["risks"] if "replicas" in risk["code"]}
+
+
+def apply_mirrored(test, pattern):
+    test.set_policy(pattern, MIRRORS)
+    test.run(entry(), "apply")
+    path = f"queues/{test.vhost.name}/jobs"
+    broker.wait_until(lambda: len(broker.api("GET", path).get("slave_nodes", ())) == 2,
+                      "the queue has its mirrors")
+
+
+def migrates_classic_or_mirrored_queues_to_quorum(test):
+    if HAS_MIRRORS:
+        apply_mirrored(test, "^jobs$")
+        assert replica_risks(test, entry(limit=2000)) == {"temporary-fewer-replicas"}
+        test.set_policy("^jobs", MIRRORS)
+        assert not replica_risks(test, entry(limit=2000))
+    test.run(entry(), "apply")
+    test.fill(NUMBERS)
+    test.run(QUORUM, "diff", status=3)
+    assert not replica_risks(test, QUORUM)
+    test.run(QUORUM, "migrate")
+    assert "offline" not in test.run(QUORUM, "diff").stderr
+    planned = json.loads(test.run(QUORUM, "plan", "-o", "definitions").stdout)["queues"]
+    assert test.vhost.topology().queues == {each["name"]: each["arguments"] for each in planned}
+    assert len(broker.api("GET", f"queues/{test.vhost.name}/jobs")["online"]) == 3
+    assert test.take() == NUMBERS
+
+
+def tells_that_a_classic_queue_has_fewer_replicas(test):
+    test.run(QUORUM, "apply")
+    assert not replica_risks(test, RAISED)
+    assert replica_risks(test, entry()) == {"fewer-replicas", "temporary-fewer-replicas"}
+
+
+def deletes_no_replicated_queue_while_a_node_is_down(test):
+    with fixture() as classic, fixture() as mirrored, node_returns():
+        test.run(entry(queue_type="quorum", retry_attempts=1), "apply")
+        classic.run(entry(), "apply")
+        if HAS_MIRRORS:
+            apply_mirrored(mirrored, "^jobs")
+        declared = test.vhost.topology()
+        stop_node()
+        assert OFFLINE in test.run(RAISED, "migrate", status=4).stderr
+        assert OFFLINE in test.run(QUORUM, "prune", "--expect", "1", status=4).stderr
+        assert NODE in test.run(QUORUM, "rehearse", status=1).stderr
+        assert test.vhost.topology() == declared
+        assert OFFLINE in test.run(entry(queue_type="quorum", retry_attempts=1), "diff").stderr
+        assert NODE in test.run(entry("mail", queue_type="quorum"), "apply").stderr
+        assert NODE in classic.run(QUORUM, "migrate", status=4).stderr
+        classic.run(entry(limit=2000), "migrate")
+        if HAS_MIRRORS:
+            assert OFFLINE in mirrored.run(entry(limit=2000), "migrate", status=4).stderr
+
+
+def sees_a_stopped_member_on_a_running_node(test):
+    test.run(QUORUM, "apply")
+    on_node(VICTIM, 'node_ctl eval "$1"',
+            f"ok = ra:stop_server(quorum_queues, {{'{test.vhost.name}_jobs', node()}}).")
+    assert OFFLINE in test.run(RAISED, "migrate", status=4).stderr
+
+
+def counts_the_messages_of_a_stalled_leader(test):
+    test.lilyq.node = VICTIM
+    test.run(QUORUM, "apply")
+    test.lilyq.node = 1
+    test.fill(NUMBERS, exchange="shop.dlx.v2")
+
+    def stall():
+        signal_victim(signal.SIGSTOP)
+        threading.Timer(2, signal_victim, [signal.SIGCONT]).start()
+
+    with before(DECLARE_DLQ, stall) as link:
+        result = test.run(QUORUM, "dlq", "export", "jobs", "--spend-delivery", port=link.port)
+    assert len(result.stdout.splitlines()) == len(NUMBERS), result
+
+
+def migrate_while_a_node_stops(test, request):
+    """Return the result of the run, and the topology that it left."""
+    test.run(QUORUM, "apply")
+    test.fill(NUMBERS)
+    with node_returns(), before(request, stop_node) as link:
+        result = test.run(RAISED, "migrate", status=5, port=link.port)
+        assert OFFLINE in result.stderr, result
+        return result, test.vhost.topology()
+
+
+def assert_resumes(test):
+    test.run(RAISED, "migrate")
+    test.assert_in_service()
+    assert test.take() == NUMBERS
+
+
+def rolls_back_when_a_node_stops_before_the_deletion(test):
+    result, left = migrate_while_a_node_stops(test, UNBIND_JOBS)
+    assert "every queue is in service" in result.last_line, result
+    assert left.queues["jobs"]["x-max-length"] == 1000 and "jobs.lilyq-migrate" in left.queues
+    assert_resumes(test)
+
+
+def withholds_messages_when_a_member_misses_the_deletion(test):
+    result, left = migrate_while_a_node_stops(test, DELETE_JOBS)
+    assert "may have missed the deletion of queue 'jobs'" in result.stderr, result
+    assert ("shop", "jobs", "jobs.lilyq-migrate") in left.bindings, left
+    assert ("shop", "jobs", "jobs") not in left.bindings, left
+    assert_resumes(test)
+
+
+CASES = (
+    migrates_classic_or_mirrored_queues_to_quorum,
+    tells_that_a_classic_queue_has_fewer_replicas,
+    deletes_no_replicated_queue_while_a_node_is_down,
+    sees_a_stopped_member_on_a_running_node,
+    counts_the_messages_of_a_stalled_leader,
+)
+SLOW_CASES = (
+    rolls_back_when_a_node_stops_before_the_deletion,
+    withholds_messages_when_a_member_misses_the_deletion,
+)
+
+
+def main(slow):
+    cases, failed = SLOW_CASES if slow else CASES, False
+    print(f"1..{len(cases)}")
+    for number, case in enumerate(cases, 1):
+        name = f"{number} - {case.__name__.replace('_', ' ')}"
+        try:
+            with fixture() as test:
+                case(test)
+            print("ok", name, flush=True)
+        except Exception:  # fails this case, and lets the others run
+            failed = True
+            print(f"not ok {name}", *traceback.format_exc().splitlines(), sep="\n# ", flush=True)
+    return failed
+
+
+if __name__ == "__main__":
+    sys.exit(main("--slow" in sys.argv))

@@ -1,0 +1,74 @@
+"""Plays one scenario on a cluster: see cluster.py."""
+
+import contextlib
+import threading
+import time
+
+import broker
+from cluster import VICTIM
+from program import PARTLY
+from publishers import Publisher
+from trial import Trial
+
+LOG_ENTRIES = 200  # more than a replacement writes, so that an old member can win an election
+
+
+class ClusterTrial(Trial):
+    """A trial whose command meets the event of its round."""
+
+    def __init__(self, site, its_round):
+        super().__init__(site)
+        self._round = its_round
+
+    @property
+    def outcome(self):
+        return "resumed" if self.killed else super().outcome
+
+    def _declare(self):
+        site = self.site
+        site.lilyq.node = self.scenario.leader
+        if self.scenario.mirrored:
+            broker.api("PUT", f"policies/{site.vhost.name}/mirrors", {
+                "pattern": "^orders", "apply-to": "queues", "priority": -1,
+                "definition": {"ha-mode": "all", "ha-sync-mode": "automatic"}})
+        site.declare()
+        site.lilyq.node = self.scenario.node
+        for _ in range(LOG_ENTRIES if self.scenario.event == "down" else 0):
+            site.vhost.channel.queue_purge(site.old.name)
+
+    def _run_with_publishers(self):
+        site, scenario = self.site, self.scenario
+        absent = {scenario.node, VICTIM if scenario.event == "down" else None}
+        others = [node for node in reversed(broker.nodes()) if node not in absent]
+        arguments = self.command.arguments(site)
+        publishers = [Publisher(kind, site.vhost, site.ledger, site.deployed, node)
+                      for kind, node in zip(scenario.publishers, others * 2)]
+        with self._round.turn(scenario), contextlib.ExitStack() as running:
+            for publisher in publishers:
+                running.enter_context(publisher)
+            self.results.append(site.lilyq.run(*arguments))
+            time.sleep(1)
+        self.fault = "" if scenario.event == "calm" else scenario.event
+        # Without its node, or a member of a queue just deleted, a run cannot roll back.
+        cut_off = scenario.node == VICTIM or "missed the deletion" in self.result.stderr
+        self.killed = scenario.event == "restart" and cut_off and self.result.status == PARTLY
+        if self.killed:
+            self._resume()
+
+    def _count(self):
+        """Count with a time limit: a queue without a leader never answers a consumer."""
+        errors = ["a queue does not answer"]
+
+        def count():
+            try:
+                Trial._count(self)
+                errors.clear()
+            except Exception as error:  # reported by the thread that waits
+                errors[0] = repr(error)
+
+        counting = threading.Thread(target=count, daemon=True)
+        counting.start()
+        counting.join(broker.PATIENCE)
+        if errors:
+            self.site.abandon_clients()
+            raise broker.SetupError(f"the messages cannot be consumed: {errors[0]}")
