@@ -6,6 +6,9 @@
 
 #include <string.h>
 
+/* After this wait for a quorum queue's leader, the broker counts 0. */
+#define COUNT_TIMEOUT_MILLIS 250
+
 static amqp_bytes_t bytes_of(const char *text)
 {
     return amqp_cstring_bytes(text);
@@ -335,6 +338,7 @@ enum lq_status lq_channel_send(struct lq_flight *flight,
         flight->next = lq_flight_unanswered(flight, flight->next + 1);
     }
     index = *slot(channel, channel->sent++);
+    flight->batch->answers[index].sent_at = lq_now_millis();
     ++flight->in_flight;
     if (result == AMQP_STATUS_OK) {
         result =
@@ -469,14 +473,26 @@ static bool answers_head(const struct lq_flight *flight,
            id == reply_to(requests[*slot(channel, channel->head)].kind);
 }
 
+/* Half the timeout is left as a margin for a round trip that varies. */
+static bool may_have_timed_out(const struct lq_link *link, uint64_t sent_at)
+{
+    const uint64_t took = lq_now_millis() - sent_at;
+
+    return took >= COUNT_TIMEOUT_MILLIS &&
+           took >= link->broker.round_trip_millis + COUNT_TIMEOUT_MILLIS / 2;
+}
+
 /* Notes what the declaration of a queue tells. */
-static void count_messages(struct lq_answer *yes, const amqp_method_t *method)
+static void count_messages(const struct lq_link *link, struct lq_answer *yes,
+                           const amqp_method_t *method)
 {
     const amqp_queue_declare_ok_t *const declared = method->decoded;
 
     if (method->id == AMQP_QUEUE_DECLARE_OK_METHOD) {
         yes->messages = declared->message_count;
         yes->consumers = declared->consumer_count;
+        yes->uncounted = yes->messages == 0 && yes->consumers == 0 &&
+                         may_have_timed_out(link, yes->sent_at);
     }
 }
 
@@ -499,7 +515,7 @@ enum lq_status lq_channel_take(struct lq_flight *flight,
         return LQ_OK;
     }
     if (answers_head(flight, channel, method->id)) {
-        count_messages(answer(flight, channel, LQ_DONE), method);
+        count_messages(flight->link, answer(flight, channel, LQ_DONE), method);
         widen(channel);
         return LQ_OK;
     }
