@@ -60,7 +60,7 @@ static const char *refer(const char *value, struct lq_arena *arena,
 
 /* The value of a key, or NULL: it is not there. */
 static const char *written(const struct lq_broker_settings *broker,
-                           const struct lq_key *key)
+                           const struct lq_key *key, struct lq_arena *arena)
 {
     const char *const at = (const char *)broker + key->offset;
     const char *text = NULL;
@@ -68,6 +68,12 @@ static const char *written(const struct lq_broker_settings *broker,
 
     if (!broker->lines[key - lq_keys]) {
         return NULL;
+    }
+    if (key->type == LQ_KEY_INTEGER) {
+        uint64_t number = 0;
+
+        memcpy(&number, at, sizeof(number));
+        return lq_format(arena, "%llu", (unsigned long long)number);
     }
     if (key->type == LQ_KEY_CHOICE) {
         memcpy(&choice, at, sizeof(choice));
@@ -94,10 +100,10 @@ static enum lq_status find_setting(struct lilyq *run, const char *key,
     if (!row) {
         return lq_error(&run->diags, NULL, "[broker] has no key '%s'", key);
     }
-    if (!broker || !written(broker, row)) {
+    if (!broker || !written(broker, row, &run->arena)) {
         broker = &run->config.broker;
     }
-    value = written(broker, row);
+    value = written(broker, row, &run->arena);
     if (!value) {
         return LQ_OK;
     }
@@ -194,9 +200,9 @@ bool lilyq_consumer_setting(struct lilyq *run, size_t index, const char *key,
         out->text = refer(given->value.text, &run->arena, &out->kind);
         out->place = lq_place_text(&run->arena, &given->place);
     }
-    if (given && !given->place.path) {
-        out->place = lq_format(&run->arena, "%s: [rabbitmq.consumer] '%s'",
-                               out->place, key);
+    if (given && !given->place.path && !given->is_variable) {
+        out->place = lq_format(&run->arena, "%s: [%s] '%s'", out->place,
+                               consumers[index].table, key);
     }
     return true;
 }
@@ -229,6 +235,18 @@ enum lilyq_status lilyq_read_proxy_url(struct lilyq *run, const char *url,
 
     return lq_session_end(
         run, first, lq_read_proxy_url(url, source, &run->diags, management));
+}
+
+enum lilyq_status lilyq_set_broker_check(struct lilyq *run,
+                                         enum lilyq_broker_check check,
+                                         bool writes,
+                                         const struct lilyq_url **management)
+{
+    const size_t first = run->diags.items.count;
+
+    return lq_session_end(
+        run, first,
+        lq_set_broker_check(check, writes, &run->diags, management));
 }
 
 /* "[::1]:5672", or several with commas between them */

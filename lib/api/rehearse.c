@@ -1,7 +1,7 @@
 #include "api/session.h"
 
 #include "base/text.h"
-#include "broker/route.h"
+#include "broker/check.h"
 #include "explain/figure.h"
 #include "live/source.h"
 #include "policy/conflict.h"
@@ -9,6 +9,22 @@
 #include "render/rehearse.h"
 
 #define TOLERANCE_MILLIS 2000
+
+/* Reading the real virtual host does this too; a file does not. */
+static enum lq_status check_broker(const struct lilyq_connection *connection,
+                                   const struct lilyq_hooks *hooks,
+                                   struct lq_diags *diags)
+{
+    struct lq_management_settings management;
+    struct lq_route route;
+    enum lq_status status = lq_resolve(connection, diags, &route);
+
+    if (status == LQ_OK) {
+        status = lq_resolve_management(connection, &route, diags, &management);
+    }
+    return status == LQ_OK ? lq_check_broker(&route, &management, hooks, diags)
+                           : status;
+}
 
 /* Learns what is in force in the real virtual host. */
 static enum lq_status learn(struct lilyq *run,
@@ -90,6 +106,9 @@ static enum lq_status rehearse(struct lilyq *run,
     enum lq_status status =
         live ? learn(run, connection, options, hooks, live) : LQ_NOMEM;
 
+    if (status == LQ_OK && options->definitions) {
+        status = check_broker(connection, hooks, &run->diags);
+    }
     if (status == LQ_OK) {
         status = add_policies(run, options, live);
     }

@@ -71,6 +71,7 @@ void lq_identity_begin(struct lq_identity_check *check,
                             lq_url_encode(arena, connection->username));
     lq_diags_init(&check->ignored, arena);
     lq_map_init(&check->earlier, arena);
+    lq_map_init(&check->arrived, arena);
     if (lq_management_open(&check->settings, &check->ignored,
                            &check->management) == LQ_OK) {
         list = list_connections(check);
@@ -106,6 +107,7 @@ static enum connection_evidence find_connection(struct lq_identity_check *check,
         if (lq_str_equal(lq_json_get_text(item, "vhost", ""),
                          check->connection->vhost) &&
             !lq_map_get(&check->earlier, name)) {
+            (void)lq_map_keep(&check->arrived, name, check);
             found = lq_str_equal(name, wanted) ? CONNECTION_LISTED
                                                : CONNECTION_POSSIBLE;
         }
@@ -156,6 +158,27 @@ enum lq_status lq_identity_verify(struct lq_identity_check *check,
         found == CONNECTION_ABSENT
             ? report_mismatch(check->management, broker, "connection", diags)
             : LQ_OK);
+}
+
+bool lq_identity_saw_close(struct lq_identity_check *check)
+{
+    for (int i = 0; i < ATTEMPTS && check->arrived.count > 0; ++i) {
+        const json_t *list = NULL;
+        size_t left = 0;
+
+        (void)poll(NULL, 0, i * PAUSE_STEP_MILLIS);
+        list = list_connections(check);
+        for (size_t j = 0; j < json_array_size(list); ++j) {
+            const char *const name =
+                lq_json_get_text(json_array_get(list, j), "name", "");
+
+            left += lq_map_get(&check->arrived, name) != NULL;
+        }
+        if (left < check->arrived.count) {
+            return list != NULL;
+        }
+    }
+    return false;
 }
 
 /* The API cannot show a holder that is not UTF-8 as it is. */

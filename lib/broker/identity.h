@@ -20,6 +20,7 @@ struct lq_identity_check {
     const char *path;                 /* of the list */
     bool needs_old_broker; /* that list is fresh on RabbitMQ 3.10 only */
     struct lq_map earlier; /* names of the user's other connections */
+    struct lq_map arrived; /* names of those that are new since */
 };
 
 /*
@@ -39,6 +40,12 @@ void lq_identity_begin(struct lq_identity_check *check,
 enum lq_status lq_identity_verify(struct lq_identity_check *check,
                                   struct lq_broker *broker,
                                   struct lq_diags *diags) LQ_CHECK;
+
+/*
+ * Call it after closing the verified connection. Whether one that had appeared
+ * with it is gone too, which is all that shows behind a TCP proxy.
+ */
+bool lq_identity_saw_close(struct lq_identity_check *check);
 
 void lq_identity_end(struct lq_identity_check *check);
 

@@ -17,8 +17,10 @@ struct endpoint {
     struct lq_place place; /* of the errors in them */
     struct lq_connection *ways;
     size_t count;
-    const char *prefix;         /* of a management API */
-    struct lq_connection proxy; /* of the same; no host: none */
+    const char *prefix;            /* of a management API */
+    struct lq_connection proxy;    /* of the same; no host: none */
+    enum lilyq_broker_check check; /* of the same */
+    bool check_writes;
 };
 
 static const struct endpoint *endpoint_of(const struct lilyq_url *url)
@@ -152,6 +154,27 @@ enum lq_status lq_read_proxy_url(const char *url, const char *source,
         *management = &copy->url;
     }
     return status;
+}
+
+enum lq_status lq_set_broker_check(enum lilyq_broker_check check, bool writes,
+                                   struct lq_diags *diags,
+                                   const struct lilyq_url **management)
+{
+    struct endpoint *const copy = lq_alloc(diags->arena, sizeof(*copy));
+
+    if (!copy) {
+        return LQ_NOMEM;
+    }
+    if (!*management || (unsigned)check > LILYQ_CHECK_REQUIRE) {
+        return lq_error(
+            diags, NULL,
+            "a broker check needs a management URL and a known level");
+    }
+    *copy = *endpoint_of(*management);
+    copy->check = check;
+    copy->check_writes = writes;
+    *management = &copy->url;
+    return LQ_OK;
 }
 
 bool lq_has_management(const struct lilyq_connection *connection)
@@ -320,6 +343,8 @@ static enum lq_status management_of(const struct lilyq_connection *connection,
 enum lq_status lq_resolve(const struct lilyq_connection *connection,
                           struct lq_diags *diags, struct lq_route *out)
 {
+    const struct endpoint *const api =
+        endpoint_of(connection->read_management_url);
     const struct endpoint *broker = NULL;
     enum lq_status status = broker_of(connection, diags, &broker);
 
@@ -331,6 +356,8 @@ enum lq_status lq_resolve(const struct lilyq_connection *connection,
         .count = broker->count,
         .wait_millis = connection->wait_millis,
         .begun = lq_now_millis(),
+        .check = api ? api->check : LILYQ_CHECK_NONE,
+        .check_writes = api && api->check_writes,
     };
     if (!out->ways) {
         return LQ_NOMEM;

@@ -21,6 +21,8 @@ struct lq_route {
     uint64_t begun;       /* when the run began: lq_now_millis() */
     /* lq_route_open() refuses a broker that is not this API's; may be NULL */
     const struct lq_management_settings *management;
+    enum lilyq_broker_check check; /* for lq_check_broker() */
+    bool check_writes;
 };
 
 /*
@@ -42,6 +44,12 @@ enum lq_status lq_read_management_url(const char *url, const char *source,
 enum lq_status lq_read_proxy_url(const char *url, const char *source,
                                  struct lq_diags *diags,
                                  const struct lilyq_url **management) LQ_CHECK;
+
+/* See lilyq_set_broker_check(). */
+enum lq_status
+lq_set_broker_check(enum lilyq_broker_check check, bool writes,
+                    struct lq_diags *diags,
+                    const struct lilyq_url **management) LQ_CHECK;
 
 /* Whether the connection has a management API. */
 bool lq_has_management(const struct lilyq_connection *connection);

@@ -20,6 +20,7 @@ extern const struct lq_consumer_key lq_consumer_keys[LQ_CONSUMER_KEY_COUNT];
 struct lq_consumer_value {
     struct lq_value value; /* unchecked; its text is NULL if it is absent */
     struct lq_place place;
+    bool is_variable; /* whose name is the file of `place` */
 };
 
 /* What one document says, in the order of lq_consumer_keys. */
@@ -27,7 +28,7 @@ struct lq_consumer_settings {
     struct lq_consumer_value values[LQ_CONSUMER_KEY_COUNT];
     const char *file;
     const char *table; /* its path, such as LQ_CONSUMER_TABLE */
-    bool is_default; /* TOML; the values of JSON have never been used */
+    bool is_default;   /* TOML; the values of JSON have never been used */
 };
 
 /* Appends the unchecked connection of the table at `place`; NULL is empty. */

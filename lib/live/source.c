@@ -2,6 +2,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "broker/check.h"
 #include "live/read.h"
 
 #include <string.h>
@@ -47,8 +48,12 @@ static enum lq_status persist(const struct lq_live_source *source,
 enum lq_status lq_live_persist(const struct lq_live_source *source,
                                struct lq_diags *diags, struct lq_live *out)
 {
-    const enum lq_status status = persist(source, diags, out, ask);
+    enum lq_status status = persist(source, diags, out, ask);
 
+    if (status == LQ_OK) {
+        status = lq_check_broker(source->route, source->management,
+                                 source->hooks, diags);
+    }
     if (status == LQ_OK) {
         out->source = lq_management_address(diags->arena, source->management);
     }

@@ -45,13 +45,14 @@ enum lq_status lq_live_count(const struct lq_management_settings *settings,
 
 /* A management API to ask, and how long to try. */
 struct lq_live_source {
-    const struct lq_route *route; /* only its times count */
+    const struct lq_route *route; /* its times and its check count */
     const struct lq_management_settings *management;
     const struct lq_live_wants *wants;
     const struct lilyq_hooks *hooks;
 };
 
-/* Asks as often as lq_persist() tries. The status of lq_live_ask(). */
+/* Asks as often as lq_persist() tries, then calls lq_check_broker(). The status
+ * of that or of lq_live_ask(). */
 enum lq_status lq_live_persist(const struct lq_live_source *source,
                                struct lq_diags *diags,
                                struct lq_live *out) LQ_CHECK;

@@ -19,12 +19,18 @@ enum lq_status lq_amqp_open(const struct lq_connection *connection,
                             struct lq_diags *diags,
                             struct lq_broker **out) LQ_CHECK;
 
+/* The same up to the greeting, without a login; `*out` is its cluster_name. */
+enum lq_status lq_amqp_ask_cluster_name(const struct lq_connection *connection,
+                                        struct lq_diags *diags,
+                                        const char **out) LQ_CHECK;
+
 /* The other end of a connection. The strings are printable. */
 struct lq_amqp_server {
     const char *address;         /* "host:5672" */
     const char *connection_name; /* as RabbitMQ lists it without a proxy */
     const char *version;
-    bool is_rabbitmq; /* it says so itself */
+    const char *cluster_name; /* as it was sent, not printable; "": none */
+    bool is_rabbitmq;         /* it says so itself */
 };
 
 /* Describes an open broker of lq_amqp_open(). */

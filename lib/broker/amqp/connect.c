@@ -191,7 +191,7 @@ static enum lq_status check(struct lq_link *link,
                             "the virtual host must be at most 255 bytes of "
                             "UTF-8");
     }
-    if (connection->username && !connection->password) {
+    if (connection->username && !connection->password && !link->only_greets) {
         return lq_amqp_fail(link, LQ_INVALID, "the user has no password");
     }
     if (!connection->tls &&
@@ -219,9 +219,11 @@ static void prepare(struct lq_link *link,
     name_peer(link, connection);
 }
 
+enum link_purpose { LINK_REQUESTS, LINK_MESSAGES, LINK_GREETING };
+
 static enum lq_status open_link(const struct lq_connection *connection,
-                                struct lq_diags *diags, bool carries,
-                                struct lq_link **out)
+                                struct lq_diags *diags,
+                                enum link_purpose purpose, struct lq_link **out)
 {
     struct lq_connection settled = *connection;
     struct lq_link *const link = lq_alloc(diags->arena, sizeof(*link));
@@ -231,7 +233,8 @@ static enum lq_status open_link(const struct lq_connection *connection,
         return LQ_NOMEM;
     }
     link->diags = diags;
-    link->carries = carries;
+    link->carries = purpose == LINK_MESSAGES;
+    link->only_greets = purpose == LINK_GREETING;
     lq_connection_settle(&settled);
     prepare(link, &settled);
     status = check(link, &settled);
@@ -250,7 +253,8 @@ enum lq_status lq_amqp_open(const struct lq_connection *connection,
                             struct lq_diags *diags, struct lq_broker **out)
 {
     struct lq_link *link = NULL;
-    const enum lq_status status = open_link(connection, diags, false, &link);
+    const enum lq_status status =
+        open_link(connection, diags, LINK_REQUESTS, &link);
 
     if (status == LQ_OK) {
         *out = &link->broker;
@@ -262,7 +266,7 @@ enum lq_status lq_amqp_open_carrier(const struct lq_connection *connection,
                                     struct lq_diags *diags,
                                     struct lq_link **out)
 {
-    return open_link(connection, diags, true, out);
+    return open_link(connection, diags, LINK_MESSAGES, out);
 }
 
 /* Waits for the answer to the goodbye, past whatever else is on its way. */
@@ -290,6 +294,21 @@ static void hang_up(struct lq_link *link)
     (void)amqp_destroy_connection(link->state);
     link->state = NULL;
     link->open = false;
+}
+
+enum lq_status lq_amqp_ask_cluster_name(const struct lq_connection *connection,
+                                        struct lq_diags *diags,
+                                        const char **out)
+{
+    struct lq_link *link = NULL;
+    const enum lq_status status =
+        open_link(connection, diags, LINK_GREETING, &link);
+
+    if (status == LQ_OK) {
+        *out = link->cluster_name;
+        hang_up(link);
+    }
+    return status;
 }
 
 void lq_amqp_close(struct lq_broker *broker)

@@ -74,6 +74,8 @@ struct lq_link {
     amqp_pool_t pool;    /* of the last incoming method */
     const char *product; /* what the broker calls itself, printable */
     const char *version;
+    const char *cluster_name; /* not printable */
+    bool only_greets;         /* it does not log in */
     bool is_rabbitmq;
     const char *unspeakable; /* what the peer may be unable to name, or NULL */
     bool carries;            /* messages; not for lq_amqp_run() */

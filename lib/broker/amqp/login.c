@@ -162,6 +162,17 @@ static const char *property(const struct lq_link *link,
                : "";
 }
 
+static const char *cluster_name(const struct lq_link *link,
+                                const struct lq_greeting *greeting)
+{
+    struct lq_bytes text = {0};
+
+    return lq_table_text(greeting->properties, "cluster_name", &text)
+               ? lq_strndup(link->diags->arena, (const char *)text.at,
+                            text.length)
+               : "";
+}
+
 static enum lq_status greet(struct login *login)
 {
     struct lq_link *const link = login->link;
@@ -193,6 +204,7 @@ static enum lq_status greet(struct login *login)
     login->greeted = true;
     link->product = property(link, &greeting, "product");
     link->version = property(link, &greeting, "version");
+    link->cluster_name = cluster_name(link, &greeting);
     lq_amqp_recognise(link, property(link, &greeting, "platform"));
     return LQ_OK;
 }
@@ -326,6 +338,9 @@ enum lq_status lq_amqp_log_in(struct lq_link *link,
     struct login login = {.link = link, .connection = connection};
     enum lq_status status = greet(&login);
 
+    if (link->only_greets) {
+        return status;
+    }
     if (status == LQ_OK) {
         status = introduce(&login);
     }

@@ -62,6 +62,7 @@ struct lq_amqp_server lq_amqp_server(const struct lq_broker *broker)
         .connection_name = lq_format(arena, "%s -> %s", socket_end(link, true),
                                      socket_end(link, false)),
         .version = link->version,
+        .cluster_name = link->cluster_name,
         .is_rabbitmq = link->is_rabbitmq,
     };
 }
