@@ -4,6 +4,8 @@
 
 #include "toml_shim.h"
 
+extern char **environ;
+
 static bool parse(const char *text, size_t length,
                   const struct lilyq_toml_handler *handler)
 {
@@ -17,6 +19,7 @@ static bool parse(const char *text, size_t length,
 void toml_enable(struct lilyq *run)
 {
     lilyq_set_toml_parser(run, parse);
+    lilyq_set_variables(run, environ);
 }
 
 #else

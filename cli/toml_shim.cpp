@@ -124,7 +124,7 @@ void report_values(const toml::table &root, const toml_callbacks &callbacks)
     };
     toml_callbacks target = callbacks;
 
-    for (const char *key : {"queues", "rabbitmq"}) {
+    for (const char *key : {"queues", "rabbitmq", "queue_client"}) {
         if (const toml::node *node = root.get(key)) {
             const json_ptr member = to_json(*node, key, callbacks);
 

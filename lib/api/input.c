@@ -8,6 +8,16 @@ void lilyq_set_toml_parser(struct lilyq *run, lilyq_toml_parser parser)
     run->config.toml_parser = parser;
 }
 
+void lilyq_set_variables(struct lilyq *run, char *const *variables)
+{
+    run->config.variables = variables;
+}
+
+bool lilyq_has_queue_list(const struct lilyq *run)
+{
+    return run->config.has_queue_list;
+}
+
 static const char *queue_name_at(const struct lq_config *config, size_t index)
 {
     const struct lq_entry *const entries = config->entries.items;

@@ -46,9 +46,8 @@ void lq_consumer_check(const struct lq_consumer_settings *consumer,
                               : NULL;
 
         if (fault) {
-            lq_error(diags, &given->place,
-                     "[rabbitmq.consumer] '%s' must be %s",
-                     lq_consumer_keys[i].name, fault);
+            lq_error(diags, &given->place, "[%s] '%s' must be %s",
+                     consumer->table, lq_consumer_keys[i].name, fault);
         }
     }
 }

@@ -10,13 +10,16 @@
 #include "base/text.h"
 #include "config/consumer.h"
 #include "config/ini_lines.h"
+#include "config/lily.h"
+#include "config/toml_limits.h"
+#include "json/parse.h"
 
 #include <string.h>
 
 #define TOML_MAX_MIB 8U
 
-/* Each dot of a key nests a table, for which parsers use the stack. */
-#define LINE_MAX_DOTS 4096U
+/* Longer paths are of no key, and their lines are not kept. */
+#define PATH_MAX_BYTES 128U
 
 struct toml_reader {
     struct lq_config *config;
@@ -38,7 +41,8 @@ static void take_place(void *data, unsigned line, const char *path)
 {
     struct toml_reader *const reader = data;
     struct lq_arena *const arena = reader->diags->arena;
-    unsigned *const slot = lq_alloc(arena, sizeof(*slot));
+    unsigned *const slot =
+        strlen(path) <= PATH_MAX_BYTES ? lq_alloc(arena, sizeof(*slot)) : NULL;
     void *held = NULL;
 
     if (slot) {
@@ -91,19 +95,10 @@ static bool check_lines(const struct toml_reader *reader)
     while (lq_lines_next(&lines, &line)) {
         const struct lq_place place = {
             .file = reader->file, .line = line.number, .column = line.column};
-        size_t dots = 0;
 
         if (line.fault != LQ_LINE_OK && line.fault != LQ_LINE_LONG) {
             lq_error(reader->diags, &place, "%s",
                      lq_line_fault_text(reader->diags->arena, &line));
-            return false;
-        }
-        for (size_t i = 0; i < line.length; ++i) {
-            dots += line.text[i] == '.';
-        }
-        if (dots > LINE_MAX_DOTS) {
-            lq_error(reader->diags, &place, "line must have at most %u dots",
-                     LINE_MAX_DOTS);
             return false;
         }
     }
@@ -160,7 +155,40 @@ static void adopt_consumer(const struct toml_reader *reader,
     for (size_t i = 0; i < LQ_CONSUMER_KEY_COUNT; ++i) {
         locate(reader, &consumer->values[i].place);
     }
+    if (reader->config->variables) {
+        lq_lily_override(consumer, reader->config->variables, reader->diags);
+    }
     lq_consumer_check(consumer, reader->diags);
+}
+
+/* The table of a service that publishes, or NULL. */
+static const json_t *find_publisher(const struct toml_reader *reader)
+{
+    return line_of(reader, LQ_PUBLISHER_TABLE)
+               ? json_object_get(lq_json_try(lq_buffer_text(&reader->json),
+                                             reader->json.length,
+                                             LQ_JSON_BINARY,
+                                             reader->diags->arena),
+                                 LQ_PUBLISHER_TABLE)
+               : NULL;
+}
+
+/* Completes the file's connections, which are the consumers from `first` on. */
+static void load_connections(const struct toml_reader *reader, size_t first)
+{
+    struct lq_config *const config = reader->config;
+
+    if (config->variables) {
+        lq_lily_refuse_topology(reader->file, config->variables, reader->diags);
+    }
+    if (config->variables && first == config->consumers.count) {
+        lq_lily_add_connections(config, reader->file, find_publisher(reader),
+                                reader->diags);
+    }
+    for (size_t i = first; i < config->consumers.count; ++i) {
+        adopt_consumer(
+            reader, (struct lq_consumer_settings *)config->consumers.items + i);
+    }
 }
 
 static void load_values(const struct toml_reader *reader)
@@ -179,11 +207,7 @@ static void load_values(const struct toml_reader *reader)
     for (size_t i = first_entry; i < config->entries.count; ++i) {
         locate_entry(reader, (struct lq_entry *)config->entries.items + i);
     }
-    if (consumer < config->consumers.count) {
-        adopt_consumer(reader,
-                       (struct lq_consumer_settings *)config->consumers.items +
-                           consumer);
-    }
+    load_connections(reader, consumer);
 }
 
 /*
@@ -243,7 +267,8 @@ void lq_toml_load(struct lq_config *config, const char *file, const char *text,
                  "to JSON, as with 'tomlq . lily.toml > lily.json'");
     } else if (length > (size_t)TOML_MAX_MIB * 1024 * 1024) {
         lq_error(diags, &place, "TOML must be at most %u MiB", TOML_MAX_MIB);
-    } else if (check_lines(&reader)) {
+    } else if (check_lines(&reader) &&
+               lq_toml_fits(file, text, length, diags)) {
         parse(&reader, text, length);
     }
 }
