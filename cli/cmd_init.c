@@ -17,7 +17,7 @@ static const char short_file[] =
     "\n"
     "# A classic queue loses the retries that return while it is full. If it "
     "may\n"
-    "# fill up, set queue_type = quorum and run 'lilyq apply --policies'.\n"
+    "# fill up, set queue_type = quorum, and policies = yes in [broker].\n"
     "; lilyq:ignore LQ001 consumers keep this queue far below its bounds\n"
     "[queue:orders.created]\n"
     "exchange_name = orders\n"
@@ -35,7 +35,8 @@ static const char short_file[] =
     "\n"
     "[broker]\n"
     ";url = amqp://localhost:5672\n"
-    ";management_url = http://localhost:15672\n";
+    ";management_url = http://localhost:15672\n"
+    ";policies = yes\n";
 
 /* Keys that belong together are printed together, in the schema's order. */
 enum group { GROUP_QUEUE, GROUP_DEFAULTS, GROUP_RUNTIME, GROUP_BROKER };

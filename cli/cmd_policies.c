@@ -80,6 +80,9 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     wanted.native_retry = option_text(invocation, &native_retry_option) != NULL;
     code = input_plan(invocation);
+    if (code == EXIT_DONE) {
+        code = policy_options_complete(invocation, &wanted);
+    }
     return code == EXIT_DONE ? print_policies(invocation, &wanted) : code;
 }
 

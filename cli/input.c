@@ -286,17 +286,73 @@ static bool exists(const char *path)
     return lstat(path, &info) == 0 || errno != ENOENT;
 }
 
+/* The file that Lily would read. */
+static char *framework_file(void)
+{
+    static char usual[] = FRAMEWORK_FILE;
+    char *const named = getenv("LILY_CONFIG_PATH");
+
+    return named && *named ? named : usual;
+}
+
+/* One that the variable names counts even if it is missing. */
+static bool has_framework_file(void)
+{
+    return !lq_str_equal(framework_file(), FRAMEWORK_FILE) ||
+           exists(FRAMEWORK_FILE);
+}
+
 static char *default_file(void)
 {
     static char own[] = DEFAULT_FILE;
-    static char framework[] = FRAMEWORK_FILE;
 
-    return !exists(own) && exists(framework) ? framework : own;
+    return !exists(own) && has_framework_file() ? framework_file() : own;
+}
+
+/* Whether Lily's file is valid and has entries. Reports nothing. */
+static bool framework_has_entries(void)
+{
+    struct lilyq *const run = lilyq_new();
+    bool found = false;
+
+    if (run) {
+        toml_enable(run);
+        found = lilyq_load_file(run, framework_file(), LILYQ_INPUT_TOML) ==
+                    LILYQ_OK &&
+                lilyq_name_at(run, LILYQ_NAME_QUEUE, 0);
+    }
+    lilyq_free(run);
+    return found;
+}
+
+/*
+ * A lilyq.ini without entries only adds to Lily's file. For a command that
+ * needs none, that file may be about other things than RabbitMQ.
+ */
+static void add_framework_file(const struct invocation *invocation,
+                               bool needs_entries, struct loading *loading)
+{
+    if (loading->status != LILYQ_OK || !exists(DEFAULT_FILE) ||
+        !has_framework_file()) {
+        return;
+    }
+    if (!lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0)) {
+        if (needs_entries || framework_has_entries()) {
+            load_file(invocation->run, framework_file(), LILYQ_INPUT_TOML,
+                      loading);
+        }
+    } else if (needs_entries && framework_has_entries()) {
+        report_warning(&invocation->reporter,
+                       "the entries of %s are not read, since " DEFAULT_FILE
+                       " has some: name one file or both",
+                       words_shown(invocation->arena, framework_file()));
+    }
 }
 
 static bool default_exists(const struct invocation *invocation)
 {
-    if (access(default_file(), F_OK) == 0 || errno != ENOENT) {
+    if (has_framework_file() || access(default_file(), F_OK) == 0 ||
+        errno != ENOENT) {
         return true;
     }
     if (invocation->saved_plan) {
@@ -344,7 +400,7 @@ enum exit_code input_conclude(struct invocation *invocation,
     return status == LILYQ_OK ? EXIT_DONE : EXIT_INVALID;
 }
 
-static enum exit_code set_environment(struct invocation *invocation)
+enum exit_code input_set_environment(struct invocation *invocation)
 {
     const char *name = option_text(invocation, &option_env);
     const char *source = "--env";
@@ -362,7 +418,7 @@ static enum exit_code set_environment(struct invocation *invocation)
 enum exit_code input_setting(struct invocation *invocation, const char *key,
                              struct lilyq_setting *out)
 {
-    const enum exit_code code = set_environment(invocation);
+    const enum exit_code code = input_set_environment(invocation);
 
     return code == EXIT_DONE
                ? input_conclude(invocation,
@@ -426,7 +482,7 @@ static void take_saved_plan(struct invocation *invocation)
 
 /* Loads the files that are named, or the default one. */
 static enum exit_code load_named(struct invocation *invocation,
-                                 struct loading *out)
+                                 bool needs_entries, struct loading *out)
 {
     char *const defaults[] = {default_file()};
     const struct options *const options = &invocation->options;
@@ -437,6 +493,9 @@ static enum exit_code load_named(struct invocation *invocation,
     }
     *out = load_all(invocation, named ? options->operands : defaults,
                     named ? options->operand_count : 1);
+    if (!named) {
+        add_framework_file(invocation, needs_entries, out);
+    }
     return EXIT_DONE;
 }
 
@@ -451,9 +510,13 @@ static bool begin_run(struct invocation *invocation)
 
 bool input_load_default(struct invocation *invocation)
 {
-    return begin_run(invocation) &&
-           lilyq_load_file(invocation->run, default_file(), LILYQ_INPUT_AUTO) !=
-               LILYQ_NOMEM;
+    struct loading loading = {.status = LILYQ_NOMEM};
+
+    if (begin_run(invocation)) {
+        load_file(invocation->run, default_file(), LILYQ_INPUT_AUTO, &loading);
+        add_framework_file(invocation, false, &loading);
+    }
+    return loading.status != LILYQ_NOMEM;
 }
 
 /* Warns about suspect names where a command declares or compares them. */
@@ -472,7 +535,8 @@ static enum exit_code check_names(struct invocation *invocation)
     return EXIT_DONE;
 }
 
-enum exit_code input_plan(struct invocation *invocation)
+static enum exit_code load_and_plan(struct invocation *invocation,
+                                    bool needs_entries)
 {
     struct loading loading;
     enum lilyq_status status = LILYQ_OK;
@@ -485,7 +549,7 @@ enum exit_code input_plan(struct invocation *invocation)
         return command_out_of_memory(invocation);
     }
     take_saved_plan(invocation);
-    if (load_named(invocation, &loading) != EXIT_DONE) {
+    if (load_named(invocation, needs_entries, &loading) != EXIT_DONE) {
         return EXIT_INVALID;
     }
     status = loading.status == LILYQ_NOMEM ? LILYQ_NOMEM
@@ -502,13 +566,37 @@ enum exit_code input_plan(struct invocation *invocation)
     }
     code = choose(invocation);
     if (code == EXIT_DONE && option_text(invocation, &option_env)) {
-        code = set_environment(invocation);
+        code = input_set_environment(invocation);
     }
     if (code == EXIT_DONE) {
         report_plan(invocation);
         code = check_names(invocation);
     }
     return code;
+}
+
+enum exit_code input_plan(struct invocation *invocation)
+{
+    return load_and_plan(invocation, true);
+}
+
+enum exit_code input_check_compared(const struct invocation *invocation,
+                                    const struct lilyq_drift *drift)
+{
+    size_t findings = 0;
+
+    for (size_t kind = 0; kind < LILYQ_UNVERIFIED; ++kind) {
+        findings += drift->counts[kind];
+    }
+    if (findings > 0 || lilyq_has_queue_list(invocation->run) ||
+        lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0)) {
+        return EXIT_DONE;
+    }
+    report_error(
+        &invocation->reporter,
+        "nothing compared: name a file with entries, or uncomment some; "
+        "if none are meant, give {\"queues\": []} as JSON");
+    return EXIT_INVALID;
 }
 
 bool input_is_given(const struct invocation *invocation)
@@ -520,7 +608,7 @@ enum exit_code input_optional(struct invocation *invocation)
 {
     if (input_is_given(invocation) &&
         !option_text(invocation, &option_definitions)) {
-        return input_plan(invocation);
+        return load_and_plan(invocation, false);
     }
     invocation->run = lilyq_new();
     return invocation->run ? EXIT_DONE : command_out_of_memory(invocation);

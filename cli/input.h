@@ -35,6 +35,13 @@ enum exit_code input_plan(struct invocation *invocation);
 /* The same if there is a file; otherwise starts a run without a plan. */
 enum exit_code input_optional(struct invocation *invocation);
 
+/*
+ * EXIT_INVALID, with a message, for a diff that found nothing because the input
+ * has neither entries nor an explicitly empty list.
+ */
+enum exit_code input_check_compared(const struct invocation *invocation,
+                                    const struct lilyq_drift *drift);
+
 /* Whether a file is named, or the default file exists. */
 bool input_is_given(const struct invocation *invocation);
 
@@ -90,6 +97,9 @@ void input_tell_left_out(const struct invocation *invocation, const char *done);
  */
 enum exit_code input_conclude(struct invocation *invocation,
                               enum lilyq_status status);
+
+/* Chooses the environment of '--env' or LILYQ_ENV. Reports what is wrong. */
+enum exit_code input_set_environment(struct invocation *invocation);
 
 /*
  * Finds what the files say about a key of [broker], or of the environment that

@@ -1,8 +1,10 @@
 #include "policy.h"
 
+#include "base/quantity.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "input.h"
+#include "secret.h"
 
 /* The longest message-ttl, in whole days. */
 #define RETENTION_MAX_DAYS 49
@@ -112,22 +114,178 @@ enum exit_code policy_options_read(const struct invocation *invocation,
                : EXIT_INVALID;
 }
 
+static bool store_name(const char *text, struct lilyq_policy_options *options)
+{
+    options->name = text;
+    return true;
+}
+
+/* The loader has checked the range. */
+static bool store_number(const char *text, unsigned *out)
+{
+    uint64_t number = 0;
+    const bool valid = lq_parse_count(text, &number);
+
+    *out = (unsigned)number;
+    return valid;
+}
+
+static bool store_priority(const char *text,
+                           struct lilyq_policy_options *options)
+{
+    return store_number(text, &options->priority);
+}
+
+static bool store_limit(const char *text, struct lilyq_policy_options *options)
+{
+    return store_number(text, &options->dlq_delivery_limit);
+}
+
+/* A unit is required: seconds read as milliseconds would drop messages. */
+static bool store_retention(const char *text,
+                            struct lilyq_policy_options *options)
+{
+    uint64_t millis = 0;
+    const bool valid =
+        lq_parse_span(text, RETENTION_MAX_DAYS * UINT64_C(86400000), &millis);
+
+    options->dlq_retention_seconds = (unsigned)(millis / 1000);
+    return valid && millis % 1000 == 0;
+}
+
+static bool store_version(const char *text,
+                          struct lilyq_policy_options *options)
+{
+    options->broker_version = text;
+    return lq_version_of(text).known;
+}
+
+/* The key of [broker] that stands for an option. */
+struct policy_key {
+    const char *name;
+    const struct option_row *option;
+    bool (*store)(const char *text, struct lilyq_policy_options *options);
+    const char *wanted; /* what `store` accepts */
+};
+
+static const struct policy_key policy_keys[] = {
+    {"policy_name", &name_option, store_name, "a name"},
+    {"policy_priority", &priority_option, store_priority, "a number"},
+    {"dlq_delivery_limit", &option_dlq_delivery_limit, store_limit, "a number"},
+    {"dlq_retention", &option_dlq_retention, store_retention,
+     "whole seconds with a unit, such as 12h or 7d, up to 49d"},
+    {"broker_version", &option_broker_version, store_version,
+     "a version such as 4.3 or 3.10.8"},
+};
+
+/* The file asks for policies, so the next plain apply sets them its way. */
+static void note_passing_option(struct invocation *invocation,
+                                const struct policy_key *key)
+{
+    bool in_file = false;
+
+    if (invocation->command == &cmd_apply &&
+        input_answer(invocation, "policies", &in_file) == EXIT_DONE &&
+        in_file) {
+        report_note(&invocation->reporter,
+                    "'--%s' holds until the next apply without it; '%s' in "
+                    "[broker] keeps it",
+                    key->option->name, key->name);
+    }
+}
+
+static enum exit_code take_key(struct invocation *invocation,
+                               const struct policy_key *key,
+                               struct lilyq_policy_options *options)
+{
+    struct lilyq_setting setting;
+    const char *text = NULL;
+    enum exit_code code = EXIT_DONE;
+
+    if (option_text(invocation, key->option)) {
+        note_passing_option(invocation, key);
+        return EXIT_DONE;
+    }
+    code = input_conclude(
+        invocation, lilyq_broker_setting(invocation->run, key->name, &setting));
+    if (code == EXIT_DONE && option_applies(invocation->command, key->option)) {
+        code = secret_resolve(invocation, &setting, &text);
+    }
+    if (code == EXIT_DONE && text && !key->store(text, options)) {
+        report_error(&invocation->reporter, "%s must be %s", setting.place,
+                     key->wanted);
+        return EXIT_INVALID;
+    }
+    return code;
+}
+
+enum exit_code policy_options_complete(struct invocation *invocation,
+                                       struct lilyq_policy_options *options)
+{
+    enum exit_code worst = input_set_environment(invocation);
+
+    for (size_t i = 0; i < sizeof(policy_keys) / sizeof(*policy_keys); ++i) {
+        const enum exit_code code =
+            take_key(invocation, &policy_keys[i], options);
+
+        worst = code == EXIT_DONE ? worst : code;
+    }
+    if (options->native_retry) {
+        /* it has no DLQ of its own */
+        options->dlq_delivery_limit = 0;
+        options->dlq_retention_seconds = 0;
+    }
+    return worst;
+}
+
+static enum exit_code find_wanted(struct invocation *invocation, bool *out)
+{
+    *out = option_text(invocation, &option_policies) != NULL;
+    return *out || option_text(invocation, &option_no_policies)
+               ? EXIT_DONE
+               : input_answer(invocation, "policies", out);
+}
+
+bool policy_is_wanted(struct invocation *invocation)
+{
+    bool wanted = false;
+
+    return find_wanted(invocation, &wanted) == EXIT_DONE && wanted;
+}
+
 enum exit_code policy_options_settle(struct invocation *invocation,
                                      const struct lilyq_policy_options *read,
                                      const struct lilyq_policy_options **out)
 {
-    bool wanted = option_text(invocation, &option_policies) != NULL;
+    struct lilyq_policy_options *copy = NULL;
+    bool wanted = false;
+    const enum exit_code code = find_wanted(invocation, &wanted);
 
-    if (!wanted && !option_text(invocation, &option_no_policies)) {
-        const enum exit_code code =
-            input_answer(invocation, "policies", &wanted);
-
-        if (code != EXIT_DONE) {
-            return code;
-        }
+    *out = NULL;
+    if (code != EXIT_DONE) {
+        return code;
     }
-    *out = wanted ? read : NULL;
-    return wanted || is_unrefined(invocation) ? EXIT_DONE : EXIT_INVALID;
+    if (!wanted) {
+        return is_unrefined(invocation) ? EXIT_DONE : EXIT_INVALID;
+    }
+    copy = lq_alloc(invocation->arena, sizeof(*copy));
+    if (!copy) {
+        return command_out_of_memory(invocation);
+    }
+    *copy = *read;
+    *out = copy;
+    return policy_options_complete(invocation, copy);
+}
+
+/* Whether an option or its key is given. */
+static bool is_given(const struct invocation *invocation,
+                     const struct option_row *option, const char *key)
+{
+    struct lilyq_setting setting;
+
+    return option_text(invocation, option) ||
+           (lilyq_broker_setting(invocation->run, key, &setting) == LILYQ_OK &&
+            setting.text);
 }
 
 static void warn_of_limit(const struct invocation *invocation,
@@ -135,7 +293,7 @@ static void warn_of_limit(const struct invocation *invocation,
 {
     const struct reporter *const reporter = &invocation->reporter;
     const bool given =
-        option_text(invocation, &option_dlq_delivery_limit) != NULL;
+        is_given(invocation, &option_dlq_delivery_limit, "dlq_delivery_limit");
 
     if (!broker.known) {
         report_warning(
@@ -166,7 +324,7 @@ void policy_options_tell(const struct invocation *invocation,
     if (!planned.has_quorum_dlq) {
         /* a retention makes a policy for classic DLQs */
         if (planned.external == planned.logical_queues ||
-            !option_text(invocation, &option_dlq_retention)) {
+            !is_given(invocation, &option_dlq_retention, "dlq_retention")) {
             report_warning(&invocation->reporter,
                            "no queue is both quorum and framework_managed, so "
                            "there are no policies");

@@ -26,10 +26,17 @@ extern const struct option_row *const broker_version_options[];
 enum exit_code policy_options_read(const struct invocation *invocation,
                                    struct lilyq_policy_options *out);
 
+/* Whether an option or [broker] of the loaded files asks for policies. */
+bool policy_is_wanted(struct invocation *invocation);
+
+/* Takes from [broker] what no option has set. Reports what is wrong. */
+enum exit_code policy_options_complete(struct invocation *invocation,
+                                       struct lilyq_policy_options *options);
+
 /*
- * Sets `*out` to `read` if an option or [broker] of the loaded files asks for
- * policies, else to NULL. EXIT_INVALID after reporting an option that needs
- * policies.
+ * Sets `*out` to a completed copy of `read` if an option or [broker] of the
+ * loaded files asks for policies, else to NULL. EXIT_INVALID after reporting an
+ * option that needs policies.
  */
 enum exit_code policy_options_settle(struct invocation *invocation,
                                      const struct lilyq_policy_options *read,
