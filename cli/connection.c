@@ -1,13 +1,15 @@
 #include "connection.h"
 
+#include "address.h"
 #include "base/text.h"
 #include "consumer.h"
 #include "input.h"
+#include "policy.h"
 #include "secret.h"
+#include "target.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #define PASSWORD_VARIABLE "LILYQ_PASSWORD"
 #define MANAGEMENT_VARIABLE "LILYQ_MANAGEMENT_URL"
@@ -122,30 +124,25 @@ const struct option_row *const connection_only_options[] = {
     NULL,
 };
 
-/* Where the URLs are from. */
-enum origin { FROM_OPTION, FROM_ENVIRONMENT, FROM_FILE, FROM_DEFAULT };
-
 /* The settings of a connection, while they are collected. */
 struct search {
     struct invocation *invocation;
     struct lilyq_connection *found;
-    enum origin origin;
-    const char *source;            /* what to call that in messages */
+    struct target_sources sources;
+    struct target_choice choice;
+    const char *source;            /* of the URL, for messages */
     const char *management_source; /* the same of the management URL */
-    const char *vhost_source;      /* [broker], if the vhost is from there */
     const char *environment;       /* named by '--env' or LILYQ_ENV, or NULL */
+    const char *application;       /* its variable that has a URL, or NULL */
     struct lilyq_setting file_url; /* of that environment, or of [broker] */
+    struct lilyq_setting file_management;
     struct lilyq_setting file_vhost;
+    struct lilyq_setting file_username;
+    struct lilyq_setting file_password;
     const char *url;  /* as written; NULL: the default one */
-    bool of_consumer; /* the URL is that of [rabbitmq.consumer] */
+    bool before_plan; /* a problem in the run would prevent its plan */
     bool only_looks;  /* the run needs no AMQP if there is a management API */
 };
-
-/* Whether [broker] may name the vhost, the user and the password. */
-static bool broker_counts(const struct search *search)
-{
-    return search->origin == FROM_FILE || search->origin == FROM_DEFAULT;
-}
 
 /* Whether the broker or its management API is reached through TLS. */
 static bool names_tls(const struct search *search)
@@ -181,11 +178,6 @@ static enum exit_code find_broker(const struct search *search, const char *key,
     const enum exit_code code =
         input_setting(search->invocation, key, &setting);
 
-    if (code == EXIT_DONE && setting.withheld) {
-        report_note(&search->invocation->reporter,
-                    "%s does not apply: the environment has a URL of its own",
-                    setting.withheld);
-    }
     if (code != EXIT_DONE || setting.kind == LILYQ_SETTING_ABSENT) {
         return code;
     }
@@ -193,21 +185,47 @@ static enum exit_code find_broker(const struct search *search, const char *key,
     return secret_resolve(search->invocation, &setting, out);
 }
 
-/* Finds what the files say about the broker, without following references. */
-static enum exit_code find_in_files(struct search *search)
+/* Finds which parts each source has, without following references. */
+static enum exit_code find_parts(struct search *search)
 {
+    const struct {
+        enum target_part part;
+        const struct option_row *option;
+        const char *variable;
+        const char *key;
+        struct lilyq_setting *setting;
+    } rows[] = {
+        {PART_URL, &url_option, URL_VARIABLE, "url", &search->file_url},
+        {PART_MANAGEMENT, &option_management_url, MANAGEMENT_VARIABLE,
+         "management_url", &search->file_management},
+        {PART_VHOST, &option_vhost, NULL, "vhost", &search->file_vhost},
+        {PART_USERNAME, &username_option, NULL, "username",
+         &search->file_username},
+        {PART_PASSWORD, &password_file_option, PASSWORD_VARIABLE,
+         "password_file", &search->file_password},
+    };
     struct invocation *const invocation = search->invocation;
-    const enum exit_code code =
-        input_setting(invocation, "url", &search->file_url);
+    unsigned *const parts = search->sources.parts;
+    enum exit_code code = EXIT_DONE;
 
+    for (size_t i = 0; code == EXIT_DONE && i < sizeof(rows) / sizeof(*rows);
+         ++i) {
+        const unsigned part = rows[i].part;
+
+        code = input_setting(invocation, rows[i].key, rows[i].setting);
+        parts[SOURCE_OPTION] |=
+            option_text(invocation, rows[i].option) ? part : 0;
+        parts[SOURCE_VARIABLE] |=
+            rows[i].variable && variable(rows[i].variable) ? part : 0;
+        parts[SOURCE_SECTION] |= rows[i].setting->place ? part : 0;
+    }
     search->environment = option_text(invocation, &option_env);
     if (!search->environment &&
         option_applies(invocation->command, &option_env)) {
         search->environment = variable("LILYQ_ENV");
     }
-    return code == EXIT_DONE
-               ? input_setting(invocation, "vhost", &search->file_vhost)
-               : code;
+    search->sources.names_environment = search->environment != NULL;
+    return code;
 }
 
 /* Where a named environment has its URL, or else its vhost; NULL: nowhere. */
@@ -233,48 +251,11 @@ static const char *application_url(const struct search *search,
 }
 
 /* The URL of '--url' or LILYQ_URL, which win over everything; or NULL. */
-static const char *find_own_url(struct search *search)
+static const char *own_url(const struct search *search)
 {
-    const char *url = option_text(search->invocation, &url_option);
+    const char *const url = option_text(search->invocation, &url_option);
 
-    search->origin = url ? FROM_OPTION : FROM_ENVIRONMENT;
-    search->source = url ? "--url" : URL_VARIABLE;
-    if (!url) {
-        url = variable(URL_VARIABLE);
-    }
-    if (url && environment_place(search)) {
-        report_note(&search->invocation->reporter,
-                    "%s overrides environment '%s' (%s)", search->source,
-                    words_shown(search->invocation->arena, search->environment),
-                    environment_place(search));
-    }
-    return url;
-}
-
-/* The URL of the files; `*out` stays NULL for the default one. */
-static enum exit_code find_file_url(struct search *search, const char **out)
-{
-    const struct lilyq_setting *const url = &search->file_url;
-
-    search->origin = url->place ? FROM_FILE : FROM_DEFAULT;
-    search->source = url->place ? url->place : "the default URL";
-    return secret_resolve(search->invocation, url, out);
-}
-
-/*
- * The URLs without their parameters, which do not change where they lead. A '?'
- * before an '@' is in a password, and stays to be refused.
- */
-static const char *without_parameters(struct lq_arena *arena, const char *urls)
-{
-    const char *kept = "";
-
-    for (const char *at = strchr(urls, '?'); at && at[strcspn(at, "@,")] != '@';
-         at = strchr(urls, '?')) {
-        kept = lq_format(arena, "%s%.*s", kept, (int)(at - urls), urls);
-        urls = at + strcspn(at, ",");
-    }
-    return lq_format(arena, "%s%s", kept, urls);
+    return url ? url : variable(URL_VARIABLE);
 }
 
 /* Finds the addresses and vhost of a URL (NULL: the default); shows nothing. */
@@ -286,43 +267,14 @@ static enum lilyq_status locate(const struct search *search, const char *url,
         .vhost = option_text(invocation, &option_vhost),
         .username = "",
         .password = ""};
-    const enum lilyq_status status =
-        lilyq_read_url(invocation->run,
-                       url ? without_parameters(invocation->arena, url) : NULL,
-                       source, &connection.read_url);
+    const enum lilyq_status status = lilyq_read_url(
+        invocation->run,
+        url ? address_without_parameters(invocation->arena, url) : NULL, source,
+        &connection.read_url);
 
     *out = (struct lilyq_target){.addresses = "", .vhost = "/"};
     return status == LILYQ_OK ? lilyq_resolve(invocation->run, &connection, out)
                               : status;
-}
-
-/* Takes the first "host:port" from a list; localhost has one spelling. */
-static const char *take_address(struct lq_arena *arena, const char **list)
-{
-    static const char loopback[] = "127.0.0.1:";
-    const size_t length = strcspn(*list, ",");
-    const char *const address = lq_strndup(arena, *list, length);
-
-    *list += length + strspn(*list + length, ", ");
-    return strncmp(address, loopback, strlen(loopback)) == 0
-               ? lq_format(arena, "localhost:%s", address + strlen(loopback))
-               : address;
-}
-
-/* Whether each address of `some` is among `all`. */
-static bool are_among(struct lq_arena *arena, const char *some, const char *all)
-{
-    bool found = true;
-
-    while (found && *some) {
-        const char *const address = take_address(arena, &some);
-
-        found = false;
-        for (const char *rest = all; !found && *rest;) {
-            found = strcasecmp(address, take_address(arena, &rest)) == 0;
-        }
-    }
-    return found;
 }
 
 /* Finds the addresses and vhost that the named environment has. */
@@ -364,8 +316,7 @@ static enum exit_code check_variable(const struct search *search,
     if (!search->file_url.place) {
         wanted.addresses = given.addresses;
     }
-    if (lq_str_equal(given.vhost, wanted.vhost) &&
-        are_among(arena, given.addresses, wanted.addresses)) {
+    if (address_is_among(arena, &given, &wanted)) {
         return arena->failed ? command_out_of_memory(invocation) : EXIT_DONE;
     }
     report_error(&invocation->reporter,
@@ -382,27 +333,145 @@ static enum exit_code check_variable(const struct search *search,
     return EXIT_INVALID;
 }
 
-static enum exit_code find_url_text(struct search *search, const char **out)
+/* Finds the application's variable, and refuses one that contradicts. */
+static enum exit_code find_application(struct search *search)
 {
     enum exit_code code = EXIT_DONE;
 
-    *out = find_own_url(search);
-    if (*out) {
-        return EXIT_DONE;
-    }
     for (const char *const *name = application_variables;
-         code == EXIT_DONE && *name; ++name) {
+         code == EXIT_DONE && !own_url(search) && *name; ++name) {
         const char *const url = application_url(search, *name);
 
         if (url && environment_place(search)) {
             code = check_variable(search, *name);
+            search->sources.match = MATCH_BROKER;
         }
-        if (url && !*out) {
-            *out = url;
-            search->source = *name;
+        if (url && !search->application) {
+            search->application = *name;
+            search->sources.parts[SOURCE_APPLICATION] = PART_URL;
         }
     }
-    return *out ? code : find_file_url(search, out);
+    return code;
+}
+
+/* The value of an option, or else of a setting; NULL if none is at hand. */
+static const char *peek(const struct search *search,
+                        const struct option_row *option,
+                        const struct lilyq_setting *setting)
+{
+    const char *text = option ? option_text(search->invocation, option) : NULL;
+
+    if (!text && !secret_is_missing(setting)) {
+        (void)secret_resolve(search->invocation, setting, &text);
+    }
+    return text;
+}
+
+/* Whether a file has something to read; `path` may be NULL. */
+static bool is_readable(const char *path)
+{
+    const struct lilyq_setting file = {.kind = LILYQ_SETTING_FILE,
+                                       .text = path};
+
+    return path && !secret_is_missing(&file);
+}
+
+/* Whether the section has a password at hand, other than guest's default. */
+static bool has_own_password(const struct search *search, const char *url,
+                             const struct lilyq_target *target)
+{
+    return search->file_password.place
+               ? is_readable(peek(search, NULL, &search->file_password))
+               : target->has_password && strchr(url, '@');
+}
+
+/* Finds how a URL of higher rank relates to the section's. */
+static void compare_with_section(struct search *search, const char *url)
+{
+    const struct invocation *const invocation = search->invocation;
+    const struct lilyq_connection other = {
+        .url = url,
+        .vhost = option_text(invocation, &option_vhost),
+        .username = option_text(invocation, &username_option)};
+    const struct lilyq_connection section = {
+        .url = peek(search, NULL, &search->file_url),
+        .vhost = peek(search, &option_vhost, &search->file_vhost),
+        .username = peek(search, &username_option, &search->file_username)};
+    struct lilyq_target given;
+    struct lilyq_target wanted;
+
+    if (section.url && address_find(invocation->arena, other, &given) &&
+        address_find(invocation->arena, section, &wanted) &&
+        address_is_among(invocation->arena, &given, &wanted)) {
+        search->sources.match = lq_str_equal(given.username, wanted.username)
+                                    ? MATCH_LOGIN
+                                    : MATCH_BROKER;
+        search->sources.section_can_log_in =
+            (search->sources.match != MATCH_LOGIN || !given.has_password) &&
+            has_own_password(search, section.url, &wanted);
+    }
+}
+
+/* Whether a setting is from [broker], and not from an environment. */
+static bool is_shared(const struct lilyq_setting *setting)
+{
+    return setting->place && strstr(setting->place, ": [broker] '");
+}
+
+static enum exit_code choose(struct search *search)
+{
+    const char *const url =
+        search->application ? variable(search->application) : own_url(search);
+
+    if (url && search->file_management.place) {
+        compare_with_section(search, url);
+    }
+    search->sources.parts[SOURCE_LILY] =
+        consumer_has_url(search->invocation) ? PART_URL : 0;
+    search->sources.section_is_split =
+        is_shared(&search->file_url) != is_shared(&search->file_management);
+    search->choice = target_choose(&search->sources);
+    return EXIT_DONE;
+}
+
+static void take_own_url(struct search *search, const char *source)
+{
+    search->url = own_url(search);
+    search->source = source;
+    if (environment_place(search)) {
+        report_note(&search->invocation->reporter,
+                    "%s overrides environment '%s' (%s)", source,
+                    words_shown(search->invocation->arena, search->environment),
+                    environment_place(search));
+    }
+}
+
+/* Takes the URL from the chosen source. */
+static enum exit_code find_url_text(struct search *search)
+{
+    switch (search->choice.url) {
+    case SOURCE_OPTION:
+        take_own_url(search, "--url");
+        break;
+    case SOURCE_VARIABLE:
+        take_own_url(search, URL_VARIABLE);
+        break;
+    case SOURCE_APPLICATION:
+        search->source = search->application;
+        search->url = variable(search->application);
+        break;
+    case SOURCE_SECTION:
+        search->source = search->file_url.place;
+        return secret_resolve(search->invocation, &search->file_url,
+                              &search->url);
+    case SOURCE_LILY:
+        return consumer_url(search->invocation, &search->url, &search->source);
+    case SOURCE_NONE:
+    case SOURCE_COUNT:
+        search->source = "the default URL";
+        break;
+    }
+    return EXIT_DONE;
 }
 
 /* Shows the library's new problems as notes, since the run continues. */
@@ -421,13 +490,9 @@ static void note_problems(struct invocation *invocation)
 static enum exit_code find_url(struct search *search)
 {
     struct invocation *const invocation = search->invocation;
-    enum exit_code code = find_url_text(search, &search->url);
+    const enum exit_code code = find_url_text(search);
     enum lilyq_status status = LILYQ_OK;
 
-    if (code == EXIT_DONE && !search->url) {
-        code = consumer_url(invocation, &search->url, &search->source);
-        search->of_consumer = search->url != NULL;
-    }
     if (code != EXIT_DONE) {
         return code;
     }
@@ -437,7 +502,7 @@ static enum exit_code find_url(struct search *search)
         return input_conclude(invocation, status);
     }
     note_problems(invocation);
-    if (search->origin == FROM_OPTION &&
+    if (search->choice.url == SOURCE_OPTION &&
         search->found->read_url->has_password) {
         report_warning(&invocation->reporter,
                        "other users of this machine can see the password in "
@@ -446,25 +511,35 @@ static enum exit_code find_url(struct search *search)
     return EXIT_DONE;
 }
 
+/* The value of a part that an option or the section has; else NULL. */
+static enum exit_code take(const struct search *search,
+                           enum target_source source,
+                           const struct option_row *option,
+                           const struct lilyq_setting *setting,
+                           const char **out)
+{
+    *out = option_text(search->invocation, option);
+    if (source == SOURCE_NONE && search->choice.section_counts &&
+        setting->withheld) {
+        report_note(&search->invocation->reporter,
+                    "%s does not apply: the environment has a URL of its own",
+                    setting->withheld);
+    }
+    return source == SOURCE_SECTION
+               ? secret_resolve(search->invocation, setting, out)
+               : EXIT_DONE;
+}
+
 static enum exit_code find_vhost(struct search *search)
 {
-    const char **const vhost = &search->found->vhost;
-
-    *vhost = option_text(search->invocation, &option_vhost);
-    return *vhost || !broker_counts(search)
-               ? EXIT_DONE
-               : find_broker(search, "vhost", vhost, &search->vhost_source);
+    return take(search, search->choice.vhost, &option_vhost,
+                &search->file_vhost, &search->found->vhost);
 }
 
 static enum exit_code find_user(struct search *search)
 {
-    const char **const username = &search->found->username;
-    const char *source = NULL;
-
-    *username = option_text(search->invocation, &username_option);
-    return *username || !broker_counts(search)
-               ? EXIT_DONE
-               : find_broker(search, "username", username, &source);
+    return take(search, search->choice.username, &username_option,
+                &search->file_username, &search->found->username);
 }
 
 /* Whether the run logs in as the broker's user. */
@@ -475,87 +550,82 @@ static bool needs_password(const struct search *search)
     return !search->only_looks || !api || !api->has_password;
 }
 
+/* One that only the check for one broker would use need not be there. */
 static enum exit_code find_password(struct search *search)
 {
-    const struct invocation *const invocation = search->invocation;
-    const char **const password = &search->found->password;
-    const char *path = option_text(invocation, &password_file_option);
-    const char *source = "--password-file";
+    const enum target_source source = search->choice.password;
+    const char *path = NULL;
     enum exit_code code = EXIT_DONE;
 
-    if (path && lq_str_equal(path, "-")) {
-        path = "/dev/stdin";
-    }
-    if (!needs_password(search) || (!path && search->origin == FROM_OPTION &&
-                                    search->found->read_url->has_password)) {
+    if (source != SOURCE_OPTION && search->choice.url == SOURCE_OPTION &&
+        search->found->read_url->has_password) {
         return EXIT_DONE;
     }
-    if (!path) {
-        *password = variable(PASSWORD_VARIABLE);
+    if (source == SOURCE_VARIABLE) {
+        search->found->password = variable(PASSWORD_VARIABLE);
+        return EXIT_DONE;
     }
-    if (!path && !*password && broker_counts(search)) {
-        code = find_broker(search, "password_file", &path, &source);
+    if (!needs_password(search) &&
+        !is_readable(
+            peek(search, &password_file_option, &search->file_password))) {
+        return EXIT_DONE;
     }
-    return code == EXIT_DONE && path
-               ? secret_read(invocation, source, path, password)
-               : code;
-}
-
-/* The variable, unless '--url' names what may be another broker. */
-static const char *find_variable(const struct search *search)
-{
-    const char *const value = variable(MANAGEMENT_VARIABLE);
-
-    if (value && search->origin == FROM_OPTION) {
-        report_note(&search->invocation->reporter,
-                    MANAGEMENT_VARIABLE " does not apply to the URL of %s; "
-                                        "'--management-url' does",
-                    search->source);
-        return NULL;
-    }
-    return value;
-}
-
-/* The variable replaces the API of [broker], but not an environment's. */
-static enum exit_code rank_variable(struct search *search, const char **out)
-{
-    const struct reporter *const reporter = &search->invocation->reporter;
-    struct lilyq_setting setting;
-    const enum exit_code code =
-        input_setting(search->invocation, "management_url", &setting);
-
-    if (code != EXIT_DONE || !setting.place ||
-        lq_str_equal(setting.text, MANAGEMENT_VARIABLE)) {
+    code = take(search, source, &password_file_option, &search->file_password,
+                &path);
+    if (code != EXIT_DONE || !path) {
         return code;
     }
-    if (!search->environment) {
-        report_note(reporter, MANAGEMENT_VARIABLE " overrides %s",
-                    setting.place);
-        return EXIT_DONE;
+    return secret_read(search->invocation,
+                       source == SOURCE_OPTION ? "--password-file"
+                                               : search->file_password.place,
+                       source == SOURCE_OPTION && lq_str_equal(path, "-")
+                           ? "/dev/stdin"
+                           : path,
+                       &search->found->password);
+}
+
+/* Says so if LILYQ_MANAGEMENT_URL is left out, or replaces another URL. */
+static void note_management_variable(const struct search *search)
+{
+    const struct reporter *const reporter = &search->invocation->reporter;
+    const struct lilyq_setting *const setting = &search->file_management;
+    const struct target_choice *const choice = &search->choice;
+
+    if (!variable(MANAGEMENT_VARIABLE) || choice->management == SOURCE_OPTION ||
+        (choice->section_matches && setting->place &&
+         lq_str_equal(setting->text, MANAGEMENT_VARIABLE))) {
+        return;
     }
-    report_note(reporter,
-                MANAGEMENT_VARIABLE " does not apply to environment '%s'",
-                words_shown(search->invocation->arena, search->environment));
-    search->management_source = setting.place;
-    return secret_resolve(search->invocation, &setting, out);
+    if (choice->url == SOURCE_OPTION) {
+        report_note(
+            reporter, MANAGEMENT_VARIABLE
+            " does not apply to the URL of --url; '--management-url' does");
+    } else if (choice->management == SOURCE_SECTION) {
+        report_note(
+            reporter, MANAGEMENT_VARIABLE " does not apply to environment '%s'",
+            words_shown(search->invocation->arena, search->environment));
+    } else if (choice->section_matches && setting->place) {
+        report_note(reporter, MANAGEMENT_VARIABLE " overrides %s",
+                    setting->place);
+    }
 }
 
 static enum exit_code find_management_text(struct search *search,
                                            const char **out)
 {
-    *out = option_text(search->invocation, &option_management_url);
-    search->management_source = "--management-url";
-    if (!*out) {
-        *out = find_variable(search);
+    const enum target_source source = search->choice.management;
+
+    note_management_variable(search);
+    if (source == SOURCE_VARIABLE) {
         search->management_source = MANAGEMENT_VARIABLE;
-        if (*out && search->origin == FROM_FILE) {
-            return rank_variable(search, out);
-        }
+        *out = variable(MANAGEMENT_VARIABLE);
+        return EXIT_DONE;
     }
-    return *out || !broker_counts(search)
-               ? EXIT_DONE
-               : find_broker(search, "management_url", out,
-                             &search->management_source);
+    search->management_source = source == SOURCE_OPTION
+                                    ? "--management-url"
+                                    : search->file_management.place;
+    return take(search, source, &option_management_url,
+                &search->file_management, out);
 }
 
 static enum exit_code find_management(struct search *search)
@@ -591,6 +661,12 @@ static enum exit_code find_management(struct search *search)
     return EXIT_DONE;
 }
 
+static bool takes_proxy(const struct search *search)
+{
+    return search->choice.section_counts ||
+           search->choice.management == SOURCE_SECTION;
+}
+
 static enum exit_code find_proxy(struct search *search)
 {
     struct invocation *const invocation = search->invocation;
@@ -604,7 +680,7 @@ static enum exit_code find_proxy(struct search *search)
                        "other users of this machine can see the password in "
                        "'--proxy': use [broker] 'proxy = ${env:NAME}'");
     }
-    if (!url && *api && broker_counts(search)) {
+    if (!url && *api && takes_proxy(search)) {
         code = find_broker(search, "proxy", &url, &source);
     }
     return code == EXIT_DONE && url
@@ -624,17 +700,18 @@ static enum exit_code note_unused(struct search *search)
         const struct option_row *option;
         bool replaced;
     } keys[] = {
-        {"vhost", &option_vhost, found->vhost != NULL},
+        {"vhost", &option_vhost,
+         found->vhost || search->choice.section_matches},
         {"username", &username_option, found->username != NULL},
         {"management_url", &option_management_url,
          found->read_management_url != NULL},
         {"proxy", &proxy_option,
-         !found->read_management_url ||
+         !found->read_management_url || takes_proxy(search) ||
              option_text(search->invocation, &proxy_option)},
     };
     enum exit_code code = EXIT_DONE;
 
-    for (size_t i = 0; code == EXIT_DONE && !broker_counts(search) &&
+    for (size_t i = 0; code == EXIT_DONE && !search->choice.section_counts &&
                        i < sizeof(keys) / sizeof(*keys);
          ++i) {
         struct lilyq_setting setting;
@@ -663,7 +740,7 @@ static enum exit_code find_tls(struct search *search)
         {&tls_cert_option, "tls_cert_file", &found->tls_cert_file},
         {&tls_key_option, "tls_key_file", &found->tls_key_file},
     };
-    const bool asks = names_tls(search) || broker_counts(search);
+    const bool asks = names_tls(search) || search->choice.section_counts;
     enum exit_code code = EXIT_DONE;
 
     for (size_t i = 0; code == EXIT_DONE && i < 3; ++i) {
@@ -677,7 +754,8 @@ static enum exit_code find_tls(struct search *search)
     return code;
 }
 
-/* Takes from [rabbitmq.consumer] what nothing else has set. */
+/* Takes from lily.toml, and then from definitions, what nothing else has set.
+ */
 static enum exit_code find_in_consumer(struct search *search)
 {
     struct lilyq_connection *const found = search->found;
@@ -686,7 +764,7 @@ static enum exit_code find_in_consumer(struct search *search)
             ? EXIT_DONE
             : consumer_vhost(search->invocation, search->url, &found->vhost);
 
-    return code == EXIT_DONE && search->of_consumer
+    return code == EXIT_DONE && search->choice.url == SOURCE_LILY
                ? consumer_login(search->invocation, found)
                : code;
 }
@@ -740,16 +818,10 @@ static enum exit_code report_no_password(const struct search *search,
                                          const struct target *target)
 {
     const char *others = " or " PASSWORD_VARIABLE;
-    struct lilyq_setting written;
-    const enum exit_code code =
-        input_setting(search->invocation, "password_file", &written);
 
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    if (broker_counts(search)) {
+    if (search->choice.section_counts) {
         others = ", " PASSWORD_VARIABLE " or [broker] 'password_file'";
-    } else if (written.kind != LILYQ_SETTING_ABSENT) {
+    } else if (search->file_password.place) {
         others = " or " PASSWORD_VARIABLE
                  "; [broker] 'password_file' applies only to its own URL";
     }
@@ -791,6 +863,37 @@ static void warn_no_vhost(const struct search *search,
     }
 }
 
+static enum target_use use_of(const struct search *search)
+{
+    const struct command *const command = search->invocation->command;
+
+    if (search->only_looks || command == &cmd_dlq_list) {
+        return USE_READ;
+    }
+    if (command == &cmd_apply) {
+        return policy_is_wanted(search->invocation) ? USE_POLICIES
+                                                    : USE_DECLARE;
+    }
+    return command == &cmd_rehearse ? USE_SCRATCH : USE_SESSION;
+}
+
+/* Has the library check that the management API is the broker's. */
+static enum exit_code set_check(const struct search *search,
+                                const struct lilyq_target *target)
+{
+    struct invocation *const invocation = search->invocation;
+    const struct lilyq_url **const api = &search->found->read_management_url;
+    const enum target_use use = use_of(search);
+    const bool same_host =
+        (*api)->is_remote && address_shares_host(invocation->arena, target);
+
+    return input_conclude(
+        invocation,
+        lilyq_set_broker_check(invocation->run,
+                               target_check(&search->choice, use, same_host),
+                               use == USE_DECLARE || use == USE_POLICIES, api));
+}
+
 static enum exit_code settle(const struct search *search, struct target *out)
 {
     const struct reporter *const reporter = &search->invocation->reporter;
@@ -804,27 +907,28 @@ static enum exit_code settle(const struct search *search, struct target *out)
     out->login = name_login(search->invocation->arena, &target);
     warn_no_vhost(search, &target);
     consumer_compare_vhost(search->invocation, target.vhost);
-    if (target.username && !target.has_password && needs_password(search)) {
-        search->found->password = ask_password(search, out);
-        if (!search->found->password) {
-            return report_no_password(search, out);
-        }
-    }
     report_detail(reporter, "broker from %s: %s %s", search->source,
                   out->addresses, out->login);
     if (target.management) {
         report_detail(reporter, "management API from %s: %s",
                       search->management_source, target.management);
     }
-    return EXIT_DONE;
+    if (target.username && !target.has_password && needs_password(search)) {
+        search->found->password = ask_password(search, out);
+        if (!search->found->password) {
+            return report_no_password(search, out);
+        }
+    }
+    return target.management ? set_check(search, &target) : EXIT_DONE;
 }
 
 static enum exit_code find(struct invocation *invocation, bool only_looks,
                            struct target *out)
 {
     static enum exit_code (*const steps[])(struct search *) = {
-        find_in_files, find_url,      find_vhost,  find_user, find_management,
-        find_proxy,    find_password, note_unused, find_tls,  find_in_consumer};
+        find_parts,    find_application, choose,          find_url,
+        find_vhost,    find_user,        find_management, find_proxy,
+        find_password, note_unused,      find_tls,        find_in_consumer};
     struct search search = {.invocation = invocation,
                             .found = &out->connection,
                             .only_looks = only_looks};
@@ -862,34 +966,37 @@ static void note_vhost(const struct search *search, const char *vhost,
                 words_shown(search->invocation->arena, vhost), source);
 }
 
-static enum exit_code vhost_of_url(const struct search *search, const char *url,
-                                   const char **out)
+/* The vhost of the chosen URL, or else of lily.toml; NULL: neither has one. */
+static enum exit_code vhost_of_url(struct search *search, const char **out)
 {
     struct lilyq_target target;
-    enum exit_code code = input_conclude(
-        search->invocation, locate(search, url, search->source, &target));
+    enum exit_code code = find_url_text(search);
 
-    *out = NULL;
     if (code == EXIT_DONE) {
-        code = consumer_vhost(search->invocation, url, out);
+        code =
+            input_conclude(search->invocation, locate(search, search->url,
+                                                      search->source, &target));
     }
-    if (code == EXIT_DONE && !*out) {
+    if (code == EXIT_DONE && address_names_vhost(search->url)) {
         *out = target.vhost;
-        if (search->origin != FROM_DEFAULT) {
-            note_vhost(search, *out, search->source);
-        }
+        note_vhost(search, *out, search->source);
     }
-    return code;
+    return code == EXIT_DONE
+               ? consumer_vhost(search->invocation, search->url, out)
+               : code;
 }
 
 /*
- * The URL of the first application's variable that has a valid one, or NULL.
- * Sets `*assumed` if it skips one that has not.
+ * Finds the first application's variable that has a valid URL. Sets `*assumed`
+ * if it skips one that has not.
  */
-static const char *find_application_url(struct search *search, bool *assumed)
+static void find_valid_application(struct search *search, bool *assumed)
 {
-    for (const char *const *name = application_variables; *name; ++name) {
+    for (const char *const *name = application_variables;
+         !own_url(search) && !search->application && *name; ++name) {
         const char *const url = application_url(search, *name);
+        const struct lilyq_connection alone = {
+            .url = url, .username = "", .password = ""};
         struct lilyq_target target;
 
         if (url && environment_place(search)) {
@@ -897,15 +1004,16 @@ static const char *find_application_url(struct search *search, bool *assumed)
                 &search->invocation->reporter,
                 "%s does not apply to environment '%s'", *name,
                 words_shown(search->invocation->arena, search->environment));
-        } else if (url && locate(search, url, *name, &target) == LILYQ_OK) {
-            search->source = *name;
-            return url;
-        } else if (url) {
+        } else if (url &&
+                   address_find(search->invocation->arena, alone, &target)) {
+            search->application = *name;
+            search->sources.parts[SOURCE_APPLICATION] = PART_URL;
+        } else if (url && !search->before_plan) {
+            (void)locate(search, url, *name, &target);
             note_problems(search->invocation);
             *assumed = true;
         }
     }
-    return NULL;
 }
 
 /* Whether a setting has a value. Sets `*assumed` if its reference has none. */
@@ -924,24 +1032,53 @@ static bool is_available(const struct search *search,
     return false;
 }
 
-static enum exit_code vhost_of_files(struct search *search, bool *assumed,
-                                     const char **out)
+/* Chooses among the sources that need no secret; `*out` may stay NULL. */
+static enum exit_code find_named_vhost(struct search *search, bool *assumed,
+                                       const char **out)
 {
-    const char *url = NULL;
-    enum exit_code code = EXIT_DONE;
+    enum exit_code code = find_parts(search);
 
-    if (is_available(search, &search->file_vhost, assumed)) {
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    find_valid_application(search, assumed);
+    search->choice = target_choose(&search->sources);
+    if (search->choice.vhost == SOURCE_SECTION &&
+        is_available(search, &search->file_vhost, assumed)) {
         code = secret_resolve(search->invocation, &search->file_vhost, out);
         if (code == EXIT_DONE) {
             note_vhost(search, *out, search->file_vhost.place);
         }
         return code;
     }
-    search->origin = FROM_DEFAULT;
-    if (is_available(search, &search->file_url, assumed)) {
-        code = find_file_url(search, &url);
+    if (search->choice.url == SOURCE_SECTION &&
+        !is_available(search, &search->file_url, assumed)) {
+        search->choice.url = SOURCE_NONE;
     }
-    return code == EXIT_DONE ? vhost_of_url(search, url, out) : code;
+    return vhost_of_url(search, out);
+}
+
+enum exit_code connection_named_vhost(struct invocation *invocation,
+                                      const char **out)
+{
+    const struct options *const given = &invocation->options;
+    const bool quiet = invocation->reporter.quiet;
+    struct search search = {.invocation = invocation, .before_plan = true};
+    bool assumed = false;
+    enum exit_code code = EXIT_DONE;
+
+    *out = NULL;
+    for (size_t i = 0; i < given->count; ++i) {
+        if (lq_str_equal(given->values[i].row->name, option_vhost.name)) {
+            *out = given->values[i].text;
+        }
+    }
+    if (!*out) {
+        invocation->reporter.quiet = true;
+        code = find_named_vhost(&search, &assumed, out);
+        invocation->reporter.quiet = quiet;
+    }
+    return code;
 }
 
 enum exit_code connection_vhost(struct invocation *invocation,
@@ -949,32 +1086,25 @@ enum exit_code connection_vhost(struct invocation *invocation,
                                 const char **out)
 {
     struct search search = {.invocation = invocation};
-    const char *url = NULL;
     bool assumed = false;
     enum exit_code code = EXIT_DONE;
 
     *out = option_text(invocation, option);
-    if (*out) {
-        consumer_compare_vhost(invocation, *out);
-        return EXIT_DONE;
-    }
-    code = find_in_files(&search);
+    code = *out ? EXIT_DONE : find_named_vhost(&search, &assumed, out);
     if (code != EXIT_DONE) {
         return code;
     }
-    url = find_own_url(&search);
-    if (!url) {
-        url = find_application_url(&search, &assumed);
+    if (!*out) {
+        *out = "/";
+        if (search.url) {
+            note_vhost(&search, *out, search.source);
+        }
     }
-    code = url ? vhost_of_url(&search, url, out)
-               : vhost_of_files(&search, &assumed, out);
-    if (code == EXIT_DONE) {
-        consumer_compare_vhost(invocation, *out);
-    }
-    if (code == EXIT_DONE && assumed) {
+    consumer_compare_vhost(invocation, *out);
+    if (assumed) {
         report_warning(&invocation->reporter,
                        "assuming vhost '%s'; '--%s' names another",
                        words_shown(invocation->arena, *out), option->name);
     }
-    return code;
+    return EXIT_DONE;
 }

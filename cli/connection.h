@@ -32,8 +32,8 @@ enum exit_code connection_find(struct invocation *invocation,
                                struct target *out);
 
 /*
- * The same for a run that only looks, and asks the management API alone if
- * there is one: a password that it does not send is neither read nor asked for.
+ * The same for a run that only looks: it needs no password if the management
+ * URL has one.
  */
 enum exit_code connection_find_view(struct invocation *invocation,
                                     struct target *out);
@@ -48,5 +48,12 @@ enum exit_code connection_find_view(struct invocation *invocation,
 enum exit_code connection_vhost(struct invocation *invocation,
                                 const struct option_row *option,
                                 const char **out);
+
+/*
+ * The same without notes, for loaded files whose problems were shown. `*out` is
+ * NULL unless '--vhost', a URL's path, [broker] or lily.toml names one.
+ */
+enum exit_code connection_named_vhost(struct invocation *invocation,
+                                      const char **out);
 
 #endif

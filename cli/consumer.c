@@ -1,5 +1,6 @@
 #include "consumer.h"
 
+#include "address.h"
 #include "base/text.h"
 #include "secret.h"
 
@@ -27,7 +28,8 @@ static enum exit_code report_conflict(const struct invocation *invocation,
 {
     report_error(&invocation->reporter, "%s differs from %s: use %s",
                  place ? place : other,
-                 place && other ? other : "another file, which has none",
+                 place && other ? other
+                                : "another file or cell, which has none",
                  options);
     return EXIT_INVALID;
 }
@@ -92,7 +94,7 @@ static enum exit_code compose_url(const struct invocation *invocation,
         report_error(
             &invocation->reporter,
             "%s must be a host name or an address; or use " URL_OPTIONS,
-            host.place ? host.place : "[rabbitmq.consumer] 'hostname'");
+            host.place ? host.place : "Lily's 'hostname'");
         return EXIT_INVALID;
     }
     if (*host.text != '[' &&
@@ -104,6 +106,23 @@ static enum exit_code compose_url(const struct invocation *invocation,
                      port.text ? ":" : "", port.text ? port.text : "");
     *source = host.place;
     return EXIT_DONE;
+}
+
+bool consumer_has_url(const struct invocation *invocation)
+{
+    static const char *const keys[] = {"connection_string", "hostname", "port",
+                                       "use_tls", NULL};
+    struct lilyq_setting setting;
+
+    for (const char *const *key = keys; *key; ++key) {
+        for (size_t i = 0;
+             lilyq_consumer_setting(invocation->run, i, *key, &setting); ++i) {
+            if (setting.text && !setting.withheld) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 enum exit_code consumer_url(const struct invocation *invocation,
@@ -193,31 +212,14 @@ enum exit_code consumer_login(const struct invocation *invocation,
                : code;
 }
 
-/* Whether the first URL of a list has a path. */
-static bool names_vhost(const char *url)
-{
-    const char *const scheme_end = url ? strstr(url, "://") : NULL;
-    const char *const rest = scheme_end ? scheme_end + strlen("://") : "";
-    const char *const end = rest + strcspn(rest, "/?");
-
-    return *end == '/' && strncmp(end - 1, "://", strlen("://")) != 0;
-}
-
 /* NULL for an invalid URL, whose errors stay out of the invocation's run. */
 static const char *vhost_in(const char *url, struct lq_arena *arena)
 {
     const struct lilyq_connection connection = {
         .url = url, .username = "", .password = ""};
-    struct lilyq *const run = lilyq_new();
     struct lilyq_target target;
-    const enum lilyq_status status =
-        run ? lilyq_resolve(run, &connection, &target) : LILYQ_NOMEM;
-    const char *const vhost =
-        status == LILYQ_OK ? lq_strdup(arena, target.vhost) : NULL;
 
-    arena->failed |= status == LILYQ_NOMEM;
-    lilyq_free(run);
-    return vhost;
+    return address_find(arena, connection, &target) ? target.vhost : NULL;
 }
 
 /*
@@ -269,8 +271,8 @@ enum exit_code consumer_vhost(const struct invocation *invocation,
     struct lilyq_setting found = {.place = NULL};
     struct lilyq_setting vhost;
 
-    for (size_t i = 0; !names_vhost(url) && vhost_at(invocation, i, &vhost);
-         ++i) {
+    for (size_t i = 0;
+         !address_names_vhost(url) && vhost_at(invocation, i, &vhost); ++i) {
         if (vhost.withheld || !vhost.place) {
             continue;
         }

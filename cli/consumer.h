@@ -1,5 +1,5 @@
 /*
- * The connection of the application itself, [rabbitmq.consumer] of lily.toml.
+ * The connection of the application itself, from lily.toml and its variables.
  * Its values are the defaults of lowest rank. Each function reports what is
  * wrong, and leaves its results alone if no file has a value.
  */
@@ -8,6 +8,9 @@
 
 #include "command.h"
 #include "lilyq.h"
+
+/* Whether a file says where the broker is. Reports nothing. */
+bool consumer_has_url(const struct invocation *invocation);
 
 /* Finds the URL of the broker, and its place in the file. */
 enum exit_code consumer_url(const struct invocation *invocation,

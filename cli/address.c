@@ -1,0 +1,102 @@
+#include "address.h"
+
+#include "base/text.h"
+
+#include <string.h>
+#include <strings.h>
+
+/* A '?' before an '@' is in a password, and stays to be refused. */
+const char *address_without_parameters(struct lq_arena *arena, const char *urls)
+{
+    const char *kept = "";
+
+    for (const char *at = strchr(urls, '?'); at && at[strcspn(at, "@,")] != '@';
+         at = strchr(urls, '?')) {
+        kept = lq_format(arena, "%s%.*s", kept, (int)(at - urls), urls);
+        urls = at + strcspn(at, ",");
+    }
+    return lq_format(arena, "%s%s", kept, urls);
+}
+
+bool address_find(struct lq_arena *arena, struct lilyq_connection connection,
+                  struct lilyq_target *out)
+{
+    struct lilyq *const run = lilyq_new();
+    enum lilyq_status status = LILYQ_NOMEM;
+
+    connection.url = address_without_parameters(arena, connection.url);
+    if (run) {
+        status = lilyq_resolve(run, &connection, out);
+    }
+    if (status == LILYQ_OK) {
+        *out = (struct lilyq_target){
+            .addresses = lq_strdup(arena, out->addresses),
+            .vhost = lq_strdup(arena, out->vhost),
+            .username = lq_strdup(arena, out->username ? out->username : ""),
+            .has_password = out->has_password};
+    }
+    arena->failed |= status == LILYQ_NOMEM;
+    lilyq_free(run);
+    return status == LILYQ_OK && !arena->failed;
+}
+
+bool address_names_vhost(const char *url)
+{
+    const char *const scheme_end = url ? strstr(url, "://") : NULL;
+    const char *const rest = scheme_end ? scheme_end + strlen("://") : "";
+    const char *const end = rest + strcspn(rest, "/?");
+
+    return *end == '/' && strncmp(end - 1, "://", strlen("://")) != 0;
+}
+
+/* Takes the first "host:port" from a list; localhost has one spelling. */
+static const char *take_address(struct lq_arena *arena, const char **list)
+{
+    static const char loopback[] = "127.0.0.1:";
+    const size_t length = strcspn(*list, ",");
+    const char *const address = lq_strndup(arena, *list, length);
+
+    *list += length + strspn(*list + length, ", ");
+    return strncmp(address, loopback, strlen(loopback)) == 0
+               ? lq_format(arena, "localhost:%s", address + strlen(loopback))
+               : address;
+}
+
+/* Whether each address of `some` is among `all`. */
+static bool are_among(struct lq_arena *arena, const char *some, const char *all)
+{
+    bool found = true;
+
+    while (found && *some) {
+        const char *const address = take_address(arena, &some);
+
+        found = false;
+        for (const char *rest = all; !found && *rest;) {
+            found = strcasecmp(address, take_address(arena, &rest)) == 0;
+        }
+    }
+    return found;
+}
+
+bool address_is_among(struct lq_arena *arena, const struct lilyq_target *some,
+                      const struct lilyq_target *all)
+{
+    return lq_str_equal(some->vhost, all->vhost) &&
+           are_among(arena, some->addresses, all->addresses);
+}
+
+bool address_shares_host(struct lq_arena *arena,
+                         const struct lilyq_target *target)
+{
+    const char *const api = strstr(target->management, "//");
+    bool found = false;
+
+    for (const char *rest = target->addresses; api && !found && *rest;) {
+        const char *const address = take_address(arena, &rest);
+        const char *const colon = strrchr(address, ':');
+
+        found = colon && strncasecmp(api + 2, address,
+                                     (size_t)(colon + 1 - address)) == 0;
+    }
+    return found;
+}

@@ -1,0 +1,29 @@
+/* Where URLs lead. Nothing here connects, resolves a name or prints. */
+#ifndef CLI_ADDRESS_H
+#define CLI_ADDRESS_H
+
+#include "base/arena.h"
+#include "lilyq.h"
+
+#include <stdbool.h>
+
+/* The URLs without their parameters, which do not change where they lead. */
+const char *address_without_parameters(struct lq_arena *arena,
+                                       const char *urls);
+
+/* As lilyq_resolve(), into `arena` and without a problem. False: invalid. */
+bool address_find(struct lq_arena *arena, struct lilyq_connection connection,
+                  struct lilyq_target *out);
+
+/* Whether the first URL of a list has a path. `url` may be NULL. */
+bool address_names_vhost(const char *url);
+
+/* Whether `some` has the vhost of `all`, and only addresses of it. */
+bool address_is_among(struct lq_arena *arena, const struct lilyq_target *some,
+                      const struct lilyq_target *all);
+
+/* Whether the management API has the host name of one of the addresses. */
+bool address_shares_host(struct lq_arena *arena,
+                         const struct lilyq_target *target);
+
+#endif

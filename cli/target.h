@@ -1,0 +1,79 @@
+/*
+ * Which broker is meant: a pure function from what each source says to one
+ * target. lilyq-connection(7) states the same rules for users.
+ */
+#ifndef CLI_TARGET_H
+#define CLI_TARGET_H
+
+#include "lilyq.h"
+
+#include <stdbool.h>
+
+/* The sources of a URL, by rank. */
+enum target_source {
+    SOURCE_NONE,
+    SOURCE_OPTION,
+    SOURCE_VARIABLE,    /* LILYQ_URL, LILYQ_MANAGEMENT_URL */
+    SOURCE_APPLICATION, /* RABBITMQ_URL, AMQP_URL */
+    SOURCE_SECTION,     /* [broker] with the named environment */
+    SOURCE_LILY,        /* lily.toml with its variables */
+    SOURCE_COUNT
+};
+
+/* The parts of a target, as bits. */
+enum target_part {
+    PART_URL = 1,
+    PART_MANAGEMENT = 2,
+    PART_VHOST = 4,
+    PART_USERNAME = 8,
+    PART_PASSWORD = 16
+};
+
+/* How the URL of the highest rank relates to the section's. */
+enum target_match {
+    MATCH_NONE,   /* another address or vhost, or unknown */
+    MATCH_BROKER, /* the same, as another user */
+    MATCH_LOGIN
+};
+
+/* What the sources say. */
+struct target_sources {
+    unsigned parts[SOURCE_COUNT]; /* that each one has: enum target_part */
+    enum target_match match;
+    bool names_environment;
+    bool section_can_log_in; /* only it has the password of its user */
+    bool section_is_split;   /* one URL is the environment's, one [broker]'s */
+};
+
+/* Where each part comes from. SOURCE_NONE: from the URL, or there is none. */
+struct target_choice {
+    enum target_source url;
+    enum target_source management;
+    enum target_source vhost;
+    enum target_source username;
+    enum target_source password;
+    bool section_counts;  /* its vhost and login are meant for this URL */
+    bool section_matches; /* its management URL and proxy are */
+    bool mixed;           /* the two URLs were not written for each other */
+};
+
+/* Chooses the source of every part. */
+struct target_choice target_choose(const struct target_sources *sources);
+
+/* What a command does with its target. */
+enum target_use {
+    USE_READ,
+    USE_DECLARE,  /* writes over AMQP, if anything is missing */
+    USE_POLICIES, /* the same, and over HTTP */
+    USE_SCRATCH,  /* writes to a virtual host of its own */
+    USE_SESSION   /* always connects, and checks that connection or its lock */
+};
+
+/*
+ * The evidence needed that both URLs are one broker. `same_host`: they name
+ * the same remote host.
+ */
+enum lilyq_broker_check target_check(const struct target_choice *choice,
+                                     enum target_use use, bool same_host);
+
+#endif

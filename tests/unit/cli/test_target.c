@@ -1,0 +1,154 @@
+/* The choice of a target: a table of cases, and rules for all combinations. */
+/* NOLINTNEXTLINE(bugprone-suspicious-include): it is in no library */
+#include "../../../cli/target.c"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+/* A letter for each enum target_source. */
+static const char letters[] = "-ovasl";
+
+static void give(struct target_sources *sources, const char *holders,
+                 enum target_part part)
+{
+    for (; *holders; ++holders) {
+        sources->parts[strchr(letters, *holders) - letters] |= (unsigned)part;
+    }
+}
+
+/* Facts: e(nvironment), b or l (the match), p(assword), s(plit). */
+static const struct {
+    const char *urls;
+    const char *apis;
+    const char *facts;
+    const char *chosen; /* the source of the URL, and of the API */
+    const char *checks; /* enum lilyq_broker_check, by enum target_use */
+} cases[] = {
+    {"", "", "", "--", "00000"},         {"", "ovs", "", "-o", "00000"},
+    {"ovasl", "ovs", "", "oo", "00110"}, {"os", "vs", "e", "o-", "00000"},
+    {"os", "vs", "el", "os", "11110"},   {"vasl", "vs", "e", "vv", "11410"},
+    {"vs", "vs", "el", "vv", "11410"},   {"vs", "s", "el", "vs", "11110"},
+    {"vs", "s", "eb", "v-", "00000"},    {"v", "o", "", "vo", "23430"},
+    {"asl", "s", "", "a-", "00000"},     {"as", "s", "b", "a-", "00000"},
+    {"as", "s", "l", "as", "11110"},     {"as", "vs", "eb", "as", "11110"},
+    {"as", "vs", "ebp", "ss", "11110"},  {"a", "s", "eb", "as", "33430"},
+    {"a", "v", "", "av", "33430"},       {"sl", "vs", "e", "ss", "11110"},
+    {"s", "vs", "", "sv", "33430"},      {"s", "v", "e", "sv", "33430"},
+    {"s", "s", "es", "ss", "33430"},     {"l", "s", "", "ls", "33430"},
+    {"l", "v", "", "lv", "33430"},
+};
+
+static void chooses_as_the_table_says(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); ++i) {
+        const char *const facts = cases[i].facts;
+        struct target_sources sources = {
+            .match = strchr(facts, 'b') ? MATCH_BROKER : MATCH_NONE,
+            .names_environment = strchr(facts, 'e') != NULL,
+            .section_can_log_in = strchr(facts, 'p') != NULL,
+            .section_is_split = strchr(facts, 's') != NULL};
+        struct target_choice choice;
+        char checks[] = ".....";
+
+        sources.match = strchr(facts, 'l') ? MATCH_LOGIN : sources.match;
+        give(&sources, cases[i].urls, PART_URL);
+        give(&sources, cases[i].apis, PART_MANAGEMENT);
+        choice = target_choose(&sources);
+        for (enum target_use use = USE_READ; use <= USE_SESSION; ++use) {
+            checks[use] = (char)('0' + target_check(&choice, use, false));
+        }
+        assert_int_equal(letters[choice.url], cases[i].chosen[0]);
+        assert_int_equal(letters[choice.management], cases[i].chosen[1]);
+        assert_string_equal(checks, cases[i].checks);
+    }
+}
+
+static void check_parts(const struct target_sources *sources,
+                        const struct target_choice *choice)
+{
+    const enum target_source chosen[] = {choice->url, choice->management,
+                                         choice->vhost, choice->username,
+                                         choice->password};
+    const bool elsewhere =
+        choice->url >= SOURCE_OPTION && choice->url <= SOURCE_APPLICATION;
+
+    for (unsigned i = 0; i < 5; ++i) {
+        const enum target_part part = (enum target_part)(1U << i);
+
+        /* a part comes from a source that has it, and an option wins */
+        assert_true(chosen[i] == SOURCE_NONE || has(sources, chosen[i], part));
+        assert_int_equal(chosen[i] == SOURCE_OPTION,
+                         has(sources, SOURCE_OPTION, part));
+        /* nothing of the section goes to another broker, or is lost for its own
+         */
+        assert_false(elsewhere && sources->match == MATCH_NONE &&
+                     chosen[i] == SOURCE_SECTION);
+        assert_false(!elsewhere && has(sources, SOURCE_SECTION, part) &&
+                     chosen[i] == SOURCE_NONE);
+    }
+}
+
+static void check_api(const struct target_sources *sources,
+                      const struct target_choice *choice)
+{
+    const bool in_section = has(sources, SOURCE_SECTION, PART_MANAGEMENT);
+    const bool has_both =
+        choice->url != SOURCE_NONE && choice->management != SOURCE_NONE;
+    const bool agree =
+        choice->management == SOURCE_SECTION && sources->match != MATCH_NONE;
+
+    if (in_section && sources->match == MATCH_LOGIN) {
+        assert_int_not_equal(choice->management, SOURCE_NONE);
+    }
+    if (in_section && sources->names_environment &&
+        choice->url == SOURCE_SECTION) {
+        assert_int_not_equal(choice->management, SOURCE_VARIABLE);
+    }
+    if (has_both && choice->url != choice->management && !agree) {
+        assert_int_equal(target_check(choice, USE_POLICIES, true),
+                         LILYQ_CHECK_REQUIRE);
+        assert_int_equal(target_check(choice, USE_DECLARE, true),
+                         LILYQ_CHECK_NAME);
+        assert_int_equal(target_check(choice, USE_READ, true),
+                         LILYQ_CHECK_WARN);
+    }
+}
+
+static void keeps_the_rules_in_every_combination(void **state)
+{
+    (void)state;
+    for (unsigned n = 0; n < 3U << 20; ++n) {
+        const struct target_sources sources = {
+            .parts = {0, n & 31,
+                      n >> 5 & (PART_URL | PART_MANAGEMENT | PART_PASSWORD),
+                      n >> 10 & 1, n >> 11 & 31, n >> 16 & 1},
+            .names_environment = n >> 17 & 1,
+            .section_can_log_in = n >> 18 & 1,
+            .section_is_split = n >> 19 & 1,
+            .match = (enum target_match)(n >> 20)};
+
+        /* no variable names a vhost or a user */
+        if ((n >> 5 & (PART_VHOST | PART_USERNAME)) == 0) {
+            const struct target_choice choice = target_choose(&sources);
+
+            check_parts(&sources, &choice);
+            check_api(&sources, &choice);
+        }
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(chooses_as_the_table_says),
+        cmocka_unit_test(keeps_the_rules_in_every_combination),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
