@@ -1,12 +1,15 @@
 #!/bin/bash
 #
 # lilyq apply: which broker, which user, which password. This needs no broker:
-# nothing listens on these ports.
+# a run ends before it connects, or reaches a port that this script holds.
 
 # shellcheck disable=SC2016 # lilyq expands ${env:...}, not the shell
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
 all=$PWD/all.output
+reserve_port
+other=$closed
+reserve_port
 
 "$lilyq" init --full >plain.ini
 
@@ -27,13 +30,14 @@ apply() {
     cat "$out_file" "$err_file" >>"$all"
 }
 
-# target NAME WANT ARGS...: the broker that apply goes to.
+# target NAME WANT ARGS...: the broker that apply chooses. Policies without a
+# management URL end the run there.
 target() {
     local -r name=$1 want=$2
     shift 2
-    apply -v "$@"
+    apply -v --policies "$@"
     is "$(sed -n 's/^lilyq: broker from //p' "$err_file")" "$want" "$name"
-    exits 1 "$name, and does not reach it"
+    like "$status $err" '^2 .*policies needs the management API' "$name, and does not connect"
 }
 
 # refuses NAME MESSAGE ARGS...: exits 2 with that line before connecting.
@@ -70,13 +74,14 @@ LILYQ_URL='' RABBITMQ_URL='' \
 unset LILYQ_URL RABBITMQ_URL AMQP_URL
 
 # The brokers of environments.
-broker 'url = amqp://127.0.0.1:4/four' 'management_url = http://127.0.0.1:4' \
+broker 'url = amqp://127.0.0.1:4/four' "management_url = http://$closed" \
     '[broker:staging]' 'url = amqp://127.0.0.1:5' 'vhost = five' '[broker:qa]' 'vhost = six'
 target 'takes the URL of the environment' \
     "broker.ini:$(sed -n '$!{/:5/=}' broker.ini): [broker:staging] 'url': 127.0.0.1:5 vhost 'five' as guest" \
     --env staging broker.ini
 has "$err" "$(in_broker management_url) does not apply: the environment has a URL of its own" \
     'and not the management API of another broker'
+sed -i '/^management_url/d' broker.ini
 LILYQ_ENV=qa target 'takes the environment from the variable, and the rest from [broker]' \
     "$(in_broker url | sed 's/:[0-9]*:/:'"$(sed -n '/:4\/four/=' broker.ini)"':/'): 127.0.0.1:4 vhost 'six' as guest" broker.ini
 refuses 'knows the environments of the file' \
@@ -95,6 +100,8 @@ target 'takes the empty virtual host of a URL that ends in a slash' \
     "--url: 127.0.0.1:4 vhost '' as guest" --url amqp://127.0.0.1:4/ plain.ini
 has "$err" "lilyq: warning: --url: the URL ends in '/', which means vhost '': leave the '/' out for vhost '/'" \
     'and says so'
+target "takes Celery's spelling of the default" \
+    "--url: 127.0.0.1:4 vhost '/' as guest" --url amqp://127.0.0.1:4// plain.ini
 target 'prefers --vhost' "--url: 127.0.0.1:4 vhost '/shop' as u" \
     --url "$url" --vhost /shop plain.ini
 target 'takes an empty --vhost' "--url: 127.0.0.1:4 vhost '' as u" \
@@ -184,8 +191,8 @@ target 'ignores a setting that it does not need' \
 unset WHERE
 
 # Only a broker can check a password; this tests what works without one.
-user=amqp://deployer@127.0.0.1:4
-none="lilyq: no password for 127.0.0.1:4 vhost '/' as deployer: use '--password-file'"
+user=amqp://deployer@$closed
+none="lilyq: no password for $closed vhost '/' as deployer: use '--password-file'"
 refuses 'needs a password' "$none or LILYQ_PASSWORD" --url "$user" plain.ini
 broker "url = $user"
 refuses 'needs a password for [broker] too' \
@@ -194,16 +201,16 @@ LILYQ_PASSWORD='' refuses 'treats an empty password as none' \
     "$none, LILYQ_PASSWORD or [broker] 'password_file'" broker.ini
 broker "url = $user" 'password_file = pw'
 target 'takes the password file of [broker]' \
-    "$(in_broker url): 127.0.0.1:4 vhost '/' as deployer" broker.ini
+    "$(in_broker url): $closed vhost '/' as deployer" broker.ini
 refuses 'does not send it to another broker' \
     "$none or LILYQ_PASSWORD; [broker] 'password_file' applies only to its own URL" \
     --url "$user" broker.ini
 LILYQ_PASSWORD=hush-variable target 'takes LILYQ_PASSWORD' \
-    "--url: 127.0.0.1:4 vhost '/' as deployer" --url "$user" broker.ini
-target 'takes --password-file' "--url: 127.0.0.1:4 vhost '/' as deployer" \
+    "--url: $closed vhost '/' as deployer" --url "$user" broker.ini
+target 'takes --password-file' "--url: $closed vhost '/' as deployer" \
     --url "$user" --password-file pw plain.ini
 
-apply --url amqp://u@127.0.0.1:4 --password-file - plain.ini <<<hush-stdin
+apply --url "amqp://u@$closed" --password-file - plain.ini <<<hush-stdin
 exits 1 'reads a password from standard input'
 has "$err" 'cannot connect' 'and tries it'
 refuses 'reads nothing else from there then' \
@@ -211,7 +218,7 @@ refuses 'reads nothing else from there then' \
 # adds NAME ESCAPED-PASSWORD WARNING: it is used, with a warning.
 adds() {
     printf '%b' "$2" >odd
-    apply --url amqp://u@127.0.0.1:4 --password-file odd plain.ini
+    apply --url "amqp://u@$closed" --password-file odd plain.ini
     exits 1 "uses a password that $1"
     has "$err" "lilyq: warning: --password-file: 'odd' $3, which is sent as part of it" \
         'and warns about it'
@@ -233,7 +240,7 @@ refuses 'rejects a NUL in a password' \
 head -c 65536 /dev/zero | tr '\0' x >large.pw
 echo >>large.pw
 target 'takes a password of 64 KiB and a newline' \
-    "--url: 127.0.0.1:4 vhost '/' as deployer" \
+    "--url: $closed vhost '/' as deployer" \
     --url "$user" --password-file large.pw plain.ini
 echo >>large.pw
 refuses 'rejects a larger one' \
@@ -249,6 +256,7 @@ is "$err" "lilyq: --password-file: cannot read '.': Is a directory" \
     'and says so'
 
 # Warnings.
+url=amqp://u:hush-url@$closed/four
 seen="lilyq: warning: other users of this machine can see the password in '--url': use '--password-file' or LILYQ_PASSWORD"
 apply --url "$url" plain.ini
 has "$err" "$seen" 'warns about a password on the command line'
@@ -256,18 +264,18 @@ apply -q --url "$url" plain.ini
 hasnt "$err" warning 'not when quiet'
 LILYQ_URL=$url apply plain.ini
 hasnt "$err" warning 'not of one in the environment'
-apply --url amqps://127.0.0.1:4 --insecure plain.ini
+apply --url "amqps://$closed" --insecure plain.ini
 like "$err" $'^lilyq: warning: \'--insecure\': whoever is between' \
     'warns about --insecure'
-apply -q --url amqps://127.0.0.1:4 -k plain.ini
+apply -q --url "amqps://$closed" -k plain.ini
 has "$err" 'warning' 'also when quiet'
-apply --url amqp://127.0.0.1:4 -k plain.ini
+apply --url "amqp://$closed" -k plain.ini
 has "$err" "lilyq: warning: '--insecure' has no effect without TLS, that is, an amqps:// URL" \
     'warns about --insecure without TLS'
 
 # Files of TLS.
 for option in tls-ca-cert-file tls-cert-file; do
-    apply --url amqps://u@127.0.0.1:4 --password-file pw --$option none.pem \
+    apply --url "amqps://u@$closed" --password-file pw --$option none.pem \
         plain.ini
     exits 1 "fails when the file of --$option is missing"
     like "$err" "'none.pem': No such file or directory" 'and says why'
@@ -302,7 +310,7 @@ refuses 'names the place of a wrong URL' \
 api() {
     local -r name=$1 message=$2
     shift 2
-    apply "$@" plain.ini
+    apply --url "amqp://$closed" "$@" plain.ini
     exits 2 "$name: exit status"
     is "$err" "lilyq: $message" "$name"
 }
@@ -311,73 +319,73 @@ api 'rejects a management URL of another kind' \
     --management-url amqp://u:hush-url@h
 api 'a user of the management API has a password' \
     '--management-url: management URL names another user, and must have the password too' \
-    --management-url http://monitor@h
-broker 'url = amqp://127.0.0.1:4' 'management_url = h:15672'
+    --management-url "http://monitor@$closed"
+broker "url = amqp://$closed" 'management_url = h:15672'
 apply broker.ini
 exits 2 'rejects a wrong management_url'
 like "$err" "^lilyq: broker.ini:[0-9]+: \[broker\] 'management_url': management URL must " \
     'and names its place'
-broker 'url = amqp://127.0.0.1:4' 'management_url = http://127.0.0.1:5'
+broker "url = amqp://$closed/own" "management_url = http://$closed"
 place=$(in_broker management_url)
-LILYQ_URL=amqp://127.0.0.1:6 apply -v broker.ini
+LILYQ_URL=amqp://$closed apply -v broker.ini
 has "$err" "lilyq: $place does not apply to the URL of LILYQ_URL; '--management-url' does" \
     'says that a management_url is left out'
 hasnt "$err" 'management API from' 'and leaves it out'
-LILYQ_URL=amqp://127.0.0.1:6 LILYQ_MANAGEMENT_URL=http://127.0.0.1:7 \
+LILYQ_URL=amqp://$closed LILYQ_MANAGEMENT_URL=http://$other \
     apply -v broker.ini
-has "$err" 'lilyq: management API from LILYQ_MANAGEMENT_URL: http://127.0.0.1:7' \
+has "$err" "lilyq: management API from LILYQ_MANAGEMENT_URL: http://$other" \
     'takes one from the environment'
 hasnt "$err" 'does not apply' 'which replaces that of the file'
-LILYQ_MANAGEMENT_URL=http://127.0.0.1:7 apply -v --url amqp://127.0.0.1:6 broker.ini
+LILYQ_MANAGEMENT_URL=http://$other apply -v --url "amqp://$closed" broker.ini
 has "$err" "lilyq: LILYQ_MANAGEMENT_URL does not apply to the URL of --url; '--management-url' does" \
     'leaves it out for the broker of --url, whose password it must not get'
-hasnt "$err" '127.0.0.1:7' 'and does not ask it'
-LILYQ_MANAGEMENT_URL=http://127.0.0.1:7 apply broker.ini
-has "$err" 'lilyq: management API http://127.0.0.1:7 ' "asks it about the file's broker"
+hasnt "$err" "$other" 'and does not ask it'
+LILYQ_MANAGEMENT_URL=http://$other apply broker.ini
+has "$err" "lilyq: management API http://$other " "asks it about the file's broker"
 has "$err" "lilyq: LILYQ_MANAGEMENT_URL overrides $place" 'and says what it overrides'
-apply --url amqp://127.0.0.1:4 --management-url http://u:hush-url@127.0.0.1:4 \
+apply --url "amqp://$closed" --management-url "http://u:hush-url@$closed" \
     plain.ini
 exits 1 'fails when the management API is not reached'
 has "$err" "can see the password in '--management-url'" \
     'warns about a password in a management URL on the command line'
-run "$lilyq" diff --url amqp://deployer@127.0.0.1:4 --password-file missing.pw \
-    --management-url http://u:hush-url@127.0.0.1:4 plain.ini
+run "$lilyq" diff --url "amqp://deployer@$closed" --password-file missing.pw \
+    --management-url "http://u:hush-url@$closed" plain.ini
 exits 1 'a diff by the management API alone needs no password for the broker'
-has "$err" 'lilyq: management API http://127.0.0.1:4 ' 'and goes on without'
-apply --url amqps://127.0.0.1:4 --management-url http://192.0.2.1:4 \
+has "$err" "lilyq: management API http://$closed " 'and goes on without'
+apply --url "amqps://$closed" --management-url "http://$bad_host" \
     --password-file missing.pw plain.ini
 has "$err" 'warning: --management-url: whoever is between here and the management API can read the password: use https://' \
     "warns about a management URL that is less safe than the broker's"
-apply --url amqps://127.0.0.1:4 --management-url http://127.0.0.1:4 plain.ini
+apply --url "amqps://$closed" --management-url "http://$closed" plain.ini
 hasnt "$err" 'whoever is between' 'not of one on this machine'
 
 # Not reached.
 apply --url "$url" plain.ini
 exits 1 'fails when the broker is not reached'
 is "$out" '' 'and reports nothing'
-is "${err#*$'\n'}" "lilyq: broker 127.0.0.1:4 (vhost 'four', user 'u'): cannot connect: Connection refused
-lilyq: nothing written to 127.0.0.1:4 vhost 'four' as u" \
+is "${err#*$'\n'}" "lilyq: broker $closed (vhost 'four', user 'u'): cannot connect: Connection refused
+lilyq: nothing written to $closed vhost 'four' as u" \
     'but says where it connected and why'
 apply -o json --url "$url" plain.ini
 exits 1 'fails also with a report in JSON'
 is "$(jq -r '.format' "$out_file")" lilyq-apply 'which is still printed'
 
 start=$SECONDS
-apply --url amqp://127.0.0.1:4 --wait 2 plain.ini
+apply --url "amqp://$closed" --wait 2 plain.ini
 exits 1 'fails when the broker does not start in time'
 ok 'and has waited for it' test $((SECONDS - start)) -ge 2
 ok 'not for long' test $((SECONDS - start)) -le "$patience"
-like "$err" "lilyq: trying for up to 2 s more: broker 127.0.0.1:4 .*: cannot connect" \
+like "$err" "lilyq: trying for up to 2 s more: broker $closed .*: cannot connect" \
     'says first what it waits for'
 is "$(grep -c 'cannot connect' "$err_file")" 2 'and says at the end once that it was in vain'
 start=$SECONDS
-apply -q --url amqp://127.0.0.1:4 --wait 60 --timeout 1 plain.ini
+apply -q --url "amqp://$closed" --wait 60 --timeout 1 plain.ini
 exits 1 'fails when the whole run takes too long'
 hasnt "$err" 'trying for' 'having waited silently if told to be quiet'
 ok 'and in time' test $((SECONDS - start)) -le "$patience"
 
 for signal in INT TERM; do
-    env --default-signal=INT "$lilyq" apply --url amqp://127.0.0.1:4 \
+    env --default-signal=INT "$lilyq" apply --url "amqp://$closed" \
         --wait 60 plain.ini >signal.out 2>signal.err &
     pid=$!
     pause 0.5
@@ -388,7 +396,7 @@ for signal in INT TERM; do
     exits 1 "SIG$signal ends the waiting"
     has "$err" $'\nlilyq: stopping; a second signal ends it at once\n' \
         "SIG$signal is confirmed"
-    has "$err" 'lilyq: interrupted, nothing written to 127.0.0.1:4' \
+    has "$err" "lilyq: interrupted, nothing written to $closed" \
         "SIG$signal is reported"
 done
 

@@ -28,7 +28,7 @@ chooses() {
 }
 
 for variable in RABBITMQ_URL AMQP_URL; do
-    run env "$variable=amqp://u:hush@localhost:4/live" "$lilyq" apply --env staging \
+    run env "$variable=amqp://u:hush@localhost:4/live" "$lilyq" apply --policies --env staging \
         entries.ini broker.ini
     exits 2 "$variable may not contradict the environment"
     is "$err" "lilyq: $variable contradicts environment 'staging'; nothing was done
@@ -77,10 +77,22 @@ amqp://u@localhost?auth_mechanism=anonymous|'auth_mechanism' must allow plain or
 amqp://u@localhost?connection_timeout=soon|'connection_timeout' must be a number
 END
 
-printf '%s\n' '[broker:a]' 'url = amqp://u@localhost:4' 'management_url = wrong' >api.ini
-LILYQ_MANAGEMENT_URL=http://localhost:5 apply --env a api.ini
-has "$err" "[broker:a] 'management_url': management URL must" \
-    'LILYQ_MANAGEMENT_URL does not replace the API of an environment'
+# api WANT NAME ARGUMENT...: the management API that is chosen.
+api() {
+    apply -v api.ini "${@:3}"
+    is "$(sed -n 's/^lilyq: management API from .*: //p' "$err_file")" "$1" "$2"
+}
+
+own=http://localhost:5
+printf '%s\n' '[broker:a]' 'url = amqp://u@localhost:4' "management_url = $own" >api.ini
+LILYQ_MANAGEMENT_URL=http://localhost:6 api $own 'an environment keeps its API' --env a
+RABBITMQ_URL=amqp://u@localhost:4 api $own 'also beside a variable that agrees' --env a
+AMQP_URL=amqp://app@127.0.0.1:4/%2f api $own 'in another spelling' --env a
+LILYQ_URL=amqp://u@localhost:4 api $own 'beside an equal LILYQ_URL' --env a
+api $own 'and an equal --url' --env a --url amqp://u@localhost:4
+LILYQ_URL=amqp://u@localhost:7 api '' 'but not for another broker' --env a
+printf '%s\n' '[broker]' 'url = ${env:RABBITMQ_URL}' "management_url = $own" >api.ini
+RABBITMQ_URL=amqp://u@localhost:4 api $own '[broker] may refer to the variable'
 
 # The contradiction with the URL shows which file a spelling has named.
 export LILYQ_URL='amqps://u@localhost?cacertfile=/a.pem'

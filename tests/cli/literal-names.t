@@ -35,8 +35,14 @@ warns $'a\xc2\xa0b' 'U\+00A0'
 warns 'orders.*' wildcard
 warns '#' wildcard
 warns "\${KEY}" 'not replaced'
+for key in 'a.b, a.c' '["a"]' 'a.b a.c' 'a|b'; do
+    warns "$key" 'not a list'
+done
+for key in '{{ key }}' "a.\$KEY" "\$(key)" '%KEY%' '%(key)s' '<%= key %>'; do
+    warns "$key" 'template or variable'
+done
 
-for key in 'c#.events' "it's" 'ü.日本' 'https://x' 'k ; comment'; do
+for key in 'new orders' 'a%2Fb' 'c#.events' "it's" 'ü.日本' 'https://x' 'k ; comment'; do
     write "routing_key = $key"
     run "$lilyq" plan
     is "$status$err" 0 "there is no warning for $key"

@@ -45,7 +45,14 @@ run "$lilyq" diff --against - < <(sed s/1_000/999/ clean.toml)
 exits 3 'and finds a change'
 sed s/café/other/ same.ini >lilyq.ini
 is "$("$lilyq" completion --list queues)" other 'lilyq.ini comes first'
-rm lilyq.ini
+run "$lilyq" plan
+has "$err" 'entries of lily.toml are not read' 'and a warning says so'
+printf '[broker:qa]\nvhost = qa\n' >lilyq.ini
+is "$("$lilyq" plan -q -o definitions --env qa | jq -r '.queues[0] | .vhost + .name')" qacafé \
+    'a lilyq.ini without entries adds to lily.toml'
+rm lilyq.ini lily.toml
+LILY_CONFIG_PATH=clean.toml run "$lilyq" plan
+same "$out_file" plan.json 'LILY_CONFIG_PATH names the file'
 
 # refuses NAME SED ERE
 refuses() {
@@ -65,7 +72,21 @@ refuses 'all problems come in the order of their lines' \
     '9s/0x2/2.0/; 10s/ratio/ration/; 14s/7/"7"/' \
     '9: .*not 2.0.*toml:10: .*did you mean.*toml:14: .*string'
 refuses 'a key that nests too deeply is refused' \
-    "1s/server/$(printf 'a.%.0s' {1..50000})a/" '1: .*at most 4096 dots'
+    "1s/server/$(printf 'a.%.0s' {1..50000})a/" '1: .*at most 32 dots in a key'
+refuses 'so are brackets, over any number of lines' \
+    "3s/inf/$(printf '[\\n%.0s' {1..40})/" '35: .*32 levels'
+dots=$(printf '.[%.0s' {1..50})
+for text in "\"\\\"$dots\"" "'$dots\\'" "'''$dots''''" "\"\"\"a\"$dots\"\"\"\"\"" '""'; do
+    echo "a = $text # $dots" | cat - clean.toml >lily.toml
+    run "$lilyq" plan
+    exits 0 'strings and comments do not count'
+    echo "a = [$text, ${dots//./}" >lily.toml
+    run "$lilyq" plan
+    has "$err" '32 levels' 'and hide nothing that follows'
+done
+seq -f 't%.0f.a.a.a.a = 1' 33000 >lily.toml
+run "$lilyq" plan
+like "$status $err" '^2 lily.toml:32769: .*131072 dots' 'the dots of a file are limited'
 for password in trustno1 987654321987654321987654321; do
     refuses 'a password without quotes is refused' "2s/.*/password = $password/" '2: '
     hasnt "$err" "${password:0:4}" 'and not shown'
@@ -115,6 +136,39 @@ like "$status $out$err" "^2 .*lily.toml:2: .*--vhost" 'a secret virtual host is 
 consumer 'port = "5672"'
 run "$lilyq" plan
 like "$status $err" "^2 lily.toml:2: .*'port' must be an integer" 'types are checked'
+
+# chooses WANT NAME VARIABLE...: policies without an API end apply before it connects.
+chooses() {
+    run env "${@:3}" "$lilyq" apply -v --policies
+    has "$err" "$1" "$2"
+}
+
+c=LILY__RABBITMQ__CONSUMER_
+login=('hostname = "localhost"' 'port = 4' 'username = "u"' 'password = "p"')
+consumer "${login[@]}" 'vhost = "shop"'
+chooses "127.0.0.1:5 vhost 'v' as x" "Lily's variables override the file" \
+    "$c"_{HOSTNAME=127.0.0.1,PORT=5,vhost=v,USERNAME=x}
+is "$(LILY__RABBITMQ__CONSUMER__VHOST=v vhost)" v 'also for a plan'
+chooses "vhost '/' as" 'an empty vhost is the default one' "${c}_VHOST="
+chooses "vhost 'old' as" 'the older form counts' LILY_RABBITMQ_CONSUMER_VHOST=old
+chooses "vhost 'v' as" 'after the newer' LILY_RABBITMQ_CONSUMER_VHOST=old "${c}_VHOST=v"
+chooses "${c}_USE_TLS: [rabbitmq.consumer] 'use_tls' must be" 'values are checked' "${c}_USE_TLS=1"
+chooses "Lily takes no 'hostname' beside" 'so is their combination' "${c}_CONNECTION_STRING=amqp://"
+chooses 'QUEUES overrides the topology' 'an override of the topology is named' \
+    'LILY__RABBITMQ__TOPOLOGY__QUEUES=[]'
+consumer "${login[@]}" '[queue_client]' 'vhost = "out"'
+chooses "vhost '/' as" 'the older form adds no key, nor does a publisher' LILY_RABBITMQ_CONSUMER_VHOST=old
+chooses "vhost '7' as" 'a key that the file lacks may be quoted' "${c}_VHOST=\"7\""
+cp clean.toml lily.toml
+chooses "localhost:6 vhost 'v' as u" 'variables need no table' \
+    "${c}_CONNECTION_STRING=amqp://u:p@localhost:6/v"
+printf '%s\n' '[queue_client]' "${login[@]}" 'vhost = "out"' >>lily.toml
+chooses "localhost:5 vhost 'out' as u" 'a publisher has its own table' LILY__QUEUE_CLIENT__PORT=5
+cell=('[[queue_client.cells]]' "${login[@]}")
+printf '%s\n' 'mode = "factory"' "${cell[@]}" 'vhost = "a"' >>lily.toml
+chooses "localhost:4 vhost 'a' as u" 'or cells'
+printf '%s\n' "${cell[@]}" 'vhost = "b"' >>lily.toml
+chooses "cells[1]] 'vhost' differs from" 'which must agree'
 
 echo '{"rabbitmq": {"consumer": {"vhost": "shop", "port": "x"}}, "queues": []}' >lily.json
 run "$lilyq" plan -o definitions lily.json same.ini

@@ -1,7 +1,7 @@
 #!/bin/bash
 #
 # The virtual host of a command: all output is for the one that 'lilyq apply'
-# would use. This needs no broker: nothing listens on port 4.
+# would use. No run connects: policies without a management URL end an apply.
 
 # shellcheck disable=SC2016 # lilyq expands ${env:...}, not the shell
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
@@ -33,7 +33,7 @@ vhosts() {
         "$lilyq" permissions -q "$@" "$file" | jq -r '.vhost // .permissions[].vhost'
         "$lilyq" permissions -q -o rabbitmqctl "$@" "$file" |
             sed -n "s/^rabbitmqctl set_permissions -p '\{0,1\}\([^' ]*\).*/\1/p"
-        "$lilyq" apply -v --connect-timeout 1 "$@" "$file" 2>&1 |
+        "$lilyq" apply -v --policies "$@" "$file" 2>&1 |
             sed -n "s/^lilyq: broker from .* vhost '\(.*\)' as .*/\1/p"
     } | sort -u
 }
