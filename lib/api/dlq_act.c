@@ -87,6 +87,7 @@ static enum lq_status act(struct lilyq *run,
 
     *job->report = (struct lilyq_dlq_report){.ending = LILYQ_DLQ_UNTOUCHED};
     job->filters = lq_option_filters(run);
+    job->origin_header = lq_option_text(run, LILYQ_OPTION_ORIGIN_HEADER);
     job->before_consent = publish_warnings;
     job->data = run;
     job->session.settings = connection;

@@ -71,9 +71,21 @@ static enum lq_status admit(struct lq_dlq_job *job, struct lq_letter *letter,
         return LQ_OK;
     }
     if (queue) {
-        letter->origin.queue = lq_bytes_of(queue);
+        lq_origin_use_queue(&letter->origin, lq_bytes_of(queue));
     }
     return lq_targets_add(job->targets, letter, out);
+}
+
+static void read_message(const struct lq_dlq_job *job,
+                         const struct lq_message *message,
+                         struct lq_letter *out)
+{
+    lq_letter_read(message, job->logical->entry->name, out);
+    if (!out->malformed) {
+        lq_origin_use_header(&out->origin, out->properties.parts[LQ_HEADERS],
+                             job->origin_header);
+    }
+    lq_routing_complete(job->graph, job->queue.name, out);
 }
 
 /* Chooses the letters that match. */
@@ -87,8 +99,7 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     bool admitted = false;
 
     *out = LQ_CHOICE_PASS;
-    lq_letter_read(message, job->logical->entry->name, &letter);
-    lq_routing_complete(job->graph, job->queue.name, &letter);
+    read_message(job, message, &letter);
     if (!lq_select_takes(&job->select, &letter, &job->scratch)) {
         return lq_arena_status(&job->scratch, LQ_OK);
     }
@@ -126,8 +137,7 @@ static enum lq_status admit_again(struct lq_dlq_job *job,
     struct lq_letter letter;
     enum lq_status status = LQ_OK;
 
-    lq_letter_read(message, job->logical->entry->name, &letter);
-    lq_routing_complete(job->graph, job->queue.name, &letter);
+    read_message(job, message, &letter);
     /* what an earlier run has held comes back as redelivered */
     if (job->selection && lq_resume_may_be_gone(&job->resume, noted) &&
         !job->browse.last_redelivered) {

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#define PATH_QUEUES_MAX 32 /* that a search for a dead-letter path visits */
+
 struct lq_short_text lq_short_text_of(struct lq_bytes bytes)
 {
     struct lq_short_text out = {""};
@@ -55,26 +57,245 @@ bool lq_routing_reaches_only(const struct lq_queue_graph *graph,
            lq_str_equal(routing.items[0].queue->name, queue);
 }
 
-static struct lq_bytes find_queue(const struct lq_queue_graph *graph,
-                                  const char *dlq,
-                                  const struct lq_origin *origin)
+/* The search for the queue that a message failed in. */
+struct origin_search {
+    const struct lq_queue_graph *graph;
+    const struct lq_queue_node *dlq;
+    const struct lq_message *message;
+    struct lq_origin *origin;
+};
+
+static const struct lq_queue_node *
+node_named(const struct origin_search *search, struct lq_bytes name)
 {
-    const struct lq_short_text exchange = lq_short_text_of(origin->exchange);
-    const struct lq_short_text key = lq_short_text_of(origin->routing_key);
-    const struct lq_routing routing =
-        lq_router_route(graph->router, exchange.text, LQ_EXACT_KEY(key.text));
-    const struct lq_queue_node *const named =
-        lq_name_origin(&graph->index, dlq);
+    const struct lq_short_text queue = lq_short_text_of(name);
 
-    for (size_t i = 0; i < routing.count; ++i) {
-        const struct lq_live_queue *const queue = routing.items[i].queue;
+    return lq_graph_node(search->graph, queue.text);
+}
 
-        if (named ? queue == named->queue
-                  : routing.count == 1 && !routing.partial) {
-            return lq_bytes_of(queue->name);
+static struct lq_bytes name_of(const struct lq_queue_node *node)
+{
+    return lq_bytes_of(node ? node->queue->name : "");
+}
+
+/* Whether the dead letters of one queue may get to another, over any others. */
+static bool has_path(const struct lq_queue_node *from,
+                     const struct lq_queue_node *to)
+{
+    const struct lq_queue_node *seen[PATH_QUEUES_MAX] = {from};
+    size_t count = 1;
+
+    for (size_t next = 0; next < count; ++next) {
+        for (const struct lq_queue_edge *edge = seen[next]->out; edge;
+             edge = edge->next_out) {
+            size_t at = 0;
+
+            while (at < count && seen[at] != edge->to) {
+                ++at;
+            }
+            if (edge->to == to || at == PATH_QUEUES_MAX) {
+                return true;
+            }
+            seen[at] = edge->to;
+            count += at == count;
         }
     }
-    return origin->queue;
+    return from == to;
+}
+
+static bool accepts(struct lq_routing_key keys, const char *key)
+{
+    return keys.is_pattern
+               ? lq_topic_match(keys.text, LQ_EXACT_KEY(key)) != LQ_MATCH_NO
+               : lq_str_equal(keys.text, key);
+}
+
+/* Whether the message arrived as the dead letters of that queue do. */
+static bool came_from(const struct origin_search *search,
+                      const struct lq_queue_node *node)
+{
+    const struct lq_short_text exchange =
+        lq_short_text_of(search->message->exchange);
+    const struct lq_short_text key =
+        lq_short_text_of(search->message->routing_key);
+    /* a restore keeps the key, and may change the exchange */
+    const bool restored = strncmp(exchange.text, LQ_REPLAY_EXCHANGE_PREFIX,
+                                  strlen(LQ_REPLAY_EXCHANGE_PREFIX)) == 0;
+
+    if (!node || !node->exchange ||
+        !(restored || lq_str_equal(node->exchange, exchange.text))) {
+        return false;
+    }
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        if (edge->to == search->dlq && accepts(edge->key, key.text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_work(const struct lq_queue_node *node)
+{
+    return node->purpose == LQ_PURPOSE_WORK && !(node->hints & LQ_HINT_WAITING);
+}
+
+/* The queue that the dead-letter queue is named after, or NULL. */
+static const struct lq_queue_node *
+find_namesake(const struct origin_search *search)
+{
+    return lq_name_origin(&search->graph->index, search->dlq->queue->name);
+}
+
+/* The only work queue whose dead letters arrive as the message did, or NULL. */
+static const struct lq_queue_node *
+find_sender(const struct origin_search *search)
+{
+    const struct lq_queue_node *found = NULL;
+
+    /* anybody can publish to a queue by its name, so the names must agree */
+    if (search->message->exchange.length == 0) {
+        found = find_namesake(search);
+        return came_from(search, found) ? found : NULL;
+    }
+    for (const struct lq_queue_edge *edge = search->dlq->in; edge;
+         edge = edge->next_in) {
+        if (edge->from != found && is_work(edge->from) &&
+            came_from(search, edge->from)) {
+            if (found) {
+                return NULL;
+            }
+            found = edge->from;
+        }
+    }
+    return found;
+}
+
+/*
+ * The queue that a route led to: the only one that it reaches, or the only one
+ * of them with the most evidence. NULL: there is none.
+ */
+static const struct lq_queue_node *
+follow_route(const struct origin_search *search, struct lq_bytes exchange,
+             struct lq_bytes routing_key)
+{
+    const struct lq_short_text name = lq_short_text_of(exchange);
+    const struct lq_short_text key = lq_short_text_of(routing_key);
+    const struct lq_routing routing = lq_router_route(
+        search->graph->router, name.text, LQ_EXACT_KEY(key.text));
+    const struct lq_queue_node *const namesake = find_namesake(search);
+    const struct lq_queue_node *best = NULL;
+    int most = routing.count == 1 && !routing.partial ? -1 : 0;
+
+    for (size_t i = 0; i < routing.count; ++i) {
+        const struct lq_queue_node *const node =
+            lq_graph_node(search->graph, routing.items[i].queue->name);
+        const int evidence =
+            2 * came_from(search, node) + (node == namesake) +
+            lq_bytes_equal(name_of(node), search->origin->work.queue);
+
+        if (evidence >= most) {
+            best = evidence > most ? node : NULL;
+            most = evidence;
+        }
+    }
+    return best;
+}
+
+/* A framework recorded a route. The latest failure put the message here. */
+static void resolve_route(const struct origin_search *search)
+{
+    struct lq_origin *const origin = search->origin;
+    const struct lq_queue_node *const routed =
+        follow_route(search, origin->exchange, origin->routing_key);
+    const bool by_broker =
+        origin->work.queue.length > 0 &&
+        !lq_bytes_equal(name_of(routed), origin->work.queue) &&
+        came_from(search, node_named(search, origin->newest.queue));
+
+    if (by_broker && came_from(search, routed)) {
+        origin->candidates[0] = origin->work.queue;
+        origin->candidates[1] = name_of(routed);
+    } else if (by_broker) {
+        lq_origin_use_death(origin, &origin->work);
+    } else if (routed) {
+        lq_origin_use_queue(origin, name_of(routed));
+    } else if (origin->exchange.length == 0) {
+        lq_origin_use_queue(origin, origin->routing_key);
+    }
+}
+
+/* A message that left a waiting queue was next in the queue behind that. */
+static void follow_wait(const struct origin_search *search,
+                        const struct lq_queue_node *waiting)
+{
+    struct lq_death next = search->origin->newest;
+    const struct lq_queue_node *node = NULL;
+
+    next.exchange = lq_bytes_of(waiting->exchange);
+    if (waiting->key) {
+        next.routing_key = lq_bytes_of(waiting->key);
+    }
+    node = follow_route(search, next.exchange, next.routing_key);
+    if (node && node != search->dlq && node->purpose == LQ_PURPOSE_WORK) {
+        next.queue = name_of(node);
+        lq_origin_use_death(search->origin, &next);
+    }
+}
+
+/* Corrects what the order and the names in x-death suggest. */
+static void resolve_deaths(const struct origin_search *search)
+{
+    struct lq_origin *const origin = search->origin;
+    const struct lq_queue_node *const work = node_named(search, origin->queue);
+    const struct lq_queue_node *const last =
+        node_named(search, origin->newest.queue);
+
+    if (!last || !last->exchange || origin->newest.rejected ||
+        (work && work != last && has_path(work, last))) {
+        return;
+    }
+    if (!came_from(search, last)) {
+        follow_wait(search, last);
+    } else if (is_work(last)) {
+        lq_origin_use_death(origin, &origin->newest);
+    }
+}
+
+/* A consumer published the message here: x-death may be an earlier service's.
+ */
+static void find_conflict(const struct origin_search *search)
+{
+    struct lq_origin *const origin = search->origin;
+    const struct lq_queue_node *const work = node_named(search, origin->queue);
+    const struct lq_queue_node *other = NULL;
+
+    if (!work || has_path(work, search->dlq)) {
+        return;
+    }
+    other = find_sender(search);
+    other = other ? other : find_namesake(search);
+    if (other && other != work) {
+        origin->candidates[0] = origin->queue;
+        origin->candidates[1] = name_of(other);
+        origin->queue = name_of(NULL);
+    }
+}
+
+static void use_topology(const struct origin_search *search)
+{
+    struct lq_origin *const origin = search->origin;
+
+    if (origin->queue.length == 0 && origin->has_route) {
+        resolve_route(search);
+    } else if (origin->queue.length == 0 || origin->from_death) {
+        resolve_deaths(search);
+        if (origin->queue.length > 0) {
+            find_conflict(search);
+        } else {
+            origin->queue = name_of(find_sender(search));
+        }
+    }
 }
 
 static bool has_lily_headers(const struct lq_letter *letter)
@@ -87,19 +308,23 @@ void lq_routing_complete(const struct lq_queue_graph *graph, const char *dlq,
                          struct lq_letter *letter)
 {
     struct lq_origin *const origin = &letter->origin;
+    const struct origin_search search = {
+        graph, graph ? lq_graph_node(graph, dlq) : NULL, &letter->message,
+        origin};
+    const bool unknown = origin->queue.length == 0;
     size_t length = 0;
 
-    if (origin->queue.length > 0) {
-        return;
-    }
-    if (!origin->has_route) {
-        if (has_lily_headers(letter) &&
-            lq_name_ends(dlq, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length)) {
-            origin->queue = (struct lq_bytes){(const uint8_t *)dlq, length};
+    if (unknown && !origin->has_route && has_lily_headers(letter) &&
+        lq_name_ends(dlq, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length)) {
+        origin->queue = (struct lq_bytes){(const uint8_t *)dlq, length};
+    } else if (search.dlq) {
+        use_topology(&search);
+    } else if (unknown && origin->has_route && origin->exchange.length == 0) {
+        /* the broker may have sent it here after that rejection */
+        if (origin->newest.rejected) {
+            origin->candidates[1] = origin->routing_key;
+        } else {
+            lq_origin_use_queue(origin, origin->routing_key);
         }
-    } else if (origin->exchange.length == 0) {
-        origin->queue = origin->routing_key;
-    } else if (graph) {
-        origin->queue = find_queue(graph, dlq, origin);
     }
 }

@@ -16,11 +16,11 @@ bool lq_routing_reaches_only(const struct lq_queue_graph *graph,
                              const char *queue);
 
 /*
- * Sets the queue of an origin that has only a route, as Spring's has: the one
- * queue that the route reaches, or of several, the one that `dlq` is named
- * after. Lily records neither queue nor route: its messages in "Q.dlq.v2" are
- * from Q, and their origin then points into `dlq`.
- * Otherwise the queue remains unknown. `graph` may be NULL.
+ * Completes and checks a message's origin by the topology: follows a recorded
+ * route or a waiting queue, and compares how the message got into `dlq`. The
+ * queue may remain unknown, or become so by a conflict. Lily records nothing:
+ * its messages in "Q.dlq.v2" are from Q. The origin may then point into `dlq`
+ * or into `graph`, which may be NULL.
  */
 void lq_routing_complete(const struct lq_queue_graph *graph, const char *dlq,
                          struct lq_letter *letter);

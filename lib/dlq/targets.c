@@ -8,6 +8,7 @@
 #include "letter/digest.h"
 #include "model/names.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define RESOURCE_LOCKED 405
@@ -23,6 +24,7 @@ static const struct {
     [LQ_OBSTACLE_AMBIGUOUS] = {"ambiguous",
                                "the headers name an exchange, but no queue"},
     [LQ_OBSTACLE_MALFORMED] = {"malformed", "the headers are malformed"},
+    [LQ_OBSTACLE_CONFLICT] = {"ambiguous", "the origin is either "},
     [LQ_OBSTACLE_MISSING] = {"missing", "does not exist"},
     [LQ_OBSTACLE_EXCLUSIVE] = {"exclusive",
                                "is exclusive to another connection"},
@@ -47,6 +49,7 @@ void lq_targets_init(struct lq_targets *targets, struct lq_session *session,
                                    .source = source,
                                    .end = &targets->first};
     lq_map_init(&targets->by_name, arena_of(targets));
+    lq_map_init(&targets->conflicts, arena_of(targets));
     lq_map_init(&targets->denials, arena_of(targets));
     lq_map_init(&targets->texts, arena_of(targets));
     lq_array_init(&targets->routes, sizeof(struct lq_target_route));
@@ -76,6 +79,9 @@ append(struct lq_targets *targets, const char *queue, enum lq_obstacle obstacle)
     if (target) {
         target->queue = queue;
         target->obstacle = obstacle;
+        target->node = queue && targets->graph
+                           ? lq_graph_node(targets->graph, queue)
+                           : NULL;
         *targets->end = target;
         targets->end = &target->next;
     }
@@ -119,6 +125,33 @@ static enum lq_status find_named(struct lq_targets *targets, const char *queue,
                : LQ_NOMEM;
 }
 
+static enum lq_status find_conflict(struct lq_targets *targets,
+                                    const struct lq_origin *origin,
+                                    struct lq_target_queue **out)
+{
+    const bool named = origin->candidates[1].length > 0;
+    const char *const first = intern(targets, origin->candidates[0]);
+    const char *const second =
+        intern(targets, named ? origin->candidates[1] : origin->exchange);
+    char text[3 * UINT8_MAX];
+
+    (void)snprintf(text, sizeof(text), "queue '%s', by x-death, or %s '%s'",
+                   first, named ? "queue" : "a queue of exchange", second);
+    *out = lq_map_get(&targets->conflicts, text);
+    if (*out) {
+        return LQ_OK;
+    }
+    *out = append(targets, NULL, LQ_OBSTACLE_CONFLICT);
+    if (!*out) {
+        return LQ_NOMEM;
+    }
+    (*out)->candidates[0] = first;
+    (*out)->candidates[1] = named ? second : NULL;
+    (*out)->conflict = lq_strdup(arena_of(targets), text);
+    return lq_map_keep(&targets->conflicts, (*out)->conflict, *out) ? LQ_OK
+                                                                    : LQ_NOMEM;
+}
+
 static enum lq_status find_target(struct lq_targets *targets,
                                   const struct lq_letter *letter,
                                   struct lq_target_queue **out)
@@ -130,6 +163,8 @@ static enum lq_status find_target(struct lq_targets *targets,
         obstacle = LQ_OBSTACLE_MALFORMED;
     } else if (lq_is_queue_name(origin->queue)) {
         return find_named(targets, intern(targets, origin->queue), out);
+    } else if (origin->candidates[0].length > 0) {
+        return find_conflict(targets, origin, out);
     } else if (origin->exchange.length > 0) {
         obstacle = LQ_OBSTACLE_AMBIGUOUS;
     }
@@ -238,6 +273,61 @@ static enum lq_status route_by_name(struct lq_targets *targets,
                : status;
 }
 
+/*
+ * Returns the key with which the target would dead-letter a message of that
+ * key, if it is known to reach no queue; else NULL.
+ */
+static const char *find_unroutable(const struct lq_targets *targets,
+                                   const struct lq_target_queue *target,
+                                   const char *key)
+{
+    const struct lq_queue_node *const node = target->node;
+
+    if (!targets->source || !node || !node->exchange) {
+        return NULL;
+    }
+    key = node->key ? node->key : key;
+    return lq_router_route(targets->graph->router, node->exchange,
+                           LQ_EXACT_KEY(key))
+                       .routed == LQ_MATCH_NO
+               ? key
+               : NULL;
+}
+
+/*
+ * The key of the failed delivery. If no header records it, a consumer that
+ * publishes a failure to an exchange has probably kept it. Otherwise the first
+ * of the queue's name and its binding keys that routes a second failure.
+ */
+static const char *choose_key(struct lq_targets *targets,
+                              const struct lq_target_queue *target,
+                              const struct lq_letter *letter)
+{
+    const struct lq_message *const message = &letter->message;
+    const char *key = target->queue;
+
+    if (letter->origin.has_route) {
+        return intern(targets, letter->origin.routing_key);
+    }
+    if (message->exchange.length > 0 && letter->event_id.length == 0 &&
+        (message->routing_key.length > 0 || letter->origin.frameworks == 0)) {
+        key = intern(targets, message->routing_key);
+    }
+    if (!find_unroutable(targets, target, key)) {
+        return key;
+    }
+    if (!find_unroutable(targets, target, target->queue)) {
+        return target->queue;
+    }
+    for (const struct lq_queue_edge *edge = target->node->out; edge;
+         edge = edge->next_out) {
+        if (edge->certain && !edge->key.is_pattern) {
+            return edge->key.text;
+        }
+    }
+    return key;
+}
+
 /* Prefers the original exchange, then the default, then the replay exchange. */
 static enum lq_status find_route(struct lq_targets *targets,
                                  struct lq_target_queue *target,
@@ -251,8 +341,7 @@ static enum lq_status find_route(struct lq_targets *targets,
     bool found = false;
 
     route->queue = target->queue;
-    route->key = origin->has_route ? intern(targets, origin->routing_key)
-                                   : target->queue;
+    route->key = choose_key(targets, target, letter);
     if (origin->exchange.length > 0) {
         status = try_exchange(targets, intern(targets, origin->exchange), route,
                               &found);
@@ -273,6 +362,22 @@ static enum lq_status find_route(struct lq_targets *targets,
                                  route->queue, target->denial);
     }
     return target->denial ? route_by_name(targets, route) : LQ_OK;
+}
+
+static void count_key(const struct lq_targets *targets,
+                      struct lq_target_queue *target,
+                      const struct lq_letter *letter, const char *key)
+{
+    const char *const unroutable = find_unroutable(targets, target, key);
+
+    target->rekeyed +=
+        !lq_bytes_equal(lq_bytes_of(key), letter->origin.has_route
+                                              ? letter->origin.routing_key
+                                              : letter->message.routing_key);
+    if (unroutable) {
+        ++target->unroutable;
+        target->unroutable_key = unroutable;
+    }
 }
 
 /* Lists a message as not returned. */
@@ -319,8 +424,7 @@ enum lq_status lq_targets_add(struct lq_targets *targets,
     status = find_route(targets, target, letter, route);
     target->body_bytes += letter->message.body.length;
     target->property_bytes += letter->message.properties.length;
-    target->rekeyed +=
-        !lq_bytes_equal(lq_bytes_of(route->key), letter->origin.routing_key);
+    count_key(targets, target, letter, route->key);
     *routed = status == LQ_OK;
     return lq_arena_status(arena_of(targets), status);
 }
@@ -399,7 +503,7 @@ static const char *describe(const struct lq_target_queue *target,
         lq_counted(arena, target->messages, "message"), name_of(target, arena),
         exchange ? lq_format(arena, " through exchange '%s'", exchange) : "",
         target->rekeyed > 0
-            ? lq_format(arena, " (%zu with the queue's name as routing key)",
+            ? lq_format(arena, " (%zu with another routing key)",
                         target->rekeyed)
             : "");
 }
@@ -415,14 +519,18 @@ static void warn_not_returned(const struct lq_targets *targets)
         if (at->obstacle == LQ_OBSTACLE_NONE) {
             continue;
         }
-        lq_warning(targets->session->diags, NULL, "%s not returned: %s%s%s",
+        lq_warning(targets->session->diags, NULL, "%s not returned: %s%s%s%s",
                    lq_counted(arena, at->messages, "message"),
                    at->queue
                        ? lq_format(arena, "queue '%s' ", name_of(at, arena))
                        : "",
                    obstacles[at->obstacle].text,
-                   at->obstacle == LQ_OBSTACLE_AMBIGUOUS && !targets->graph
-                       ? "; with '--management-url', lilyq follows its bindings"
+                   at->conflict
+                       ? lq_printable(arena, at->conflict, strlen(at->conflict))
+                       : "",
+                   !at->queue && at->obstacle != LQ_OBSTACLE_MALFORMED &&
+                           !targets->graph
+                       ? "; with '--management-url', lilyq follows the bindings"
                        : "");
         rest -= at->messages;
         ++warnings;

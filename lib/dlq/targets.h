@@ -15,6 +15,7 @@ enum lq_obstacle {
     LQ_OBSTACLE_UNKNOWN,   /* the headers name no queue */
     LQ_OBSTACLE_AMBIGUOUS, /* they name a route, which identifies no queue */
     LQ_OBSTACLE_MALFORMED, /* they cannot be read */
+    LQ_OBSTACLE_CONFLICT,  /* the evidence names two queues */
     LQ_OBSTACLE_MISSING,
     LQ_OBSTACLE_EXCLUSIVE,
     LQ_OBSTACLE_SOURCE /* it is the queue that they are in */
@@ -23,12 +24,17 @@ enum lq_obstacle {
 struct lq_target_queue {
     const char *queue; /* NULL: unknown */
     enum lq_obstacle obstacle;
+    const char *candidates[2]; /* of a conflict; the second may be NULL */
+    const char *conflict;      /* describes them */
     size_t messages;
     struct lq_target_queue *next; /* in the order of their first messages */
     /* The rest is set only without an obstacle. */
+    const struct lq_queue_node *node; /* NULL: no management API shows it */
     uint64_t body_bytes;
     uint64_t property_bytes;
-    size_t rekeyed; /* messages that get the queue's name as their key */
+    size_t rekeyed;    /* messages that get another routing key */
+    size_t unroutable; /* those that reach no queue if it dead-letters them */
+    const char *unroutable_key; /* of the last of them, as a dead letter */
     struct lq_queue_info info;
     /*
      * Its replay exchange, if a message needs it: a fanout exchange for this
@@ -64,11 +70,12 @@ struct lq_targets {
     const char *summary;  /* set by lq_targets_summarize() */
     /* Private. */
     struct lq_target_queue **end;
-    struct lq_target_queue *unnamed[LQ_OBSTACLE_MISSING]; /* by obstacle */
+    struct lq_target_queue *unnamed[LQ_OBSTACLE_CONFLICT]; /* by obstacle */
     struct lq_map by_name;
-    struct lq_map denials;  /* by exchange; "" if the user may publish */
-    struct lq_map texts;    /* one copy of each exchange and key */
-    struct lq_array routes; /* struct lq_target_route */
+    struct lq_map conflicts; /* by their descriptions */
+    struct lq_map denials;   /* by exchange; "" if the user may publish */
+    struct lq_map texts;     /* one copy of each exchange and key */
+    struct lq_array routes;  /* struct lq_target_route */
 };
 
 /* Allocates in the arena of the session, which must be open. */

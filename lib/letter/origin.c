@@ -261,8 +261,8 @@ static bool is_rejection(struct lq_bytes entry)
     return equals(reason, "rejected") || equals(reason, "delivery_limit");
 }
 
-/* Expiry looks the same in a work queue: only the name tells them apart. */
-static bool is_wait(struct lq_bytes entry)
+/* What the name of an x-death entry's queue says: enum lq_name_hint. */
+static unsigned hints_of(struct lq_bytes entry)
 {
     const struct lq_bytes queue = valid_name(find_text(entry, "queue"));
     char name[NAME_MAX_BYTES + 1] = "";
@@ -270,8 +270,14 @@ static bool is_wait(struct lq_bytes entry)
     if (queue.at) {
         memcpy(name, queue.at, queue.length);
     }
+    return lq_name_hints(name);
+}
+
+/* Expiry looks the same in a work queue: only the name tells them apart. */
+static bool is_wait(struct lq_bytes entry)
+{
     return equals(find_text(entry, "reason"), "expired") &&
-           (lq_name_hints(name) & LQ_HINT_WAITING) != 0;
+           (hints_of(entry) & LQ_HINT_WAITING) != 0;
 }
 
 /*
@@ -307,32 +313,112 @@ static struct lq_field first_element(struct lq_bytes array)
     return lq_fields_next(&list, &first) ? first : (struct lq_field){.type = 0};
 }
 
+static struct lq_death read_death(struct lq_bytes entry)
+{
+    const struct lq_field key =
+        first_element(find_value(entry, "routing-keys", LQ_FIELD_ARRAY));
+
+    return (struct lq_death){.queue = valid_name(find_text(entry, "queue")),
+                             .exchange = find_text(entry, "exchange"),
+                             .routing_key = lq_field_text(&key),
+                             .reason = find_text(entry, "reason"),
+                             .rejected = is_rejection(entry)};
+}
+
+static void clear_route(struct lq_origin *origin)
+{
+    origin->has_route = false;
+    origin->exchange = absent;
+    origin->routing_key = absent;
+}
+
+void lq_origin_use_queue(struct lq_origin *origin, struct lq_bytes queue)
+{
+    if (origin->from_death && origin->candidates[0].length > 0 &&
+        !lq_bytes_equal(queue, origin->candidates[0])) {
+        clear_route(origin); /* it led to the other candidate */
+    }
+    origin->queue = queue;
+    origin->from_death = false;
+    origin->candidates[0] = absent;
+    origin->candidates[1] = absent;
+}
+
+void lq_origin_use_death(struct lq_origin *origin, const struct lq_death *death)
+{
+    lq_origin_use_queue(origin, death->queue);
+    clear_route(origin);
+    set_route(origin, death->exchange, death->routing_key);
+    origin->broker_reason = death->reason;
+    origin->from_death = true;
+}
+
+void lq_origin_use_header(struct lq_origin *origin, struct lq_bytes headers,
+                          const char *name)
+{
+    const struct lq_bytes queue = valid_name(find_text(headers, name));
+
+    if (queue.length > 0) {
+        origin->candidates[0] = origin->queue;
+        lq_origin_use_queue(origin, queue);
+    }
+}
+
+/* Whether an x-death entry is surely later than the framework's failure. */
+static bool is_later(const struct lq_origin *origin, struct lq_bytes entry)
+{
+    const struct lq_bytes time = find_value(entry, "time", LQ_FIELD_TIMESTAMP);
+    uint64_t seconds = 0;
+
+    for (size_t i = 0; i < time.length; ++i) {
+        seconds = seconds << 8 | time.at[i];
+    }
+    return seconds > (uint64_t)origin->failed_millis / 1000 &&
+           !(hints_of(entry) & LQ_HINT_DEAD);
+}
+
 /* Whether an x-death entry is about the failure that `origin` describes. */
 static bool is_current(const struct lq_origin *origin, struct lq_bytes entry,
                        bool newest)
 {
-    if (origin->queue.length == 0) {
-        return !origin->has_route || is_rejection(entry);
+    const struct lq_death *const work = &origin->work;
+
+    if (origin->queue.length > 0) {
+        /* A framework's headers stay on a message that is forwarded to another
+           work queue. A rejection there is the later failure. */
+        return lq_bytes_equal(origin->queue, work->queue) ||
+               (newest && work->rejected &&
+                (!origin->has_time || is_later(origin, entry)));
     }
-    /* rascal's headers, which have no time, stay on a message that it forwards
-       to another work queue. A rejection there is the later failure. */
-    return lq_bytes_equal(origin->queue, find_text(entry, "queue")) ||
-           (!origin->has_time && newest && is_rejection(entry));
+    if (origin->has_route && origin->exchange.length == 0) {
+        return work->rejected &&
+               lq_bytes_equal(origin->routing_key, work->queue);
+    }
+    return !origin->has_route ||
+           (work->rejected &&
+            lq_bytes_equal(origin->exchange, work->exchange) &&
+            lq_bytes_equal(origin->routing_key, work->routing_key));
 }
 
 static void read_deaths(struct lq_bytes deaths, struct lq_origin *out)
 {
     const struct lq_bytes entry = find_work_entry(deaths);
     const struct lq_field newest = first_element(deaths);
-    const struct lq_field key =
-        first_element(find_value(entry, "routing-keys", LQ_FIELD_ARRAY));
+    const bool is_newest = entry.at == newest.value.at;
 
-    if (entry.at && is_current(out, entry, entry.at == newest.value.at)) {
-        out->queue = valid_name(find_text(entry, "queue"));
-        out->broker_reason = find_text(entry, "reason");
+    out->work = read_death(entry);
+    if (newest.type == LQ_FIELD_TABLE) {
+        out->newest = is_newest ? out->work : read_death(newest.value);
+    }
+    if (entry.at && is_current(out, entry, is_newest)) {
+        out->from_death = out->queue.length == 0 && !out->has_route;
+        out->queue = out->work.queue;
+        out->broker_reason = out->work.reason;
         if (!out->has_route) {
-            set_route(out, find_text(entry, "exchange"), lq_field_text(&key));
+            set_route(out, out->work.exchange, out->work.routing_key);
         }
+    } else if (out->work.rejected && out->queue.length == 0) {
+        out->candidates[0] = out->work.queue;
     }
     /* A message that was retried may since have expired in its work queue. */
     if (newest.type == LQ_FIELD_TABLE &&

@@ -4,6 +4,15 @@
 
 #include "model/table.h"
 
+/* An entry of x-death. What it lacks has no bytes. */
+struct lq_death {
+    struct lq_bytes queue;
+    struct lq_bytes exchange; /* with the next, how the message got there */
+    struct lq_bytes routing_key;
+    struct lq_bytes reason;
+    bool rejected; /* by a consumer, or at the delivery limit */
+};
+
 /*
  * All bytes point into the message. Any publisher can write these headers, so
  * they are claims. Names have at most 255 bytes and no NUL; the reason is any
@@ -24,6 +33,15 @@ struct lq_origin {
     bool has_time;                 /* a framework recorded the time */
     int64_t failed_millis;         /* since 1970 */
     unsigned frameworks;           /* for lq_origin_copy_header() */
+    /* A message keeps x-death when a service passes it on to the next. */
+    struct lq_death newest;
+    struct lq_death work; /* the newest that seems to be of a work queue */
+    bool from_death;      /* only x-death speaks for `queue` */
+    /*
+     * If the evidence conflicts, `queue` is empty, and these are the queue
+     * according to x-death and the other one, which may be unknown.
+     */
+    struct lq_bytes candidates[2];
 };
 
 /*
@@ -32,6 +50,17 @@ struct lq_origin {
  */
 void lq_origin_read(struct lq_bytes headers, struct lq_bytes exchange,
                     struct lq_origin *out);
+
+/* Makes an entry of x-death the origin, with its route. */
+void lq_origin_use_death(struct lq_origin *origin,
+                         const struct lq_death *death);
+
+/* Takes the queue from the header `name`, if there is one. It may be NULL. */
+void lq_origin_use_header(struct lq_origin *origin, struct lq_bytes headers,
+                          const char *name);
+
+/* Sets the queue, which settles a conflict. */
+void lq_origin_use_queue(struct lq_origin *origin, struct lq_bytes queue);
 
 /*
  * Writes a header of the message at `to` as a replay publishes it, and returns

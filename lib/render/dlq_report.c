@@ -52,6 +52,18 @@ static void write_targets(struct lq_json *json,
     lq_json_array_end(json);
 }
 
+static void write_obstacle(struct lq_json *json,
+                           const struct lq_target_queue *target)
+{
+    lq_json_text(json, "reason", lq_obstacle_code(target->obstacle));
+    if (target->conflict) {
+        lq_json_array_begin(json, "candidates");
+        lq_json_text(json, NULL, target->candidates[0]);
+        lq_json_text_or_null(json, NULL, target->candidates[1]);
+        lq_json_array_end(json);
+    }
+}
+
 static void write_not_returned(struct lq_json *json,
                                const struct lq_targets *targets)
 {
@@ -61,7 +73,7 @@ static void write_not_returned(struct lq_json *json,
             lq_json_object_begin(json, NULL);
             lq_json_text_or_null(json, "queue", at->queue);
             lq_json_count(json, "messages", at->messages);
-            lq_json_text(json, "reason", lq_obstacle_code(at->obstacle));
+            write_obstacle(json, at);
             lq_json_object_end(json);
         }
     }
@@ -79,8 +91,7 @@ static void write_left_messages(struct lq_json *json,
         lq_json_text(json, "digest", left[i].digest);
         lq_json_text_or_null(json, "id", left[i].id);
         lq_json_text_or_null(json, "queue", left[i].target->queue);
-        lq_json_text(json, "reason",
-                     lq_obstacle_code(left[i].target->obstacle));
+        write_obstacle(json, left[i].target);
         lq_json_object_end(json);
     }
     lq_json_array_end(json);
