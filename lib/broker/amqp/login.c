@@ -122,8 +122,15 @@ static int await(const struct login *login, struct lq_incoming *out)
 static enum lq_status expect(const struct login *login, amqp_method_number_t id,
                              struct lq_incoming *out)
 {
+    struct lq_broker *const broker = &login->link->broker;
+    const uint64_t began = lq_now_millis();
     const int result = await(login, out);
+    const uint64_t took = lq_now_millis() - began;
 
+    if (id == AMQP_CONNECTION_START_METHOD ||
+        took < broker->round_trip_millis) {
+        broker->round_trip_millis = took;
+    }
     if (result == AMQP_STATUS_TIMEOUT && is_stopped(login->connection)) {
         return lq_amqp_fail(login->link, LQ_LOST,
                             "stopped before the login was done");
