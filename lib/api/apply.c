@@ -3,6 +3,7 @@
 #include "apply/apply.h"
 #include "broker/route.h"
 #include "compare/unfinished.h"
+#include "live/cluster.h"
 #include "live/source.h"
 #include "render/apply.h"
 
@@ -36,6 +37,10 @@ static enum lq_status read_live(struct job *job,
 
     if (status == LQ_OK) {
         status = lq_live_persist(&source, diags, &job->live);
+    }
+    if (status == LQ_OK) {
+        status = lq_cluster_warn(management, job->run->chosen, job->live.vhost,
+                                 diags);
     }
     job->route.management = management;
     job->options.live = status == LQ_OK ? &job->live : NULL;

@@ -6,6 +6,7 @@
 #include "compare/compare.h"
 #include "compare/neighbours.h"
 #include "compare/unfinished.h"
+#include "live/cluster.h"
 #include "live/source.h"
 #include "render/diff.h"
 #include "transfer/depth.h"
@@ -180,6 +181,10 @@ compare_management(struct comparison *job,
     }
     if (status == LQ_OK) {
         status = lq_live_persist(&source, diags, &live);
+    }
+    if (status == LQ_OK) {
+        status =
+            lq_cluster_warn(&management, job->run->chosen, live.vhost, diags);
     }
     if (status == LQ_OK) {
         status = compare(job, &live);
