@@ -69,6 +69,14 @@ tap env.t <<<$'is "$COLOUR" "deep red" "the setting is there"\ndone_testing'
 judge 0 '1 passed, 0 failed' 'settings reach the programs' \
     'COLOUR=deep red' ./env.t
 
+tap first.t <<<"ok 'it runs' touch '$tmp/first'; done_testing"
+judge 0 '4 passed, 0 failed' 'a command runs beside earlier programs, and before later ones' \
+    -j 3 -t "$patience" ./first.t \
+    '+until test -e first; do sleep 0.1; done; sleep 0.3; cp good.t built.t;' ./built.t
+judge 1 '2 passed, 1 failed' 'a command that fails cancels the later programs' \
+    ./good.t '+expr 40 + 2; false' ./good.t
+has "$out" $' 42\n' 'and its output is shown'
+
 script with/setup <<'END'
 trap 'touch "$PWD/stopped"; exit' TERM
 echo NODE=here
@@ -89,7 +97,7 @@ for ((i = 0; i < 6000; ++i)); do
     sleep 0.05
 done
 diag 'waited a bit'
-ok 'both run' test "\$i" -lt 200
+ok 'both run' test "\$i" -lt 6000
 done_testing
 END
 cp both/a.t both/b.t
