@@ -46,7 +46,7 @@ set -u
 
 # The user's settings must not affect the tests.
 unset LILYQ_ENV LILYQ_URL LILYQ_MANAGEMENT_URL LILYQ_PASSWORD RABBITMQ_URL AMQP_URL NO_COLOR CDPATH
-unset http_proxy https_proxy HTTPS_PROXY all_proxy ALL_PROXY
+unset http_proxy https_proxy HTTPS_PROXY all_proxy ALL_PROXY "${!LILY_@}"
 export LC_ALL=C
 # Python leaves nothing in the source tree.
 export PYTHONDONTWRITEBYTECODE=1
