@@ -163,7 +163,8 @@ static void print_commands(struct output *output, const struct command *group,
         if (verb && commands[i]->heading) {
             output_format(output, "%s%s:\n", gap, commands[i]->heading);
         }
-        if (verb) {
+        /* without gaps, the list must fit a screen */
+        if (verb && (*gap || commands[i] != &cmd_help)) {
             output_format(output, "  %-13s%s\n", verb, commands[i]->summary);
         }
     }
@@ -213,7 +214,7 @@ static void print_overview(struct output *output, struct lq_arena *arena,
     if (is_short) {
         print_commands(output, NULL, "");
         output_text(output, "Example: lilyq init > lilyq.ini && lilyq plan -o "
-                            "tree; more: lilyq COMMAND -h\n");
+                            "tree; help: lilyq COMMAND -h\n");
         return;
     }
     output_text(output, "\nPlans the v2 retry topology of RabbitMQ queues, "

@@ -1,5 +1,6 @@
 #include "option.h"
 
+#include "abbreviation.h"
 #include "base/quantity.h"
 #include "base/text.h"
 #include "base/version.h"
@@ -291,7 +292,8 @@ struct grammar {
     size_t count;
     const char **names;
     char *letters;        /* "+:", letters, colons */
-    struct option *longs; /* names, then aliases */
+    struct option *longs; /* names, aliases, then abbreviations */
+    size_t spelled;       /* the names and aliases among them */
 };
 
 /* Makes room for all options of the command. False: out of memory. */
@@ -300,16 +302,18 @@ static bool allocate(struct invocation *invocation, struct grammar *out)
     struct lq_arena *const arena = invocation->arena;
     struct options *const options = &invocation->options;
     struct option_value *values = NULL;
+    const struct option_row *row = NULL;
     size_t count = 0;
+    size_t longs = 1;
 
-    while (option_at(invocation->command, count)) {
-        ++count;
+    for (; (row = option_at(invocation->command, count)); ++count) {
+        longs += strlen(row->name) + 1; /* each start of it, and an alias */
     }
     out->command = invocation->command;
     out->count = count;
     out->names = lq_alloc_array(arena, count, sizeof(*out->names));
     out->letters = lq_alloc(arena, 2 * count + sizeof("+:"));
-    out->longs = lq_alloc_array(arena, 2 * count + 1, sizeof(*out->longs));
+    out->longs = lq_alloc_array(arena, longs, sizeof(*out->longs));
     values = lq_alloc_array(arena, options->count + count, sizeof(*values));
     if (!values) {
         return false;
@@ -353,6 +357,23 @@ static void fill_grammar(struct grammar *grammar, const struct command *command)
             }
         }
     }
+    grammar->spelled = grammar->count + aliases;
+}
+
+/* Adds them as names of their own, which getopt_long() prefers to any start. */
+static void add_abbreviations(struct grammar *grammar, struct lq_arena *arena)
+{
+    struct option *next = grammar->longs + grammar->spelled;
+
+    for (size_t i = 0; grammar->command && i < grammar->count; ++i) {
+        const char *const name = grammar->names[i];
+
+        for (size_t length = abbreviation_length(grammar->command->name, name);
+             name[length]; ++length) {
+            *next = grammar->longs[i];
+            next++->name = lq_strndup(arena, name, length);
+        }
+    }
 }
 
 /* The option that getopt_long() returned, or NULL. */
@@ -393,8 +414,8 @@ static const char *find_ambiguity(const struct grammar *grammar,
         lq_alloc_array(arena, 2 * grammar->count + 1, sizeof(*names));
     size_t count = 0;
 
-    for (const struct option *at = grammar->longs; names && *name && at->name;
-         ++at) {
+    for (const struct option *at = grammar->longs;
+         names && *name && at < grammar->longs + grammar->spelled; ++at) {
         if (strncmp(at->name, name, strlen(name)) == 0) {
             names[count++] = lq_format(arena, "'--%s'", at->name);
         }
@@ -535,6 +556,7 @@ enum exit_code options_read(struct invocation *invocation, int argc,
         return command_out_of_memory(invocation);
     }
     fill_grammar(&grammar, invocation->command);
+    add_abbreviations(&grammar, invocation->arena);
     optind = 0; /* glibc then starts again */
     opterr = 0;
     while (code == EXIT_DONE &&

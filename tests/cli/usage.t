@@ -15,7 +15,7 @@ is "$out" "lilyq $(sed -n 's/^#define LILYQ_VERSION "\(.*\)"/\1/p' \
 run "$lilyq"
 exits 2 'needs a command'
 is "$out" '' 'prints nothing then'
-is "$err" "lilyq: no command given: plan, apply, diff, lint, explain, rehearse, migrate, prune, dlq, policies, permissions, alerts, init, import, keys, completion or help; see 'lilyq help'" \
+is "$err" "lilyq: no command given: plan, apply, diff, lint, explain, rehearse, migrate, prune, dlq, mcp, policies, permissions, alerts, init, import, keys, completion or help; see 'lilyq help'" \
     'and lists them'
 
 run "$lilyq" help
@@ -109,7 +109,7 @@ exits 0 'options of every command may stand before each of its words'
 usage 'suggests the option that was meant' \
     "unknown option '--ouput'; did you mean '--output'?" plan --ouput tree
 usage 'names the options that an abbreviation could be' \
-    "option '--o' is ambiguous: it could be '--output' or '--only'" plan --o tree
+    "option '--co' is ambiguous: it could be '--confirm', '--connect-timeout' or '--color'" migrate --co
 usage 'knows the usual word for the version' \
     "unknown command 'version'; did you mean '--version'?" version
 usage 'knows the usual word for checking a file' \

@@ -1,0 +1,68 @@
+#include "abbreviation.h"
+
+#include "base/text.h"
+
+#include <string.h>
+
+static const struct {
+    const char *command;
+    const char *shortest;
+    const char *option;
+} kept[] = {
+    {"alerts", "o", "output"},
+    {"apply", "c", "connect-timeout"},
+    {"apply", "no-c", "no-color"},
+    {"apply", "no-p", "no-preflight"},
+    {"apply", "o", "output"},
+    {"apply", "pr", "priority"},
+    {"diff", "a", "against"},
+    {"diff", "c", "connect-timeout"},
+    {"diff", "d", "definitions"},
+    {"diff", "n", "no-color"},
+    {"diff", "o", "output"},
+    {"diff", "pr", "priority"},
+    {"dlq discard", "d", "dry-run"},
+    {"dlq discard", "h", "help"},
+    {"dlq discard", "p", "password-file"},
+    {"dlq export", "d", "dlq"},
+    {"dlq export", "h", "help"},
+    {"dlq export", "p", "password-file"},
+    {"dlq list", "a", "answer-timeout"},
+    {"dlq list", "p", "password-file"},
+    {"dlq replay", "ca", "canary"},
+    {"dlq replay", "d", "dry-run"},
+    {"dlq replay", "h", "help"},
+    {"dlq replay", "no-c", "no-color"},
+    {"dlq replay", "p", "password-file"},
+    {"dlq replay", "se", "set-header"},
+    {"dlq restore", "d", "dry-run"},
+    {"dlq restore", "p", "password-file"},
+    {"dlq show", "d", "dlq"},
+    {"dlq show", "h", "help"},
+    {"dlq show", "p", "password-file"},
+    {"import", "p", "password-file"},
+    {"lint", "a", "answer-timeout"},
+    {"lint", "c", "connect-timeout"},
+    {"lint", "n", "no-color"},
+    {"lint", "o", "output"},
+    {"lint", "p", "password-file"},
+    {"lint", "pr", "priority"},
+    {"migrate", "con", "connect-timeout"},
+    {"migrate", "no-c", "no-color"},
+    {"migrate", "p", "password-file"},
+    {"plan", "o", "output"},
+    {"prune", "o", "output"},
+    {"prune", "p", "password-file"},
+    {"rehearse", "pr", "priority"},
+};
+
+size_t abbreviation_length(const char *command, const char *option)
+{
+    for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); ++i) {
+        if (lq_str_equal(kept[i].option, option) &&
+            lq_str_equal(kept[i].command, command)) {
+            return strlen(kept[i].shortest);
+        }
+    }
+    return strlen(option);
+}

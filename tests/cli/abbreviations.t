@@ -1,0 +1,19 @@
+#!/bin/bash
+#
+# An abbreviation of an option that a release accepted keeps its meaning.
+
+# shellcheck source=tests/lib/tap.sh
+. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+
+for release in a433360 44a0f29 432fd86; do
+    # Each list has only what the earlier ones lack.
+    cat "$root/tests/release/$release/flags.txt" >>flags.txt || bail_out "no flags of $release"
+    run /usr/bin/python3 "$root/tests/lib/abbreviations.py" "$lilyq" flags.txt
+    like "$out$err" '^[1-9][0-9]* tried$' "those of $release"
+done
+
+echo 'migrate --connect-timeout 1' >flags.txt
+run /usr/bin/python3 "$root/tests/lib/abbreviations.py" "$lilyq" flags.txt
+has "$out" 'migrate --co was --connect-timeout' 'one that became ambiguous would be named'
+
+done_testing
