@@ -494,7 +494,9 @@ static enum exit_code check_saved_plan(struct invocation *invocation)
     if (changes == 0) {
         return code;
     }
-    if (!output_findings(invocation)) {
+    if (lilyq_set_option_number(invocation->run, LILYQ_OPTION_SINCE_REVIEW,
+                                1) != LILYQ_OK ||
+        !output_findings(invocation)) {
         return command_out_of_memory(invocation);
     }
     report_error(

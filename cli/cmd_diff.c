@@ -441,6 +441,9 @@ static enum exit_code diff_plan(struct invocation *invocation,
     }
 
     if (code == EXIT_DONE) {
+        code = input_check_compared(invocation, &drift);
+    }
+    if (code == EXIT_DONE) {
         code = print_findings(invocation);
     }
     return code == EXIT_DONE ? conclude(invocation, &drift) : code;

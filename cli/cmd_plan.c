@@ -44,11 +44,16 @@ static const struct option_row deletion_option = {
     .choices = deletion_policies,
     .preset = "left out",
     .help = "what deleting a Queue resource of kubernetes does to the queue"};
+static const struct option_row boot_option = {
+    .name = "at-boot",
+    .help = "definitions that a node loads at boot: with the virtual host"};
 
 static const struct option_row *const options[] = {
-    &format_option,   &option_input,    &option_env,
-    &option_only,     &vhost_option,    &cluster_option,
-    &deletion_option, &option_policies, NULL};
+    &format_option,   &option_input,
+    &option_env,      &option_only,
+    &vhost_option,    &cluster_option,
+    &deletion_option, &option_policies,
+    &boot_option,     NULL};
 
 static enum lilyq_format format_of(const struct invocation *invocation)
 {
@@ -70,6 +75,18 @@ static void warn_left_out(const struct invocation *invocation)
     }
 }
 
+static enum exit_code prepare_for_boot(struct invocation *invocation)
+{
+    report_note(
+        &invocation->reporter,
+        "a node that loads definitions at boot creates no default user, and "
+        "this file resets the vhost's description, tags and default queue "
+        "type: see lilyq-plan(1)");
+    return input_conclude(
+        invocation,
+        lilyq_set_option_number(invocation->run, LILYQ_OPTION_AT_BOOT, 1));
+}
+
 static enum exit_code print_plan(struct invocation *invocation,
                                  const struct lilyq_policy_options *policies)
 {
@@ -84,6 +101,9 @@ static enum exit_code print_plan(struct invocation *invocation,
         declares ? connection_vhost(invocation, &vhost_option, &wanted.vhost)
                  : EXIT_DONE;
 
+    if (code == EXIT_DONE && option_text(invocation, &boot_option)) {
+        code = prepare_for_boot(invocation);
+    }
     if (code != EXIT_DONE) {
         return code;
     }
@@ -112,7 +132,13 @@ static bool is_consistent(const struct invocation *invocation)
         &vhost_option, &option_policies, NULL};
     static const struct option_row *const about_kubernetes[] = {
         &cluster_option, &deletion_option, NULL};
+    static const struct option_row *const about_boot[] = {&boot_option, NULL};
 
+    if (format_of(invocation) != LILYQ_FORMAT_DEFINITIONS &&
+        !options_absent(invocation, about_boot,
+                        "needs '--output definitions'")) {
+        return false;
+    }
     if (format_of(invocation) != LILYQ_FORMAT_KUBERNETES) {
         return options_absent(invocation, about_kubernetes,
                               "needs '--output kubernetes'") &&
@@ -140,6 +166,9 @@ static enum exit_code run_command(struct invocation *invocation)
         return EXIT_INVALID;
     }
     code = input_plan(invocation);
+    if (code == EXIT_DONE && option_text(invocation, &option_policies)) {
+        code = policy_options_complete(invocation, &policies);
+    }
     return code == EXIT_DONE ? print_plan(invocation, &policies) : code;
 }
 

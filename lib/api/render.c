@@ -48,8 +48,10 @@ render_declarations(struct lilyq *run, enum lilyq_format format,
     }
     return format == LILYQ_FORMAT_TERRAFORM
                ? lq_terraform_render(run->chosen, &set, &run->diags, sink)
-               : lq_definitions_render(run->chosen, set.vhost,
-                                       options->policies ? &set : NULL, sink);
+               : lq_definitions_render(
+                     run->chosen, set.vhost,
+                     lq_option_number(run, LILYQ_OPTION_AT_BOOT) != 0,
+                     options->policies ? &set : NULL, sink);
 }
 
 static enum lq_status render(struct lilyq *run, enum lilyq_format format,

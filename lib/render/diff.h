@@ -14,6 +14,7 @@ struct lq_diff_document {
     struct lq_diff neighbours; /* may be another topology's; not in `diff` */
     bool has_policies;         /* lilyq's own policies are part of it */
     bool lacks_policies;       /* they are not, which may matter */
+    bool since_review;         /* LILYQ_OPTION_SINCE_REVIEW */
     enum lilyq_source_kind kind;
     const char *source;  /* an address or a file, printable */
     const char *vhost;   /* of the source; NULL: it has none */

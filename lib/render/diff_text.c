@@ -241,7 +241,11 @@ static void add_declaration(struct lq_buffer *text,
 static void write_finding(struct diff_printer *printer,
                           const struct lq_finding *finding, const char *subject)
 {
-    const char *const detail = lq_finding_detail(finding, printer->arena);
+    const char *const detail =
+        printer->about->since_review &&
+                lq_finding_kind(finding->code) == LILYQ_MISSING
+            ? "not in the saved plan"
+            : lq_finding_detail(finding, printer->arena);
     struct lq_buffer text;
 
     lq_buffer_init(&text, printer->arena);
@@ -472,6 +476,8 @@ enum lq_status lq_diff_text_render(const struct lq_diff_document *about,
     lq_writer_init(&printer.writer, sink);
     if (shown.diff.findings.count > 0) {
         write_groups(&printer);
+    }
+    if (shown.diff.findings.count > 0 && !about->since_review) {
         lq_write_texts(&printer.writer, style->colour ? LQ_BOLD : "",
                        "What to do", style->colour ? LQ_PLAIN : "", "\n", NULL);
         write_advice(&printer);

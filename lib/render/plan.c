@@ -276,13 +276,20 @@ enum lq_status lq_plan_json_render(const struct lq_topology *topology,
 }
 
 enum lq_status lq_definitions_render(const struct lq_topology *topology,
-                                     const char *vhost,
+                                     const char *vhost, bool with_vhost,
                                      const struct lq_policy_set *policies,
                                      const struct lilyq_sink *sink)
 {
     struct lq_json json;
 
     lq_json_begin(&json, sink);
+    if (with_vhost) {
+        lq_json_lines_begin(&json, "vhosts");
+        lq_json_object_begin(&json, NULL);
+        lq_json_text(&json, "name", vhost);
+        lq_json_object_end(&json);
+        lq_json_lines_end(&json);
+    }
     if (policies) {
         lq_json_policies(&json, policies);
     }

@@ -42,11 +42,11 @@ enum lq_status lq_tree_render(const struct lq_topology *topology,
 /*
  * A definitions file for rabbitmqctl import_definitions and the HTTP API: all
  * that is framework-managed, in the virtual host `vhost`, which
- * lq_vhost_check() accepts; `policies` too, unless NULL. LQ_OK, LQ_IO (the sink
- * refused) or LQ_NOMEM.
+ * lq_vhost_check() accepts and `with_vhost` declares; `policies` too, unless
+ * NULL. LQ_OK, LQ_IO (the sink refused) or LQ_NOMEM.
  */
 enum lq_status lq_definitions_render(const struct lq_topology *topology,
-                                     const char *vhost,
+                                     const char *vhost, bool with_vhost,
                                      const struct lq_policy_set *policies,
                                      const struct lilyq_sink *sink) LQ_CHECK;
 
