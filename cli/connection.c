@@ -418,6 +418,15 @@ static bool is_shared(const struct lilyq_setting *setting)
     return setting->place && strstr(setting->place, ": [broker] '");
 }
 
+/* Whether two sections have the URLs, or one only passes the variable on. */
+static bool are_apart(const struct lilyq_setting *url,
+                      const struct lilyq_setting *management)
+{
+    return is_shared(url) != is_shared(management) ||
+           (management->kind == LILYQ_SETTING_VARIABLE &&
+            lq_str_equal(management->text, MANAGEMENT_VARIABLE));
+}
+
 static enum exit_code choose(struct search *search)
 {
     const char *const url =
@@ -429,7 +438,7 @@ static enum exit_code choose(struct search *search)
     search->sources.parts[SOURCE_LILY] =
         consumer_has_url(search->invocation) ? PART_URL : 0;
     search->sources.section_is_split =
-        is_shared(&search->file_url) != is_shared(&search->file_management);
+        are_apart(&search->file_url, &search->file_management);
     search->choice = target_choose(&search->sources);
     return EXIT_DONE;
 }

@@ -42,7 +42,7 @@ struct target_sources {
     enum target_match match;
     bool names_environment;
     bool section_can_log_in; /* only it has the password of its user */
-    bool section_is_split;   /* one URL is the environment's, one [broker]'s */
+    bool section_is_split;   /* its two URLs are written in different places */
 };
 
 /* Where each part comes from. SOURCE_NONE: from the URL, or there is none. */
