@@ -51,9 +51,11 @@ retention.dead_letter_max_messages = 1
 retention.dead_letter_max_bytes = 1
 END
 while read -r key least most; do
+    header=''
+    [[ $key != policy_priority && $key != dlq_delivery_limit ]] || header=$'[broker]\n'
     for value in "$least" "$most"; do
         sed "/^$key = /d" base.ini >range.ini
-        echo "$key = $value" >>range.ini
+        echo "$header$key = $value" >>range.ini
         case $key in # these have a neighbour to agree with
         retry_backoff_millis) echo 'max_retry_backoff_millis = 900000' ;;
         max_retry_backoff_millis) echo 'retry_backoff_millis = 100' ;;
@@ -65,7 +67,7 @@ while read -r key least most; do
     over=$((most + 1))
     for value in $((least - 1)) "${over/#-/}"; do # 2^63 has wrapped around
         sed "/^$key = /d" base.ini >range.ini
-        echo "$key = $value" >>range.ini
+        echo "$header$key = $value" >>range.ini
         run "$lilyq" plan range.ini
         exits 2 "$key may not be $value"
         has "$err" "'$key' must be an integer from $least to $most, not '$value'" \

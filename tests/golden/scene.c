@@ -72,8 +72,8 @@ static json_t *render(struct scene *scene)
     json_t *definitions = NULL;
 
     lq_array_init(&text, 1);
-    assert_int_equal(lq_definitions_render(scene->plan, "/", NULL, &sink),
-                     LQ_OK);
+    assert_int_equal(
+        lq_definitions_render(scene->plan, "/", false, NULL, &sink), LQ_OK);
     json_array_foreach(parts, index, part)
     {
         const char *const bytes = json_string_value(part);

@@ -6,7 +6,7 @@
 
 static enum lq_status render(struct fixture *fixture, const char *vhost)
 {
-    return lq_definitions_render(fixture->topology, vhost, NULL,
+    return lq_definitions_render(fixture->topology, vhost, false, NULL,
                                  &fixture->sheet.sink);
 }
 

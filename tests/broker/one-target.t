@@ -1,0 +1,86 @@
+#!/bin/bash
+#
+# URLs from different sources are used together only for one broker. The other
+# broker has the same user and topology: it boots from 'plan --at-boot'.
+
+. "${BASH_SOURCE[0]%/*}/lib.sh"
+
+new_vhost
+queue q >entries.ini
+apply entries.ini
+policy=(apply --policies --dlq-retention 1h)
+reader=reader-$$
+
+api PUT "vhosts/$vhost" '{"description": "kept"}'
+api POST definitions "$("$lilyq" plan -o definitions --vhost "$vhost" entries.ini)"
+is "$(api GET "vhosts/$vhost" | jq -r .description)" kept "plain definitions keep a vhost's settings"
+
+mkdir boot
+"$lilyq" plan -q -o definitions --at-boot --vhost "$vhost" entries.ini >boot/topology.json
+jq -n --arg user "$BROKER_USER" --arg password "$BROKER_PASSWORD" --arg vhost "$vhost" \
+    '{users: [{name: $user, $password, tags: "administrator"}],
+      permissions: [{$user, $vhost, configure: ".*", write: ".*", read: ".*"}]}' >boot/users.json
+chmod -R a+rX .
+at_exit "node_stop '$tap_scratch/other'"
+(node_settings="load_definitions = $PWD/boot
+default_user = unborn" node_start "$tap_scratch/other") || bail_out 'the second broker did not boot'
+
+on_other() (
+    node_use "$tap_scratch/other"
+    "$@"
+)
+
+# A user of the API who sees no one else's connections.
+add_reader() {
+    api PUT "users/$reader" "{\"password\":\"$user_password\",\"tags\":\"policymaker\"}"
+    allow "$reader" '' '' ''
+}
+
+# environment URL [LINE...]
+environment() {
+    printf '%s\n' '[broker:staging]' "url = $1" "${@:2}" | cat entries.ini - >lilyq.ini
+}
+
+# ends STATUS_AND_ERRORS NAME API ARGUMENT...
+ends() {
+    LILYQ_MANAGEMENT_URL=http://$3 run "$lilyq" "${@:4}" --env staging
+    like "$status $err" "^$1" "$2"
+}
+
+own=127.0.0.1:$BROKER_API_PORT
+other=127.0.0.1:$(sed -n 's/^BROKER_API_PORT=//p' "$tap_scratch/other/settings")
+login=$reader:$user_password
+run "$lilyq" diff --url "$url" --management-url "http://$other" entries.ini
+exits 0 'a fresh node boots with the topology'
+is "$(on_other api GET users | jq -r '.[].name')" "$BROKER_USER" 'and without a default user'
+add_reader
+at_exit "api DELETE users/$reader"
+on_other add_reader
+
+environment "$url"
+ends '1 .*not the same broker' 'diff is not in sync with another broker' "$other" diff
+ends '1 .*not the same broker' 'nor has apply nothing to do' "$other" apply
+LILYQ_URL=$url ends '1 .*not the same broker' 'a leftover variable is found' "$other" "${policy[@]}"
+ends "1 .*this run's lock" 'also with another user of the API' "$login@$other" "${policy[@]}"
+LILYQ_PASSWORD='' ends '1 .*names differ' 'or without a login' "$login@$other" diff
+LILYQ_PASSWORD='' ends '0 .*names are equal' 'which the right API does not need' "$login@$own" diff
+ends '0 lilyq: in sync' 'the right API is accepted in silence' "$own" diff
+run_peer relay.py "$BROKER_PORT"
+environment "amqp://$BROKER_USER@127.0.0.1:$peer_port/$vhost"
+ends '0 lilyq: in sync' 'also behind a TCP proxy' "$own" diff
+ends '0 .*set 1 policy' 'and for the policies of another user' "$login@$own" "${policy[@]}"
+
+reserve_port
+environment "amqp://$BROKER_USER@$closed/$vhost"
+for command in diff 'lint --all-queues' 'dlq list' rehearse 'rehearse --definitions boot/topology.json' "${policy[*]}"; do
+    read -ra words <<<"$command"
+    ends '1 .*cannot verify' "$command takes no API on trust" "$other" "${words[@]}"
+done
+ends '0 .*warning: cannot verify' 'an option names the API to read' "$other" diff --management-url "http://$own"
+environment "amqp://$BROKER_USER@$closed/$vhost" "management_url = \${env:LILYQ_MANAGEMENT_URL}"
+ends '1 .*cannot verify' 'a reference to the variable is no pair' "$other" "${policy[@]}"
+environment "amqp://$BROKER_USER@$closed/$vhost" "management_url = http://$own"
+ends "0 .*in sync.*$own" 'a section that names both needs no AMQP' "$other" diff
+is "$(on_other api GET policies)" '[]' 'the other broker has no policy'
+
+done_testing
