@@ -29,6 +29,7 @@ run "$lilyq" apply plan.json
 exits 4 'a saved plan that the entries have left behind is not'
 is "$out" '' 'and nothing is reported'
 like "$err" "  \+ queue 'a.retry.v2.1000ms'" 'but what has changed'
+unlike "$err" "created|lilyq apply" 'without claiming a write, or advice that skips the review'
 has "$err" 'the entries have changed since plan.json was saved, nothing written' \
     'and what to do'
 run "$lilyq" apply --only b plan.json
