@@ -20,6 +20,8 @@ BENCH_PACKAGES := $(BUILD_PACKAGES) python3
 BENCH_BROKER_PACKAGES := $(BENCH_PACKAGES) rabbitmq-server curl jq openssl python3 \
 	python3-pika
 # Node.js from other sources includes npm, and conflicts with Debian's.
-FRAMEWORK_PACKAGES = $(DEMO_PACKAGES) jq python3-celery $(if $(shell command -v npm),,npm)
+FRAMEWORK_PACKAGES = $(DEMO_PACKAGES) jq python3-celery \
+	php-cli php-amqp php-symfony-amqp-messenger php-symfony-event-dispatcher \
+	$(if $(shell command -v npm),,npm)
 COVERAGE_PACKAGES := $(TEST_PACKAGES) gcovr
 VALGRIND_PACKAGES := $(TEST_PACKAGES) valgrind

@@ -109,6 +109,7 @@ part() {
 # The text about the options that only this command has.
 own_text() {
     case $1 in
+    'dlq replay' | 'dlq discard' | 'dlq restore') part lilyq-dlq-replay.1 "lilyq $1" ;;
     'dlq '*) part lilyq-dlq.1 "lilyq $1" ;;
     dlq) part lilyq-dlq.1 NAME ;;
     migrate | prune) part lilyq-migrate.1 "lilyq $1" ;;
@@ -122,6 +123,7 @@ shared_text() {
     part lilyq-connection.7 OPTIONS
     part lilyq-policies.1 'Policy options'
     [[ $1 != 'dlq '* ]] || part lilyq-dlq.1 '[A-Z][a-z].*'
+    [[ $1 != 'dlq '* ]] || part lilyq-dlq-replay.1 '[A-Z][a-z].*'
 }
 mapfile -t commands < <(sed -n 's/^const struct command cmd_\([a-z_]*\) = {$/\1/p' \
     "$root"/cli/cmd_*.c | tr _ ' ' | sort)
