@@ -89,6 +89,13 @@ const struct option_row option_spend_delivery = {
     .name = "spend-delivery",
     .help = "read messages even if lilyq cannot rule out that the broker then "
             "deletes some"};
+static const struct option_row origin_header_option = {
+    .name = "origin-header",
+    .kind = OPTION_TEXT,
+    .metavar = "NAME",
+    .help = "a header that names the queue in which a message failed, such as "
+            "rbs2-source-queue"};
+
 const struct option_row option_read_audit = {
     .name = "audit",
     .kind = OPTION_FILE,
@@ -104,23 +111,13 @@ const struct option_row option_group_by = {
     .choices = group_keys,
     .help = "count all messages by this key instead of listing them"};
 
-const struct option_row *const letters_options[] = {&event_id_option,
-                                                    &message_id_option,
-                                                    &digest_option,
-                                                    &from_queue_option,
-                                                    &header_option,
-                                                    &code_option,
-                                                    &reason_option,
-                                                    &kind_option,
-                                                    &schema_version_option,
-                                                    &before_option,
-                                                    &after_option,
-                                                    &undated_option,
-                                                    &min_attempt_option,
-                                                    &match_option,
-                                                    &option_limit,
-                                                    &option_spend_delivery,
-                                                    NULL};
+const struct option_row *const letters_options[] = {
+    &event_id_option,       &message_id_option,     &digest_option,
+    &from_queue_option,     &origin_header_option,  &header_option,
+    &code_option,           &reason_option,         &kind_option,
+    &schema_version_option, &before_option,         &after_option,
+    &undated_option,        &min_attempt_option,    &match_option,
+    &option_limit,          &option_spend_delivery, NULL};
 
 enum exit_code letters_configure(struct invocation *invocation)
 {
@@ -131,6 +128,7 @@ enum exit_code letters_configure(struct invocation *invocation)
                  {&message_id_option, LILYQ_OPTION_MESSAGE_IDS},
                  {&digest_option, LILYQ_OPTION_DIGESTS},
                  {&header_option, LILYQ_OPTION_HEADERS},
+                 {&origin_header_option, LILYQ_OPTION_ORIGIN_HEADER},
                  {&option_group_by, LILYQ_OPTION_GROUP_BY},
                  {&option_read_audit, LILYQ_OPTION_READ_AUDIT}};
 

@@ -28,6 +28,7 @@ static enum lq_status begin(struct lilyq *run,
     const struct lq_filters filters = lq_option_filters(run);
     enum lq_status status = lq_session_dlq(run, options->queue, &look->logical);
 
+    look->origin_header = lq_option_text(run, LILYQ_OPTION_ORIGIN_HEADER);
     if (status == LQ_OK) {
         status = lq_select_read(&options->letters, lq_unix_millis(),
                                 &run->diags, &look->select);

@@ -36,10 +36,15 @@ static const struct look_result *result_at(const struct lq_look *look,
 }
 
 static void read_letter(const struct lq_look *look,
+                        const struct lq_queue_graph *graph,
                         const struct lq_message *message, struct lq_letter *out)
 {
     lq_letter_read(message, look->logical->entry->name, out);
-    lq_routing_complete(NULL, look->queue.name, out);
+    if (!out->malformed) {
+        lq_origin_use_header(&out->origin, out->properties.parts[LQ_HEADERS],
+                             look->origin_header);
+    }
+    lq_routing_complete(graph, look->queue.name, out);
 }
 
 static enum lq_status choose(void *data, const struct lq_message *message,
@@ -47,15 +52,10 @@ static enum lq_status choose(void *data, const struct lq_message *message,
 {
     struct lq_look *const look = data;
     struct look_result *result = NULL;
-    struct lq_bytes routed_queue = {NULL, 0};
     struct lq_letter letter;
 
     ++look->examined;
-    read_letter(look, message, &letter);
-    if (letter.origin.queue.length == 0) {
-        lq_routing_complete(look->graph, look->queue.name, &letter);
-        routed_queue = letter.origin.queue;
-    }
+    read_letter(look, look->graph, message, &letter);
     if (!lq_select_takes(&look->select, &letter, &look->scratch)) {
         return lq_arena_status(&look->scratch, LQ_OK);
     }
@@ -63,7 +63,11 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     if (!result) {
         return LQ_NOMEM;
     }
-    result->routed_queue = routed_queue;
+    if (look->graph) {
+        result->routed_queue =
+            lq_bytes_of(lq_strdup(look->session.diags->arena,
+                                  lq_short_text_of(letter.origin.queue).text));
+    }
     result->verdict =
         lq_dlq_has_entry(look->logical) ? judge(look, message) : LQ_ADMITTED;
     look->refused += result->verdict != LQ_ADMITTED;
@@ -159,8 +163,8 @@ enum lq_status lq_look_read(struct lq_look *look, size_t index,
         lq_browse_read(&look->browse, index, &message);
 
     if (status == LQ_OK) {
-        read_letter(look, &message, out);
-        if (out->origin.queue.length == 0) {
+        read_letter(look, NULL, &message, out);
+        if (look->graph) {
             out->origin.queue = result_at(look, index)->routed_queue;
         }
     }

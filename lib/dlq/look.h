@@ -14,6 +14,8 @@ struct lq_look {
     struct lq_session session;
     const struct lq_logical *logical;
     struct lq_select select;
+    const char *origin_header; /* for lq_origin_use_header() */
+
     bool bodiless; /* keep no bodies, but their lengths */
     size_t limit;  /* letters to choose at most; 0: all that are meant */
     /* set by each look */
