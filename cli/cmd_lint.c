@@ -269,6 +269,9 @@ static enum exit_code run_command(struct invocation *invocation)
     if (code == EXIT_DONE) {
         code = policy_options_settle(invocation, &policies, &wanted.policies);
     }
+    if (wanted.policies) {
+        wanted.broker_version = wanted.policies->broker_version;
+    }
     return code == EXIT_DONE ? lint(invocation, &wanted) : code;
 }
 

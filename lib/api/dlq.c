@@ -3,7 +3,7 @@
 #include "api/option.h"
 #include "base/clock.h"
 #include "base/text.h"
-#include "broker/route.h"
+#include "broker/check.h"
 #include "compare/unfinished.h"
 #include "dlq/discover.h"
 #include "dlq/queue.h"
@@ -94,8 +94,12 @@ static enum lq_status list_managed(struct listing *listing)
     listing->management.data = listing->hooks->data;
     run->stocks.source =
         lq_management_address(&run->arena, &listing->management);
-    return lq_persist(&listing->route, listing->hooks, &run->diags,
-                      read_managed, listing);
+    status = lq_persist(&listing->route, listing->hooks, &run->diags,
+                        read_managed, listing);
+    return status == LQ_OK && !listing->all_queues
+               ? lq_check_broker(&listing->route, &listing->management,
+                                 listing->hooks, &run->diags)
+               : status;
 }
 
 static enum lq_status list_asked(struct listing *listing)
