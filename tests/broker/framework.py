@@ -29,6 +29,7 @@ those of the program's code.
 import json
 import re
 import sys
+import time
 
 import pika
 from pika.compat import long
@@ -151,10 +152,13 @@ class Framework:
             letters.append((method, properties, body))
             if len(letters) == count:
                 break
-        # cancel() would put them back one by one, from the last on
-        self.channel.basic_nack(0, multiple=True, requeue=True)
+        # No basic.nack: the consumer would get them again, and pika would
+        # reject those that arrive before its cancel, but not the others.
         self.channel.close()
         self.channel = self.connection.channel()
+        deadline = time.monotonic() + PATIENCE
+        while self.ready(queue) < count and time.monotonic() < deadline:
+            time.sleep(0.01)
         return letters
 
     def ids(self, *queues):
