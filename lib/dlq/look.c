@@ -101,6 +101,7 @@ static enum lq_status look_into(struct lq_look *look)
     const enum lq_status collected = lq_browse_collect(&look->browse);
     const enum lq_status released = lq_browse_requeue(&look->browse);
 
+    look->queue.stats.ready = look->browse.ready;
     return collected == LQ_OK ? released : collected;
 }
 

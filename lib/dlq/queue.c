@@ -1,11 +1,17 @@
 #include "dlq/queue.h"
 
+#include "base/buffer.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "compare/unfinished.h"
 #include "dlq/access.h"
 #include "model/names.h"
 
 #include <string.h>
+
+#define ACCEPT_RISK "--spend-delivery"
+/* A limit that no message reaches; it stands in for none where -1 does harm. */
+#define HIGH_LIMIT 65535
 
 const struct lq_logical *lq_dlq_describe(const char *name, const char *type,
                                          struct lq_arena *arena)
@@ -48,41 +54,138 @@ enum lq_status lq_queue_name_check(const char *name, struct lq_diags *diags)
                           lq_printable(diags->arena, name, strlen(name)));
 }
 
+/* A policy's pattern that matches this name alone. */
+static const char *exact_pattern(const char *name, struct lq_arena *arena)
+{
+    struct lq_buffer pattern;
+
+    lq_buffer_init(&pattern, arena);
+    for (; *name; ++name) {
+        lq_buffer_add(&pattern, strchr("\\^$.|?*+()[]{}", *name) ? "\\" : "");
+        lq_buffer_add_bytes(&pattern, name, 1);
+    }
+    return lq_format(arena, "^%s$", lq_buffer_text(&pattern));
+}
+
+/*
+ * A queue obeys one policy and one operator policy. Returns the kind of which
+ * it is known to have none, as rabbitmqctl spells it; or NULL.
+ */
+static const char *unused_policy_kind(const struct lq_queue_info *queue)
+{
+    if (queue->has_policy == LQ_LIVE_NO) {
+        return "policy";
+    }
+    return queue->has_operator_policy == LQ_LIVE_NO ? "operator_policy" : NULL;
+}
+
+/* Says what sets the limit, and for the default, suggests a policy. */
+static const char *explain_limit(struct lq_session *session,
+                                 const struct lq_queue_info *queue)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const struct lq_setting *const limit = &queue->delivery_limit;
+    const char *const kind = unused_policy_kind(queue);
+
+    if (limit->source == LQ_SET_BY_ARGUMENT) {
+        return "its argument x-delivery-limit sets the limit";
+    }
+    if (limit->policy) {
+        return lq_format(
+            arena, "raise delivery-limit to %d in the %spolicy '%s'",
+            HIGH_LIMIT, limit->source == LQ_SET_BY_POLICY ? "" : "operator ",
+            limit->policy->name);
+    }
+    if (!session->surveyed) {
+        return "only '--management-url' shows whether it has a limit";
+    }
+    if (limit->source != LQ_SET_BY_DEFAULT || !kind) {
+        return lq_format(
+            arena, "set delivery-limit to %d in the policy that applies to it",
+            HIGH_LIMIT);
+    }
+    session->remedy.policy = lq_format(
+        arena,
+        "rabbitmqctl set_%s --vhost=%s --apply-to queues %s %s "
+        "'{\"delivery-limit\":%d}'",
+        kind, lq_shell_quoted(arena, session->connection.vhost),
+        lq_shell_quoted(arena,
+                        lq_format(arena, "delivery-limit-%s", queue->name)),
+        lq_shell_quoted(arena, exact_pattern(queue->name, arena)), HIGH_LIMIT);
+    return "the limit is the broker's default";
+}
+
+/* Where a read counts, lilyq must know when to reset the count. */
+static void check_limit(struct lq_session *session,
+                        const struct lq_queue_info *queue)
+{
+    if (queue->cost.kind != LQ_COST_SPENT) {
+        return;
+    }
+    if (queue->rules.delivery_limit == 0) {
+        (void)lq_session_refuse_unless(
+            session, ACCEPT_RISK,
+            "queue '%s' deletes a message at its first requeue, so a read that "
+            "fails would lose messages; %s",
+            queue->name, explain_limit(session, queue));
+    } else if (!queue->rules.limit_known) {
+        (void)lq_session_refuse_unless(
+            session, ACCEPT_RISK,
+            "reading queue '%s' has a cost: on this broker, a quorum queue "
+            "counts each read as a delivery, and deletes a message at its "
+            "delivery limit, which %s",
+            queue->name,
+            session->surveyed
+                ? "the management API does not show to this user, or not yet"
+                : "only the management API shows; with '--management-url', "
+                  "lilyq keeps messages below it");
+    }
+}
+
 /*
  * Even a requeue that is not counted deletes a message that is already past the
  * delivery limit, and only its delivery shows that. So copies must be possible.
  */
-static enum lq_status check_requeue(struct lq_session *session,
-                                    const struct lq_logical *logical,
-                                    const struct lq_queue_info *queue)
+static enum lq_status check_copies(struct lq_session *session,
+                                   const struct lq_logical *logical,
+                                   const struct lq_queue_info *queue)
 {
+    const int64_t limit = queue->rules.delivery_limit;
     const char *obstacle = NULL;
-    enum lq_status status = lq_queue_check_cost(session, queue);
+    const enum lq_status status =
+        queue->stats.ready > 0 && limit >= 0 && limit < HIGH_LIMIT
+            ? lq_access_copy(session, logical, &obstacle)
+            : LQ_OK;
 
-    if (status == LQ_OK && !session->spend_delivery && queue->stats.ready > 0 &&
-        queue->rules.type == LQ_QUORUM && queue->rules.delivery_limit >= 0) {
-        status = lq_access_copy(session, logical, &obstacle);
-    }
     if (status != LQ_OK || !obstacle) {
         return status;
     }
-    return lq_session_refuse(
-        session,
-        "reading queue '%s' would delete any message that is past its delivery "
-        "limit, as %s; %s removes the limit%s; '--spend-delivery' accepts the "
-        "risk",
-        queue->name, obstacle,
-        lq_dlq_has_entry(logical)
-            ? "the policy 'lilyq-dlq', which 'lilyq apply --policies' sets,"
-            : "a policy with delivery-limit = -1, like 'lilyq-dlq',",
-        session->surveyed ? "" : ", which only '--management-url' shows");
+    return lq_session_refuse_unless(
+        session, ACCEPT_RISK,
+        "reading queue '%s' would delete any message that has reached its "
+        "delivery limit, as %s; %s",
+        queue->name, obstacle, explain_limit(session, queue));
+}
+
+static void check_auto_delete(struct lq_session *session,
+                              const struct lq_queue_info *queue)
+{
+    if (queue->auto_delete == LQ_LIVE_UNKNOWN && queue->stats.ready > 0) {
+        (void)lq_session_refuse_unless(
+            session, ACCEPT_RISK,
+            "reading deletes an auto-delete queue, and this user lacks the "
+            "configure permission to check queue '%s' over AMQP; "
+            "'--management-url' shows it",
+            queue->name);
+    }
 }
 
 enum lq_status lq_dlq_open(struct lq_session *session,
                            const struct lq_logical *logical,
                            struct lq_queue_info *out)
 {
-    const enum lq_status status = lq_queue_info_read(
+    const size_t refused = session->refused;
+    enum lq_status status = lq_queue_info_read(
         session, logical->dead_letter_queue, logical->entry->queue_type, out);
 
     if (status == LQ_OK && !out->stats.exists) {
@@ -92,18 +195,16 @@ enum lq_status lq_dlq_open(struct lq_session *session,
                                       : "see 'lilyq dlq list --all-queues'");
     }
     /* an entry's dead-letter queue is never declared auto-delete */
-    if (status == LQ_OK && out->auto_delete == LQ_LIVE_UNKNOWN &&
-        out->stats.ready > 0 && !lq_dlq_has_entry(logical) &&
-        !session->spend_delivery) {
-        return lq_session_refuse(
-            session,
-            "reading deletes an auto-delete queue, and this user lacks the "
-            "configure permission "
-            "to check queue '%s' over AMQP: use '--management-url', or accept "
-            "the risk with '--spend-delivery'",
-            out->name);
+    if (out->auto_delete == LQ_LIVE_UNKNOWN && lq_dlq_has_entry(logical)) {
+        out->auto_delete = LQ_LIVE_NO;
     }
-    return status == LQ_OK ? check_requeue(session, logical, out) : status;
+    if (status != LQ_OK || session->spend_delivery) {
+        return status;
+    }
+    check_auto_delete(session, out);
+    check_limit(session, out);
+    status = check_copies(session, logical, out);
+    return status == LQ_OK && session->refused > refused ? LQ_REFUSED : status;
 }
 
 /* False, too, for a user without permission on the queue. */

@@ -27,7 +27,7 @@ enum lq_status lq_queue_name_check(const char *name,
 
 /*
  * Learns about an entry's dead-letter queue. Refuses if it is missing, or if
- * reading it has a cost that the session does not accept.
+ * reading it risks messages, with an error for each risk that is not accepted.
  */
 enum lq_status lq_dlq_open(struct lq_session *session,
                            const struct lq_logical *logical,

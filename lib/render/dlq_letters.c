@@ -84,6 +84,17 @@ static const char *kind_cell(const struct lq_letter *letter,
                : LQ_CELL_UNKNOWN;
 }
 
+/* A refusal that repeats the one in the row above is not spelled out. */
+static const char *verdict_cell(const struct lq_look *look, size_t index)
+{
+    const enum lq_admission verdict = lq_look_verdict(look, index);
+
+    if (!lq_dlq_has_entry(look->logical)) {
+        return LQ_CELL_UNKNOWN;
+    }
+    return verdict != LQ_ADMITTED && index > 0 && verdict == lq_look_verdict(look, index - 1) ? "same verdict" : lq_admission_words(verdict);
+}
+
 /* Reads a letter, and makes the cells of its row. */
 static enum lq_status fill_row(const struct lq_letters *letters, size_t index,
                                struct lq_arena *arena, struct lq_letter *letter,
@@ -106,10 +117,7 @@ static enum lq_status fill_row(const struct lq_letters *letters, size_t index,
     cells[ATTEMPT] = count_cell(letter->attempt, arena);
     cells[REPLAYS] = count_cell(letter->replays, arena);
     cells[KIND] = kind_cell(letter, arena);
-    cells[VERDICT] =
-        lq_dlq_has_entry(letters->look->logical)
-            ? lq_admission_words(lq_look_verdict(letters->look, index))
-            : LQ_CELL_UNKNOWN;
+    cells[VERDICT] = verdict_cell(letters->look, index);
     return LQ_OK;
 }
 

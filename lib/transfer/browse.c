@@ -2,9 +2,10 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "transfer/order.h"
+#include "transfer/requeue.h"
 
 #include <inttypes.h>
-#include <poll.h>
 #include <string.h>
 
 #define FIRST_BATCH 1000  /* messages */
@@ -16,8 +17,11 @@
     4000                     /* of silence, before an empty queue is believed  \
                               */
 #define TIMEOUT_MILLIS 30000 /* of silence although messages are ready */
-#define REQUEUE_MILLIS 5000  /* for one more message to be ready again */
-#define REQUEUE_POLL_MILLIS 5
+#define LEADER_POLL_MILLIS 5
+/* Before 4.1, a closed channel requeues in order for up to 32 consumers. */
+#define ORDERED_BATCHES 28
+#define ACKS_IN_FLIGHT 16 /* that a channel surely passes on at once */
+#define COPY_ROUNDS 4     /* while endangered messages keep arriving */
 
 static size_t least(size_t a, size_t b)
 {
@@ -121,11 +125,13 @@ static enum lq_status check_silence(const struct lq_browse *browse, bool *more)
     const enum lq_status status =
         lq_queue_stats_read(browse->session, browse->queue->name, &stats);
 
-    *more = stats.exists && (stats.ready > 0 || silence < TRANSIT_MILLIS);
+    *more = stats.exists && (stats.ready > 0 || !lq_stats_are_proven(&stats) ||
+                             silence < TRANSIT_MILLIS);
     return status == LQ_OK && *more && silence > TIMEOUT_MILLIS
                ? lq_session_refuse(browse->session,
                                    "queue '%s' has messages that the broker "
-                                   "does not deliver: another consumer may be "
+                                   "does not deliver: it may have no leader, "
+                                   "or another consumer may be "
                                    "its single active one",
                                    browse->queue->name)
                : status;
@@ -157,6 +163,7 @@ static enum lq_status subscribe(struct lq_browse *browse, size_t prefetch)
                                  browse->queue->name,
                                  answer.shown ? answer.shown : "");
     }
+    ++browse->batches;
     browse->requested = browse->looked + prefetch;
     return status;
 }
@@ -171,7 +178,7 @@ static enum lq_status unsubscribe(struct lq_browse *browse)
 
     while (status == LQ_OK && lq_consumer_is_active(browse->consumer) &&
            (lq_now_millis() < until || silence_of(browse) < TRANSIT_MILLIS)) {
-        lq_consumer_heartbeat(browse->session->consumer);
+        lq_session_heartbeat(browse->session);
         status = receive(browse, lq_now_millis() + CHECK_MILLIS);
     }
     if (status == LQ_OK) {
@@ -194,14 +201,14 @@ static enum lq_status read_batch(struct lq_browse *browse, size_t size,
     while (status == LQ_OK && *more && browse->looked < browse->requested) {
         const size_t before = browse->looked;
 
+        lq_session_heartbeat(browse->session);
         status = receive(browse, lq_now_millis() + CHECK_MILLIS);
         if (status == LQ_OK && browse->looked == before &&
             silence_of(browse) >= CHECK_MILLIS) {
             status = check_silence(browse, more);
         }
-        if (hooks->progress && browse->looked <= browse->queue->stats.ready) {
-            hooks->progress(hooks->data, browse->looked,
-                            (size_t)browse->queue->stats.ready);
+        if (hooks->progress && browse->looked <= browse->ready) {
+            hooks->progress(hooks->data, browse->looked, browse->ready);
         }
         check_time(browse);
     }
@@ -211,7 +218,7 @@ static enum lq_status read_batch(struct lq_browse *browse, size_t size,
 /* More are wanted, or those read so far would be requeued behind others. */
 static bool must_continue(const struct lq_browse *browse)
 {
-    return browse->looked < browse->queue->stats.ready &&
+    return browse->looked < browse->ready &&
            (wants_more(browse) ||
             (browse->queue->cost.returns_in_line && browse->last_redelivered));
 }
@@ -229,31 +236,93 @@ static size_t next_size(const struct lq_browse *browse, size_t size,
     return wants_more(browse) ? most : least(most, browse->looked / 2 + 1);
 }
 
+/* Fits the size of a batch to the queue, of which `left` messages are unread.
+ */
+static size_t batch_size(const struct lq_browse *browse, size_t size,
+                         size_t left)
+{
+    const struct lq_queue_info *const queue = browse->queue;
+    const bool quorum = queue->rules.type == LQ_QUORUM;
+
+    size = quorum ? least(size, QUORUM_BATCH_MAX) : size;
+    if (quorum && queue->single_active) {
+        size =
+            left; /* no second consumer is served while the first holds any */
+    } else if (queue->cost.by_closing &&
+               browse->batches >= ORDERED_BATCHES / 2) {
+        const size_t share =
+            left /
+            (ORDERED_BATCHES - least(browse->batches, ORDERED_BATCHES - 1));
+
+        size = share > size ? share : size;
+    }
+    return least(least(size, left), LQ_PREFETCH_MAX);
+}
+
+/*
+ * A queue without a leader reports no messages. So an empty quorum queue is
+ * believed only once it counts this consumer.
+ */
+static enum lq_status confirm_empty(struct lq_browse *browse)
+{
+    struct lq_queue_stats stats = {.exists = true};
+    enum lq_status status = subscribe(browse, 1);
+
+    browse->requested = 0;
+    while (status == LQ_OK && browse->failure == LQ_OK &&
+           !lq_stats_are_proven(&stats)) {
+        status =
+            lq_queue_stats_read(browse->session, browse->queue->name, &stats);
+        if (status == LQ_OK) {
+            status = receive(browse, lq_now_millis() +
+                                         (stats.ready > 0 && browse->looked == 0
+                                              ? TRANSIT_MILLIS
+                                              : LEADER_POLL_MILLIS));
+        }
+        check_time(browse);
+        if (status == LQ_OK && silence_of(browse) > TIMEOUT_MILLIS) {
+            (void)lq_error(browse->session->diags, NULL,
+                           "cannot count the messages of queue '%s': it has no "
+                           "leader that answers",
+                           queue_shown(browse));
+            status = LQ_REFUSED;
+        }
+    }
+    status = status == LQ_OK ? unsubscribe(browse) : status;
+    browse->ready =
+        (size_t)stats.ready + least(browse->looked, (size_t)stats.consumers);
+    return status;
+}
+
 static bool has_limit(const struct lq_queue_info *queue)
 {
     return queue->rules.type == LQ_QUORUM && queue->rules.delivery_limit >= 0;
 }
 
 /*
- * Where only failed reads count, the first message has been part of all of
- * them. Reading it alone shows whether another failure can be afforded.
+ * The first message has been part of every read that failed. Reading it alone
+ * shows whether another failure can be afforded.
  */
 static enum lq_status check_head(struct lq_browse *browse, bool *more)
 {
     const struct lq_requeue_rules *const rules = &browse->queue->rules;
     const enum lq_status status = read_batch(browse, 1, more);
     const int64_t count = browse->highest_count;
+    /* where reads count, each one that succeeds leaves a delivery in reserve */
+    const bool exhausted =
+        browse->queue->cost.kind == LQ_COST_SPENT
+            ? count == rules->delivery_limit && browse->ready > 1
+            : lq_is_near_limit(rules, count);
 
     if (status != LQ_OK || count == 0 || count > rules->delivery_limit ||
-        !lq_is_near_limit(rules, count)) {
+        !exhausted) {
         return status;
     }
-    return lq_session_refuse(
-        browse->session,
+    browse->halted = true;
+    return lq_session_refuse_unless(
+        browse->session, "--spend-delivery",
         "messages of queue '%s' have had %" PRId64 " deliveries, and failed "
-        "reads would delete them at the delivery limit of %" PRId64
-        "%s; remove "
-        "the limit, or accept the risk with '--spend-delivery'",
+        "reads would delete them at the delivery limit of %" PRId64 "%s",
         browse->queue->name, count, rules->delivery_limit,
         rules->limit_known ? "" : " (assumed without '--management-url')");
 }
@@ -297,19 +366,47 @@ static void begin(struct lq_browse *browse)
     lq_rescue_init(&browse->rescue, browse->session, browse->queue,
                    browse->consumer);
     browse->spill.diags = browse->session->diags;
-    browse->until = lq_now_millis() + lq_queue_hold_millis(browse->queue);
+    browse->began = lq_now_millis();
+    browse->until = browse->began + lq_queue_hold_millis(browse->queue);
+    if (browse->queue->rules.type == LQ_QUORUM) {
+        browse->rescue.scope =
+            browse->read_only ? LQ_RESCUE_ALL : LQ_RESCUE_UNSETTLED;
+    }
+}
+
+static enum lq_status read_batches(struct lq_browse *browse)
+{
+    size_t size = browse->first > 0 ? browse->first : FIRST_BATCH;
+    bool more = true;
+    enum lq_status status = LQ_OK;
+
+    browse->rescue.originals = browse->ready;
+    if (browse->read_only && !browse->session->spend_delivery &&
+        !browse->queue->single_active && has_limit(browse->queue) &&
+        must_continue(browse)) {
+        status = check_head(browse, &more);
+        size -= size > 1;
+    }
+    while (status == LQ_OK && more && must_continue(browse)) {
+        const uint64_t began = lq_now_millis();
+
+        size = batch_size(browse, size, browse->ready - browse->looked);
+        status = check_copies(browse);
+        if (status == LQ_OK) {
+            status = read_batch(browse, size, &more);
+        }
+        size = next_size(browse, size, began);
+    }
+    return status;
 }
 
 enum lq_status lq_browse_collect(struct lq_browse *browse)
 {
     const struct lq_queue_info *const queue = browse->queue;
-    const size_t most =
-        queue->rules.type == LQ_QUORUM ? QUORUM_BATCH_MAX : LQ_PREFETCH_MAX;
-    size_t size = browse->first > 0 ? browse->first : FIRST_BATCH;
-    bool more = true;
     enum lq_status status = LQ_OK;
 
     begin(browse);
+    browse->ready = (size_t)queue->stats.ready;
     if (queue->auto_delete == LQ_LIVE_YES && queue->stats.ready > 0) {
         return lq_session_refuse(browse->session,
                                  "queue '%s' is auto-delete: reading would "
@@ -323,21 +420,12 @@ enum lq_status lq_browse_collect(struct lq_browse *browse)
                    "are left out",
                    queue_shown(browse));
     }
-    if (browse->read_only && !browse->session->spend_delivery &&
-        has_limit(queue) && must_continue(browse)) {
-        status = check_head(browse, &more);
-        size -= size > 1;
+    if (queue->rules.type == LQ_QUORUM && queue->auto_delete == LQ_LIVE_NO &&
+        !lq_stats_are_proven(&queue->stats) && wants_more(browse)) {
+        status = confirm_empty(browse);
     }
-    while (status == LQ_OK && more && must_continue(browse)) {
-        const uint64_t began = lq_now_millis();
-
-        size = least(least(size, (size_t)queue->stats.ready - browse->looked),
-                     most);
-        status = check_copies(browse);
-        if (status == LQ_OK) {
-            status = read_batch(browse, size, &more);
-        }
-        size = next_size(browse, size, began);
+    if (status == LQ_OK) {
+        status = read_batches(browse);
     }
     return status == LQ_OK ? browse->failure : status;
 }
@@ -347,6 +435,7 @@ enum lq_status lq_browse_follow(struct lq_browse *browse)
     enum lq_status status = LQ_OK;
 
     begin(browse);
+    browse->follows = true;
     status = subscribe(browse, LQ_PREFETCH_MAX);
     browse->requested = 0; /* the prefetch says nothing about what will come */
     return status;
@@ -378,73 +467,13 @@ enum lq_status lq_browse_ack(struct lq_browse *browse, size_t first,
         if (!multiple || at + 1 == end ||
             held_at(browse, at + 1)->tag != tag + 1) {
             status = lq_consumer_ack(browse->consumer, tag, multiple);
+            ++browse->ack_frames;
         }
         browse->acked_to += multiple;
         ++browse->acked;
         lq_rescue_forget(&browse->rescue, tag);
     }
     return status;
-}
-
-/* Waits until the ready messages rise from `most` to `ready`, or stop rising.
- */
-static enum lq_status await_ready(const struct lq_browse *browse, uint64_t most,
-                                  uint64_t ready, enum lq_requeue_end *end)
-{
-    const uint64_t began = lq_now_millis();
-    uint64_t until = began + REQUEUE_MILLIS;
-    struct lq_queue_stats stats = {.exists = true};
-
-    enum lq_status status = LQ_OK;
-
-    while (status == LQ_OK && stats.exists && stats.ready < ready &&
-           lq_now_millis() < until) {
-        (void)poll(NULL, 0, REQUEUE_POLL_MILLIS);
-        status =
-            lq_queue_stats_read(browse->session, browse->queue->name, &stats);
-        if (stats.ready > most) {
-            most = stats.ready;
-
-            until = lq_now_millis() + REQUEUE_MILLIS;
-        }
-    }
-    /* after a longer wait, new messages may have made up the number */
-    if (status == LQ_OK && stats.ready == ready &&
-        lq_now_millis() - began < CHECK_MILLIS) {
-        *end = LQ_REQUEUE_VERIFIED;
-    }
-    return status;
-}
-
-static enum lq_status requeue(const struct lq_browse *browse, size_t held,
-                              enum lq_requeue_end *end)
-{
-    const struct lq_queue_info *const queue = browse->queue;
-    struct lq_queue_stats before;
-    struct lq_answer answer;
-    const enum lq_status counted =
-        lq_queue_stats_read(browse->session, queue->name, &before);
-    enum lq_status status =
-        queue->cost.by_closing
-            ? LQ_OK
-            : lq_consumer_put_back(browse->consumer, 0, true);
-
-    if (status == LQ_OK) {
-        status = lq_consumer_sync(browse->consumer, &answer);
-    }
-    if (status == LQ_OK && queue->cost.by_closing) {
-        status = lq_consumer_let_go(browse->consumer, &answer);
-    }
-    if (status != LQ_OK) {
-        return status;
-    }
-    *end = LQ_REQUEUE_SENT;
-    /* other consumers take them; a quorum queue still counts this one */
-    if (counted != LQ_OK ||
-        (queue->rules.type == LQ_CLASSIC && before.consumers > 0)) {
-        return counted;
-    }
-    return await_ready(browse, before.ready, before.ready + held, end);
 }
 
 /* Says what the requeue of `held` messages has cost, unless it is nothing. */
@@ -480,38 +509,63 @@ static size_t unsettled(const struct lq_browse *browse)
     return delivered - browse->acked - browse->rescue.copied;
 }
 
-/* Holds all ready messages, which then do not count towards a length limit. */
-static enum lq_status hold_rest(struct lq_browse *browse)
+/* Holds more ready messages, none of which is wanted; SIZE_MAX: all. */
+static enum lq_status hold_more(struct lq_browse *browse, size_t most)
 {
     struct lq_queue_stats stats;
     enum lq_status status =
         lq_queue_stats_read(browse->session, browse->queue->name, &stats);
-    const size_t end = browse->looked + (size_t)stats.ready;
-    bool more = true;
+    const size_t end = browse->looked + least(most, (size_t)stats.ready);
+    bool more = !browse->queue->single_active || unsettled(browse) == 0;
 
-    browse->failure = LQ_REFUSED; /* none of them is wanted */
+    browse->failure = LQ_REFUSED;
+    browse->rescue.behind = browse->follows;
     while (status == LQ_OK && more && browse->looked < end) {
         status = read_batch(
-            browse, least(end - browse->looked, QUORUM_BATCH_MAX), &more);
+            browse, batch_size(browse, SIZE_MAX, end - browse->looked), &more);
     }
     return status;
 }
 
 /*
- * Dead-lettering can fill a quorum queue beyond its limit, so the copies may
- * need room. With a delivery limit of 0, making room would endanger more.
+ * A channel holds acknowledgements back while many are in flight, and closing
+ * it drops them. It has passed them on once the queue has answered a
+ * basic.consume.
+ */
+static enum lq_status flush_acks(struct lq_browse *browse)
+{
+    const size_t batches = browse->batches;
+    enum lq_status status = hold_more(browse, 1);
+
+    if (status != LQ_OK || browse->batches > batches) {
+        return status;
+    }
+    status = subscribe(browse, 1);
+    return status == LQ_OK ? unsubscribe(browse) : status;
+}
+
+/* With a delivery limit of 0 or 1, a copy that is read needs another copy. */
+static bool can_hold_copies(const struct lq_browse *browse)
+{
+    return browse->queue->cost.kind != LQ_COST_SPENT ||
+           !lq_is_near_limit(&browse->queue->rules, 0);
+}
+
+/*
+ * Dead-lettering can fill a quorum queue beyond its length limit, so the copies
+ * may need room. Messages that are held do not count towards that limit.
  */
 static enum lq_status copy_endangered(struct lq_browse *browse)
 {
     struct lq_rescue *const rescue = &browse->rescue;
-    bool may_help = browse->queue->rules.delivery_limit > 0;
+    bool may_help = can_hold_copies(browse);
     enum lq_status status = LQ_OK;
 
     lq_rescue_copy(rescue);
     while (status == LQ_OK && rescue->full && may_help) {
         const size_t copied = rescue->copied;
 
-        status = hold_rest(browse);
+        status = hold_more(browse, SIZE_MAX);
         if (status == LQ_OK) {
             lq_rescue_copy(rescue);
         }
@@ -520,34 +574,240 @@ static enum lq_status copy_endangered(struct lq_browse *browse)
     return status;
 }
 
-enum lq_status lq_browse_requeue(struct lq_browse *browse)
+/* `*out`: how many more to hold, so that no copy is behind a later message. */
+static enum lq_status count_overtakers(const struct lq_browse *browse,
+                                       size_t *out)
 {
-    const size_t looked = browse->looked;
-    enum lq_requeue_end end = LQ_REQUEUE_FORCED;
+    const struct lq_rescue *const rescue = &browse->rescue;
+    const size_t waiting = rescue->copied - rescue->copies_held;
+    struct lq_queue_stats stats = {.ready = 0};
     enum lq_status status = LQ_OK;
 
-    if (!browse->rescue.session) {
-        return LQ_OK; /* nothing was read */
+    *out = 0;
+    if (waiting > 0 && !can_hold_copies(browse)) {
+        *out = browse->ready - least(browse->ready, browse->looked);
+    } else if (waiting > 0) {
+        status =
+            lq_queue_stats_read(browse->session, browse->queue->name, &stats);
+        *out = stats.ready > waiting || lq_order_needs_copies(rescue) ? SIZE_MAX
+                                                                      : 0;
     }
-    if (lq_consumer_is_active(browse->consumer)) {
-        status = unsubscribe(browse);
+    return status;
+}
+
+/* Copies what is endangered, and holds what it takes to keep the order. */
+static enum lq_status protect(struct lq_browse *browse)
+{
+    enum lq_status status = LQ_OK;
+    size_t more = 0;
+
+    for (size_t round = 0; status == LQ_OK; ++round) {
+        status = copy_endangered(browse);
+        if (status == LQ_OK) {
+            status = count_overtakers(browse, &more);
+        }
+        /* where copies fail, reading on would have more messages deleted */
+        if (status != LQ_OK || more == 0 || round == COPY_ROUNDS ||
+            browse->halted || browse->rescue.uncopied > 0) {
+            break;
+        }
+        status = hold_more(browse, more);
     }
+    browse->reordered = more > 0;
+    return status;
+}
+
+/* Describes the requeue of all that is unsettled, as if nothing else happened.
+ */
+static struct lq_requeue expect_requeue(struct lq_browse *browse)
+{
+    const size_t held = unsettled(browse);
+    const size_t total = browse->ready - least(browse->ready, browse->acked);
+
+    return (struct lq_requeue){
+        .rescue = &browse->rescue,
+        .before.ready = total - least(total, held),
+        .held = held,
+        .followers = browse->follower && unsettled(browse->follower) > 0,
+        .held_millis = lq_now_millis() - browse->began,
+        .counted = browse->queue->cost.kind != LQ_COST_FREE,
+        .shared = browse->queue->stats.consumers > 0};
+}
+
+/* Counts the queue, which shows whether others have used it during the read. */
+static enum lq_status observe(const struct lq_browse *browse,
+                              struct lq_requeue *requeue)
+{
+    const bool quorum = browse->queue->rules.type == LQ_QUORUM;
+    const uint64_t expected = requeue->before.ready;
+    const enum lq_status status = lq_queue_stats_read(
+        browse->session, browse->queue->name, &requeue->before);
+    const uint64_t found = requeue->before.ready +
+                           (browse->follower ? unsettled(browse->follower) : 0);
+
+    requeue->shared = requeue->before.consumers >
+                          (quorum ? browse->batches + requeue->followers : 0) ||
+                      (quorum && requeue->shared);
+    requeue->shrinking = found < expected;
+    requeue->growing = found > expected;
+    return status;
+}
+
+/* LQ_REFUSED: the broker has closed the channel. */
+static enum lq_status send_requeue(struct lq_browse *browse)
+{
+    /* with nothing to requeue, closing could only drop acknowledgements */
+    const bool closes = browse->queue->cost.by_closing && unsettled(browse) > 0;
+    struct lq_answer answer;
+    enum lq_status status = LQ_OK;
+    bool kept = true;
+
+    if (browse->rescue.copies_held > 0) {
+        status = lq_order_restore(&browse->rescue, browse->until, &kept);
+    }
+    browse->reordered |= !kept || (browse->rescue.copied == 0 &&
+                                   browse->halted && browse->ready > 1);
+    if (status == LQ_OK && !closes) {
+        status = lq_consumer_put_back(browse->consumer, 0, true);
+    }
+    if (status == LQ_OK) {
+        status = lq_consumer_sync(browse->consumer, &answer);
+    }
+    return status == LQ_OK && closes
+               ? lq_consumer_let_go(browse->consumer, &answer)
+               : status;
+}
+
+/* `*end` stays as it is unless the requeue is sent. */
+static enum lq_status requeue_held(struct lq_browse *browse,
+                                   enum lq_requeue_end *end)
+{
+    struct lq_requeue requeue = expect_requeue(browse);
+    const enum lq_status counted = observe(browse, &requeue);
+    const enum lq_status status = send_requeue(browse);
+    const bool classic = browse->queue->rules.type == LQ_CLASSIC;
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    *end = LQ_REQUEUE_UNSEEN;
+    /* a leader would have counted this run's consumers */
+    if (counted != LQ_OK ||
+        (classic ? requeue.shared
+                 : requeue.held > 0 && !lq_stats_are_proven(&requeue.before))) {
+        return counted;
+    }
+    return lq_requeue_await(&requeue, end);
+}
+
+/* Looks for the messages that the broker has requeued by itself. */
+static enum lq_requeue_end check_forced(struct lq_browse *browse)
+{
+    struct lq_diags *const diags = browse->session->diags;
+    const struct lq_diags before = *diags;
+    const size_t refused = browse->session->refused;
+    struct lq_requeue requeue = expect_requeue(browse);
+    enum lq_requeue_end end = LQ_REQUEUE_UNSEEN;
+
+    if (browse->rescue.file.count == 0 || requeue.held == 0) {
+        return LQ_REQUEUE_FORCED;
+    }
+    requeue.counted = true;
+    requeue.before.ready = browse->follower ? 0 : requeue.before.ready;
+    if (!lq_session_is_cancelled(browse->session) &&
+        lq_requeue_await(&requeue, &end) != LQ_OK) {
+        lq_diags_rewind(diags, &before); /* the cause has been reported */
+        browse->session->refused = refused;
+    }
+    /* without a count from just before, a shortfall proves nothing */
+    return end == LQ_REQUEUE_SHORT || end == LQ_REQUEUE_UNSEEN
+               ? LQ_REQUEUE_UNSEEN
+               : LQ_REQUEUE_FORCED;
+}
+
+/* Stops reading, and does all that must precede the requeue. */
+static enum lq_status prepare_requeue(struct lq_browse *browse)
+{
+    enum lq_status status =
+        lq_consumer_is_active(browse->consumer) ? unsubscribe(browse) : LQ_OK;
+
     if (status == LQ_OK && unsettled(browse) > 0) {
         status = receive(browse, 0); /* notices a lost connection */
     }
-    if (status == LQ_OK && unsettled(browse) > 0) {
-        status = copy_endangered(browse);
-        if (status == LQ_OK) {
-            status = requeue(browse, unsettled(browse), &end);
-        }
+    if (status == LQ_OK && unsettled(browse) > 0 &&
+        browse->queue->cost.by_closing && browse->ack_frames > ACKS_IN_FLIGHT) {
+        status = flush_acks(browse);
+    }
+    if (status == LQ_OK) {
+        status = protect(browse);
+    }
+    lq_rescue_save(&browse->rescue);
+    return status;
+}
+
+static enum lq_status finish(struct lq_browse *browse)
+{
+    const size_t looked = browse->looked;
+    enum lq_requeue_end end = LQ_REQUEUE_FORCED;
+    enum lq_status status = prepare_requeue(browse);
+
+    if (status == LQ_OK &&
+        (unsettled(browse) > 0 || browse->rescue.items.count > 0)) {
+        status = requeue_held(browse, &end);
     }
     if (unsettled(browse) > 0) {
         report_cost(browse, unsettled(browse), end == LQ_REQUEUE_FORCED);
     }
-    browse->looked = looked; /* without what was held to make room */
+    if (browse->reordered) {
+        lq_warning(browse->session->diags, NULL,
+                   "the order of the messages in queue '%s' may have changed: "
+                   "select them by id or digest, not by '--limit'",
+                   queue_shown(browse));
+    }
+    end = end == LQ_REQUEUE_FORCED ? check_forced(browse) : end;
+    browse->looked = looked; /* without what was held for the copies */
     /* refused: the broker has requeued them already */
     return lq_worse(status == LQ_REFUSED ? LQ_OK : status,
                     lq_rescue_finish(&browse->rescue, end));
+}
+
+static enum lq_status finish_follower(struct lq_browse *follower)
+{
+    const enum lq_status status =
+        follower->rescue.session ? finish(follower) : LQ_OK;
+
+    lq_consumer_close(follower->consumer);
+    /* the broker requeues what a lost connection held */
+    return status == LQ_LOST && follower->rescue.deleted == 0 ? LQ_OK : status;
+}
+
+enum lq_status lq_browse_adopt(struct lq_browse *browse,
+                               struct lq_browse *follower)
+{
+    if (follower->rescue.session && browse->rescue.session &&
+        unsubscribe(follower) == LQ_OK) {
+        browse->follower =
+            lq_alloc(browse->session->diags->arena, sizeof(*follower));
+    }
+    if (!browse->follower) {
+        return finish_follower(follower);
+    }
+    *browse->follower = *follower;
+    browse->follower->enough = true; /* `data` may not live as long */
+    browse->session->follower = follower->consumer;
+    return LQ_OK;
+}
+
+enum lq_status lq_browse_requeue(struct lq_browse *browse)
+{
+    enum lq_status status = browse->rescue.session ? finish(browse) : LQ_OK;
+
+    if (browse->follower) {
+        browse->session->follower = NULL;
+        status = lq_worse(status, finish_follower(browse->follower));
+        browse->follower = NULL;
+    }
+    return status;
 }
 
 void lq_browse_close(struct lq_browse *browse)

@@ -35,6 +35,7 @@ struct lq_browse {
     /* Results. */
     struct lq_spill spill;
     struct lq_array chosen; /* struct lq_held, in queue order */
+    size_t ready;           /* messages in the queue at the start */
     size_t looked;          /* deliveries */
     bool enough;            /* no more are wanted */
     uint64_t until;         /* settle by then: lq_now_millis() */
@@ -47,6 +48,13 @@ struct lq_browse {
     enum lq_status failure; /* after which no more are wanted */
     uint64_t acked_to;      /* all tags up to it are acknowledged */
     size_t acked;
+    size_t ack_frames;
+    size_t batches; /* each is a consumer of its own */
+    uint64_t began; /* lq_now_millis() */
+    bool halted;    /* the first message showed that reading on is a risk */
+    bool reordered; /* the order could not be kept */
+    bool follows;   /* by lq_browse_follow() */
+    struct lq_browse *follower; /* of lq_browse_adopt(), or NULL */
 };
 
 /*
@@ -60,6 +68,14 @@ enum lq_status lq_browse_collect(struct lq_browse *browse) LQ_CHECK;
 enum lq_status lq_browse_follow(struct lq_browse *browse) LQ_CHECK;
 
 /*
+ * Ends lq_browse_follow() on a connection of its own, in place of requeueing
+ * and closing it. Its messages belong behind those of `browse`, which takes
+ * over the connection and requeues them after its own.
+ */
+enum lq_status lq_browse_adopt(struct lq_browse *browse,
+                               struct lq_browse *follower) LQ_CHECK;
+
+/*
  * Serves the connection; call it at least every other second. LQ_REFUSED when
  * the broker has requeued the messages.
  */
@@ -71,7 +87,8 @@ enum lq_status lq_browse_ack(struct lq_browse *browse, size_t first,
 
 /*
  * Requeues what is not acknowledged, waits until it is ready again, and reports
- * what the read cost, if anything. Chosen messages can still be read.
+ * what the read cost, if anything. LQ_REFUSED if messages did not come back.
+ * Chosen messages can still be read.
  */
 enum lq_status lq_browse_requeue(struct lq_browse *browse) LQ_CHECK;
 

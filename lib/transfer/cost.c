@@ -1,7 +1,5 @@
 #include "transfer/cost.h"
 
-#include <inttypes.h>
-
 struct lq_requeue_cost lq_requeue_cost_of(const struct lq_requeue_rules *rules)
 {
     const bool unlimited = rules->limit_known && rules->delivery_limit < 0;
@@ -9,7 +7,7 @@ struct lq_requeue_cost lq_requeue_cost_of(const struct lq_requeue_rules *rules)
     if (rules->type == LQ_CLASSIC) {
         return (struct lq_requeue_cost){.kind = LQ_COST_FREE};
     }
-    if (lq_version_is_from(rules->broker, 4, 3)) {
+    if (lq_broker_does(rules->broker, LQ_DOES_NACK_IS_FREE)) {
         return (struct lq_requeue_cost){.kind = LQ_COST_FREE,
                                         .returns_in_line = true};
     }
@@ -20,20 +18,11 @@ struct lq_requeue_cost lq_requeue_cost_of(const struct lq_requeue_rules *rules)
     };
 }
 
-const char *lq_requeue_cost_text(const struct lq_requeue_rules *rules,
-                                 struct lq_arena *arena)
+bool lq_is_near_limit(const struct lq_requeue_rules *rules, int64_t count)
 {
-    static const char why[] = "before RabbitMQ 4.3, a quorum queue counts "
-                              "each read as a delivery, and deletes a message "
-                              "at its delivery limit";
+    const int64_t limit = rules->delivery_limit;
+    const bool spent = lq_requeue_cost_of(rules).kind == LQ_COST_SPENT;
+    const int64_t reserve = spent && limit < 10 ? 1 : limit / 10;
 
-    if (!rules->limit_known) {
-        return lq_format(arena, "%s, which only the management API shows", why);
-    }
-    return lq_format(arena, "%s, here %" PRId64 "; %s", why,
-                     rules->delivery_limit,
-                     lq_version_is_before(rules->broker, 4, 0)
-                         ? "without that limit, reading costs nothing"
-                         : "the policy 'lilyq-dlq', which 'lilyq apply "
-                           "--policies' sets, removes that limit");
+    return rules->type == LQ_QUORUM && limit >= 0 && count >= limit - reserve;
 }

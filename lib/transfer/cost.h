@@ -2,7 +2,6 @@
 #ifndef LQ_TRANSFER_COST_H
 #define LQ_TRANSFER_COST_H
 
-#include "base/arena.h"
 #include "base/version.h"
 #include "model/entry.h"
 
@@ -14,9 +13,6 @@ enum lq_requeue_cost_kind {
     LQ_COST_COUNTED, /* x-delivery-count rises, but there is no limit */
     LQ_COST_SPENT    /* it counts towards a delivery limit, or may do so */
 };
-
-/* The broker's default for quorum queues, from RabbitMQ 4.0 on. */
-#define LQ_DEFAULT_DELIVERY_LIMIT 20
 
 /* What decides the cost. */
 struct lq_requeue_rules {
@@ -44,8 +40,10 @@ struct lq_requeue_cost {
  */
 struct lq_requeue_cost lq_requeue_cost_of(const struct lq_requeue_rules *rules);
 
-/* Explains LQ_COST_SPENT, and how to avoid it. */
-const char *lq_requeue_cost_text(const struct lq_requeue_rules *rules,
-                                 struct lq_arena *arena);
+/*
+ * Whether a delivery count is past the limit, or in its last tenth, which is
+ * reserved for reads that fail. Where reads count, that is one at least.
+ */
+bool lq_is_near_limit(const struct lq_requeue_rules *rules, int64_t count);
 
 #endif

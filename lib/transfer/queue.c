@@ -1,73 +1,23 @@
 #include "transfer/queue.h"
 
 #include "base/text.h"
-#include "broker/url.h"
 #include "compare/answer.h"
-#include "policy/in_force.h"
+#include "live/status.h"
 #include "policy/pcre.h"
 
 #include <stdlib.h>
 
-#define HTTP_OK 200
 #define ACCESS_REFUSED 403
 #define TYPE_ARGUMENT "x-queue-type"
+#define SINGLE_ACTIVE "x-single-active-consumer"
 #define ARGUMENTS_MOST 24 /* of a queue whose type is probed */
-#define DEFAULT_CONSUMER_TIMEOUT_MILLIS (UINT64_C(30) * 60 * 1000)
 
-/* The value in force of an argument "x-KEY" and the policy key "KEY". */
-static int64_t effective_number(const struct lq_in_force *in_force,
-                                const struct lq_live_queue *queue,
-                                const char *name, int64_t otherwise)
-{
-    const struct lq_live_argument *const given =
-        lq_live_argument(&queue->arguments, name);
-    const struct lq_argument argument = {.key = name,
-                                         .type = LQ_INT64,
-                                         .number =
-                                             given ? given->number : otherwise};
-    const struct lq_effective effective =
-        lq_effective(in_force, LQ_TARGET_QUORUM, name + strlen("x-"),
-                     given ? &argument : NULL);
-
-    return effective.value ? effective.value->number : argument.number;
-}
-
-static void apply_policies(const struct lq_live *live,
-                           const struct lq_in_force *in_force,
-                           const struct lq_live_queue *queue,
-                           struct lq_queue_info *out)
-{
-    struct lq_requeue_rules *const rules = &out->rules;
-    const int64_t timeout =
-        effective_number(in_force, queue, "x-consumer-timeout", 0);
-
-    /* classic queues of 4.3 ignore it */
-    if (timeout > 0 && lq_version_is_from(rules->broker, 3, 12) &&
-        (rules->type == LQ_QUORUM ||
-         !lq_version_is_from(rules->broker, 4, 3))) {
-        out->consumer_timeout_millis = (uint64_t)timeout;
-    }
-    rules->delivery_limit = effective_number(
-        in_force, queue, "x-delivery-limit", rules->delivery_limit);
-    /* before 4.0, the first requeue exceeds a negative limit */
-    if (lq_version_is_before(rules->broker, 4, 0) &&
-        effective_number(in_force, queue, "x-delivery-limit", 0) < 0) {
-        rules->delivery_limit = 0;
-    }
-    rules->limit_known =
-        rules->broker.known && queue->arguments.known &&
-        lq_live_has(live, LQ_LIVE_HAS_POLICIES) &&
-        lq_live_has(live, LQ_LIVE_HAS_OPERATOR_POLICIES) &&
-        !in_force->policy.doubtful && !in_force->operator_policy.doubtful &&
-        !in_force->policy.rival && !in_force->operator_policy.rival;
-}
-
-static enum lq_status read_policies(const struct lq_session *session,
-                                    const struct lq_live_queue *queue,
-                                    struct lq_queue_info *out)
+/* Finds the policies of a surveyed queue, and asks a quorum queue itself. */
+static enum lq_status read_facts(struct lq_session *session,
+                                 const struct lq_live_queue *queue,
+                                 struct lq_queue_facts *out)
 {
     struct lq_arena *const arena = session->diags->arena;
-    struct lq_in_force in_force;
     struct lq_policies policies;
     struct lq_matcher matcher;
     struct lq_pcre *pcre = NULL;
@@ -78,45 +28,66 @@ static enum lq_status read_policies(const struct lq_session *session,
         status = lq_policies_init(&policies, &session->live, &matcher, arena);
     }
     if (status == LQ_OK) {
-        status = lq_policies_find(&policies, lq_target_of(out->rules.type),
-                                  queue->name, &in_force);
-    }
-    if (status == LQ_OK) {
-        apply_policies(&session->live, &in_force, queue, out);
+        *out = lq_facts_of_live(queue, &policies, arena);
     }
     lq_pcre_close(pcre);
-    return status;
+    if (status != LQ_OK ||
+        (out->target != LQ_TARGET_QUORUM && out->policies_known)) {
+        return lq_arena_status(arena, status);
+    }
+    status = lq_session_open_management(session);
+    return status == LQ_OK
+               ? lq_live_ask_report(session->management, &session->live,
+                                    queue->name, &out->report)
+               : status;
 }
 
-/*
- * A policy that was set while the queue had no leader is listed, but not in
- * force. The queue's own report lags instead, so the lower limit counts.
- */
-static enum lq_status read_reported_limit(struct lq_session *session,
-                                          struct lq_queue_info *queue)
+static bool is_single_active(const struct lq_queue_facts *facts)
 {
-    struct lq_arena *const arena = session->diags->arena;
-    const char *const path =
-        lq_format(arena, "queues/%s/%s?columns=name,delivery_limit",
-                  lq_url_encode(arena, session->connection.vhost),
-                  lq_url_encode(arena, queue->name));
-    int64_t *const limit = &queue->rules.delivery_limit;
-    struct lq_response response;
-    struct lq_count reported;
-    json_t *answer = NULL;
-    enum lq_status status = lq_session_open_management(session);
+    const struct lq_live_argument *const live =
+        facts->arguments ? lq_live_argument(facts->arguments, SINGLE_ACTIVE)
+                         : NULL;
 
-    if (status == LQ_OK) {
-        status = lq_management_get(session->management, path, &response);
+    return live ? live->number > 0
+                : lq_setting_of(facts, SINGLE_ACTIVE).number > 0;
+}
+
+/* `member` is where the queue's report names a policy of that kind. */
+static enum lq_live_flag has_policy(const struct lq_queue_facts *facts,
+                                    const struct lq_winner *winner,
+                                    const char *member)
+{
+    if (winner->policy || *lq_json_get_text(facts->report, member, "")) {
+        return LQ_LIVE_YES;
     }
-    if (status == LQ_OK && response.status == HTTP_OK) {
-        status = lq_response_json(&response, session->diags, &answer);
+    return facts->policies_known ||
+                   json_object_get(facts->report, "effective_policy_definition")
+               ? LQ_LIVE_NO
+               : LQ_LIVE_UNKNOWN;
+}
+
+static void resolve(const struct lq_queue_facts *facts,
+                    struct lq_queue_info *out)
+{
+    const int64_t timeout = lq_setting_of(facts, "x-consumer-timeout").number;
+
+    out->limits = lq_limits_of(facts);
+    out->single_active = is_single_active(facts);
+    out->delivery_limit = lq_setting_of(facts, "x-delivery-limit");
+    out->has_policy = has_policy(facts, &facts->in_force.policy, "policy");
+    out->has_operator_policy =
+        has_policy(facts, &facts->in_force.operator_policy, "operator_policy");
+    out->rules = (struct lq_requeue_rules){
+        .type = out->limits.quorum ? LQ_QUORUM : LQ_CLASSIC,
+        .broker = facts->broker,
+        .limit_known = out->limits.deliveries_known,
+        .delivery_limit = out->limits.deliveries == LQ_UNLIMITED
+                              ? -1
+                              : (int64_t)out->limits.deliveries};
+    out->cost = lq_requeue_cost_of(&out->rules);
+    if (timeout > 0) {
+        out->consumer_timeout_millis = (uint64_t)timeout;
     }
-    reported = lq_count_in(answer, "delivery_limit");
-    if (reported.known && (*limit < 0 || (int64_t)reported.value < *limit)) {
-        *limit = (int64_t)reported.value;
-    }
-    return status;
 }
 
 /* The argument as the queue has it. */
@@ -261,16 +232,14 @@ enum lq_status lq_queue_info_read(struct lq_session *session, const char *name,
     const struct lq_live_queue *const queue =
         session->surveyed ? lq_live_queue(&session->live, name) : NULL;
     struct queue_probe probe = {.count = 0};
+    struct lq_queue_facts facts = {.planned = &probe.queue};
     const char *type = NULL;
     enum lq_status status = LQ_OK;
 
     *out = (struct lq_queue_info){
         .name = name,
-        .rules = {.broker = session->version,
-                  .delivery_limit = lq_version_is_from(session->version, 4, 0)
-                                        ? LQ_DEFAULT_DELIVERY_LIMIT
-                                        : -1},
-        .consumer_timeout_millis = DEFAULT_CONSUMER_TIMEOUT_MILLIS};
+        .consumer_timeout_millis = (uint64_t)lq_broker_default(
+            session->version, LQ_DEFAULT_OF_CONSUMER_TIMEOUT)};
     status = lq_queue_stats_read(session, name, &out->stats);
     if (status != LQ_OK || !out->stats.exists) {
         return status;
@@ -289,28 +258,14 @@ enum lq_status lq_queue_info_read(struct lq_session *session, const char *name,
             "'%s' is a stream: only classic and quorum queues are supported",
             name);
     }
-    out->rules.type = lq_str_equal(type, "classic") ? LQ_CLASSIC : LQ_QUORUM;
     if (status == LQ_OK && queue) {
-        status = read_policies(session, queue, out);
+        status = read_facts(session, queue, &facts);
     }
-    if (status == LQ_OK && queue && out->rules.type == LQ_QUORUM) {
-        status = read_reported_limit(session, out);
-    }
-    out->cost = lq_requeue_cost_of(&out->rules);
+    facts.broker = session->version;
+    facts.target =
+        lq_str_equal(type, "classic") ? LQ_TARGET_CLASSIC : LQ_TARGET_QUORUM;
+    resolve(&facts, out);
     return status;
-}
-
-enum lq_status lq_queue_check_cost(struct lq_session *session,
-                                   const struct lq_queue_info *queue)
-{
-    return queue->cost.kind != LQ_COST_SPENT || session->spend_delivery
-               ? LQ_OK
-               : lq_session_refuse(session,
-                                   "reading queue '%s' has a cost: %s; "
-                                   "'--spend-delivery' accepts it",
-                                   queue->name,
-                                   lq_requeue_cost_text(&queue->rules,
-                                                        session->diags->arena));
 }
 
 uint64_t lq_queue_hold_millis(const struct lq_queue_info *queue)

@@ -2,6 +2,7 @@
 #ifndef LQ_TRANSFER_QUEUE_H
 #define LQ_TRANSFER_QUEUE_H
 
+#include "policy/settings.h"
 #include "transfer/cost.h"
 #include "transfer/depth.h"
 
@@ -16,6 +17,11 @@ struct lq_queue_info {
     const char *name;
     struct lq_queue_stats stats; /* if it does not exist, the rest is unset */
     enum lq_live_flag auto_delete;
+    bool single_active; /* has x-single-active-consumer */
+    struct lq_queue_limits limits;
+    struct lq_setting delivery_limit; /* tells what sets that limit */
+    enum lq_live_flag has_policy;
+    enum lq_live_flag has_operator_policy;
     struct lq_requeue_rules rules;
     struct lq_requeue_cost cost;
     struct lq_queue_settings probed;  /* its arguments, if it is not surveyed */
@@ -29,10 +35,6 @@ struct lq_queue_info {
 enum lq_status lq_queue_info_read(struct lq_session *session, const char *name,
                                   enum lq_queue_type assumed,
                                   struct lq_queue_info *out) LQ_CHECK;
-
-/* Refuses LQ_COST_SPENT unless the session accepts it. */
-enum lq_status lq_queue_check_cost(struct lq_session *session,
-                                   const struct lq_queue_info *queue) LQ_CHECK;
 
 /* How long messages may stay unacknowledged: short of the consumer timeout. */
 uint64_t lq_queue_hold_millis(const struct lq_queue_info *queue);

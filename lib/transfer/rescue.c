@@ -2,37 +2,28 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "letter/line.h"
+#include "letter/properties.h"
 #include "model/names.h"
+#include "model/table.h"
+#include "transfer/inspect.h"
 #include "transfer/mover.h"
 #include "transfer/republish.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #define WINDOW 256
-
-struct rescue_item {
-    uint64_t tag;
-    uint64_t at; /* in the spill */
-    int64_t count;
-    bool settled;
-};
+#define SMALL_BYTES 4096 /* assumed within max_message_size */
 
 /* The copies under way. */
 struct rescue_run {
     struct lq_rescue *rescue;
-    struct rescue_item **items;
+    struct lq_rescue_item **items;
     struct lq_mover mover;
     const struct lq_live_binding *route; /* NULL: the default exchange */
     bool as_delivered; /* instead: each message's own exchange and key */
+    bool keeps_key;    /* `route` takes each message's own key */
 };
-
-static struct rescue_item *item_at(const struct lq_rescue *rescue, size_t index)
-{
-    return (struct rescue_item *)rescue->items.items + index;
-}
 
 static const char *shown(const struct lq_rescue *rescue, const char *text)
 {
@@ -55,14 +46,6 @@ int64_t lq_delivery_count(const struct lq_delivery *delivery)
                : 0;
 }
 
-bool lq_is_near_limit(const struct lq_requeue_rules *rules, int64_t count)
-{
-    const int64_t limit = rules->delivery_limit;
-
-    return rules->type == LQ_QUORUM && limit >= 0 &&
-           count >= limit - limit / 10;
-}
-
 void lq_rescue_init(struct lq_rescue *rescue, struct lq_session *session,
                     const struct lq_queue_info *queue,
                     struct lq_consumer *consumer)
@@ -70,93 +53,100 @@ void lq_rescue_init(struct lq_rescue *rescue, struct lq_session *session,
     *rescue = (struct lq_rescue){.session = session,
                                  .queue = queue,
                                  .consumer = consumer,
+                                 .max_body = UINT64_MAX,
+                                 .file.arena = session->diags->arena,
                                  .spill.diags = session->diags};
-    lq_array_init(&rescue->items, sizeof(struct rescue_item));
+    lq_array_init(&rescue->copies, sizeof(size_t));
+    lq_array_init(&rescue->items, sizeof(struct lq_rescue_item));
 }
 
-/* Creates the file in the working directory, or else the temporary one. */
-static void create_file(struct lq_rescue *rescue)
+static bool read_item(struct lq_rescue *rescue,
+                      const struct lq_rescue_item *item, struct lq_message *out)
 {
-    struct lq_arena *const arena = rescue->session->diags->arena;
-    const char *const directories[] = {".", "/tmp"};
+    lq_session_heartbeat(rescue->session);
+    return lq_spill_read(&rescue->spill, item->at, out) == LQ_OK;
+}
 
-    for (size_t i = 0; i < 2 && !rescue->file; ++i) {
-        const char *const pattern =
-            lq_format(arena, "%s/lilyq-rescue-XXXXXX", directories[i]);
-        char *const path = lq_copy(arena, pattern, strlen(pattern));
-        const int file = path ? mkstemp(path) : -1;
+/* Copies arrive after the originals, in the order of their publishing. */
+static int64_t position_of(struct lq_rescue *rescue,
+                           const struct lq_delivery *delivery)
+{
+    const size_t *const copies = rescue->copies.items;
+    const int64_t index = (int64_t)rescue->items.count;
+    struct lq_message message;
 
-        rescue->path = path;
-        rescue->file = file < 0 ? NULL : fdopen(file, "w");
-        if (file >= 0 && !rescue->file) {
-            (void)close(file);
-            (void)unlink(path);
+    if (delivery->redelivered && rescue->behind) {
+        return INT64_MIN + index;
+    }
+    if (!delivery->redelivered && rescue->copies_held < rescue->copies.count &&
+        rescue->items.count >= rescue->originals) {
+        const struct lq_rescue_item *const original =
+            lq_rescue_item(rescue, copies[rescue->copies_held]);
+
+        if (read_item(rescue, original, &message) &&
+            lq_bytes_equal(message.body, delivery->message.body)) {
+            ++rescue->copies_held;
+            return original->position;
         }
     }
-}
-
-/* Appends a message to the file, as a line of an export. */
-static bool save(const struct lq_rescue *rescue,
-                 const struct lq_message *message)
-{
-    struct lq_arena scratch;
-    struct lq_buffer line;
-    struct lq_letter letter;
-    struct lq_brief brief;
-    bool saved = false;
-
-    lq_arena_init(&scratch);
-    lq_letter_read(message, "", &letter);
-    if (rescue->file && lq_brief_of(&letter, &scratch, &brief) == LQ_OK) {
-        lq_buffer_init(&line, &scratch);
-        lq_json_dump_line(
-            &line, lq_json_with(lq_line_with_brief(json_object(), &brief),
-                                "message", lq_line_message(message)));
-        saved = fputs(lq_buffer_text(&line), rescue->file) != EOF &&
-                fflush(rescue->file) == 0;
-    }
-    lq_arena_free(&scratch);
-    return saved && !scratch.failed;
+    return index;
 }
 
 enum lq_status lq_rescue_note(struct lq_rescue *rescue,
                               const struct lq_delivery *delivery)
 {
-    struct rescue_item item = {.tag = delivery->tag,
-                               .count = lq_delivery_count(delivery)};
-    struct rescue_item *slot = NULL;
+    struct lq_arena *const arena = rescue->session->diags->arena;
+    struct lq_rescue_item item = {.tag = delivery->tag,
+                                  .count = lq_delivery_count(delivery)};
+    const bool is_near = lq_is_near_limit(&rescue->queue->rules, item.count);
+    struct lq_rescue_item *slot = NULL;
     enum lq_status status = LQ_OK;
 
-    if (!lq_is_near_limit(&rescue->queue->rules, item.count)) {
+    if (!is_near && rescue->scope == LQ_RESCUE_NEAR_LIMIT) {
         return LQ_OK;
     }
-    if (!rescue->path) {
-        create_file(rescue);
-    }
-    (void)save(rescue, &delivery->message); /* the copy can do without it */
+    rescue->due |= is_near;
+    rescue->file.queue = rescue->queue->name;
+    item.position = position_of(rescue, delivery);
     status = lq_spill_add(&rescue->spill, &delivery->message, &item.at);
-    if (status == LQ_OK) {
-        slot = lq_array_push(&rescue->items, rescue->session->diags->arena);
+    slot = status == LQ_OK ? lq_array_push(&rescue->items, arena) : NULL;
+    item.saved = is_near || !slot || rescue->scope == LQ_RESCUE_ALL;
+    if (item.saved) {
+        lq_rescue_file_add(&rescue->file, &delivery->message);
     }
     if (slot) {
         *slot = item;
-    } else {
-        rescue->incomplete = true;
     }
-    return lq_arena_status(rescue->session->diags->arena, status);
+    rescue->incomplete |= !slot && is_near;
+    return lq_arena_status(arena, status);
+}
+
+void lq_rescue_save(struct lq_rescue *rescue)
+{
+    for (size_t i = 0; i < rescue->items.count; ++i) {
+        struct lq_rescue_item *const item = lq_rescue_item(rescue, i);
+        struct lq_message message;
+
+        if (!item->settled && !item->saved &&
+            read_item(rescue, item, &message)) {
+            lq_consumer_heartbeat(rescue->consumer);
+            lq_rescue_file_add(&rescue->file, &message);
+            item->saved = true;
+        }
+    }
 }
 
 static int by_tag(const void *key, const void *element)
 {
     const uint64_t tag = *(const uint64_t *)key;
-    const struct rescue_item *const item = element;
+    const struct lq_rescue_item *const item = element;
 
     return (tag > item->tag) - (tag < item->tag);
 }
 
 void lq_rescue_forget(struct lq_rescue *rescue, uint64_t tag)
 {
-    struct rescue_item *const item =
+    struct lq_rescue_item *const item =
         rescue->items.count == 0
             ? NULL
             : bsearch(&tag, rescue->items.items, rescue->items.count,
@@ -167,22 +157,39 @@ void lq_rescue_forget(struct lq_rescue *rescue, uint64_t tag)
     }
 }
 
+static bool is_from(const struct lq_live *live,
+                    const struct lq_live_binding *binding, const char *type)
+{
+    const struct lq_live_exchange *const exchange =
+        lq_live_exchange(live, binding->source);
+
+    return exchange && *exchange->name && exchange->type &&
+           lq_str_equal(exchange->type, type) &&
+           exchange->internal != LQ_LIVE_YES;
+}
+
+static bool takes_any_key(const struct lq_live *live,
+                          const struct lq_live_binding *binding)
+{
+    return is_from(live, binding, "fanout") ||
+           (is_from(live, binding, "topic") &&
+            lq_str_equal(binding->routing_key, "#"));
+}
+
 /* Whether what is published along a binding reaches its queue alone. */
 static bool is_private(const struct lq_live *live,
                        const struct lq_live_binding *binding)
 {
-    const struct lq_live_exchange *const exchange =
-        lq_live_exchange(live, binding->source);
-    bool alone = exchange && *exchange->name && exchange->type &&
-                 lq_str_equal(exchange->type, "direct") &&
-                 exchange->internal != LQ_LIVE_YES;
+    const bool any_key = takes_any_key(live, binding);
+    bool alone = any_key || is_from(live, binding, "direct");
 
     for (size_t i = 0; alone && i < live->bindings.count; ++i) {
         const struct lq_live_binding *const other = lq_live_binding_at(live, i);
 
         alone = other == binding ||
                 !lq_str_equal(other->source, binding->source) ||
-                !lq_str_equal(other->routing_key, binding->routing_key);
+                (!any_key &&
+                 !lq_str_equal(other->routing_key, binding->routing_key));
     }
     return alone;
 }
@@ -227,6 +234,8 @@ static enum lq_status prepare(void *data, size_t index,
     lq_message_copy(out, scratch);
     if (!run->as_delivered) {
         out->exchange = lq_bytes_of(run->route ? run->route->source : "");
+    }
+    if (!run->as_delivered && !(run->route && run->keeps_key)) {
         out->routing_key = lq_bytes_of(run->route ? run->route->routing_key
                                                   : rescue->queue->name);
     }
@@ -236,16 +245,47 @@ static enum lq_status prepare(void *data, size_t index,
     return lq_arena_status(scratch, LQ_OK);
 }
 
+/* Whether a copy lacks a user id, a CC header or fields of AMQP 1.0. */
+static bool is_altered(struct lq_rescue *rescue,
+                       const struct lq_rescue_item *item)
+{
+    const char *const user = rescue->session->connection.username;
+    struct lq_inspection inspection = {.messages = 0};
+    struct lq_properties properties;
+    struct lq_message message;
+    struct lq_field field;
+
+    if (!read_item(rescue, item, &message) ||
+        !lq_properties_read(message.properties, &properties)) {
+        return false;
+    }
+    lq_inspect_message(rescue->session, &message, &inspection);
+    return inspection.amqp10 > 0 ||
+           lq_fields_find(properties.parts[LQ_HEADERS], "CC", &field) ||
+           (properties.parts[LQ_USER_ID].length > 0 &&
+            !lq_bytes_equal(lq_property_text(&properties, LQ_USER_ID),
+                            lq_bytes_of(user ? user : "")));
+}
+
 static enum lq_status ack(void *data, size_t first, size_t count)
 {
     const struct rescue_run *const run = data;
+    struct lq_rescue *const rescue = run->rescue;
     enum lq_status status = LQ_OK;
 
     for (size_t i = first; i < first + count; ++i) {
-        run->items[i]->settled = true;
-        ++run->rescue->copied;
-        status = lq_worse(status, lq_consumer_ack(run->rescue->consumer,
-                                                  run->items[i]->tag, false));
+        struct lq_rescue_item *const item = run->items[i];
+        size_t *const slot =
+            lq_array_push(&rescue->copies, rescue->session->diags->arena);
+
+        if (slot) {
+            *slot = (size_t)(item - lq_rescue_item(rescue, 0));
+        }
+        item->settled = true;
+        ++rescue->copied;
+        rescue->altered += is_altered(rescue, item);
+        status = lq_worse(status,
+                          lq_consumer_ack(rescue->consumer, item->tag, false));
     }
     return status;
 }
@@ -258,7 +298,7 @@ static enum lq_status check_progress(void *data, size_t *bounces)
 
     *bounces = 0;
     lq_consumer_heartbeat(run->rescue->consumer);
-    lq_consumer_heartbeat(session->consumer);
+    lq_session_heartbeat(session);
     if (run->mover.alarm ||
         lq_now_millis() - lq_publisher_active_at(run->mover.publisher) >
             session->connection.answer_timeout_millis) {
@@ -267,16 +307,52 @@ static enum lq_status check_progress(void *data, size_t *bounces)
     return LQ_OK;
 }
 
-/* A message that does not fit in a frame would stop the copies behind it. */
-static bool needs_copy(struct lq_rescue *rescue, const struct rescue_item *item)
+/*
+ * Where reads count, all messages that were read before are copied together.
+ * Copying then stays rare, and the first message has the highest count.
+ */
+static bool needs_copy(const struct lq_rescue *rescue,
+                       const struct lq_rescue_item *item)
+{
+    const struct lq_requeue_rules *const rules = &rescue->queue->rules;
+
+    if (item->settled || !rescue->due) {
+        return false;
+    }
+    return rescue->queue->cost.kind == LQ_COST_SPENT
+               ? item->count > 0 || lq_is_near_limit(rules, 0)
+               : item->count > rules->delivery_limit;
+}
+
+/* A message that the broker does not accept would stop the copies behind it. */
+static bool can_copy(struct lq_rescue *rescue,
+                     const struct lq_rescue_item *item)
 {
     struct lq_message message;
 
-    return !item->settled &&
-           (rescue->queue->cost.kind == LQ_COST_SPENT ||
-            item->count > rescue->queue->rules.delivery_limit) &&
-           lq_spill_read(&rescue->spill, item->at, &message) == LQ_OK &&
-           lq_consumer_fits(rescue->consumer, &message);
+    return read_item(rescue, item, &message) &&
+           message.body.length <= rescue->max_body &&
+           lq_consumer_fits(rescue->session->consumer, &message);
+}
+
+static void find_max_body(struct lq_rescue *rescue)
+{
+    struct lq_message message;
+    size_t largest = 0;
+
+    for (size_t i = 0; i < rescue->items.count; ++i) {
+        const struct lq_rescue_item *const item = lq_rescue_item(rescue, i);
+
+        if (needs_copy(rescue, item) && read_item(rescue, item, &message) &&
+            message.body.length > largest) {
+            largest = message.body.length;
+        }
+    }
+    if (largest > SMALL_BYTES && !lq_session_is_cancelled(rescue->session)) {
+        lq_arena_note(
+            rescue->session->diags->arena,
+            lq_probe_message_size(rescue->session, largest, &rescue->max_body));
+    }
 }
 
 static void publish_copies(struct rescue_run *run)
@@ -313,6 +389,8 @@ static void try_routes(struct rescue_run *run)
 
     run->route = fixed ? rescue->route
                        : lq_rescue_route(rescue->session, rescue->queue->name);
+    run->keeps_key = !fixed && run->route &&
+                     takes_any_key(&rescue->session->live, run->route);
     publish_copies(run);
     if (!fixed && is_denied(run)) {
         run->as_delivered = !run->route;
@@ -330,10 +408,17 @@ static void report_copies(const struct lq_rescue *rescue)
     if (rescue->copied > 0) {
         lq_warning(
             diags, NULL,
-            "moved %s to the end of queue '%s' to reset the delivery "
-            "count, as the broker deletes messages at the delivery limit",
+            "republished %s to %squeue '%s' to reset the delivery count, as "
+            "the broker deletes messages at the delivery limit",
             lq_counted(diags->arena, rescue->copied, "message"),
+            rescue->scope == LQ_RESCUE_NEAR_LIMIT ? "the end of " : "",
             shown(rescue, rescue->queue->name));
+    }
+    if (rescue->altered > 0) {
+        lq_warning(diags, NULL,
+                   "%zu of them lost another user's id or fields of AMQP 1.0, "
+                   "or had the header CC renamed",
+                   rescue->altered);
     }
     if (rescue->as_delivered) {
         lq_warning(diags, NULL,
@@ -363,8 +448,8 @@ void lq_rescue_copy(struct lq_rescue *rescue)
     struct lq_arena *const arena = rescue->session->diags->arena;
     struct rescue_run run = {
         .rescue = rescue,
-        .items = lq_alloc_array(arena, rescue->items.count,
-                                sizeof(struct rescue_item *)),
+        .items = lq_alloc_array(arena, rescue->due ? rescue->items.count : 0,
+                                sizeof(struct lq_rescue_item *)),
         .mover = {
             .callbacks = &callbacks,
             .data = &run,
@@ -372,9 +457,11 @@ void lq_rescue_copy(struct lq_rescue *rescue)
             .arena = arena,
             .pace = {.window = WINDOW, .flight = WINDOW, .until = LQ_NEVER}}};
 
+    find_max_body(rescue);
     for (size_t i = 0; run.items && i < rescue->items.count; ++i) {
-        if (needs_copy(rescue, item_at(rescue, i))) {
-            run.items[run.mover.count++] = item_at(rescue, i);
+        if (needs_copy(rescue, lq_rescue_item(rescue, i)) &&
+            can_copy(rescue, lq_rescue_item(rescue, i))) {
+            run.items[run.mover.count++] = lq_rescue_item(rescue, i);
         }
     }
     if (run.mover.count > 0) {
@@ -387,87 +474,142 @@ void lq_rescue_copy(struct lq_rescue *rescue)
     rescue->reason = run.mover.reason;
 }
 
+/* Whether the requeue was seen to delete a message, or must have done so. */
 static bool is_deleted(const struct lq_rescue *rescue,
-                       const struct rescue_item *item, enum lq_requeue_end end)
+                       const struct lq_rescue_item *item,
+                       enum lq_requeue_end end)
 {
     const struct lq_requeue_rules *const rules = &rescue->queue->rules;
-    const bool counted =
-        end == LQ_REQUEUE_FORCED || rescue->queue->cost.kind != LQ_COST_FREE;
+    const bool counted = end == LQ_REQUEUE_FORCED || end == LQ_REQUEUE_UNSEEN ||
+                         rescue->queue->cost.kind != LQ_COST_FREE;
 
-    return !item->settled && item->count > rules->delivery_limit - counted &&
+    if (item->settled || end == LQ_REQUEUE_SHORT) {
+        return !item->settled && item->count >= rescue->lowest_count;
+    }
+    return rules->delivery_limit >= 0 &&
+           item->count > rules->delivery_limit - counted &&
            (end != LQ_REQUEUE_VERIFIED || rules->limit_known);
 }
 
-static void close_file(struct lq_rescue *rescue, bool keep)
-{
-    if (rescue->file) {
-        (void)fclose(rescue->file);
-        rescue->file = NULL;
-        if (!keep) {
-            (void)unlink(rescue->path);
-        }
-    }
-}
-
 /* Replaces the file by one with the deleted messages only, if it can. */
-static void save_deleted(struct lq_rescue *rescue, enum lq_requeue_end end)
+static bool save_deleted(struct lq_rescue *rescue, enum lq_requeue_end end)
 {
-    struct lq_rescue exact = {.session = rescue->session};
-    bool saved = true;
+    struct lq_rescue_file exact = {.arena = rescue->file.arena,
+                                   .queue = rescue->queue->name};
 
-    create_file(&exact);
-    for (size_t i = 0; saved && i < rescue->items.count; ++i) {
-        const struct rescue_item *const item = item_at(rescue, i);
+    for (size_t i = 0; i < rescue->items.count; ++i) {
+        const struct lq_rescue_item *const item = lq_rescue_item(rescue, i);
         struct lq_message message;
 
-        saved = !is_deleted(rescue, item, end) ||
-                (lq_spill_read(&rescue->spill, item->at, &message) == LQ_OK &&
-                 save(&exact, &message));
+        if (is_deleted(rescue, item, end) &&
+            read_item(rescue, item, &message)) {
+            lq_rescue_file_add(&exact, &message);
+        }
     }
-    if (saved && exact.file && fsync(fileno(exact.file)) == 0) {
-        close_file(rescue, false);
-        rescue->file = exact.file;
-        rescue->path = exact.path;
-    } else {
-        close_file(&exact, false);
+    lq_rescue_file_close(&exact, exact.count == rescue->deleted);
+    if (exact.failed || exact.count < rescue->deleted) {
+        return false;
+    }
+    lq_rescue_file_close(&rescue->file, false);
+    rescue->file = exact;
+    return true;
+}
+
+static const char *loss_text(const struct lq_rescue *rescue,
+                             enum lq_requeue_end end)
+{
+    struct lq_arena *const arena = rescue->session->diags->arena;
+    const char *const queue = shown(rescue, rescue->queue->name);
+    const bool sure = rescue->queue->rules.limit_known && !rescue->incomplete;
+
+    if (end == LQ_REQUEUE_SHORT) {
+        return lq_format(arena,
+                         "%s did not come back to queue '%s' after the read, "
+                         "most likely because of a delivery limit",
+                         lq_counted(arena, rescue->missing, "message"), queue);
+    }
+    return lq_format(
+        arena, "the broker %s %s of queue '%s' at the delivery limit",
+        sure ? "deleted" : "may have deleted",
+        rescue->incomplete ? "messages"
+                           : lq_counted(arena, rescue->deleted, "message"),
+        queue);
+}
+
+static void report_deleted(struct lq_rescue *rescue, enum lq_requeue_end end)
+{
+    struct lq_session *const session = rescue->session;
+    struct lq_arena *const arena = session->diags->arena;
+    const struct lq_rescue_file *const file = &rescue->file;
+    const bool exact =
+        !rescue->incomplete && save_deleted(rescue, end) &&
+        (end != LQ_REQUEUE_SHORT || rescue->missing == rescue->deleted);
+
+    (void)lq_error(session->diags, NULL, "%s%s", loss_text(rescue, end),
+                   file->failed ? "; no file could be written to save them all"
+                                : "");
+    if (file->count > 0) {
+        (void)lq_error(
+            session->diags, NULL, "'%s' has %s for 'lilyq dlq restore'%s",
+            shown(rescue, file->path),
+            lq_counted(arena, file->count, "message"),
+            exact ? ""
+                  : ", which duplicates those that are still in the queue");
+        session->remedy.rescue_file = file->path;
+        session->remedy.rescue_count = file->count;
     }
 }
 
-static void report_deleted(const struct lq_rescue *rescue)
+/* Nothing can reset their count, so each read takes them nearer the limit. */
+static void warn_of_uncopyable(struct lq_rescue *rescue)
 {
     struct lq_diags *const diags = rescue->session->diags;
-    const bool sure = rescue->queue->rules.limit_known && !rescue->incomplete;
+    const int64_t limit = rescue->queue->rules.delivery_limit;
+    int64_t highest = -1;
 
-    (void)lq_error(
-        diags, NULL, "the broker %s %s of queue '%s' at the delivery limit; %s",
-        sure ? "deleted" : "may have deleted",
-        rescue->incomplete
-            ? "messages"
-            : lq_counted(diags->arena, rescue->deleted, "message"),
-        shown(rescue, rescue->queue->name),
-        rescue->file && !ferror(rescue->file)
-            ? lq_format(diags->arena, "'%s' has a copy for 'lilyq dlq restore'",
-                        shown(rescue, rescue->path))
-            : "no file could be written to save them all");
+    if (rescue->queue->cost.kind != LQ_COST_SPENT || limit < 0) {
+        return;
+    }
+    for (size_t i = 0; i < rescue->items.count; ++i) {
+        const struct lq_rescue_item *const item = lq_rescue_item(rescue, i);
+
+        if (!item->settled && item->count > highest &&
+            !can_copy(rescue, item)) {
+            highest = item->count;
+        }
+    }
+    if (highest >= 0 && highest < limit) {
+        lq_warning(diags, NULL,
+                   "queue '%s' has a message that is too large to be "
+                   "republished, and survives only %s: lift the delivery limit",
+                   shown(rescue, rescue->queue->name),
+                   lq_counted(diags->arena, (uint64_t)(limit - highest - 1),
+                              "more read"));
+    }
 }
 
 enum lq_status lq_rescue_finish(struct lq_rescue *rescue,
                                 enum lq_requeue_end end)
 {
+    const bool unseen = end == LQ_REQUEUE_UNSEEN && rescue->file.count > 0;
     bool failed = false;
 
     report_copies(rescue);
+    warn_of_uncopyable(rescue);
     for (size_t i = 0; i < rescue->items.count; ++i) {
-        rescue->deleted += is_deleted(rescue, item_at(rescue, i), end);
+        rescue->deleted += is_deleted(rescue, lq_rescue_item(rescue, i), end);
     }
     failed = rescue->deleted > 0 || rescue->incomplete;
-    if (failed && !rescue->incomplete) {
-        save_deleted(rescue, end);
-    }
     if (failed) {
-        report_deleted(rescue);
+        report_deleted(rescue, end);
+    } else if (unseen) {
+        lq_warning(rescue->session->diags, NULL,
+                   "could not check that the messages are back in queue '%s': "
+                   "if they are, delete their copy '%s'",
+                   shown(rescue, rescue->queue->name),
+                   shown(rescue, rescue->file.path));
     }
-    close_file(rescue, failed);
+    lq_rescue_file_close(&rescue->file, failed || unseen);
     lq_spill_free(&rescue->spill);
     return failed ? LQ_REFUSED : LQ_OK;
 }

@@ -9,32 +9,64 @@
  * Such a message is written to a file on arrival, in case the process dies.
  * Instead of being requeued, it is replaced by a confirmed copy at the tail of
  * the same queue. The file stays only if that fails.
+ *
+ * The limit may be another than it seems. So a reader keeps all that it holds
+ * in the file, until it has seen them back in the queue.
  */
 #ifndef LQ_TRANSFER_RESCUE_H
 #define LQ_TRANSFER_RESCUE_H
 
 #include "transfer/queue.h"
+#include "transfer/rescue_file.h"
 #include "transfer/spill.h"
+
+/* A delivered message. */
+struct lq_rescue_item {
+    uint64_t tag;
+    uint64_t at;   /* in the spill */
+    int64_t count; /* x-delivery-count */
+    int64_t
+        position; /* sorts by the queue's order; a copy has its original's */
+    bool settled; /* acknowledged */
+    bool saved;   /* offered to the file */
+};
+
+/* Which messages are kept. Those near the limit are saved on arrival. */
+enum lq_rescue_scope {
+    LQ_RESCUE_NEAR_LIMIT,
+    LQ_RESCUE_UNSETTLED, /* all; lq_rescue_save() saves the unsettled ones */
+    LQ_RESCUE_ALL        /* all, saved on arrival */
+};
 
 struct lq_rescue {
     struct lq_session *session;
     const struct lq_queue_info *queue;
     struct lq_consumer *consumer;
+    enum lq_rescue_scope scope;
+    size_t originals; /* so many deliveries come before the first copy */
+    bool behind; /* what is redelivered from now on was ahead of those held */
     bool
         by_name; /* the surveyed bindings may be out of date: do not use them */
     const struct lq_live_binding *route; /* the only one to use, or NULL */
     size_t copied;                       /* by lq_rescue_copy() */
-    size_t uncopied; /* endangered messages that its last call left */
-    bool full;       /* because the queue rejected a copy */
-    size_t deleted;  /* by the broker; set by lq_rescue_finish() */
-    /* Private. */
-    struct lq_array items; /* messages near the limit, by delivery tag */
+    size_t uncopied;       /* endangered messages that its last call left */
+    bool full;             /* because the queue rejected a copy */
+    size_t deleted;        /* by the broker; set by lq_rescue_finish() */
+    struct lq_array items; /* struct lq_rescue_item, by delivery tag */
     struct lq_spill spill;
+    size_t copies_held; /* copies that were delivered in turn */
+    /* For LQ_REQUEUE_SHORT: */
+    size_t missing;       /* messages that did not come back */
+    int64_t lowest_count; /* that one of them can have had */
+    /* Private. */
+    struct lq_array copies; /* size_t: the items that were copied, in order */
+    bool due;               /* a message near the limit was delivered */
+    size_t altered;         /* copies that lack a property of their original */
+    uint64_t max_body;  /* that the broker accepts, as far as it was asked */
     const char *reason; /* the broker's, for `uncopied`; or NULL */
     size_t doubtful;    /* copies that were neither confirmed nor rejected */
     bool as_delivered;  /* copies went to the exchanges of their deliveries */
-    FILE *file;
-    const char *path;
+    struct lq_rescue_file file;
     bool incomplete; /* the file has messages that `items` lacks */
 };
 
@@ -42,14 +74,20 @@ struct lq_rescue {
 enum lq_requeue_end {
     LQ_REQUEUE_VERIFIED, /* all were seen there again */
     LQ_REQUEUE_SENT,
-    LQ_REQUEUE_FORCED /* the channel or connection failed */
+    LQ_REQUEUE_FORCED, /* the channel or connection failed */
+    LQ_REQUEUE_SHORT,  /* some are missing, and nothing else explains that */
+    LQ_REQUEUE_UNSEEN  /* the queue could not be counted; it may be forced */
 };
 
 /* The x-delivery-count of a redelivered message, else 0. */
 int64_t lq_delivery_count(const struct lq_delivery *delivery);
 
-/* Whether a count is in the last tenth before the limit, or past it. */
-bool lq_is_near_limit(const struct lq_requeue_rules *rules, int64_t count);
+/* Returns the item of an index below `items.count`. */
+static inline struct lq_rescue_item *
+lq_rescue_item(const struct lq_rescue *rescue, size_t index)
+{
+    return (struct lq_rescue_item *)rescue->items.items + index;
+}
 
 /* A queue's only binding, if it is known to lead nowhere else; or NULL. */
 const struct lq_live_binding *lq_rescue_route(const struct lq_session *session,
@@ -73,6 +111,9 @@ void lq_rescue_forget(struct lq_rescue *rescue, uint64_t tag);
  * reports.
  */
 void lq_rescue_copy(struct lq_rescue *rescue);
+
+/* Writes the unsettled messages to the file; call before the requeue. */
+void lq_rescue_save(struct lq_rescue *rescue);
 
 /* Call after the requeue. LQ_REFUSED, with an error, if messages are deleted.
  */

@@ -106,14 +106,20 @@ struct lq_run_remedy lq_session_remedy(const struct lq_session *session)
     return remedy;
 }
 
-/* The broker closes a connection that stays silent while another waits. */
-static bool send_heartbeat(void *data)
+void lq_session_heartbeat(const struct lq_session *session)
 {
-    const struct lq_session *const session = data;
-
     if (session->consumer) {
         lq_consumer_heartbeat(session->consumer);
     }
+    if (session->follower) {
+        lq_consumer_heartbeat(session->follower);
+    }
+}
+
+/* The broker closes a connection that stays silent while another waits. */
+static bool send_heartbeat(void *data)
+{
+    lq_session_heartbeat(data);
     return false;
 }
 

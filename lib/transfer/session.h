@@ -41,9 +41,10 @@ struct lq_session {
     /* Set on demand. */
     struct lq_management_settings management_settings;
     struct lq_management *management;
-    const char *lock; /* the lock queue declared last, or NULL */
-    size_t refused;   /* errors added by lq_session_refuse() */
-    size_t liftable;  /* those of them that `remedy.options` lift */
+    struct lq_consumer *follower; /* a second one that idles; borrowed */
+    const char *lock;             /* the lock queue declared last, or NULL */
+    size_t refused;               /* errors added by lq_session_refuse() */
+    size_t liftable;              /* those of them that `remedy.options` lift */
     struct lq_run_remedy remedy;
 };
 
@@ -100,6 +101,9 @@ struct lq_run_remedy lq_session_remedy(const struct lq_session *session);
 
 /* Whether the `stop` hook asks to end the run. */
 bool lq_session_is_cancelled(const struct lq_session *session);
+
+/* Sends the heartbeats that are due on its consumers' connections. */
+void lq_session_heartbeat(const struct lq_session *session);
 
 /* Sleeps, sending heartbeats. The consumer must not be consuming. */
 enum lq_status lq_session_sleep(const struct lq_session *session,

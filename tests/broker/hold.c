@@ -99,9 +99,9 @@ static enum lq_status work(struct lq_browse *browse, char **arguments,
 static enum lq_status run(struct lq_session *session, enum lq_queue_type type,
                           char **arguments, int count)
 {
-    const struct lq_entry entry = {.queue_type = type};
-    const struct lq_logical logical = {.entry = &entry,
-                                       .dead_letter_queue = arguments[0]};
+    const struct lq_logical *const logical =
+        lq_dlq_describe(arguments[0], type == LQ_QUORUM ? "quorum" : "classic",
+                        session->diags->arena);
     struct lq_queue_info queue;
     size_t most = number(arguments[1]);
     struct lq_browse browse = {.session = session,
@@ -112,7 +112,7 @@ static enum lq_status run(struct lq_session *session, enum lq_queue_type type,
     enum lq_status status = lq_session_open(session);
 
     if (status == LQ_OK) {
-        status = lq_dlq_open(session, &logical, &queue);
+        status = lq_dlq_open(session, logical, &queue);
         tell_price(&queue.cost);
     }
     if (status == LQ_OK) {

@@ -5,6 +5,9 @@
     put QUEUE COUNT [SIZE [HEADER_SIZE]]  publishes messages numbered from 0
     reject QUEUE TIMES                    requeues the first one so many times
     dead-letter QUEUE                     rejects all
+    poison QUEUE COUNT STEP               dead-letters that many new ones, every
+                                          STEPth by exceeding a delivery limit
+    consume QUEUE COUNT                   prints a line, then takes that many
     hold QUEUE                            keeps one unacknowledged until killed
     take QUEUE COUNT                      prints the numbers of all, at least COUNT
     await QUEUE COUNT                     waits until so many are ready
@@ -54,6 +57,23 @@ def dead_letter(channel, queue):
         channel.basic_reject(channel.basic_get(queue)[0].delivery_tag, requeue=False)
 
 
+def poison(channel, queue, count, step):
+    put(channel.connection.channel(), queue, count)
+    while ready(channel, queue) > 0 or count > 0:
+        method, _, body = channel.basic_get(queue)
+        if method:
+            count -= not method.redelivered
+            channel.basic_reject(method.delivery_tag, int(body) % step == 0)
+
+
+def consume(channel, queue, count):
+    deliveries = channel.consume(queue, auto_ack=True, inactivity_timeout=0.01)
+    next(deliveries)
+    print("consuming", flush=True)
+    bodies = (body for method, _, body in deliveries if method)
+    print(*(int(next(bodies)) for _ in range(count)))
+
+
 def hold(channel, queue):
     channel.basic_get(queue)
     print("holding", flush=True)
@@ -71,6 +91,8 @@ def main(url, verb, queue, *numbers):
         "put": put,
         "reject": reject,
         "dead-letter": dead_letter,
+        "poison": poison,
+        "consume": consume,
         "hold": hold,
         "take": take,
         "await": lambda *arguments: print(ready(*arguments)),

@@ -5,8 +5,6 @@
 
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
-refused=4 # the exit status when there is a reason to do nothing
-
 # hold [OPTION...] MOST [FIRST COUNT]...: of $queue, on $url
 hold() {
     run "$build/tests/broker/hold" -m "http://127.0.0.1:$BROKER_API_PORT" \
@@ -33,13 +31,6 @@ for type in classic quorum; do
     [[ $type == classic ]] || options=(-q)
     declare_queue "$queue" "{\"durable\":true,\"arguments\":{\"x-queue-type\":\"$type\"}}"
     fill 3000
-    if [[ $type == quorum ]] && at_least 4.0 && ! at_least 4.3; then
-        hold 0
-        exits $refused 'a price is refused'
-        has "$err" 'here 20' 'and named'
-        api PUT "policies/$vhost/endless" \
-            '{"pattern":"","apply-to":"queues","definition":{"delivery-limit":-1}}'
-    fi
 
     holds 40 40 40 "$type: few are held where few are wanted"
     holds 0 3000 3000 "$type: all are held where all are wanted"

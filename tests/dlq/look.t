@@ -109,20 +109,6 @@ for queue in classic quorum; do
         "$queue: none is lost when the one who looks is killed"
 done
 
-if at_least 4.0 && ! at_least 4.3; then
-    api DELETE "policies/$vhost/endless"
-    letters 0 3 | put quorum
-    dlq show quorum
-    exits 4 'a look that has a price is refused'
-    hasnt "$(take quorum.dlq.v2)" x-delivery-count 'and none was looked at'
-    letters 0 1 | put quorum
-    for ((look = 0; look <= 20; look++)); do
-        dlq show quorum --spend-delivery
-    done
-    has "$err" 'this read counts as a delivery for 1 message' 'the cost is reported'
-    isnt "$(take quorum.dlq.v2 1)" '' 'and never reaches the delivery limit'
-fi
-
 if ! at_least 4.3; then
     letters 0 3 | put quorum
     sed '/^queue_type/d' lilyq.ini >former.ini

@@ -101,13 +101,11 @@ run_peer relay.py "$BROKER_PORT" throttle 100000000 50000
 show_cut --spend-delivery
 exits 1 'a read fails'
 has "$err" 'counts as a delivery for up to 5 messages' 'and says what that cost'
-if at_least 4.3; then
-    for _ in 1 2 3; do
-        messages await $dead 5 >/dev/null
-        show_cut
-    done
-    exits 4 'failing reads are refused before the limit'
-fi
+for _ in 1 2 3; do
+    messages await $dead 5 >/dev/null
+    show_cut
+done
+exits 4 'failing reads are refused before the limit'
 is "$(messages take $dead 5 | wc -w)" 5 'all messages are still there'
 
 # Leaves one message that the next requeue deletes.
@@ -124,7 +122,7 @@ exhaust() {
 
 exhaust
 dlq show -m --spend-delivery orders
-has "$err" "moved 1 message to the end of queue '$dead'" 'a message at the limit is copied'
+has "$err" "republished 1 message to queue '$dead'" 'a message at the limit is copied'
 is "$(messages take $dead 1)" 0 'and survives'
 exhaust
 transfer drain $dead missing
@@ -148,7 +146,7 @@ if at_least 4.3; then
     allow "$BROKER_USER" '.*' '' '.*'
     dlq show -m orders
     exits 4 'a user who cannot publish copies may not read'
-    has "$err" "the policy 'lilyq-dlq'" 'and is told what helps'
+    has "$err" "in the policy 'limit'" 'and is told what helps'
     for command in 'export orders' 'discard -n orders' "show --dlq $dead"; do
         read -ra words <<<"$command"
         dlq "${words[@]}"

@@ -1,0 +1,216 @@
+#include "transfer/requeue.h"
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "letter/properties.h"
+
+#include <poll.h>
+
+#define POLL_MILLIS 5
+#define STEADY_MILLIS 5000 /* without a change, before a count is final */
+#define APPLY_MILLIS 30000 /* for a quorum queue to apply the requeue */
+#define WATCH_MILLIS 1000  /* to see whether somebody takes messages */
+/* A TTL is short up to this, plus a multiple of the read's duration. */
+#define SHORT_TTL_MILLIS 120000
+#define SHORT_TTL_READS 10
+
+/* The queue's TTL or the message's own, whichever is less; or LQ_UNLIMITED. */
+static uint64_t ttl_of(struct lq_rescue *rescue,
+                       const struct lq_rescue_item *item)
+{
+    const uint64_t of_queue = rescue->queue->limits.ttl_millis;
+    struct lq_properties properties;
+    struct lq_message message;
+    uint64_t own = LQ_UNLIMITED;
+
+    if (lq_spill_read(&rescue->spill, item->at, &message) == LQ_OK &&
+        lq_properties_read(message.properties, &properties)) {
+        const struct lq_bytes text =
+            lq_property_text(&properties, LQ_EXPIRATION);
+        char digits[UINT8_MAX + 1] = "";
+
+        if (text.length > 0) {
+            memcpy(digits, text.at, text.length);
+        }
+        if (lq_parse_u64(digits, &own) != LQ_NUMBER_OK) {
+            own = LQ_UNLIMITED;
+        }
+    }
+    return own < of_queue ? own : of_queue;
+}
+
+/* The number of requeued messages with a TTL below `millis`. */
+static size_t count_expiring(struct lq_rescue *rescue, uint64_t millis)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < rescue->items.count; ++i) {
+        const struct lq_rescue_item *const item = lq_rescue_item(rescue, i);
+
+        count += !item->settled && ttl_of(rescue, item) < millis;
+    }
+    return count;
+}
+
+/*
+ * A limit deletes the messages with the highest counts. Lowers `lowest_count`
+ * until those are enough to explain `missing`, and returns their number.
+ */
+static size_t find_suspects(struct lq_rescue *rescue)
+{
+    int64_t next = INT64_MAX;
+    size_t suspects = 0;
+
+    while (suspects < rescue->missing && next >= 0) {
+        rescue->lowest_count = next;
+        next = -1;
+        suspects = 0;
+        for (size_t i = 0; i < rescue->items.count; ++i) {
+            const struct lq_rescue_item *const item = lq_rescue_item(rescue, i);
+            const int64_t count = item->settled ? -1 : item->count;
+
+            if (count >= rescue->lowest_count) {
+                ++suspects;
+            } else if (count > next) {
+                next = count;
+            }
+        }
+    }
+    return suspects;
+}
+
+/* Whether something takes messages that lilyq can neither see nor foresee. */
+static bool has_other_cause(const struct lq_requeue *requeue)
+{
+    struct lq_rescue *const rescue = requeue->rescue;
+    const struct lq_queue_limits *const limits = &rescue->queue->limits;
+    const bool may_overflow = requeue->growing && limits->drops_head &&
+                              (!limits->known || limits->bytes != LQ_UNLIMITED);
+
+    /* without the policies, a TTL or a delayed retry may be hidden */
+    return may_overflow || (!limits->known && !requeue->growing) ||
+           count_expiring(rescue, LQ_UNLIMITED) >= rescue->missing;
+}
+
+enum lq_requeue_end lq_requeue_judge(const struct lq_requeue *requeue,
+                                     uint64_t ready)
+{
+    struct lq_rescue *const rescue = requeue->rescue;
+    const struct lq_queue_limits *const limits = &rescue->queue->limits;
+    const uint64_t short_ttl =
+        SHORT_TTL_MILLIS + SHORT_TTL_READS * requeue->held_millis;
+    bool fits_a_limit = false;
+
+    rescue->missing = (size_t)(requeue->before.ready + requeue->held - ready);
+    if (requeue->shared || requeue->shrinking ||
+        rescue->missing > requeue->held ||
+        (limits->drops_head && ready >= limits->messages) ||
+        count_expiring(rescue, short_ttl) >= rescue->missing) {
+        return LQ_REQUEUE_SENT;
+    }
+    fits_a_limit = find_suspects(rescue) == rescue->missing &&
+                   (requeue->counted || rescue->lowest_count > 0);
+    return fits_a_limit || !has_other_cause(requeue) ? LQ_REQUEUE_SHORT
+                                                     : LQ_REQUEUE_SENT;
+}
+
+static enum lq_status recount(const struct lq_requeue *requeue,
+                              struct lq_queue_stats *out)
+{
+    (void)poll(NULL, 0, POLL_MILLIS);
+    lq_session_heartbeat(requeue->rescue->session);
+    return lq_queue_stats_read(requeue->rescue->session,
+                               requeue->rescue->queue->name, out);
+}
+
+/* A quorum queue counts a cancelled consumer while that holds a message. */
+static bool is_applied(const struct lq_requeue *requeue,
+                       const struct lq_queue_stats *stats)
+{
+    return requeue->rescue->queue->rules.type == LQ_QUORUM &&
+           stats->consumers <= requeue->followers;
+}
+
+/*
+ * The count at the moment of the requeue is the one to judge by: later, new
+ * messages can make up for deleted ones. A 0 may be that of a missing leader.
+ */
+static bool is_final(const struct lq_requeue *requeue,
+                     const struct lq_queue_stats *stats, uint64_t steady_millis)
+{
+    const bool complete = stats->ready >= requeue->before.ready + requeue->held;
+
+    if (!stats->exists) {
+        return true;
+    }
+    if (is_applied(requeue, stats)) {
+        return complete || stats->ready > 0 || steady_millis >= STEADY_MILLIS;
+    }
+    if (requeue->shared || requeue->rescue->queue->rules.type == LQ_CLASSIC) {
+        return complete || steady_millis >= STEADY_MILLIS;
+    }
+    return steady_millis >=
+           (complete || requeue->shrinking ? STEADY_MILLIS : APPLY_MILLIS);
+}
+
+static enum lq_status await_final(struct lq_requeue *requeue,
+                                  struct lq_queue_stats *out)
+{
+    uint64_t changed_at = lq_now_millis();
+    uint64_t most = requeue->before.ready;
+    enum lq_status status = LQ_OK;
+
+    do {
+        status = recount(requeue, out);
+        if (out->ready > most && most < requeue->before.ready + requeue->held) {
+            most = out->ready;
+            changed_at = lq_now_millis();
+        }
+        requeue->shrinking |=
+            out->ready < most && out->ready + out->consumers > 0;
+    } while (status == LQ_OK &&
+             !is_final(requeue, out, lq_now_millis() - changed_at));
+    return status;
+}
+
+/* A client that polls with basic.get shows only by what it takes. */
+static enum lq_status watch_for_others(struct lq_requeue *requeue,
+                                       uint64_t ready)
+{
+    const uint64_t until = lq_now_millis() + WATCH_MILLIS;
+    struct lq_queue_stats stats;
+    enum lq_status status = LQ_OK;
+
+    while (status == LQ_OK && ready > 0 && lq_now_millis() < until) {
+        status = recount(requeue, &stats);
+        requeue->shrinking |=
+            stats.ready < ready || !is_applied(requeue, &stats);
+        requeue->growing |= stats.ready > ready;
+        ready = stats.ready;
+    }
+    return status;
+}
+
+enum lq_status lq_requeue_await(struct lq_requeue *requeue,
+                                enum lq_requeue_end *end)
+{
+    const struct lq_queue_info *const queue = requeue->rescue->queue;
+    struct lq_queue_stats stats;
+    enum lq_status status = await_final(requeue, &stats);
+    const uint64_t expected = requeue->before.ready + requeue->held;
+
+    *end = LQ_REQUEUE_UNSEEN;
+    if (status != LQ_OK || !stats.exists) {
+        return status;
+    }
+    if (stats.ready >= expected) {
+        *end = stats.ready == expected ? LQ_REQUEUE_VERIFIED : LQ_REQUEUE_SENT;
+    } else if (requeue->shared || requeue->shrinking ||
+               queue->limits.delays_requeues) {
+        *end = LQ_REQUEUE_SENT;
+    } else if (is_applied(requeue, &stats)) {
+        status = watch_for_others(requeue, stats.ready);
+        *end = status == LQ_OK ? lq_requeue_judge(requeue, stats.ready) : *end;
+    }
+    return status;
+}

@@ -1,0 +1,34 @@
+/* Finds out whether requeued messages are back in their queue. */
+#ifndef LQ_TRANSFER_REQUEUE_H
+#define LQ_TRANSFER_REQUEUE_H
+
+#include "transfer/rescue.h"
+
+/* A requeue that has been sent. */
+struct lq_requeue {
+    struct lq_rescue *rescue;     /* has the messages of a quorum queue */
+    struct lq_queue_stats before; /* just before it was sent */
+    size_t held;                  /* messages requeued */
+    size_t followers;     /* consumers of this run that still hold messages */
+    uint64_t held_millis; /* since the first delivery */
+    bool counted;         /* as a delivery */
+    bool shared;          /* the queue has consumers of other clients */
+    bool shrinking;       /* it lost other messages during the read */
+    bool growing;         /* or gained some */
+};
+
+/*
+ * Waits for the messages. `*end` is LQ_REQUEUE_VERIFIED, LQ_REQUEUE_SHORT,
+ * LQ_REQUEUE_UNSEEN, or LQ_REQUEUE_SENT if something else may have taken them.
+ */
+enum lq_status lq_requeue_await(struct lq_requeue *requeue,
+                                enum lq_requeue_end *end) LQ_CHECK;
+
+/*
+ * Its verdict when the queue then has `ready` messages, which is too few. Sets
+ * `missing` and `lowest_count` of the rescue. Does not ask the broker.
+ */
+enum lq_requeue_end lq_requeue_judge(const struct lq_requeue *requeue,
+                                     uint64_t ready);
+
+#endif

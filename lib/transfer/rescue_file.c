@@ -1,0 +1,83 @@
+#include "transfer/rescue_file.h"
+
+#include "letter/line.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+static void create_in(struct lq_rescue_file *file, const char *directory)
+{
+    const char *const pattern =
+        lq_format(file->arena, "%s/lilyq-rescue-XXXXXX", directory);
+    char *const path = lq_copy(file->arena, pattern, strlen(pattern));
+    const int descriptor = path ? mkstemp(path) : -1;
+
+    file->path = path;
+    file->stream = descriptor < 0 ? NULL : fdopen(descriptor, "w");
+    if (descriptor >= 0 && !file->stream) {
+        (void)close(descriptor);
+        (void)unlink(path);
+    }
+}
+
+static void create(struct lq_rescue_file *file)
+{
+    const char *const named = getenv("LILYQ_RESCUE_DIR");
+
+    create_in(file, named && *named ? named : ".");
+    if (!file->stream) {
+        create_in(file, "/tmp");
+    }
+}
+
+static bool write_line(const struct lq_rescue_file *file,
+                       const struct lq_message *message,
+                       struct lq_arena *scratch)
+{
+    struct lq_buffer text;
+    struct lq_letter letter;
+    struct lq_brief brief;
+    json_t *line = NULL;
+
+    lq_letter_read(message, "", &letter);
+    if (lq_brief_of(&letter, scratch, &brief) != LQ_OK) {
+        return false;
+    }
+    line = json_pack("{s:s,s:o}", "queue", "", "dead_letter_queue",
+                     lq_json_string(file->queue));
+    lq_buffer_init(&text, scratch);
+    lq_json_dump_line(&text, lq_json_with(lq_line_with_brief(line, &brief),
+                                          "message", lq_line_message(message)));
+    return !scratch->failed &&
+           fputs(lq_buffer_text(&text), file->stream) != EOF &&
+           fflush(file->stream) == 0;
+}
+
+void lq_rescue_file_add(struct lq_rescue_file *file,
+                        const struct lq_message *message)
+{
+    struct lq_arena scratch;
+
+    if (!file->path) {
+        create(file);
+    }
+    lq_arena_init(&scratch);
+    file->failed =
+        file->failed || !file->stream || !write_line(file, message, &scratch);
+    file->count += !file->failed;
+    lq_arena_free(&scratch);
+}
+
+void lq_rescue_file_close(struct lq_rescue_file *file, bool keep)
+{
+    if (!file->stream) {
+        return;
+    }
+    if (keep) {
+        file->failed |= fsync(fileno(file->stream)) != 0;
+    } else {
+        (void)unlink(file->path);
+    }
+    (void)fclose(file->stream);
+    file->stream = NULL;
+}

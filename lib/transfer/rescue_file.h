@@ -1,0 +1,31 @@
+/* A file of messages that a run holds, in the format of an export. */
+#ifndef LQ_TRANSFER_RESCUE_FILE_H
+#define LQ_TRANSFER_RESCUE_FILE_H
+
+#include "base/arena.h"
+#include "model/message.h"
+
+#include <stdio.h>
+
+struct lq_rescue_file {
+    /* Set by the caller, who zeroes the rest. */
+    struct lq_arena *arena;
+    const char *queue;
+    /* Results. */
+    const char *path; /* NULL until a message is added */
+    size_t count;     /* messages written */
+    bool failed;      /* a message could not be written; nor is any later one */
+    FILE *stream;     /* private */
+};
+
+/*
+ * Appends a message. The first creates the file, with mode 0600, in
+ * $LILYQ_RESCUE_DIR or the working directory, or else in /tmp.
+ */
+void lq_rescue_file_add(struct lq_rescue_file *file,
+                        const struct lq_message *message);
+
+/* Closes the file and deletes it, or with `keep`, makes it durable. */
+void lq_rescue_file_close(struct lq_rescue_file *file, bool keep);
+
+#endif
