@@ -77,6 +77,7 @@ static const char *const code_names[CODE_COUNT] = {
     "own-policy-shared",
     "own-policy-orphaned",
     "own-policy-shadowed",
+    "policy-not-in-force",
     "own-policy-unverified",
     "own-policy-created",
     "own-policy-changed",
