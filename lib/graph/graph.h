@@ -37,7 +37,7 @@ struct lq_queue_node {
     struct lq_routing_key worst_key; /* for which `routed` is no or unknown */
     unsigned hints;                  /* enum lq_name_hint */
     enum lq_queue_purpose purpose;
-    const struct lq_queue_node *named_after; /* of a DLQ without `in` */
+    const struct lq_queue_node *named_after; /* of a DLQ; or NULL */
 };
 
 struct lq_queue_graph {

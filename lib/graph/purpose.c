@@ -5,6 +5,9 @@
 
 #include <string.h>
 
+/* Waiting queues in a row that are followed. */
+#define CHAIN_MAX 8
+
 /* Whether `from` dead-letters to `to`; as fast as the shorter list allows. */
 static bool leads_to(const struct lq_queue_node *from,
                      const struct lq_queue_node *to)
@@ -25,6 +28,29 @@ static bool extends_name(const struct lq_queue_node *longer,
     const char *const stem = shorter->queue->name;
 
     return strncmp(longer->queue->name, stem, strlen(stem)) == 0;
+}
+
+/*
+ * Whether TTLs alone show a delay: the shorter of two that lead to each other,
+ * or a chain that ends in a work queue with dead-lettering of its own.
+ */
+static bool is_unnamed_delay(const struct lq_queue_edge *edge)
+{
+    const struct lq_queue_node *const source = edge->from;
+    const struct lq_queue_node *end = edge->to;
+
+    if (source->hints || end->hints || source->queue->consumed ||
+        source->queue->consumers > 0) {
+        return false;
+    }
+    if (leads_to(end, source)) {
+        return source->ttl < end->ttl;
+    }
+    for (int i = 0; i < CHAIN_MAX && source->in && end->ttl >= 0 && end->out;
+         ++i) {
+        end = end->out->to;
+    }
+    return end->ttl < 0 && end->exchange && !end->hints && !leads_to(end, end);
 }
 
 /* Whether an edge delivers delayed messages, as opposed to failed ones. */
@@ -50,7 +76,8 @@ static bool ends_delay(const struct lq_queue_edge *edge)
     if (source->hints & LQ_HINT_WAITING) {
         return !(gained & LQ_HINT_DEAD) && !(target->hints & LQ_HINT_DLQ);
     }
-    return (source->hints & LQ_HINT_DLQ) && !(target->hints & LQ_HINT_DEAD);
+    return ((source->hints & LQ_HINT_DLQ) && !(target->hints & LQ_HINT_DEAD)) ||
+           is_unnamed_delay(edge);
 }
 
 static bool is_waiting(const struct lq_queue_node *node)
@@ -119,9 +146,31 @@ static bool has_own_dlq(const struct lq_queue_node *node)
            extends_name(node->out->to, node);
 }
 
-static bool is_dlq(const struct lq_queue_graph *graph,
-                   struct lq_queue_node *node)
+/* Whether it is bound to "errors", or with Spring's key "error.QUEUE". */
+static bool collects_errors(const struct lq_queue_graph *graph,
+                            const char *name)
 {
+    static const char prefix[] = "error.";
+
+    for (const struct lq_live_binding *binding =
+             lq_live_bindings_to(graph->live, name);
+         binding; binding = binding->next) {
+        if ((lq_name_hints(binding->source) & LQ_HINT_DLQ) ||
+            strstr(binding->source, "errors") ||
+            (strncmp(binding->routing_key, prefix, strlen(prefix)) == 0 &&
+             lq_graph_node(graph, binding->routing_key + strlen(prefix)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_dlq(const struct lq_queue_graph *graph,
+                   const struct lq_queue_node *node,
+                   const struct lq_map *endpoints)
+{
+    const char *const name = node->queue->name;
+
     for (const struct lq_queue_edge *edge = node->in; edge;
          edge = edge->next_in) {
         if (parks_failures(edge)) {
@@ -133,18 +182,58 @@ static bool is_dlq(const struct lq_queue_graph *graph,
         return false;
     }
     /* Consumers may publish failed messages themselves: only names tell. */
-    node->named_after = lq_name_origin(&graph->index, node->queue->name);
-    return (node->hints & LQ_HINT_DLQ) || node->named_after ||
-           is_masstransit_dlq(graph, node->queue->name);
+    return (node->hints & LQ_HINT_DLQ) || is_masstransit_dlq(graph, name) ||
+           (!lq_map_get(endpoints, name) &&
+            (node->named_after || collects_errors(graph, name)));
+}
+
+/*
+ * Finds the queues that handle an event such as "payment-failed": they have an
+ * error queue of their own, or subscribe through an exchange of their name.
+ */
+static void find_endpoints(const struct lq_queue_graph *graph,
+                           struct lq_map *out)
+{
+    for (size_t i = 0; i < graph->count; ++i) {
+        const struct lq_queue_node *const origin = graph->nodes[i].named_after;
+
+        if (origin && (origin->hints & LQ_HINT_FAILURE)) {
+            (void)lq_map_keep(out, origin->queue->name, out);
+        }
+    }
+    for (size_t i = 0; i < graph->live->bindings.count; ++i) {
+        const struct lq_live_binding *const binding =
+            lq_live_binding_at(graph->live, i);
+
+        if (binding->to_exchange &&
+            !(lq_name_hints(binding->source) & LQ_HINT_DLQ)) {
+            (void)lq_map_keep(out, binding->destination, out);
+        }
+    }
 }
 
 void lq_graph_mark_dlqs(const struct lq_queue_graph *graph)
 {
+    struct lq_map endpoints;
+
     for (size_t i = 0; i < graph->count; ++i) {
         struct lq_queue_node *const node = &graph->nodes[i];
 
-        if (node->purpose == LQ_PURPOSE_WORK && is_dlq(graph, node)) {
+        if (node->hints & LQ_HINT_DEAD) {
+            node->named_after =
+                lq_name_origin(&graph->index, node->queue->name);
+        }
+    }
+    lq_map_init(&endpoints, graph->arena);
+    find_endpoints(graph, &endpoints);
+    for (size_t i = 0; i < graph->count; ++i) {
+        struct lq_queue_node *const node = &graph->nodes[i];
+
+        if (node->purpose == LQ_PURPOSE_WORK &&
+            is_dlq(graph, node, &endpoints)) {
             node->purpose = LQ_PURPOSE_DLQ;
+        } else {
+            node->named_after = NULL;
         }
     }
 }

@@ -9,15 +9,6 @@
 /* More queues are not followed from one queue. */
 #define TARGETS_MAX 256
 
-/* What people call queues in which messages wait. */
-static const char *const wait_words[] = {"retr",  "wait", "delay", "hold",
-                                         "defer", "back", "later", NULL};
-
-/* What they call queues for dead letters. */
-static const char *const dead_words[] = {
-    "dead",   "dlq",  "dlx",     "error",   "fail",    "poison", "reject",
-    "parked", "park", "skipped", "invalid", "expired", "trash",  NULL};
-
 /* Their exchanges are of type topic, and pass a message on digit by digit. */
 static const struct lq_stepper steppers[] = {
     {"nsb.v2.delay-level-", "NServiceBus", {3, 10000, 30000}},
@@ -25,40 +16,11 @@ static const struct lq_stepper steppers[] = {
     {"celery_delayed_", "Celery", {3, 180000, 180000}},
 };
 
-static char lower(char c)
-{
-    if (c >= 'A' && c <= 'Z') {
-        return (char)(c - 'A' + 'a');
-    }
-    return c;
-}
-
-static bool begins(const char *name, const char *word)
-{
-    while (*word && lower(*name) == *word) {
-        ++name;
-        ++word;
-    }
-    return !*word;
-}
-
-static bool has_word(const char *name, const char *const *words)
-{
-    for (; *name; ++name) {
-        for (size_t i = 0; words[i]; ++i) {
-            if (begins(name, words[i])) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 /* Whose step of a delay a queue is by its name, or NULL. */
 static const struct lq_stepper *find_stepper(const char *name)
 {
     for (size_t i = 0; i < sizeof(steppers) / sizeof(steppers[0]); ++i) {
-        if (begins(name, steppers[i].prefix)) {
+        if (strstr(name, steppers[i].prefix)) {
             return &steppers[i];
         }
     }
@@ -190,45 +152,6 @@ static bool holds(const struct lq_array *stations,
     return false;
 }
 
-static bool leads_to(const struct lq_station *station,
-                     const struct lq_station *next)
-{
-    for (size_t i = 0; i < station->to->count; ++i) {
-        if (reached(station, i) == next->queue) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Whether messages wait in a queue until they go to that other one. */
-static bool waits_for(const struct lq_station *station,
-                      const struct lq_station *next)
-{
-    const char *const name = station->queue->name;
-    const char *const target = next->queue->name;
-    const bool named = has_word(name, wait_words);
-
-    return station != next && (station->delay > 0 || named) &&
-           !holds(station->waits, next) &&
-           (strncmp(name, target, strlen(target)) == 0 ||
-            (named && !has_word(target, dead_words)));
-}
-
-/*
- * Whether only its TTL says so. Dead letters of a queue with a TTL may just as
- * well stay in the other one, or wait there themselves.
- */
-static bool may_wait_for(const struct lq_station *waiting,
-                         const struct lq_station *other)
-{
-    return waiting != other && waiting->delay > 0 && other->exchange &&
-           other->use != LQ_USE_WAIT &&
-           !has_word(other->queue->name, dead_words) &&
-           !(leads_to(other, waiting) && other->delay > 0 &&
-             other->delay < waiting->delay);
-}
-
 static bool is_bound(const struct lq_stations *stations,
                      const struct lq_station *station, const char *exchange)
 {
@@ -252,38 +175,28 @@ static void find_circles(const struct lq_stations *stations,
         struct lq_station *const back =
             find(stations, reached(origin, i)->name);
 
-        if (back && back->exchange && !back->key &&
-            (waits_for(back, origin) || may_wait_for(back, origin)) &&
+        if (back && back != origin && back->use == LQ_USE_WAIT && !back->key &&
             is_bound(stations, origin, back->exchange)) {
-            back->use = LQ_USE_WAIT;
+            back->returns = true;
             keep(stations, &origin->waits, back);
         }
     }
 }
 
 /* Notes for whom messages wait in a queue, unless that is known. */
-static void find_next(const struct lq_stations *stations,
-                      struct lq_station *station,
-                      bool (*waits)(const struct lq_station *station,
-                                    const struct lq_station *next))
-{
-    const bool known = station->use == LQ_USE_WAIT;
-
-    for (size_t i = 0; i < station->to->count && !known; ++i) {
-        struct lq_station *const next =
-            find(stations, reached(station, i)->name);
-
-        if (next && waits(station, next)) {
-            station->use = LQ_USE_WAIT;
-            keep(stations, &next->waits, station);
-        }
-    }
-}
-
 static void find_waiting(const struct lq_stations *stations,
                          struct lq_station *station)
 {
-    find_next(stations, station, waits_for);
+    const bool open = station->use == LQ_USE_WAIT && !station->returns;
+
+    for (size_t i = 0; i < station->to->count && open; ++i) {
+        struct lq_station *const next =
+            find(stations, reached(station, i)->name);
+
+        if (next && next != station) {
+            keep(stations, &next->waits, station);
+        }
+    }
 }
 
 /* Whether dead letters go to a queue that has its entry already. */
@@ -301,8 +214,7 @@ static bool leads_to_taken(const struct lq_stations *stations,
 static void find_others(const struct lq_stations *stations,
                         struct lq_station *station)
 {
-    find_next(stations, station, may_wait_for);
-    if (station->use == LQ_USE_WORK && leads_to_taken(stations, station)) {
+    if (station->use != LQ_USE_DEAD && leads_to_taken(stations, station)) {
         station->use = LQ_USE_LEFT;
     }
 }
@@ -337,65 +249,21 @@ static void find_dead(const struct lq_stations *stations,
 
         if (next && next != station && next->use != LQ_USE_WAIT) {
             keep(stations, &station->dead, next);
-            if (!next->exchange && next->waits->count == 0) {
-                next->use = LQ_USE_DEAD;
-            }
         }
     }
-}
-
-static bool separates(char c)
-{
-    return c && strchr("._-:/", c) != NULL;
-}
-
-/* The queue of that name, or with "queue" after it: "a_queue" has "a_dlq". */
-static struct lq_station *find_start(const struct lq_stations *stations,
-                                     const char *name, size_t length)
-{
-    struct lq_arena *const arena = stations->graph->arena;
-    struct lq_station *const stem =
-        find(stations, lq_strndup(arena, name, length));
-
-    return stem ? stem
-                : find(stations,
-                       lq_format(arena, "%.*squeue", (int)length + 1, name));
-}
-
-/* The queue whose name is a part of another one's, at its start or end. */
-static struct lq_station *find_stem(const struct lq_stations *stations,
-                                    const char *name)
-{
-    for (size_t i = strlen(name); i-- > 1;) {
-        struct lq_station *const stem =
-            separates(name[i]) ? find_start(stations, name, i) : NULL;
-
-        if (stem) {
-            return stem;
-        }
-    }
-    for (; *name; ++name) {
-        if (separates(*name) && find(stations, name + 1)) {
-            return find(stations, name + 1);
-        }
-    }
-    return NULL;
 }
 
 /* Consumers may send dead letters themselves: only names tell that. */
 static void find_by_name(const struct lq_stations *stations,
                          struct lq_station *station)
 {
+    const struct lq_queue_node *const origin =
+        lq_graph_node(stations->graph, station->queue->name)->named_after;
     struct lq_station *const stem =
-        station->use == LQ_USE_WORK && !station->exchange &&
-                station->waits->count == 0 &&
-                has_word(station->queue->name, dead_words)
-            ? find_stem(stations, station->queue->name)
-            : NULL;
+        origin ? find(stations, origin->queue->name) : NULL;
 
-    if (stem && stem->use == LQ_USE_WORK) {
+    if (stem && stem->use == LQ_USE_WORK && !holds(stem->dead, station)) {
         keep(stations, &stem->dead, station);
-        station->use = LQ_USE_DEAD;
     }
 }
 
@@ -410,26 +278,25 @@ static bool is_helper(const char *name)
 
 static void list(struct lq_stations *stations)
 {
-    const struct lq_live *const live = stations->graph->live;
+    static const enum lq_use uses[] = {[LQ_PURPOSE_WORK] = LQ_USE_WORK,
+                                       [LQ_PURPOSE_WAITING] = LQ_USE_WAIT,
+                                       [LQ_PURPOSE_DLQ] = LQ_USE_DEAD};
 
-    for (size_t i = 0; i < live->queues.count; ++i) {
-        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+    for (size_t i = 0; i < stations->graph->count; ++i) {
+        const struct lq_queue_node *const node = &stations->graph->nodes[i];
+        const struct lq_live_queue *const queue = node->queue;
         struct lq_station *const station = &stations->items[stations->count];
 
         if (queue->exclusive != LQ_LIVE_YES && !is_helper(queue->name) &&
             !lq_map_get(stations->taken, queue->name)) {
             station->queue = queue;
             station->stepper = find_stepper(queue->name);
-            station->use = station->stepper ? LQ_USE_STEP : LQ_USE_WORK;
+            station->use = station->stepper ? LQ_USE_STEP : uses[node->purpose];
             station->to = stations->none;
             station->waits = stations->none;
             station->dead = stations->none;
             ++stations->count;
         }
-    }
-    if (stations->count > 1) {
-        qsort(stations->items, stations->count, sizeof(*stations->items),
-              compare_names);
     }
 }
 
@@ -441,8 +308,7 @@ static void find_stepped(const struct lq_stations *stations,
         struct lq_station *const next =
             find(stations, reached(station, i)->name);
 
-        if (next && next->use == LQ_USE_WORK &&
-            !has_word(next->queue->name, dead_words)) {
+        if (next && next->use == LQ_USE_WORK) {
             next->stepper = station->stepper;
         }
     }

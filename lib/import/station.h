@@ -34,6 +34,7 @@ struct lq_station {
     const struct lq_live_queue *queue;
     enum lq_use use;
     bool told;            /* some text names it */
+    bool returns;         /* each message to the queue that it came from */
     uint64_t delay;       /* its message-ttl in millis; 0: none */
     const char *exchange; /* gets its dead letters; NULL: none does */
     const char *key;      /* with this routing key; NULL: with their own */
@@ -53,9 +54,8 @@ struct lq_stations {
 };
 
 /*
- * Finds out what each queue is for, except for exclusive ones and those in
- * `taken`: from where dead letters go, and only where that leaves it open, from
- * names. LQ_OK or LQ_NOMEM.
+ * Relates each queue to those that serve it, by the purposes in the graph.
+ * Leaves out exclusive queues and those in `taken`. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_stations_init(struct lq_stations *stations,
                                 const struct lq_queue_graph *graph,
