@@ -25,22 +25,20 @@
 
 static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
     /* What happens to messages. */
-    [LQ_LINT_LOSS_FULL_MAIN] =
-        ROW("LQ001", "loss-full-main", WARNING, ALWAYS,
-            "a message whose delay ends while the classic main queue is full "
-            "is lost: the broker dead-letters it at most once, and the queue "
-            "refuses it",
-            "use queue_type = quorum with the policies that 'lilyq policies' "
-            "prints, or keep the main queue far from its bounds and say so in "
-            "an ignore comment"),
+    [LQ_LINT_LOSS_FULL_MAIN] = ROW(
+        "LQ001", "loss-full-main", WARNING, ALWAYS,
+        "a message whose delay ends while the classic main queue is full "
+        "is lost: the broker dead-letters it at most once, and the queue "
+        "refuses it",
+        "use queue_type = quorum with 'policies = yes' in [broker], or keep "
+        "the main queue far from its bounds and say so in an ignore comment"),
     [LQ_LINT_QUORUM_OVERSHOOT] =
         ROW("LQ002", "quorum-overshoot", NOTE, COMMON_MENDABLE,
             "messages that return from a quorum bucket enter the main queue "
             "even beyond its bounds",
-            "leave room for the main queue and its buckets together, or set "
-            "at-least-once dead-lettering, as 'lilyq policies' prints it: a "
-            "message that finds no room then waits in its bucket, and is "
-            "offered again within two rounds of about three minutes each"),
+            "set 'policies = yes' in [broker], so that a message that finds no "
+            "room waits in its bucket; or leave room for the main queue and "
+            "its buckets together"),
     [LQ_LINT_SHARED_ROUTING_KEY] = ROW(
         "LQ003", "shared-routing-key", ERROR, ALWAYS,
         "two main queues share an exchange and a routing key: what one of them "
@@ -119,8 +117,8 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         "LQ016", "delivery-limit-dlq", WARNING, LIMITED,
         "a dead-letter queue of type quorum deletes a message that is read and "
         "requeued more than 20 times",
-        "set a delivery-limit of -1, or a high one, for the dead-letter queue "
-        "by policy, as 'lilyq policies --broker-version 4.0' prints it"),
+        "set 'policies = yes' in [broker]: 'lilyq apply' then removes the "
+        "limit with a policy"),
 
     /* What is wrong with the input, or does not fit the broker. */
     [LQ_LINT_RESERVED_NAME] =
@@ -225,14 +223,13 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "retry or dead letter, or mixes the messages of others with them",
             "remove the binding, or make the consumers on both sides expect "
             "what they get"),
-    [LQ_LINT_LOSS_FULL_DLQ] =
-        ROW("LQ037", "loss-full-dlq", WARNING, ALWAYS,
-            "what expires in a classic main queue while the dead-letter queue "
-            "is full is lost: the broker dead-letters it at most once, and the "
-            "queue refuses it",
-            "leave message_ttl_ms out, use queue_type = quorum with the "
-            "policies that 'lilyq policies' prints, or keep the dead-letter "
-            "queue far from its bounds"),
+    [LQ_LINT_LOSS_FULL_DLQ] = ROW(
+        "LQ037", "loss-full-dlq", WARNING, ALWAYS,
+        "what expires in a classic main queue while the dead-letter queue "
+        "is full is lost: the broker dead-letters it at most once, and the "
+        "queue refuses it",
+        "leave message_ttl_ms out, use queue_type = quorum with 'policies = "
+        "yes' in [broker], or keep the dead-letter queue far from its bounds"),
     [LQ_LINT_POLICY_NOT_APPLIED] =
         ROW("LQ038", "policy-not-applied", WARNING, BROKER,
             "a policy has a key that the queue's type does not support, so the "
@@ -345,6 +342,39 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "the topology alone does not show what happens to dead letters",
             "check this queue by hand; a dead-letter routing key makes the "
             "route independent of the key of the message"),
+    [LQ_LINT_DLQ_UNFED] =
+        ROW("LQ057", "dead-letter-queue-unfed", WARNING, BROKER,
+            "a dead-letter queue is bound to a dead-letter exchange that no "
+            "queue uses, so that rejected and expired messages are deleted",
+            "set dead-letter-exchange on the work queues with a policy, or "
+            "ignore the finding if consumers publish every failure themselves"),
+    [LQ_LINT_MISSPELT_ARGUMENT] =
+        ROW("LQ058", "misspelt-argument", WARNING, BROKER,
+            "the broker accepts a misspelt queue argument and ignores it",
+            "set the value with a policy, or replace the queue by one with the "
+            "right argument"),
+    [LQ_LINT_POLICY_OUTRANKED] = ROW(
+        "LQ059", "policy-outranked",
+        WARNING, BROKER,
+        "the policy that sets a dead-letter exchange is not in force, because "
+        "only the policy with the highest priority applies to a queue",
+        "add the dead-letter keys to the policy that is in force"),
+    [LQ_LINT_DEAD_LETTER_COPIES] =
+        ROW("LQ060", "dead-letter-copies", WARNING, BROKER,
+            "queues have dead-letter queues of their own, but each of these "
+            "also gets the dead letters of others, so that replays repeat them",
+            "use a direct dead-letter exchange and a dead-letter routing key "
+            "for each queue; a fanout exchange ignores keys"),
+    [LQ_LINT_DELAY_FANS_OUT] =
+        ROW("LQ061", "delay-fans-out", WARNING, BROKER,
+            "a waiting queue that is named after one queue returns its "
+            "messages to other queues too",
+            "dead-letter to the default exchange with the queue's name as key"),
+    [LQ_LINT_TRANSIENT_DLQ] = ROW(
+        "LQ062", "transient-dead-letter-queue", WARNING, BROKER,
+        "the failed messages of a durable queue go to a queue that a restart "
+        "or its last consumer deletes",
+        "declare the queue as durable, and neither auto-delete nor exclusive"),
 };
 
 const struct lq_lint_rule *lq_lint_rule(enum lq_lint_code code)

@@ -190,6 +190,7 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
         check_queue(lint, &graph->nodes[i]);
     }
     lq_vhost_check_policies(lint);
+    lq_vhost_check_intent(lint);
     if (unverified) {
         add_finding(lint, NULL, LQ_LINT_VERSION_NOT_SHOWN, unverified);
     }

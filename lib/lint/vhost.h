@@ -72,4 +72,7 @@ void lq_vhost_check_settings(struct lq_vhost_lint *lint,
                              const struct lq_queue_node *node);
 void lq_vhost_check_policies(struct lq_vhost_lint *lint);
 
+/* Runs after the other checks, and does not repeat their findings. */
+void lq_vhost_check_intent(struct lq_vhost_lint *lint);
+
 #endif

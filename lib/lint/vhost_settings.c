@@ -316,6 +316,24 @@ void lq_vhost_check_settings(struct lq_vhost_lint *lint,
     }
 }
 
+/* Temporary queues are often kept out of a general policy on purpose. */
+static void report_outranked(struct lq_vhost_lint *lint,
+                             const struct lq_queue_node *node,
+                             const struct lq_live_policy *policy)
+{
+    const struct lq_live_policy *const winner =
+        node->facts.in_force.policy.policy;
+
+    if (winner && winner->priority > policy->priority &&
+        lq_vhost_is_known(node) && node->queue->exclusive != LQ_LIVE_YES &&
+        node->queue->auto_delete != LQ_LIVE_YES) {
+        lq_vhost_report(lint, node, LQ_LINT_POLICY_OUTRANKED,
+                        "the queue has no dead-letter exchange: policy '%s' "
+                        "sets one, but only '%s', of higher priority, applies",
+                        policy->name, winner->name);
+    }
+}
+
 /* Reports the queues of one type that a policy is for, but not applied to. */
 static void check_policy(struct lq_vhost_lint *lint,
                          const struct lq_live_policy *policy,
@@ -327,7 +345,7 @@ static void check_policy(struct lq_vhost_lint *lint,
     const char *const key = lq_lint_unsupported(graph->live, policy, target);
     void *pattern = NULL;
 
-    if (key) {
+    if (key || lq_policy_applies(graph->live, policy, target) == LQ_MATCH_YES) {
         lq_arena_note(
             graph->arena,
             matcher->compile(matcher->context, policy->pattern, &pattern));
@@ -342,7 +360,9 @@ static void check_policy(struct lq_vhost_lint *lint,
                           matcher->match(matcher->context, pattern,
                                          node->queue->name, &match));
         }
-        if (match == LQ_MATCH_YES) {
+        if (match == LQ_MATCH_YES && !key) {
+            report_outranked(lint, node, policy);
+        } else if (match == LQ_MATCH_YES) {
             lq_vhost_report(lint, node, LQ_LINT_POLICY_NOT_APPLIED,
                             "the queue has no dead-letter exchange: policy "
                             "'%s' matches, but is not applied, as %s queues do "

@@ -44,7 +44,54 @@ struct lint_printer {
     const struct lilyq_lint_style *style;
     size_t counts[LQ_LINT_CODE_COUNT]; /* of what is not ignored */
     bool told[LQ_LINT_CODE_COUNT];
+    struct lq_map groups; /* struct queue_group by its text */
 };
+
+#define NAMED_MAX 5
+
+/* The queues that have the same finding. */
+struct queue_group {
+    const char *names[NAMED_MAX]; /* of the first ones */
+    size_t count;
+};
+
+/* Finds or adds the group of a finding; NULL if it is about no queue. */
+static struct queue_group *group_of(struct lint_printer *printer,
+                                    const struct lq_lint_finding *finding)
+{
+    struct queue_group *group = NULL;
+
+    if (!finding->queue || finding->reason) {
+        return NULL;
+    }
+    group = lq_map_get(&printer->groups, finding->text);
+    if (!group) {
+        group = lq_alloc(printer->arena, sizeof(*group));
+        if (group) {
+            (void)lq_map_keep(&printer->groups, finding->text, group);
+        }
+    }
+    return group;
+}
+
+static void print_group(struct lint_printer *printer,
+                        const struct queue_group *group)
+{
+    struct lq_arena *const arena = printer->arena;
+    const char *text = "the same applies to";
+
+    for (size_t i = 1; i < group->count && i < NAMED_MAX; ++i) {
+        text = lq_format(
+            arena, "%s%s '%s'", text, i > 1 ? "," : "",
+            lq_printable(arena, group->names[i], strlen(group->names[i])));
+    }
+    if (group->count > NAMED_MAX) {
+        text = lq_format(arena, "%s and %zu more, which '-o json' lists", text,
+                         group->count - NAMED_MAX);
+    }
+    lq_write_text(&printer->writer, "    ");
+    lq_write_prose(&printer->writer, text, 4, printer->style->columns);
+}
 
 /* Whether the first finding of a code stands for all of them. */
 static bool is_told_once(const struct lint_printer *printer,
@@ -117,13 +164,46 @@ static void print_finding(struct lint_printer *printer,
     printer->last = finding;
 }
 
+/* Whether a note only describes how all quorum queues work, or has the remedy
+ * that LQ016 gives. */
+static bool is_only_named(const struct lint_printer *printer,
+                          enum lq_lint_code code)
+{
+    return is_told_once(printer, code) &&
+           (code == LQ_LINT_DELIVERY_LIMIT_MAIN ||
+            code == LQ_LINT_AT_LEAST_ONCE_ROUNDS ||
+            code == LQ_LINT_AT_LEAST_ONCE_FULL ||
+            (code == LQ_LINT_QUORUM_OVERSHOOT &&
+             printer->counts[LQ_LINT_DELIVERY_LIMIT_DLQ] > 0));
+}
+
+static void print_named(struct lint_printer *printer)
+{
+    const char *codes = "";
+
+    for (enum lq_lint_code code = 0; code < LQ_LINT_CODE_COUNT; ++code) {
+        if (printer->counts[code] > 0 && is_only_named(printer, code)) {
+            codes = lq_format(printer->arena, "%s%s%s", codes,
+                              *codes ? ", " : "", lq_lint_rule(code)->code);
+        }
+    }
+    if (*codes) {
+        lq_write_texts(&printer->writer, "note: ", codes,
+                       ": as for any quorum queue, see lilyq-lint(7)\n", NULL);
+    }
+}
+
 static void count(struct lint_printer *printer)
 {
     for (size_t i = 0; i < printer->report->findings.count; ++i) {
         const struct lq_lint_finding *const finding =
             lq_lint_at(printer->report, i);
+        struct queue_group *const group = group_of(printer, finding);
 
         printer->counts[finding->code] += !finding->reason;
+        if (group && group->count++ < NAMED_MAX) {
+            group->names[group->count - 1] = finding->queue;
+        }
     }
 }
 
@@ -135,19 +215,27 @@ enum lq_status lq_lint_text_render(const struct lq_lint_report *report,
     struct lint_printer printer = {
         .arena = arena, .report = report, .style = style};
 
+    lq_map_init(&printer.groups, arena);
     count(&printer);
     lq_writer_init(&printer.writer, sink);
     for (size_t i = 0; i < report->findings.count; ++i) {
         const struct lq_lint_finding *const finding = lq_lint_at(report, i);
+        const struct queue_group *const group = group_of(&printer, finding);
+        const struct lq_arena_mark mark = lq_arena_mark(arena);
 
-        if (!finding->reason && !(printer.told[finding->code] &&
-                                  is_told_once(&printer, finding->code))) {
-            const struct lq_arena_mark mark = lq_arena_mark(arena);
-
-            print_finding(&printer, finding);
-            lq_arena_release(arena, &mark);
+        if (finding->reason || is_only_named(&printer, finding->code) ||
+            (group && group->names[0] != finding->queue) ||
+            (printer.told[finding->code] &&
+             is_told_once(&printer, finding->code))) {
+            continue;
         }
+        print_finding(&printer, finding);
+        if (group && group->count > 1) {
+            print_group(&printer, group);
+        }
+        lq_arena_release(arena, &mark);
     }
+    print_named(&printer);
     return lq_writer_end(&printer.writer);
 }
 

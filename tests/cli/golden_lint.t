@@ -54,7 +54,7 @@ jq -r '.runs[0].tool.driver.rules[].id' "$out_file" >all
 # The codes of --all-queues need no entry, and have their inputs elsewhere.
 is "$({
     find "$data" -mindepth 1 -maxdepth 1 -printf '%f\n'
-    grep -ohE 'LQ0(4[7-9]|5[0-6])' "$root"/tests/{cli/lint-,dlq/}all-queues.t
+    grep -ohE 'LQ0(4[7-9]|[56][0-9])' "$root"/tests/{cli/lint-,dlq/}all-queues.t
 } | sort -u)" \
     "$(<all)" 'every code has inputs, and nothing else does'
 is "$(grep -oE '^\.It Cm LQ[0-9]{3} [a-z-]+' "$root/man/lilyq-lint.7" |

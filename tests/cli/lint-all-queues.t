@@ -98,6 +98,71 @@ reports LQ056:work 'and a binding by headers'
 edit 'del(.exchanges, .bindings)'
 reports LQ056:work 'and a file with queues only'
 
+# --- not as intended ----------------------------------------------------------
+
+finds LQ057:dead-letters 'nothing feeds the dead-letter queue' <<END
+exchange dlx fanout
+queue work
+queue dead-letters
+binding dlx - dead-letters
+END
+edit '.exchanges += [{name: "in", vhost: "/", type: "direct",
+    arguments: {"alternate-exchange": "dlx"}}]'
+reports '' 'but an alternate exchange may'
+finds '' 'and consumers publish to an exchange for errors' <<END
+exchange errors topic
+queue work
+queue shop.errors
+binding errors # shop.errors
+END
+finds 'LQ058:a LQ058:b LQ058:c' 'misspelt arguments are found, not custom ones' <<END
+queue a deadletter-exchange=dlx
+queue b Message_TTL=5
+queue c dead-letter-exchnage=dlx
+queue d max-retries=3 dead-letter-queue=a max-priority=5 queue-mode=lazy
+END
+finds LQ056:work 'a dead-letter policy may tie' <<END
+queue work
+policy dlx . dead-letter-exchange=gone
+policy cap . max-length=5
+END
+edit '.policies[1].priority = 9'
+reports LQ059:work 'or be outranked'
+finds 'LQ060:a LQ060:b' 'a fanout exchange fills every dead-letter queue' <<END
+exchange dlx fanout
+queue a dead-letter-exchange=dlx dead-letter-routing-key=a
+queue b dead-letter-exchange=dlx dead-letter-routing-key=b
+queue a.dlq
+queue other
+binding dlx a a.dlq
+binding dlx b other
+END
+lint
+is "$(grep -c LQ060 "$out_file")" 1 'the text has that once'
+has "$out" "the same applies to 'b'" 'and names the other queue'
+edit '.bindings[1].routing_key = ""'
+reports '' 'an archive of all dead letters is no fault'
+finds LQ061:work.delay "one queue's delay reaches all subscribers" <<END
+exchange events fanout
+queue work
+queue other
+queue work.delay message-ttl=100 dead-letter-exchange=events
+binding events - work
+binding events - other
+END
+finds '' 'two durable queues keep dead letters' <<END
+exchange dlx fanout
+queue work.dlq
+queue watcher
+queue work dead-letter-exchange=dlx
+binding dlx - work.dlq
+binding dlx - watcher
+END
+edit '.queues[1].durable = false'
+reports '' 'so does one'
+edit '.queues[0].durable = false | del(.bindings[1])'
+reports LQ062:work.dlq 'but not none'
+
 # --- settings -----------------------------------------------------------------
 
 finds 'LQ055:native LQ049:none' 'before 4.0, -1 is a limit and 20 is not' <<END
