@@ -5,6 +5,7 @@
 #include "compare/amqp.h"
 #include "compare/compare.h"
 #include "compare/neighbours.h"
+#include "compare/reported.h"
 #include "compare/unfinished.h"
 #include "live/cluster.h"
 #include "live/source.h"
@@ -193,13 +194,16 @@ compare_management(struct comparison *job,
         lq_diff_needs_figures(job->run->ranked, &live, &job->drift.diff)) {
         status = lq_live_persist_counting(&source, diags, &live);
     }
-    if (status != LQ_OK || !lq_live_has(&live, LQ_LIVE_HAS_FIGURES)) {
-        return status;
-    }
     management.stop = job->hooks->stop;
     management.data = job->hooks->data;
-    status = lq_totals_update_live(&management, diags, &live);
-    return status == LQ_OK ? compare(job, &live) : status;
+    if (status == LQ_OK && lq_live_has(&live, LQ_LIVE_HAS_FIGURES)) {
+        status = lq_totals_update_live(&management, diags, &live);
+        status = status == LQ_OK ? compare(job, &live) : status;
+    }
+    return status == LQ_OK && job->policies
+               ? lq_diff_reported(&management, job->run->ranked, &live, diags,
+                                  &job->drift.diff)
+               : status;
 }
 
 static enum lq_status
