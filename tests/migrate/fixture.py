@@ -2,9 +2,6 @@
 
 import contextlib
 import pathlib
-import select
-import socket
-import socketserver
 import tempfile
 import threading
 import time
@@ -13,6 +10,7 @@ import pika
 
 import broker
 import program
+import relay
 
 
 def entry(name="jobs", limit=1000, dlq_limit=1000, **keys):
@@ -31,38 +29,35 @@ def publish(channel, number, exchange="shop", key="jobs"):
     channel.basic_publish(exchange, key, str(number), properties, mandatory=True)
 
 
-class Relay(socketserver.ThreadingTCPServer):
+class CuttableLink(relay.Link):
+    """A connection of the Relay below."""
+
+    def __init__(self, cut):
+        self.cut = cut
+        self.linger = 0  # seconds until the broker learns that the client is gone
+
+    def forward(self, side, data):
+        if self.cut.is_set():
+            raise ConnectionAbortedError
+        super().forward(side, data)
+
+    def finish(self, side):
+        time.sleep(self.linger)
+        self.disconnect()
+
+
+class Relay(relay.Relay):
     """Forwards to a port of the broker, except while `cut` is set."""
 
-    daemon_threads = True
-
     def __init__(self, setting):
-        super().__init__((broker.HOST, 0), None)
-        self.target = (broker.HOST, int(broker.setting(setting)))
-        self.port = self.server_address[1]
         self.cut = threading.Event()
-        self.clients = []
-        self.linger = 0  # seconds until the broker learns that a client is gone
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-    def finish_request(self, request, client_address):
-        self.clients.append(request)
-        with socket.create_connection(self.target) as server:
-            with contextlib.suppress(OSError):
-                while True:
-                    source = select.select([request, server], [], [])[0][0]
-                    data = source.recv(65536)
-                    if not data or self.cut.is_set():
-                        break
-                    (server if source is request else request).sendall(data)
-            time.sleep(self.linger)
+        super().__init__(broker.setting(setting), CuttableLink, self.cut)
 
     def drop_clients(self):
         """Close the present connections, at first on the clients' side only."""
-        self.linger = 6
-        for client in list(self.clients):
-            with contextlib.suppress(OSError):
-                client.shutdown(socket.SHUT_RDWR)
+        for link in list(self.links):
+            link.linger = 6
+            link.disconnect([relay.CLIENT])
 
 
 class Fixture:
