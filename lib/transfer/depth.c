@@ -114,6 +114,21 @@ static struct lq_queue_totals totals_in(const json_t *queue)
     return totals;
 }
 
+void lq_totals_add(struct lq_map *totals, const json_t *queues)
+{
+    for (size_t i = 0; i < json_array_size(queues); ++i) {
+        const json_t *const queue = json_array_get(queues, i);
+        struct lq_queue_totals *const item =
+            lq_alloc(totals->arena, sizeof(*item));
+
+        if (item) {
+            *item = totals_in(queue);
+            (void)lq_map_keep(totals, lq_json_get_text(queue, "name", ""),
+                              item);
+        }
+    }
+}
+
 enum lq_status lq_totals_read(struct lq_management *management,
                               const char *vhost, struct lq_diags *diags,
                               struct lq_map *out)
@@ -140,15 +155,7 @@ enum lq_status lq_totals_read(struct lq_management *management,
     if (status != LQ_OK) {
         return status == LQ_INVALID ? LQ_REFUSED : status;
     }
-    for (size_t i = 0; i < json_array_size(list); ++i) {
-        const json_t *const queue = json_array_get(list, i);
-        struct lq_queue_totals *const totals = lq_alloc(arena, sizeof(*totals));
-
-        if (totals) {
-            *totals = totals_in(queue);
-            (void)lq_map_keep(out, lq_json_get_text(queue, "name", ""), totals);
-        }
-    }
+    lq_totals_add(out, list);
     return lq_arena_status(arena, LQ_OK);
 }
 

@@ -63,6 +63,9 @@ enum lq_status lq_totals_read(struct lq_management *management,
                               const char *vhost, struct lq_diags *diags,
                               struct lq_map *out) LQ_CHECK;
 
+/* Adds the totals of a JSON array of queues that the caller has read. */
+void lq_totals_add(struct lq_map *totals, const json_t *queues);
+
 /* Looks a queue up in what lq_totals_read() returned. */
 struct lq_queue_totals lq_totals_of(const struct lq_map *totals,
                                     const char *queue);
