@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# Real Celery and rascal workers fail, lilyq replays, and they finish every task.
+# Real Celery, rascal and Symfony workers fail, lilyq replays, and they finish every task.
 # `make check-frameworks` installs them.
 
 # shellcheck source=tests/broker/lib.sh
@@ -71,6 +71,29 @@ check_replay() {
     ok "$1: the dead-letter queue is empty" holds failed 0
 }
 
+attempted() {
+    (($(wc -l <attempts) >= $1))
+}
+
+# Symfony polls its queue, and drops a message that has been in its failure transport before.
+check_symfony() {
+    local -r options=(--to-queue billing --allow-no-consumer --expect 5)
+    await holds failed 5
+    : >attempts
+    dlq replay "${options[@]}" --journal "$vhost.jsonl"
+    exits 0 'symfony: messages are replayed too early'
+    await attempted 10
+    ok 'symfony: and do not come back' holds failed 0
+    touch repaired
+    dlq restore --expect 5 "$vhost.jsonl"
+    exits 0 'symfony: they are restored from the copy'
+    dlq replay "${options[@]}"
+    await finished 5
+    kill "$worker"
+    wait "$worker" 2>/dev/null
+    is "$(grep 'done$' attempts | sort)" "$(printf '%s done\n' {0..4})" 'symfony: each finishes once'
+}
+
 for api_url in '' "http://127.0.0.1:$BROKER_API_PORT"; do
     management=(${api_url:+--management-url "$api_url"})
 
@@ -86,6 +109,9 @@ for api_url in '' "http://127.0.0.1:$BROKER_API_PORT"; do
     check_failures rascal 'the database is down'
     check_replay rascal
     ok 'rascal: the other subscriber gets no duplicate' holds archive 10
+
+    start_worker php "$root/tests/frameworks/symfony_worker.php"
+    check_symfony
 done
 
 done_testing
