@@ -3,6 +3,7 @@
 #include "input.h"
 #include "letters.h"
 #include "output.h"
+#include "remedy.h"
 #include "watch.h"
 
 #include "base/text.h"
@@ -111,7 +112,7 @@ static const char *letters(struct lq_arena *arena, size_t count)
 /* With fewer letters, the whole run is a canary. */
 #define CANARY 10
 
-/* Lists the queues that a replay with '--dlq' publishes to. */
+/* Lists the queues that a replay publishes to. */
 static void list_destinations(const struct invocation *invocation)
 {
     const char *lines = NULL;
@@ -266,6 +267,10 @@ static bool read_options(const struct invocation *invocation,
     out->no_lock = option_text(invocation, &no_lock_option) != NULL;
     out->spend_delivery =
         option_text(invocation, &option_spend_delivery) != NULL;
+    /* the question, or the dry run before it, names queues without one */
+    out->allow_no_consumer |= !given && !out->resume &&
+                              !option_text(invocation, &selection_option) &&
+                              report_can_ask(&invocation->reporter);
     letters_read(invocation, meant);
     if (!acting_count(invocation, &expect_option, 0, expected) ||
         !acting_count(invocation, &window_option, 1, &out->window)) {
@@ -374,7 +379,9 @@ static void report_rest(const struct invocation *invocation,
                     letters(arena, report->refused), report->from);
     }
     if (count_not_returned(invocation) > 0) {
-        report_note(reporter, "left %s in %s; '--to-queue' names a destination",
+        report_note(reporter,
+                    "left %s in %s; '--to-queue' names a destination, "
+                    "'--origin-header' a header that does",
                     letters(arena, count_not_returned(invocation)),
                     report->from);
     }
@@ -439,7 +446,10 @@ static const char *next_step(const struct invocation *invocation, size_t count)
         option_text(invocation, &selection_option)) {
         return "leave out '--dry-run'";
     }
-    return lq_format(arena, "use '--expect %zu'", count);
+    return lq_format(arena, "use '--expect %zu'%s", count,
+                     info_count(invocation, LILYQ_INFO_NO_CONSUMER_COUNT) > 0
+                         ? " with '--allow-no-consumer'"
+                         : "");
 }
 
 static enum exit_code conclude_dry(const struct invocation *invocation,
@@ -568,6 +578,8 @@ static enum exit_code act(struct invocation *invocation,
         printed = print_report(invocation);
     }
     code = conclude(invocation, acting, &report);
+    remedy_report(invocation,
+                  options->source ? options->source : options->queue);
     return code == EXIT_DONE ? printed : code;
 }
 
@@ -593,7 +605,9 @@ enum exit_code acting_run(struct invocation *invocation,
     size_t expected = 0;
     enum exit_code code = EXIT_DONE;
 
-    if (!is_consistent(invocation) ||
+    if ((!options->source &&
+         !letters_have_target(invocation, options->queue)) ||
+        !is_consistent(invocation) ||
         !read_options(invocation, &meant, &expected, options)) {
         return EXIT_INVALID;
     }

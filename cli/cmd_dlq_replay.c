@@ -70,16 +70,22 @@ static const struct option_row allow_refused_option = {
     .name = "allow-refused",
     .help = "replay messages that Lily would refuse, for a consumer that does "
             "not use Lily"};
+static const struct option_row unroutable_option = {
+    .name = "allow-unroutable",
+    .help = "replay even if a message that fails again would reach no queue"};
 static const struct option_row no_copy_option = {
     .name = "no-copy",
     .help = "keep no copy of the messages for 'lilyq dlq restore'"};
 
 static const struct option_row *const options[] = {
-    &to_queue_option,     &rate_option,          &canary_option,
-    &canary_wait_option,  &max_bounces_option,   &max_replays_option,
-    &skip_refused_option, &allow_refused_option, &fan_out_option,
-    &no_consumer_option,  &wait_for_room_option, &continue_option,
-    &set_header_option,   &no_copy_option,       NULL};
+    &to_queue_option,     &rate_option,
+    &canary_option,       &canary_wait_option,
+    &max_bounces_option,  &max_replays_option,
+    &skip_refused_option, &allow_refused_option,
+    &fan_out_option,      &no_consumer_option,
+    &unroutable_option,   &wait_for_room_option,
+    &continue_option,     &set_header_option,
+    &no_copy_option,      NULL};
 
 static bool read_rate(const struct invocation *invocation,
                       struct lilyq_dlq_options *out)
@@ -126,6 +132,11 @@ static enum exit_code configure(struct invocation *invocation)
             run, LILYQ_OPTION_NO_COPY,
             option_text(invocation, &no_copy_option) != NULL);
     }
+    if (status == LILYQ_OK) {
+        status = lilyq_set_option_number(
+            run, LILYQ_OPTION_ALLOW_UNROUTABLE,
+            option_text(invocation, &unroutable_option) != NULL);
+    }
     return input_conclude(invocation, status);
 }
 
@@ -169,7 +180,7 @@ const struct command cmd_dlq_replay = {
         "bring back what a consumer drops.\n"
         "\n"
         "It first checks whether a replay can work. If it finds a problem, "
-        "such as a missing consumer or messages that would be refused again, "
+        "such as a full queue or messages that would be refused again, "
         "it does nothing and exits with 4. It asks before it starts; without a "
         "terminal, --expect gives the number of messages. It stops as soon as "
         "messages come back.\n"

@@ -13,6 +13,8 @@ static enum lq_status read_replay_options(struct lilyq *run,
 
     job->to_queue = lq_option_text(run, LILYQ_OPTION_TO_QUEUE);
     job->allow_refused = lq_option_number(run, LILYQ_OPTION_ALLOW_REFUSED) != 0;
+    job->allow_unroutable =
+        lq_option_number(run, LILYQ_OPTION_ALLOW_UNROUTABLE) != 0;
     job->no_copy = lq_option_number(run, LILYQ_OPTION_NO_COPY) != 0;
     job->canary_millis =
         (uint64_t)lq_option_number(run, LILYQ_OPTION_CANARY_MILLIS);
@@ -69,8 +71,7 @@ static enum lq_status prepare(struct lilyq *run, struct lq_dlq_job *job)
     if (status == LQ_OK && job->verb == LQ_VERB_REPLAY) {
         status = read_replay_options(run, job);
     }
-    if (status == LQ_OK && job->verb != LQ_VERB_DISCARD &&
-        !lq_dlq_has_entry(job->logical)) {
+    if (status == LQ_OK && job->verb != LQ_VERB_DISCARD) {
         job->targets = lq_alloc(&run->arena, sizeof(*job->targets));
         job->session.figures = true; /* for limits in bytes */
     }
@@ -109,6 +110,7 @@ static enum lq_status act(struct lilyq *run,
         run->dlq_report = *job->report;
         run->dlq_result.end_diag = run->diags.items.count;
     }
+    run->remedy = lq_session_remedy(&job->session);
     return status;
 }
 

@@ -9,7 +9,6 @@
 #include "dlq/record.h"
 #include "dlq/replay.h"
 #include "dlq/selection.h"
-#include "dlq/target_check.h"
 #include "letter/digest.h"
 #include "transfer/inspect.h"
 
@@ -32,7 +31,7 @@ static size_t window_of(const struct lq_dlq_job *job)
     return job->options.window > 0 ? job->options.window : WINDOW;
 }
 
-static uint64_t max_replays_of(const struct lq_dlq_job *job)
+uint64_t lq_job_max_replays(const struct lq_dlq_job *job)
 {
     return job->options.max_replays > 0 ? job->options.max_replays
                                         : MAX_REPLAYS;
@@ -65,9 +64,9 @@ static bool is_fit(struct lq_dlq_job *job, const struct lq_letter *letter)
 static enum lq_status admit(struct lq_dlq_job *job, struct lq_letter *letter,
                             const char *queue, bool *out)
 {
-    if (!job->targets) {
-        *out = job->verb != LQ_VERB_REPLAY || is_fit(job, letter) ||
-               !job->options.skip_refused;
+    *out = job->verb != LQ_VERB_REPLAY || !job->targets->planned ||
+           is_fit(job, letter) || !job->options.skip_refused;
+    if (!*out || !job->targets) {
         return LQ_OK;
     }
     if (queue) {
@@ -107,9 +106,11 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     if (status != LQ_OK || !admitted) {
         return lq_arena_status(&job->scratch, status);
     }
-    job->worn += letter.replays >= (int64_t)max_replays_of(job);
+    job->worn += letter.replays >= (int64_t)lq_job_max_replays(job);
     job->named += lq_replay_names(&job->how, &letter);
-    job->bytes += message->body.length;
+    if ((uint64_t)letter.replays > job->most_replays) {
+        job->most_replays = (uint64_t)letter.replays;
+    }
     *out = limit > 0 && job->browse.chosen.count + 1 >= limit ? LQ_CHOICE_ENOUGH
                                                               : LQ_CHOICE_TAKE;
     return lq_arena_status(&job->scratch, LQ_OK);
@@ -135,7 +136,6 @@ static enum lq_status admit_again(struct lq_dlq_job *job,
     const char *const queue =
         lq_past_letter(&job->resume.past, noted)->brief.destination;
     struct lq_letter letter;
-    enum lq_status status = LQ_OK;
 
     read_message(job, message, &letter);
     /* what an earlier run has held comes back as redelivered */
@@ -157,9 +157,7 @@ static enum lq_status admit_again(struct lq_dlq_job *job,
             "the journal is of a replay to queue '%s', not to '%s'", queue,
             job->to_queue);
     }
-    status = admit(job, &letter, queue, out);
-    job->bytes += *out ? message->body.length : 0;
-    return status;
+    return admit(job, &letter, queue, out);
 }
 
 /* Chooses the letters of the resumed run that are still there. */
@@ -266,7 +264,7 @@ static enum lq_status read_rewrite(struct lq_dlq_job *job)
         .routing_key = job->logical->entry->routing_key,
         .run_id = job->run.id,
         .continues = job->options.continues ? job->logical : NULL,
-        .any_framework = job->allow_refused || job->targets,
+        .any_framework = job->allow_refused || !lq_dlq_has_entry(job->logical),
         .mends = mends.items,
         .mend_count = mends.count,
     };
@@ -285,15 +283,23 @@ static enum lq_status lock(struct lq_dlq_job *job)
                            : status;
 }
 
-static enum lq_status open_routing(struct lq_dlq_job *job)
+static enum lq_status open_targets(struct lq_dlq_job *job)
 {
-    const enum lq_status status = lq_routing_open(&job->session, &job->graph);
+    const struct lq_entry *const entry = job->logical->entry;
+    const bool replays = job->verb == LQ_VERB_REPLAY;
+    const struct lq_queue_graph *graph = NULL;
+    const enum lq_status status = lq_routing_open(&job->session, &graph);
 
+    job->graph = lq_dlq_has_entry(job->logical) ? NULL : graph;
     if (status != LQ_OK || !job->targets) {
         return status;
     }
-    lq_targets_init(job->targets, &job->session, job->graph,
-                    job->verb == LQ_VERB_REPLAY ? job->queue.name : NULL);
+    lq_targets_init(job->targets, &job->session, graph,
+                    replays ? job->queue.name : NULL);
+    if (lq_dlq_has_entry(job->logical)) {
+        return lq_targets_plan(job->targets,
+                               replays ? entry->name : job->queue.name, entry);
+    }
     return job->to_queue ? lq_targets_require(job->targets, job->to_queue)
                          : LQ_OK;
 }
@@ -329,43 +335,44 @@ static enum lq_status read_source(struct lq_dlq_job *job)
     job->browse.until = LQ_NEVER; /* nothing is held */
     status = lq_source_take(&job->source, &job->browse,
                             lq_job_has_list(job) ? want_again : NULL, job);
-    for (size_t i = 0;
-         job->targets && i < job->browse.chosen.count && status == LQ_OK; ++i) {
+    for (size_t i = 0; i < job->browse.chosen.count && status == LQ_OK; ++i) {
         status = route_restored(job, i);
     }
     return status;
 }
 
-static enum lq_status look(struct lq_dlq_job *job)
+static enum lq_status open_session(struct lq_dlq_job *job)
 {
     struct lq_session *const session = &job->session;
-    const struct lilyq_dlq_options *const options = &job->options;
-    enum lq_status status = read_choice(job);
-    bool was_empty = false;
+    enum lq_status status = lq_session_open(session);
 
-    if (status == LQ_OK) {
-        status = read_rewrite(job);
+    if (status != LQ_OK) {
+        return status;
     }
-    if (status == LQ_OK) {
-        status = lq_session_open(session);
-    }
-    if (status == LQ_OK && job->selection) {
+    job->report->broker = session->address;
+    job->report->vhost = lq_job_shown(job, session->connection.vhost);
+    job->how.user = session->connection.username;
+    job->run.broker = session->address;
+    job->run.vhost = session->connection.vhost;
+    job->run.broker_user = session->connection.username;
+    if (job->selection) {
         status = lq_selection_check_broker(job);
     }
+    return status == LQ_OK ? lq_dlq_check_migration(session, job->logical)
+                           : status;
+}
+
+/* Locks the queue, and waits for what an earlier run has left in it. */
+static enum lq_status open_queue(struct lq_dlq_job *job)
+{
+    struct lq_session *const session = &job->session;
+    enum lq_status status = lq_dlq_open(session, job->logical, &job->queue);
+    const bool was_empty = job->queue.stats.ready == 0;
+
     if (status == LQ_OK) {
-        status = lq_dlq_check_migration(session, job->logical);
-    }
-    if (status == LQ_OK) {
-        status = lq_dlq_open(session, job->logical, &job->queue);
-        was_empty = job->queue.stats.ready == 0;
-    }
-    if (status == LQ_OK) {
-        status = options->no_lock
+        status = job->options.no_lock
                      ? lq_session_identify(session, job->queue.name)
                      : lock(job);
-    }
-    if (status == LQ_OK && !lq_dlq_has_entry(job->logical)) {
-        status = open_routing(job);
     }
     if (status == LQ_OK) {
         status = lq_record_find(job);
@@ -377,26 +384,19 @@ static enum lq_status look(struct lq_dlq_job *job)
     if (status == LQ_OK && was_empty && job->queue.stats.ready > 0) {
         status = lq_dlq_open(session, job->logical, &job->queue);
     }
-    if (status != LQ_OK) {
-        return status;
-    }
-    job->report->broker = session->address;
-    job->report->vhost = lq_job_shown(job, session->connection.vhost);
     job->report->waiting = (size_t)job->queue.stats.ready;
-    job->how.user = session->connection.username;
-    job->run.broker = session->address;
-    job->run.vhost = session->connection.vhost;
-    job->run.broker_user = session->connection.username;
-    if (job->verb == LQ_VERB_RESTORE) {
-        return read_source(job);
-    }
+    return status;
+}
+
+static enum lq_status read_queue(struct lq_dlq_job *job)
+{
     job->browse = (struct lq_browse){
-        .session = session,
+        .session = &job->session,
         .queue = &job->queue,
-        .read_only = options->dry_run,
+        .read_only = job->options.dry_run,
         .choose = choose,
         .data = job,
-        .first = options->letters ? options->letters->limit : 0,
+        .first = job->options.letters ? job->options.letters->limit : 0,
     };
     if (lq_job_has_list(job)) {
         job->sought = job->resume.past.letters.count -
@@ -408,7 +408,40 @@ static enum lq_status look(struct lq_dlq_job *job)
     return lq_browse_collect(&job->browse);
 }
 
-static struct lq_pace pace_of(const struct lq_dlq_job *job)
+/* After refusals that an option lifts, the other obstacles matter too. */
+static bool checks_go_on(const struct lq_dlq_job *job, enum lq_status status)
+{
+    return status == LQ_OK ||
+           (status == LQ_REFUSED && job->session.liftable > 0 &&
+            job->queue.stats.ready > 0);
+}
+
+static enum lq_status look(struct lq_dlq_job *job)
+{
+    enum lq_status status = read_choice(job);
+
+    if (status == LQ_OK) {
+        status = read_rewrite(job);
+    }
+    if (status == LQ_OK) {
+        status = open_session(job);
+    }
+    if (status == LQ_OK) {
+        status = open_queue(job);
+    }
+    if (checks_go_on(job, status)) {
+        status = lq_worse(status, open_targets(job));
+    }
+    if (job->verb == LQ_VERB_RESTORE) {
+        return status == LQ_OK ? read_source(job) : status;
+    }
+    if (checks_go_on(job, status)) {
+        status = lq_worse(status, lq_preflight_unread(job));
+    }
+    return status == LQ_OK ? read_queue(job) : status;
+}
+
+struct lq_pace lq_job_pace(const struct lq_dlq_job *job)
 {
     const struct lilyq_dlq_options *const options = &job->options;
 
@@ -422,22 +455,6 @@ static struct lq_pace pace_of(const struct lq_dlq_job *job)
         .wait_for_room = options->wait_for_room,
         .until = job->browse.until,
     };
-}
-
-static enum lq_status check_count(struct lq_dlq_job *job)
-{
-    const size_t *const expected = job->options.expected;
-    const size_t count = job->browse.chosen.count;
-
-    return !expected || *expected == count ||
-                   *expected == count + job->result->done_before
-               ? LQ_OK
-               : lq_session_refuse(
-                     &job->session,
-                     "found %s instead of %zu: see what changed, "
-                     "then use '--expect %zu'",
-                     lq_counted(job->session.diags->arena, count, "message"),
-                     *expected, count);
 }
 
 /* Checks that the broker accepts the messages, now or in a later restore. */
@@ -474,61 +491,6 @@ static enum lq_status check_sizes(struct lq_dlq_job *job)
                : lq_inspection_check(&job->session, source, &inspection);
 }
 
-static enum lq_status check_overflow(struct lq_dlq_job *job)
-{
-    const struct lq_target_queue target = {
-        .queue = job->verb == LQ_VERB_REPLAY ? job->logical->entry->name
-                                             : job->queue.name,
-        .messages = job->browse.chosen.count,
-        .body_bytes = job->bytes};
-
-    return job->targets || job->verb == LQ_VERB_DISCARD || target.messages == 0
-               ? LQ_OK
-               : lq_target_check_overflow(&job->session, target);
-}
-
-/* Finds every objection at once, so that one look is enough. */
-static enum lq_status check(struct lq_dlq_job *job)
-{
-    const struct lilyq_dlq_options *const options = &job->options;
-    const struct lq_pace pace = pace_of(job);
-    const struct lq_replay_load load = {
-        .entry = job->targets ? NULL : job->logical->entry,
-        .queue = &job->queue,
-        .letters = job->browse.chosen.count,
-        .bytes = job->bytes,
-        .refused = options->skip_refused ? 0 : job->refused,
-        .reason = job->reason,
-        .worn = job->worn,
-        .named = job->named,
-        .max_replays = max_replays_of(job),
-        .allow_fan_out = options->allow_fan_out,
-        .allow_no_consumer = options->allow_no_consumer,
-        .wait_for_room = options->wait_for_room,
-        .through_buckets = options->continues,
-        .paced = options->per_second > 0 || options->unpaced,
-        .millis = lq_pace_millis(&pace, job->browse.chosen.count),
-    };
-    enum lq_status status = check_count(job);
-
-    if (job->verb == LQ_VERB_REPLAY && load.letters > 0 &&
-        (status == LQ_OK || status == LQ_REFUSED)) {
-        status = lq_replay_preflight(&job->session, &load);
-    }
-    if (job->targets && load.letters > 0) {
-        lq_targets_check(job->targets, options);
-    } else if (job->verb == LQ_VERB_RESTORE && load.letters > 0) {
-        lq_restore_preflight(&job->session, job->logical);
-    }
-    if (status == LQ_OK || status == LQ_REFUSED) {
-        status = lq_worse(status, check_sizes(job));
-    }
-    if (status == LQ_OK) {
-        status = check_overflow(job);
-    }
-    return status == LQ_OK && job->session.refused > 0 ? LQ_REFUSED : status;
-}
-
 /* Keeps the letters while somebody makes up their mind. */
 static enum lq_status wait_for_answer(struct lq_dlq_job *job)
 {
@@ -549,7 +511,7 @@ static enum lq_status wait_for_answer(struct lq_dlq_job *job)
 static enum lq_status ask(struct lq_dlq_job *job)
 {
     const struct lilyq_hooks *const hooks = job->session.hooks;
-    const struct lq_pace pace = pace_of(job);
+    const struct lq_pace pace = lq_job_pace(job);
     const struct lilyq_intent intent = {
         .letters = job->report->chosen,
         .others = job->browse.looked - job->report->chosen,
@@ -660,16 +622,17 @@ static enum lq_status replay(struct lq_dlq_job *job)
         .how = &job->how,
         .restores = job->verb == LQ_VERB_RESTORE ? job->logical : NULL,
         .targets = job->targets,
-        .move.pace = pace_of(job),
+        .move.pace = lq_job_pace(job),
     };
     const bool finishes = lq_job_has_list(job) && job->verb == LQ_VERB_REPLAY;
     enum lq_status status = finishes ? finish_moved(job) : LQ_OK;
 
-    if (status == LQ_OK && job->targets) {
+    if (status == LQ_OK) {
         status = lq_targets_declare(job->targets);
     }
     if (status == LQ_OK) {
-        status = job->session.surveyed || job->targets || options->continues
+        status = job->session.surveyed || !job->targets->planned ||
+                         options->continues
                      ? lq_replay_run(&replay)
                      : replay_and_count(job, &replay);
         take_counts(job, &replay.move);
@@ -757,8 +720,12 @@ static void summarize(struct lq_dlq_job *job)
     struct lq_diags *const diags = job->session.diags;
 
     if (job->targets && job->targets->first) {
-        job->report->to = lq_targets_summarize(job->targets);
-        job->report->retry_millis = lq_targets_retry_millis(job->targets);
+        const char *const to = lq_targets_summarize(job->targets);
+
+        if (!job->targets->planned) {
+            job->report->to = to;
+            job->report->retry_millis = lq_targets_retry_millis(job->targets);
+        }
     }
     if (job->selection) {
         count_selection(job);
@@ -779,10 +746,16 @@ static enum lq_status decide(struct lq_dlq_job *job)
     struct lilyq_dlq_report *const report = job->report;
     enum lq_status status = LQ_OK;
 
+    if (job->browse.ready > report->waiting) {
+        report->waiting = (size_t)job->browse.ready; /* its leader is back */
+    }
     report->chosen = job->browse.chosen.count;
     report->refused = job->options.skip_refused ? job->refused : 0;
     summarize(job);
-    status = check(job);
+    status = lq_preflight(job);
+    if (status == LQ_OK || status == LQ_REFUSED) {
+        status = lq_worse(status, check_sizes(job));
+    }
     if (status != LQ_OK) {
         return status;
     }
@@ -817,8 +790,9 @@ static struct lilyq_dlq_report begin_report(const struct lq_dlq_job *job)
         .from = restores ? lq_job_shown(job, job->source.path) : dead,
         .to = restores                       ? dead
               : job->verb == LQ_VERB_DISCARD ? NULL
-              : job->targets                 ? "their queues"
-                             : lq_job_shown(job, logical->entry->name),
+              : !lq_dlq_has_entry(logical)
+                  ? "their queues"
+                  : lq_job_shown(job, logical->entry->name),
         .retry_millis = logical->max_wait_millis +
                         (logical->attempt_count + 1) * HANDLING_MILLIS,
     };

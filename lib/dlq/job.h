@@ -12,6 +12,7 @@
 #include "letter/select.h"
 #include "lilyq.h"
 #include "transfer/depth.h"
+#include "transfer/meter.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -33,8 +34,7 @@ struct lq_dlq_job {
     const char *to_queue;       /* in place of each message's origin; or NULL */
     bool allow_refused;         /* the consumer does not use Lily */
     uint64_t canary_millis;     /* 0: as long as the retries take */
-    struct lq_targets *targets; /* zeroed by the caller for a replay or restore
-                                   without an entry; else NULL */
+    struct lq_targets *targets; /* zeroed; NULL for a discard */
     enum lq_status (*before_consent)(void *data); /* lets warnings be shown */
     void *data;
     /* Set by the run, unless noted. */
@@ -55,9 +55,9 @@ struct lq_dlq_job {
     struct lq_arena scratch; /* of one letter */
     size_t refused;          /* letters that a consumer would refuse again */
     enum lq_admission reason;
-    size_t worn;  /* letters that were replayed too often */
-    size_t named; /* letters that get the same event id */
-    uint64_t bytes;
+    size_t worn;           /* letters that were replayed too often */
+    size_t named;          /* letters that get the same event id */
+    uint64_t most_replays; /* of any chosen message */
     uint64_t began;
 };
 
@@ -76,5 +76,9 @@ static inline bool lq_job_has_list(const struct lq_dlq_job *job)
 
 /* Returns a name in printable form. */
 const char *lq_job_shown(const struct lq_dlq_job *job, const char *name);
+
+/* The options of a replay, with their defaults. */
+struct lq_pace lq_job_pace(const struct lq_dlq_job *job);
+uint64_t lq_job_max_replays(const struct lq_dlq_job *job);
 
 #endif

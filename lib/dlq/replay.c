@@ -28,11 +28,10 @@ bool lq_replay_build(const struct lq_replay *replay, size_t held,
                      struct lq_message *out)
 {
     const bool built = rewrite(replay, message, arena, out);
+    const struct lq_target_route *const route =
+        lq_targets_route(replay->targets, held);
 
-    if (replay->targets) {
-        const struct lq_target_route *const route =
-            lq_targets_route(replay->targets, held);
-
+    if (route) {
         out->exchange = lq_bytes_of(route->exchange);
         out->routing_key = lq_bytes_of(route->key);
     }
@@ -130,16 +129,6 @@ static enum lq_status begin_watch(struct lq_replay *replay)
     return status == LQ_OK ? lq_browse_follow(&replay->watcher) : status;
 }
 
-static enum lq_status end_watch(struct lq_replay *replay)
-{
-    const enum lq_status status = lq_browse_requeue(&replay->watcher);
-
-    lq_consumer_close(replay->watcher.consumer);
-    /* the broker requeues what a lost connection held */
-    return status == LQ_LOST && replay->watcher.rescue.deleted == 0 ? LQ_OK
-                                                                    : status;
-}
-
 /* Whether letters can be back before the last one has gone. */
 static bool takes_time(const struct lq_replay *replay)
 {
@@ -173,6 +162,8 @@ enum lq_status lq_replay_run(struct lq_replay *replay)
         status = lq_mover_run(&replay->move);
     }
     lq_publisher_close(replay->move.publisher);
-    return replay->watcher.consumer ? lq_worse(status, end_watch(replay))
-                                    : status;
+    return replay->watcher.consumer
+               ? lq_worse(status, lq_browse_adopt(replay->tasks->browse,
+                                                  &replay->watcher))
+               : status;
 }

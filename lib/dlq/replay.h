@@ -17,7 +17,8 @@ struct lq_replay {
     const struct lq_logical *restores; /* instead, letters that are in a file go
                                           back to its dead-letter queue as they
                                           were; or NULL */
-    const struct lq_targets *targets; /* the routes; NULL: those of the entry */
+    const struct lq_targets
+        *targets;         /* the routes, unless the entry gives them */
     struct lq_mover move; /* the caller sets its pace; the rest is the result */
     size_t bounces;       /* zeroed at first */
     struct lq_browse watcher; /* sees what comes back; zeroed at first */

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #define RESOURCE_LOCKED 405
+#define HANDLING_MILLIS 5000
 #define WARNINGS_MAX 20 /* about messages that are not returned */
 /* A passive declare finds these pseudo-queues, but they store nothing. */
 #define DIRECT_REPLY_TO "amq.rabbitmq.reply-to"
@@ -173,6 +174,29 @@ static enum lq_status find_target(struct lq_targets *targets,
     }
     *out = targets->unnamed[obstacle];
     return *out ? LQ_OK : LQ_NOMEM;
+}
+
+enum lq_status lq_targets_plan(struct lq_targets *targets, const char *queue,
+                               const struct lq_entry *entry)
+{
+    struct lq_target_queue *const target =
+        append(targets, queue, LQ_OBSTACLE_NONE);
+    const enum lq_status status =
+        target ? lq_queue_info_read(targets->session, queue, entry->queue_type,
+                                    &target->info)
+               : LQ_NOMEM;
+
+    targets->planned = target;
+    /* a user who can see none of the queue's settings has only the plan */
+    if (status == LQ_OK && targets->source &&
+        target->info.auto_delete == LQ_LIVE_UNKNOWN &&
+        entry->main_max_messages > 0) {
+        target->info.limits.messages = entry->main_max_messages;
+        target->info.limits.bytes =
+            entry->main_max_bytes > 0 ? entry->main_max_bytes : LQ_UNLIMITED;
+        target->info.limits.drops_head = false;
+    }
+    return status;
 }
 
 enum lq_status lq_targets_require(struct lq_targets *targets, const char *queue)
@@ -377,6 +401,9 @@ static void count_key(const struct lq_targets *targets,
     if (unroutable) {
         ++target->unroutable;
         target->unroutable_key = unroutable;
+        target->relies_on_dlx |=
+            letter->origin.newest.rejected ||
+            (letter->origin.frameworks == 0 && letter->event_id.length == 0);
     }
 }
 
@@ -405,9 +432,10 @@ static enum lq_status leave(struct lq_targets *targets,
 enum lq_status lq_targets_add(struct lq_targets *targets,
                               const struct lq_letter *letter, bool *routed)
 {
-    struct lq_target_queue *target = NULL;
+    struct lq_target_queue *target = targets->planned;
     struct lq_target_route *route = NULL;
-    enum lq_status status = find_target(targets, letter, &target);
+    enum lq_status status =
+        target ? LQ_OK : find_target(targets, letter, &target);
 
     *routed = false;
     if (status != LQ_OK) {
@@ -417,13 +445,17 @@ enum lq_status lq_targets_add(struct lq_targets *targets,
     if (target->obstacle != LQ_OBSTACLE_NONE) {
         return leave(targets, target, letter);
     }
+    target->body_bytes += letter->message.body.length;
+    target->property_bytes += letter->message.properties.length;
+    if (targets->planned) {
+        *routed = true;
+        return LQ_OK;
+    }
     route = lq_array_push(&targets->routes, arena_of(targets));
     if (!route) {
         return LQ_NOMEM;
     }
     status = find_route(targets, target, letter, route);
-    target->body_bytes += letter->message.body.length;
-    target->property_bytes += letter->message.properties.length;
     count_key(targets, target, letter, route->key);
     *routed = status == LQ_OK;
     return lq_arena_status(arena_of(targets), status);
@@ -444,7 +476,7 @@ enum lq_status lq_targets_skip(struct lq_targets *targets)
 const struct lq_target_route *lq_targets_route(const struct lq_targets *targets,
                                                size_t index)
 {
-    return targets && index < targets->routes.count
+    return targets && !targets->planned
                ? (const struct lq_target_route *)targets->routes.items + index
                : NULL;
 }
@@ -499,12 +531,15 @@ static const char *describe(const struct lq_target_queue *target,
     const char *const exchange = lq_target_exchange(target);
 
     return lq_format(
-        arena, "%s to queue '%s'%s%s\n",
+        arena, "%s to queue '%s'%s%s%s\n",
         lq_counted(arena, target->messages, "message"), name_of(target, arena),
         exchange ? lq_format(arena, " through exchange '%s'", exchange) : "",
         target->rekeyed > 0
             ? lq_format(arena, " (%zu with another routing key)",
                         target->rekeyed)
+            : "",
+        target->info.stats.consumers == 0
+            ? "; it has no consumer, so they wait until one polls or subscribes"
             : "");
 }
 
@@ -561,4 +596,26 @@ const char *lq_targets_summarize(struct lq_targets *targets)
     warn_not_returned(targets);
     return count == 1 ? name_of(last, arena)
                       : lq_counted(arena, count, "queue");
+}
+
+uint64_t lq_targets_retry_millis(const struct lq_targets *targets)
+{
+    uint64_t longest = 0;
+
+    for (const struct lq_target_queue *at = targets->first; at; at = at->next) {
+        const struct lq_queue_node *const node =
+            lq_target_is_used(at) ? at->node : NULL;
+        uint64_t sum = 0;
+
+        for (const struct lq_queue_edge *edge = node ? node->in : NULL; edge;
+             edge = edge->next_in) {
+            if (edge->from->purpose == LQ_PURPOSE_WAITING &&
+                edge->from->ttl > 0 &&
+                !(edge->next_in && edge->next_in->from == edge->from)) {
+                sum += (uint64_t)edge->from->ttl;
+            }
+        }
+        longest = sum > longest ? sum : longest;
+    }
+    return HANDLING_MILLIS + longest;
 }

@@ -1,6 +1,6 @@
 /*
- * The queues that a run without an entry publishes to, and for each message a
- * route that reaches its queue and no other.
+ * The queues that a run publishes to. An entry has one. Without an entry, each
+ * message gets a route that reaches its queue and no other.
  */
 #ifndef LQ_DLQ_TARGETS_H
 #define LQ_DLQ_TARGETS_H
@@ -35,6 +35,7 @@ struct lq_target_queue {
     size_t rekeyed;    /* messages that get another routing key */
     size_t unroutable; /* those that reach no queue if it dead-letters them */
     const char *unroutable_key; /* of the last of them, as a dead letter */
+    bool relies_on_dlx; /* no framework publishes their failures itself */
     struct lq_queue_info info;
     /*
      * Its replay exchange, if a message needs it: a fanout exchange for this
@@ -65,9 +66,10 @@ struct lq_targets {
     const struct lq_queue_graph *graph; /* NULL: no management API */
     const char *source;                 /* the queue that is read; or NULL */
     struct lq_target_queue *first;
-    size_t not_returned;  /* messages with an obstacle */
-    struct lq_array left; /* struct lq_left_message: the same */
-    const char *summary;  /* set by lq_targets_summarize() */
+    struct lq_target_queue *planned; /* the only one, of an entry; or NULL */
+    size_t not_returned;             /* messages with an obstacle */
+    struct lq_array left;            /* struct lq_left_message: the same */
+    const char *summary;             /* set by lq_targets_summarize() */
     /* Private. */
     struct lq_target_queue **end;
     struct lq_target_queue *unnamed[LQ_OBSTACLE_CONFLICT]; /* by obstacle */
@@ -81,6 +83,10 @@ struct lq_targets {
 /* Allocates in the arena of the session, which must be open. */
 void lq_targets_init(struct lq_targets *targets, struct lq_session *session,
                      const struct lq_queue_graph *graph, const char *source);
+
+/* Makes a queue of an entry the target of all messages. It may be missing. */
+enum lq_status lq_targets_plan(struct lq_targets *targets, const char *queue,
+                               const struct lq_entry *entry) LQ_CHECK;
 
 /* Refuses unless messages can be sent to that queue. */
 enum lq_status lq_targets_require(struct lq_targets *targets,
@@ -125,5 +131,11 @@ const char *lq_targets_summarize(struct lq_targets *targets);
 
 /* "missing", ... for programs. A constant. */
 const char *lq_obstacle_code(enum lq_obstacle obstacle);
+
+/*
+ * Estimates when a message that fails again is back: a few seconds, and one
+ * pass through each waiting queue that is known to lead to its target.
+ */
+uint64_t lq_targets_retry_millis(const struct lq_targets *targets);
 
 #endif

@@ -35,7 +35,8 @@ struct lq_mover_state {
     struct lq_meter meter;
     uint64_t stopped_at;
     bool canary_done;
-    bool closed; /* the publisher's channel */
+    bool canary_awaited; /* and what the wait showed is not reported yet */
+    bool closed;         /* the publisher's channel */
 };
 
 /* Consecutive messages with the same outcome. */
@@ -460,11 +461,28 @@ static void pause_after_canary(struct lq_mover *mover)
         return;
     }
     state->meter.rests_until = lq_now_millis() + mover->pace.canary_millis;
+    state->canary_awaited = true;
     notify(mover, lq_format(mover->arena,
                             "replayed %s; waiting %" PRIu64
                             " s to see whether any come back",
                             lq_counted(mover->arena, state->base, "message"),
                             (mover->pace.canary_millis + 999) / 1000));
+}
+
+/* Silence proves nothing: a consumer may hold or drop what fails. */
+static void report_canary(struct lq_mover *mover)
+{
+    struct lq_mover_state *const state = mover->state;
+
+    if (state->canary_awaited && state->states.count > mover->pace.canary) {
+        state->canary_awaited = false;
+        notify(mover, lq_format(mover->arena,
+                                "%zu of %s came back; lilyq cannot see what "
+                                "the consumer did with the rest; continuing",
+                                mover->counts.bounces,
+                                lq_counted(mover->arena, mover->pace.canary,
+                                           "canary message")));
+    }
 }
 
 /* Unless the user cancels, confirms are awaited while data still flows. */
@@ -509,6 +527,7 @@ enum lq_status lq_mover_step(struct lq_mover *mover, uint64_t until)
     }
     pause_after_canary(mover);
     status = advance(mover);
+    report_canary(mover);
     /* an idle publisher must still exchange heartbeats */
     if (status == LQ_OK && (was_idle || !lq_mover_is_idle(mover))) {
         status = receive(mover, until);

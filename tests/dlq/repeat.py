@@ -14,7 +14,8 @@ REPLAY = "dlq replay --dlq dead --allow-no-consumer"
 
 def put_with_ids(shop, ids):
     for each in ids:
-        shop.channel.basic_publish("", "dead", f"secret {each}", pika.BasicProperties(message_id=each))
+        shop.channel.basic_publish("", "dead", f"secret {each}",
+                                   pika.BasicProperties(message_id=each))
 
 
 def take_ids(shop, queue):
@@ -37,7 +38,8 @@ def discards_a_selection_once(shop):
 
 def replays_with_the_saved_options(shop):
     put_with_ids(shop, "abc")
-    shop.replay("-n --to-queue mail --set-header by=me --rate 900/m --save-selection saved", 3)
+    shop.replay("-n --to-queue mail --allow-unroutable --set-header by=me --rate 900/m "
+                "--save-selection saved", 3)
     assert "secret" not in (shop.directory / "saved").read_text()
     shop.run(f"{REPLAY} --selection saved --to-queue billing", 2, "'--to-queue' differs")
     put_with_ids(shop, "abd")

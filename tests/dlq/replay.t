@@ -34,7 +34,7 @@ refuses() {
     is "$(echo lilyq-*)" 'lilyq-*' 'nor anything written down'
     sed 's/^retention.main_max_messages = .*/retention.main_max_messages = 2/' lilyq.ini >small.ini
     dlq replay -m --expect 4 orders small.ini
-    has "$err" "queue 'orders' has room for 2 messages, not for 4" "$type: room is looked for"
+    hasnt "$err" 'has room for' "$type: a limit that is only planned does not count"
 
     # without the management API, the broker says it when it is too late for one
     dlq replay --spend-delivery --expect 3 --skip-refused --allow-no-consumer --max-replays 4 orders
@@ -178,7 +178,12 @@ fills_up() {
     declare_queue orders "{\"durable\":true,\"arguments\":{\"x-queue-type\":\"$type\",\"x-max-length\":5,
         \"x-overflow\":\"reject-publish\"}}"
     api POST "bindings/$vhost/e/orders/q/orders" '{"routing_key":"orders"}'
-    dlq replay -m --expect 20 --window 1 --allow-no-consumer orders
+    dlq replay -m --expect 20 --allow-no-consumer orders
+    has "$err" "queue 'orders' has room for 5 messages, not for 20" "$type: room is looked for"
+    # this user cannot see the limit
+    new_user "blind-$type" '^lilyq' '.*' '.*'
+    LILYQ_PASSWORD=$user_password url=$user_url \
+        dlq replay --spend-delivery --expect 20 --window 1 --allow-no-consumer orders
     exits 5 "$type: a main queue that fills up stops it"
     has "$err" 'orders is full' 'and it says so'
     is "$(wc -w < <(numbers orders.dlq.v2; numbers orders))" 20 'with each letter in one of both queues'

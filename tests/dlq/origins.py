@@ -1,0 +1,186 @@
+"""Cases of origins.t. Arguments select cases by name."""
+
+import datetime
+import json
+import sys
+
+import pika
+
+import broker
+from shop import AMQP, API, BOTH, ROOT, run_cases
+
+
+def death(queue, reason, exchange="events", key="order.1"):
+    return {"queue": queue, "reason": reason, "exchange": exchange, "routing-keys": [key]}
+
+
+def spring(exchange, key):
+    return {"x-original-exchange": exchange, "x-original-routingKey": key}
+
+
+def send(shop, exchange, key, headers=None):
+    shop.channel.basic_publish(exchange, key, "body", pika.BasicProperties(headers=headers))
+
+
+def add_shipping(shop):
+    """Declare a service behind `billing`; return the headers that it inherits after a retry."""
+    shop.declare("ship", dead_letter_exchange="dlx", dead_letter_routing_key="ship")
+    shop.channel.queue_bind("ship", "events", "paid")
+    shop.declare("ship.dlq")
+    shop.channel.queue_bind("ship.dlq", "dlx", "ship")
+    return {"x-death": [death("dead", "expired"), death("billing", "rejected")]}
+
+
+def origins(shop, dlq, options=""):
+    """Return the origins that `show` reports, if a dry run agrees."""
+    shown = json.loads(shop.run(f"dlq show --dlq {dlq} -o json {options}"))["letters"]
+    queues = [each["origin"]["queue"] for each in shown]
+    report = shop.replay(f"--dlq {dlq} -n {options}", 3 if any(queues) else 4)
+    assert {each["queue"]: each["messages"] for each in report["destinations"]} == {
+        queue: queues.count(queue) for queue in queues if queue}
+    return queues
+
+
+def lets_the_latest_failure_decide(shop):
+    inherited = add_shipping(shop)
+    send(shop, "dlx", "ship", {**inherited, **spring("events", "paid")})
+    send(shop, "dlx", "ship", {**inherited, **spring("", "ship")})
+    send(shop, "events", "paid", spring("", "billing"))
+    shop.reject("ship")
+    shop.wait_for(3, "ship.dlq")
+    assert origins(shop, "ship.dlq") == (["ship"] * 3 if shop.managed else [None, "ship", None])
+
+
+def compares_the_times_of_failures(shop):
+    for year in 2023, 2025:
+        time = datetime.datetime(year, 1, 1, tzinfo=datetime.timezone.utc)
+        shop.put(headers={
+            "NServiceBus.FailedQ": "mail",
+            "NServiceBus.TimeOfFailure": "2024-03-02 10:00:00:406166 Z",
+            "x-death": [{**death("billing", "rejected"), "time": time}]})
+    assert origins(shop, "dead") == ["mail", "billing"]
+
+
+def prefers_an_expiry_to_an_inherited_rejection(shop):
+    deaths = [death("ship", "expired", key="paid"), *add_shipping(shop)["x-death"]]
+    send(shop, "dlx", "ship", {"x-death": deaths})
+    assert origins(shop, "ship.dlq") == ["ship"]
+
+
+def names_both_candidates_of_a_conflict(shop):
+    send(shop, "", "ship.dlq", add_shipping(shop))
+    report = shop.replay("--dlq ship.dlq --expect 0", 4,
+                         "either queue 'billing', by x-death, or queue 'ship'")
+    assert [each["candidates"] for each in report["not_returned_messages"]] == [["billing", "ship"]]
+    shop.replay("--dlq ship.dlq --expect 1 --to-queue ship")
+    assert [method.routing_key for method, _, _ in shop.take("ship")] == ["ship"]
+
+
+def uses_the_topology(shop):
+    add_shipping(shop)
+    shop.declare("track")
+    shop.channel.queue_bind("track", "events", "paid")
+    shop.channel.queue_bind("track", "events", "moved")
+    send(shop, "dlx", "ship", spring("events", "paid"))
+    send(shop, "", "ship.dlq", spring("events", "moved"))
+    send(shop, "dlx", "ship")
+    assert origins(shop, "ship.dlq") == ["ship", "track", "ship"]
+    for waiting in "track.retry", "track.5s":
+        shop.declare(waiting, message_ttl=5000, dead_letter_exchange="",
+                     dead_letter_routing_key="track")
+        shop.put(headers={"x-death": [death(waiting, "expired", "", waiting)]})
+    send(shop, "dlx", "order.1")
+    assert origins(shop, "dead") == ["track", "track", None]
+
+
+def takes_the_origin_from_any_header(shop):
+    shop.put(headers={"rbs2-source-queue": b"mail"})
+    shop.put(headers={"rbs2-source-queue": "mail", "x-death": [death("billing", "rejected")]})
+    shop.put(headers={"rbs2-source-queue": 7})
+    assert origins(shop, "dead", "--origin-header rbs2-source-queue") == ["mail", "mail", None]
+
+
+def keeps_the_key_for_a_second_failure(shop):
+    send(shop, "dlx", "order.7")
+    shop.replay("--expect 1 --to-queue mail")
+    shop.reject("mail")
+    shop.wait_for(1)
+    assert [method.routing_key for method, _, _ in shop.take("dead")] == ["order.7"]
+
+
+def follow_advice(shop, command, *obstacles):
+    """Check that a refusal lists the obstacles, and run the command that it ends with."""
+    process = shop.start(command)
+    messages = process.communicate(timeout=broker.PATIENCE)[1]
+    unlisted = [each for each in obstacles if each not in messages]
+    assert (process.returncode, unlisted) == (4, []), messages
+    script = 'lilyq() { "$LILYQ" "$@"; }; ' + messages.splitlines()[-1]
+    shop.run("", wrapper=["sh", "-c", script])
+
+
+def ends_a_refusal_with_a_command_that_works(shop):
+    shop.put(2, headers={"x-death": [death("mail", "rejected", key="news")],
+                         "x-lilyq-replay-count": 5})
+    follow_advice(shop, "dlq replay --dlq dead --expect 1 --set-header it=isn't$HOME",
+                  "found 2 messages", "failed again", "no consumer", "would drop those")
+    assert [each.headers["it"] for _, each, _ in shop.take("mail")] == ["isn't$HOME"] * 2
+
+
+def refuses_before_it_reads(shop):
+    shop.declare("small", max_length=2)
+    shop.put(102)
+    command = "dlq replay --dlq dead --to-queue small --expect 102"
+    shop.run(command, 4)
+    assert not shop.channel.basic_get("dead", auto_ack=True)[0].redelivered
+    follow_advice(shop, command, "found 101", "no consumer", "room for 2 messages", "set a pace")
+    assert shop.counts("dead", "small") == [99, 2]
+
+
+def asks_about_a_queue_without_consumers(shop):
+    shop.fail("mail")
+    screen = shop.run("dlq replay --dlq dead",
+                      wrapper=[ROOT / "tests/lib/typist", "press Enter: ", "1\\n"])
+    assert " ".join(screen.partition("press Enter")[0].split()).count("no consumer") == 1, screen
+    assert shop.counts() == [0, 0, 1]
+
+
+def reports_what_the_canary_saw(shop):
+    shop.put(3)
+    shop.replay("--expect 3 --to-queue mail --canary 2 --canary-wait 1s",
+                says="0 of 2 canary messages came back")
+
+
+def checks_the_bytes_of_a_restore_for_an_entry(shop):
+    limits = "".join(f"retention.{role}_max_{unit} = 1000\n" for unit in ("messages", "bytes")
+                     for role in ("main", "retry_bucket", "dead_letter"))
+    (shop.directory / "lilyq.ini").write_text(
+        "[queue:jobs]\nexchange_name = work\nrouting_key = jobs\nqueue_type = classic\n" + limits)
+    shop.run("apply")
+    shop.channel.queue_delete("jobs.dlq.v2")
+    shop.declare("jobs.dlq.v2", max_length_bytes=12)
+    shop.channel.queue_bind("jobs.dlq.v2", "work.dlx.v2", "jobs")
+    shop.put(2, "jobs.dlq.v2")
+    shop.run("dlq export jobs --output-file export")
+    shop.run("dlq restore --expect 2 export", 4, "drops its oldest")
+    shop.take("jobs.dlq.v2")
+    shop.run("dlq restore --expect 2 export")
+    assert shop.counts("jobs.dlq.v2") == [2]
+
+
+CASES = {
+    lets_the_latest_failure_decide: BOTH,
+    compares_the_times_of_failures: AMQP,
+    prefers_an_expiry_to_an_inherited_rejection: API,
+    names_both_candidates_of_a_conflict: API,
+    uses_the_topology: API,
+    takes_the_origin_from_any_header: AMQP,
+    keeps_the_key_for_a_second_failure: BOTH,
+    ends_a_refusal_with_a_command_that_works: API,
+    refuses_before_it_reads: AMQP,
+    asks_about_a_queue_without_consumers: AMQP,
+    reports_what_the_canary_saw: AMQP,
+    checks_the_bytes_of_a_restore_for_an_entry: BOTH,
+}
+
+if __name__ == "__main__":
+    raise SystemExit(run_cases(CASES, sys.argv[1:]))
