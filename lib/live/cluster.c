@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define HTTP_OK 200
+#define HTTP_BAD_REQUEST 400
 #define HTTP_NOT_FOUND 404
 #define HTTP_NOT_ACCEPTABLE 406
 
@@ -145,17 +146,21 @@ static void visit_queue(struct cluster_reader *reader, const json_t *queue,
     }
 }
 
-/* `*out` stays NULL if the broker has no such queue or request. */
+/* `*out` stays NULL if the queue is missing, or an `optional` request is. */
 static enum lq_status get(const struct cluster_reader *reader, const char *path,
-                          json_t **out)
+                          bool optional, json_t **out)
 {
     struct lq_response response;
     enum lq_status status =
         lq_management_get(reader->management, path, &response);
 
-    if (status != LQ_OK || response.status == HTTP_NOT_FOUND ||
-        response.status == HTTP_NOT_ACCEPTABLE) {
+    if (status != LQ_OK || response.status == HTTP_NOT_FOUND) {
         return status;
+    }
+    /* a path that the API lacks gets a 400, 404 or 406 */
+    if (optional && response.status >= HTTP_BAD_REQUEST &&
+        response.status <= HTTP_NOT_ACCEPTABLE) {
+        return LQ_OK;
     }
     status = lq_management_expect(reader->management, &response);
     return status == LQ_OK ? lq_response_json(&response, reader->diags, out)
@@ -174,7 +179,7 @@ static enum lq_status read_queues(struct cluster_reader *reader,
         lq_format(arena, "queues/%s%s%s?%s",
                   lq_url_encode(arena, reader->query->vhost), queue ? "/" : "",
                   queue ? lq_url_encode(arena, queue) : "", parameters),
-        &found);
+        false, &found);
 
     if (json_is_object(found)) {
         visit_queue(reader, found, take);
@@ -220,7 +225,7 @@ static enum lq_status read_raft_states(struct cluster_reader *reader,
                  lq_format(arena, "queues/quorum/%s/%s/status",
                            lq_url_encode(arena, reader->query->vhost),
                            lq_url_encode(arena, queue)),
-                 &list);
+                 true, &list);
     for (size_t i = 0; i < json_array_size(list); ++i) {
         const json_t *const member = json_array_get(list, i);
 
