@@ -207,14 +207,22 @@ static enum lq_status check_leaders(const struct lq_stage *stage)
     struct lq_session *const session = stage->execution->session;
     const char **const queues =
         lq_alloc_array(session->diags->arena, stage->count, sizeof(*queues));
+    enum lq_status status = queues ? LQ_OK : LQ_NOMEM;
     size_t count = 0;
 
-    for (size_t i = 0; queues && i < stage->count; ++i) {
-        if (stage->steps[i].type == LQ_QUORUM) {
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        struct lq_queue_stats stats;
+
+        if (stage->steps[i].type != LQ_QUORUM) {
+            continue;
+        }
+        /* the check consumes, which would cost a late message a delivery */
+        status = lq_queue_stats_read(session, stage->steps[i].name, &stats);
+        if (stats.exists && !lq_stats_are_proven(&stats)) {
             queues[count++] = stage->steps[i].name;
         }
     }
-    return queues ? lq_leader_check(session, queues, count) : LQ_NOMEM;
+    return status == LQ_OK ? lq_leader_check(session, queues, count) : status;
 }
 
 static enum lq_status delete_queues(const struct lq_stage *stage)

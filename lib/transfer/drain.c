@@ -1,6 +1,7 @@
 #include "transfer/drain.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "transfer/depth.h"
 #include "transfer/mover.h"
 #include "transfer/republish.h"
@@ -76,14 +77,25 @@ static enum lq_status ack(void *data, size_t first, size_t count)
     return status;
 }
 
-/* The queue's settings are read only once a message has a delivery count. */
+/* A temporary queue, which the survey lacks, has no low delivery limit. */
+static bool is_surveyed_quorum(const struct drain_round *round)
+{
+    const struct lq_live_queue *const queue =
+        round->session->surveyed
+            ? lq_live_queue(&round->session->live, round->drain->from)
+            : NULL;
+
+    return queue && queue->type && lq_str_equal(queue->type, "quorum");
+}
+
+/* With a delivery limit of 0, even the first requeue deletes a message. */
 static enum lq_status note_delivery(struct drain_round *round,
                                     const struct lq_delivery *delivery)
 {
     enum lq_status status = LQ_OK;
 
     ++round->received;
-    if (lq_delivery_count(delivery) == 0) {
+    if (lq_delivery_count(delivery) == 0 && !is_surveyed_quorum(round)) {
         return LQ_OK;
     }
     if (!round->queue.name) {

@@ -326,7 +326,22 @@ def mentions_amqp_1_0_once_and_only_for_such_messages(test):
         assert (result.stdout + result.stderr).count("AMQP 1.0") == 1, result
 
 
+def keeps_messages_whose_first_requeue_deletes_them(test):
+    test.vhost.channel.queue_declare(
+        "jobs", durable=True, arguments={"x-queue-type": "quorum", "x-delivery-limit": 0})
+    test.vhost.channel.exchange_declare("shop", durable=True)
+    test.vhost.channel.queue_bind("jobs", "shop", "jobs")
+    test.fill(range(20))
+    # A temporary queue that is nearly full makes the move stop and requeue.
+    test.vhost.channel.queue_declare(
+        TEMPORARY, durable=True,
+        arguments={"x-max-length-bytes": 5, "x-overflow": "reject-publish"})
+    test.run(entry(), "migrate")
+    assert sorted(test.take()) == list(range(20))
+
+
 CASES = [
+    (keeps_messages_whose_first_requeue_deletes_them,),
     (migrates_names_beyond_latin_1, "заказы", "shop"),
     (migrates_names_beyond_latin_1, "jobs", "магазин"),
     (mentions_amqp_1_0_once_and_only_for_such_messages,),
