@@ -84,7 +84,8 @@ class Vhost:
 
     def __exit__(self, *_):
         disconnect(self.channel)
-        with contextlib.suppress(SetupError):  # a busy broker times out, but still deletes
+        # A busy broker times out or hangs up, but still deletes.
+        with contextlib.suppress(SetupError, ConnectionError):
             api("DELETE", f"vhosts/{self.name}")
 
     def _create(self):

@@ -31,7 +31,7 @@ class Census:
             site.vhost.channel.basic_consume(
                 queue, functools.partial(self._receive, queue), auto_ack=True)
 
-    def collect(self, expected):
+    def collect(self, expected, patience=HELD_PATIENCE):
         """Consume until the queues are empty and the expected messages came, or never will."""
         vhost = self.site.vhost
         self._last_activity = time.monotonic()
@@ -40,7 +40,7 @@ class Census:
             ready = any(map(vhost.ready, self._queues))
             vhost.channel.connection.sleep(2 if self._silence() > 2 else 0.5)
             if not ready and count == len(self.deliveries):
-                if not self.missing(expected) or self._exhausted():
+                if not self.missing(expected) or self._exhausted(patience):
                     return
 
     def missing(self, expected):
@@ -61,10 +61,10 @@ class Census:
     def _silence(self):
         return time.monotonic() - self._last_activity
 
-    def _exhausted(self):
+    def _exhausted(self, patience):
         if self._silence() < STATISTICS_LAG:
             return False
-        return self._silence() > HELD_PATIENCE or all(
+        return self._silence() > patience or all(
             queue.get("messages") == 0 for queue in self.site.vhost.statistics())
 
     def _receive(self, queue, _channel, method, properties, body):

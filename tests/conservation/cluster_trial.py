@@ -5,12 +5,14 @@ import threading
 import time
 
 import broker
-from cluster import VICTIM
+from cluster import VICTIM, on_node
 from program import PARTLY
 from publishers import Publisher
 from trial import Trial
 
 LOG_ENTRIES = 200  # more than a replacement writes, so that an old member can win an election
+RESTART_DEAD_LETTER_WORKERS = """[exit(Pid, kill) || Node <- rabbit_nodes:list_running(),
+    {_, Pid, _, _} <- supervisor:which_children({rabbit_fifo_dlx_sup, Node})]."""
 
 
 class ClusterTrial(Trial):
@@ -54,6 +56,14 @@ class ClusterTrial(Trial):
         self.killed = scenario.event == "restart" and cut_off and self.result.status == PARTLY
         if self.killed:
             self._resume()
+
+    def _collect(self, expected):
+        self.census.collect(expected, patience=0)
+        if any(message.group in ("held", "retry") for message in self.census.missing(expected)):
+            # After a node has failed, a queue may go on holding its dead letters.
+            if self.scenario.at_least_once:
+                on_node(1, 'node_ctl eval "$1"', RESTART_DEAD_LETTER_WORKERS)
+        self.census.collect(expected)
 
     def _count(self):
         """Count with a time limit: a queue without a leader never answers a consumer."""

@@ -90,12 +90,15 @@ class Trial:
             if self.result.status != REFUSED:
                 break
 
+    def _collect(self, expected):
+        self.census.collect(expected)
+
     def _count(self):
         site = self.site
         saved = self.command.saved_ids(site)
         expected = [message for message in site.ledger.confirmed() if message.id not in saved]
         self.census = Census(site, self.after)
-        self.census.collect(expected)
+        self._collect(expected)
         self.lost = self.census.missing(expected)
         if any(message.group in control.EXPOSED for message in self.lost):
             migrated = self.scenario.command == "migrate" and self.outcome != "refused"
