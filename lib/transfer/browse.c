@@ -649,7 +649,7 @@ static enum lq_status observe(const struct lq_browse *browse,
                           (quorum ? browse->batches + requeue->followers : 0) ||
                       (quorum && requeue->shared);
     requeue->shrinking = found < expected;
-    requeue->growing = found > expected;
+    requeue->arrived = requeue->shrinking ? 0 : found - expected;
     return status;
 }
 
@@ -713,6 +713,7 @@ static enum lq_requeue_end check_forced(struct lq_browse *browse)
         return LQ_REQUEUE_FORCED;
     }
     requeue.counted = true;
+    requeue.forced = true;
     requeue.before.ready = browse->follower ? 0 : requeue.before.ready;
     if (!lq_session_is_cancelled(browse->session) &&
         lq_requeue_await(&requeue, &end) != LQ_OK) {

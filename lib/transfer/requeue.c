@@ -79,17 +79,16 @@ static size_t find_suspects(struct lq_rescue *rescue)
     return suspects;
 }
 
-/* Whether something takes messages that lilyq can neither see nor foresee. */
-static bool has_other_cause(const struct lq_requeue *requeue)
+/* Whether new messages may have pushed the missing ones out of a full queue. */
+static bool may_overflow(const struct lq_requeue *requeue, uint64_t ready)
 {
-    struct lq_rescue *const rescue = requeue->rescue;
-    const struct lq_queue_limits *const limits = &rescue->queue->limits;
-    const bool may_overflow = requeue->growing && limits->drops_head &&
-                              (!limits->known || limits->bytes != LQ_UNLIMITED);
+    const struct lq_queue_limits *const limits =
+        &requeue->rescue->queue->limits;
+    const bool may_be_full = !limits->known || limits->bytes != LQ_UNLIMITED;
 
-    /* without the policies, a TTL or a delayed retry may be hidden */
-    return may_overflow || (!limits->known && !requeue->growing) ||
-           count_expiring(rescue, LQ_UNLIMITED) >= rescue->missing;
+    return limits->drops_head &&
+           (ready >= limits->messages ||
+            (may_be_full && requeue->rescue->missing <= requeue->arrived));
 }
 
 enum lq_requeue_end lq_requeue_judge(const struct lq_requeue *requeue,
@@ -100,18 +99,21 @@ enum lq_requeue_end lq_requeue_judge(const struct lq_requeue *requeue,
     const uint64_t short_ttl =
         SHORT_TTL_MILLIS + SHORT_TTL_READS * requeue->held_millis;
     bool fits_a_limit = false;
+    bool may_expire = false;
 
     rescue->missing = (size_t)(requeue->before.ready + requeue->held - ready);
     if (requeue->shared || requeue->shrinking ||
-        rescue->missing > requeue->held ||
-        (limits->drops_head && ready >= limits->messages) ||
+        rescue->missing > requeue->held || may_overflow(requeue, ready) ||
         count_expiring(rescue, short_ttl) >= rescue->missing) {
         return LQ_REQUEUE_SENT;
     }
-    fits_a_limit = find_suspects(rescue) == rescue->missing &&
+    /* arrivals can make up for some of the messages that a limit deleted */
+    fits_a_limit = find_suspects(rescue) < 2 * rescue->missing &&
                    (requeue->counted || rescue->lowest_count > 0);
-    return fits_a_limit || !has_other_cause(requeue) ? LQ_REQUEUE_SHORT
-                                                     : LQ_REQUEUE_SENT;
+    /* without the policies, a TTL or a delayed retry may be hidden */
+    may_expire = !limits->known ||
+                 count_expiring(rescue, LQ_UNLIMITED) >= rescue->missing;
+    return fits_a_limit || !may_expire ? LQ_REQUEUE_SHORT : LQ_REQUEUE_SENT;
 }
 
 static enum lq_status recount(const struct lq_requeue *requeue,
@@ -149,8 +151,9 @@ static bool is_final(const struct lq_requeue *requeue,
     if (requeue->shared || requeue->rescue->queue->rules.type == LQ_CLASSIC) {
         return complete || steady_millis >= STEADY_MILLIS;
     }
-    return steady_millis >=
-           (complete || requeue->shrinking ? STEADY_MILLIS : APPLY_MILLIS);
+    return steady_millis >= (complete || requeue->forced || requeue->shrinking
+                                 ? STEADY_MILLIS
+                                 : APPLY_MILLIS);
 }
 
 static enum lq_status await_final(struct lq_requeue *requeue,
@@ -166,8 +169,8 @@ static enum lq_status await_final(struct lq_requeue *requeue,
             most = out->ready;
             changed_at = lq_now_millis();
         }
-        requeue->shrinking |=
-            out->ready < most && out->ready + out->consumers > 0;
+        requeue->shrinking |= out->ready < most && lq_stats_are_proven(out);
+        requeue->was_empty |= !lq_stats_are_proven(out);
     } while (status == LQ_OK &&
              !is_final(requeue, out, lq_now_millis() - changed_at));
     return status;
@@ -185,7 +188,6 @@ static enum lq_status watch_for_others(struct lq_requeue *requeue,
         status = recount(requeue, &stats);
         requeue->shrinking |=
             stats.ready < ready || !is_applied(requeue, &stats);
-        requeue->growing |= stats.ready > ready;
         ready = stats.ready;
     }
     return status;
@@ -204,13 +206,21 @@ enum lq_status lq_requeue_await(struct lq_requeue *requeue,
         return status;
     }
     if (stats.ready >= expected) {
+        /* either the leader was away, or these are new messages */
+        if (requeue->was_empty && requeue->held > 0 &&
+            !queue->limits.delays_requeues) {
+            return LQ_OK;
+        }
         *end = stats.ready == expected ? LQ_REQUEUE_VERIFIED : LQ_REQUEUE_SENT;
     } else if (requeue->shared || requeue->shrinking ||
                queue->limits.delays_requeues) {
         *end = LQ_REQUEUE_SENT;
     } else if (is_applied(requeue, &stats)) {
         status = watch_for_others(requeue, stats.ready);
-        *end = status == LQ_OK ? lq_requeue_judge(requeue, stats.ready) : *end;
+        *end = status == LQ_OK
+                   ? lq_requeue_judge(requeue,
+                                      requeue->was_empty ? 0 : stats.ready)
+                   : *end;
     }
     return status;
 }

@@ -11,10 +11,12 @@ struct lq_requeue {
     size_t held;                  /* messages requeued */
     size_t followers;     /* consumers of this run that still hold messages */
     uint64_t held_millis; /* since the first delivery */
+    uint64_t arrived;     /* messages that the queue gained meanwhile */
     bool counted;         /* as a delivery */
-    bool shared;          /* the queue has consumers of other clients */
-    bool shrinking;       /* it lost other messages during the read */
-    bool growing;         /* or gained some */
+    bool forced; /* by a failure, which the broker may not have noticed yet */
+    bool shared; /* the queue has consumers of other clients */
+    bool shrinking; /* it lost other messages during the read */
+    bool was_empty; /* it reported neither messages nor consumers afterwards */
 };
 
 /*

@@ -133,7 +133,7 @@ exhaust
 allow "$BROKER_USER" '.*' '' '.*'
 dlq show -m --spend-delivery orders
 exits 1 'without permission to publish, the read fails'
-has "$err" 'the broker deleted 1 message' 'and says why'
+has "$err" '1 message did not come back' 'and says why'
 allow "$BROKER_USER" '.*' '.*' '.*'
 dlq restore --expect 1 --queue orders lilyq-rescue-*
 is "$(messages await $dead 1)" 1 'the message comes back from its file'

@@ -108,14 +108,8 @@ for ((tries = 0; tries < patience * 10; tries++)); do
 done
 like "$out" '0007 +[0-9.]+ m?s  ' 'a death that the broker dates has an age'
 
-if at_least 4.0 && ! at_least 4.3; then
-    show -m orders.paid
-    exits 4 'a look that has a price is refused'
-    has "$err" "here 20; the policy 'lilyq-dlq'" 'and told what makes it free'
-    free_to_look
-fi
 show -m orders.paid
-exits 0 'a look into a quorum queue is free'
+exits 0 'a look into a quorum queue needs no flag'
 
 show orders.creatd
 exits 2 'an entry must exist'

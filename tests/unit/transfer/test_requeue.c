@@ -20,13 +20,14 @@ struct requeue_case {
     int64_t lowest_lost; /* count, or NO_LOSS */
     uint64_t ttl_millis; /* 0: none, like the next */
     uint64_t max_length;
+    bool hidden; /* its policies */
     struct lq_requeue seen;
 };
 
 static int64_t judge(const struct requeue_case *given, struct lq_diags *diags)
 {
     const struct lq_queue_info queue = {
-        .limits = {.known = true,
+        .limits = {.known = !given->hidden,
                    .drops_head = true,
                    .bytes = LQ_UNLIMITED,
                    .messages =
@@ -58,7 +59,12 @@ static void a_shortfall_is_a_loss_unless_it_has_another_cause(void **state)
     static const struct requeue_case cases[] = {
         {"the highest counts", 4, .lowest_lost = 5},
         {"all", 0, .lowest_lost = 0},
-        {"one made up for by an arrival", 3, 3, .seen.growing = true},
+        {"one made up for by an arrival", 3, 3, .seen.arrived = 1},
+        {"the same with a long TTL", 1, 0, .ttl_millis = DAY_MILLIS},
+        {"the same with hidden policies", 1, 0, .hidden = true,
+         .seen.arrived = 2},
+        {"a hidden length limit", 4, NO_LOSS, .hidden = true,
+         .seen.arrived = 2},
         {"a consumer", 0, NO_LOSS, .seen.shared = true},
         {"a client that polls", 4, NO_LOSS, .seen.shrinking = true},
         {"a purge", 0, NO_LOSS, .seen.before.ready = 9},
