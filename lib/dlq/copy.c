@@ -9,6 +9,17 @@
 
 #define PENDING_MAX_BYTES ((size_t)256 * 1024)
 
+const char *lq_copy_path(const char *journal, const struct lq_run *run,
+                         struct lq_arena *arena)
+{
+    const char *const slash = strrchr(journal, '/');
+
+    /* the id may come from a file, and must not lead to another directory */
+    return lq_format(arena, "%.*slilyq-%.*s.copy",
+                     slash ? (int)(slash - journal) + 1 : 0, journal,
+                     (int)strcspn(run->id, "/"), run->id);
+}
+
 /* Returns the start of a line: an object without its closing brace. */
 static const char *opening_of(const struct lq_run *run, struct lq_arena *arena)
 {

@@ -8,8 +8,12 @@
 
 #include "dlq/journal.h"
 
-/* Follows the path of the journal. */
-#define LQ_COPY_SUFFIX ".copy"
+/*
+ * Returns lilyq-RUN.copy in the journal's directory. Scripts find journals by
+ * lilyq-replay-* or *.jsonl, so the name matches neither.
+ */
+const char *lq_copy_path(const char *journal, const struct lq_run *run,
+                         struct lq_arena *arena);
 
 /* A copy that is being written. Functions return as those of dlq/log.h. */
 struct lq_copy_file {

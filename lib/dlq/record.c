@@ -71,7 +71,7 @@ static const char *journal_path(const struct lq_dlq_job *job)
 
 static const char *copy_path(const struct lq_dlq_job *job)
 {
-    return lq_format(arena_of(job), "%s" LQ_COPY_SUFFIX, job->files.journal);
+    return lq_copy_path(job->files.journal, &job->run, arena_of(job));
 }
 
 /* Reads the journal that earlier runs of the selection wrote, if any did. */

@@ -100,16 +100,17 @@ static enum lq_status look_at_first_line(struct lq_source *source,
 static enum lq_status find_copy(struct lq_source *source,
                                 struct lq_diags *diags)
 {
-    const char *const shown =
-        lq_printable(diags->arena, source->path, strlen(source->path));
+    struct lq_arena *const arena = diags->arena;
 
-    source->copy = lq_format(diags->arena, "%s" LQ_COPY_SUFFIX, source->path);
+    source->copy = lq_copy_path(source->path, &source->past.run, arena);
     return access(source->copy, F_OK) == 0
                ? LQ_OK
-               : lq_error(diags, NULL,
-                          "'%s' is the journal of a replay, and its copy "
-                          "'%s" LQ_COPY_SUFFIX "' is not there",
-                          shown, shown);
+               : lq_error(
+                     diags, NULL,
+                     "'%s' is the journal of a replay, and its copy '%s' is "
+                     "not there",
+                     lq_printable(arena, source->path, strlen(source->path)),
+                     lq_printable(arena, source->copy, strlen(source->copy)));
 }
 
 enum lq_status lq_source_open(struct lq_source *source, const char *path,

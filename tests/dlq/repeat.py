@@ -114,19 +114,19 @@ def restores_a_replay_from_its_copy(shop):
     put_with_ids(shop, "ab")
     shop.fail("mail")
     before = [json.loads(line)["digest"] for line in shop.run("dlq export --dlq dead").splitlines()]
-    report = shop.replay("--expect 3 --to-queue mail --journal j", says="; copy j.copy; journal j")
+    report = shop.replay("--expect 3 --to-queue mail --journal j", says=".copy; journal j")
     copy = shop.directory / report["copy"]
     assert oct(copy.stat().st_mode) == "0o100600"
     assert not any("message" in line for line in shop.lines("j"))
-    assert [validate(line, "letter")["digest"] for line in shop.lines("j.copy")] == before
+    assert [validate(line, "letter")["digest"] for line in shop.lines(copy)] == before
     shop.run("dlq restore --expect 3 j", says="makes duplicates")
     after = [json.loads(line)["digest"] for line in shop.run("dlq export --dlq dead").splitlines()]
     assert after == before
 
     copy.write_text(copy.read_text()[5:])
-    shop.run("dlq restore -n j", 2, "j.copy:1")
+    shop.run("dlq restore -n j", 2, f"{copy.name}:1")
     assert shop.replay("--expect 1 --no-copy --journal k")["copy"] is None
-    shop.run("dlq restore -n k", 2, "its copy 'k.copy' is not there")
+    shop.run("dlq restore -n k", 2, ".copy' is not there")
 
 
 def restores_only_what_was_replayed(shop):
@@ -137,8 +137,8 @@ def restores_only_what_was_replayed(shop):
         process.terminate()
         process.communicate()
     shop.run("dlq restore -n --expect 1 j", 3)
-    shop.replay("--resume j")
-    assert len(shop.lines("j.copy")) == len("aabc")
+    copy = shop.replay("--resume j")["copy"]
+    assert len(shop.lines(copy)) == len("aabc")
     shop.run("dlq restore --expect 4 j")
     assert take_ids(shop, "dead") == "aabc"
 
@@ -147,8 +147,9 @@ def moves_nothing_without_room_for_the_copy(shop):
     shop.channel.basic_publish("", "dead", "large" * 100000)
     small_files = ["bash", "-c", 'trap "" XFSZ; ulimit -f 64; exec "$@"', "-"]
     command = f"{REPLAY} --to-queue mail --expect 1 --journal j"
-    shop.run(command, 1, "cannot write 'j.copy'", small_files)
-    assert (shop.counts(), list(shop.directory.glob("j*"))) == ([1, 0, 0], [])
+    shop.run(command, 1, "use '--no-copy'", small_files)
+    assert shop.counts() == [1, 0, 0]
+    assert [each.name for each in shop.directory.iterdir()] == ["lilyq-audit.jsonl"]
     shop.run(f"{command} --no-copy", wrapper=small_files)
     assert shop.counts() == [0, 0, 1]
 
