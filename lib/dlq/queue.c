@@ -6,8 +6,10 @@
 #include "compare/unfinished.h"
 #include "dlq/access.h"
 #include "model/names.h"
+#include "transfer/rescue.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #define ACCEPT_RISK "--spend-delivery"
 /* A limit that no message reaches; it stands in for none where -1 does harm. */
@@ -100,9 +102,10 @@ static const char *explain_limit(struct lq_session *session,
         return "only '--management-url' shows whether it has a limit";
     }
     if (limit->source != LQ_SET_BY_DEFAULT || !kind) {
-        return lq_format(
-            arena, "set delivery-limit to %d in the policy that applies to it",
-            HIGH_LIMIT);
+        return lq_format(arena,
+                         "set delivery-limit to %d in the policy that applies "
+                         "to it, which the queue reports some seconds later",
+                         HIGH_LIMIT);
     }
     session->remedy.policy = lq_format(
         arena,
@@ -167,6 +170,23 @@ static enum lq_status check_copies(struct lq_session *session,
         queue->name, obstacle, explain_limit(session, queue));
 }
 
+static void check_marker(struct lq_session *session,
+                         const struct lq_queue_info *queue)
+{
+    const char *const marker =
+        queue->cost.kind == LQ_COST_SPENT && queue->stats.ready > 0
+            ? lq_rescue_marker(session, queue)
+            : NULL;
+
+    if (marker && access(marker, F_OK) == 0) {
+        (void)lq_session_refuse(
+            session,
+            "more reads of queue '%s' would delete a message that is too large "
+            "to be republished; %s; if the message is gone, delete '%s'",
+            queue->name, explain_limit(session, queue), marker);
+    }
+}
+
 static void check_auto_delete(struct lq_session *session,
                               const struct lq_queue_info *queue)
 {
@@ -203,6 +223,7 @@ enum lq_status lq_dlq_open(struct lq_session *session,
     }
     check_auto_delete(session, out);
     check_limit(session, out);
+    check_marker(session, out);
     status = check_copies(session, logical, out);
     return status == LQ_OK && session->refused > refused ? LQ_REFUSED : status;
 }

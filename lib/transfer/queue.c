@@ -196,25 +196,6 @@ static enum lq_status probe_queue(struct lq_session *session, const char *name,
     return status;
 }
 
-static struct lq_queue_settings settings_of(const struct queue_probe *probe)
-{
-    struct lq_queue_settings settings = {.max_length = -1, .max_bytes = -1};
-
-    for (size_t i = 0; i < probe->count; ++i) {
-        const struct lq_argument *const argument = &probe->arguments[i];
-        const int64_t number = (int64_t)strtoll(argument->text, NULL, 10);
-
-        if (lq_str_equal(argument->key, "x-max-length")) {
-            settings.max_length = number;
-        } else if (lq_str_equal(argument->key, "x-max-length-bytes")) {
-            settings.max_bytes = number;
-        } else if (lq_str_equal(argument->key, "x-overflow")) {
-            settings.overflow = argument->text;
-        }
-    }
-    return settings;
-}
-
 /* `queue` is NULL if it was not surveyed. */
 static enum lq_live_flag auto_delete_of(const struct queue_probe *probe,
                                         const struct lq_live_queue *queue)
@@ -251,7 +232,6 @@ enum lq_status lq_queue_info_read(struct lq_session *session, const char *name,
         type = probe.arguments[0].text;
     }
     out->auto_delete = auto_delete_of(&probe, queue);
-    out->probed = settings_of(&probe);
     if (status == LQ_OK && lq_str_equal(type, "stream")) {
         return lq_session_refuse(
             session,

@@ -6,13 +6,6 @@
 #include "transfer/cost.h"
 #include "transfer/depth.h"
 
-/* The length limits of a queue. -1 or NULL: not set, or not known. */
-struct lq_queue_settings {
-    int64_t max_length;
-    int64_t max_bytes;
-    const char *overflow;
-};
-
 struct lq_queue_info {
     const char *name;
     struct lq_queue_stats stats; /* if it does not exist, the rest is unset */
@@ -24,7 +17,6 @@ struct lq_queue_info {
     enum lq_live_flag has_operator_policy;
     struct lq_requeue_rules rules;
     struct lq_requeue_cost cost;
-    struct lq_queue_settings probed;  /* its arguments, if it is not surveyed */
     uint64_t consumer_timeout_millis; /* the broker's default if not known */
 };
 

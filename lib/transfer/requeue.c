@@ -53,12 +53,34 @@ static size_t count_expiring(struct lq_rescue *rescue, uint64_t millis)
 }
 
 /*
+ * From 4.0 to 4.2, a message that was never requeued shows the count that it
+ * had in its former queue. The first messages' counts are true, so none that
+ * was deleted had a lower count than all of these.
+ */
+static int64_t least_count_at_head(const struct lq_rescue *rescue)
+{
+    size_t left =
+        rescue->queue->cost.kind == LQ_COST_FREE ? 0 : rescue->missing;
+    int64_t least = INT64_MAX;
+
+    for (size_t i = 0; i < rescue->items.count && left > 0; ++i) {
+        const struct lq_rescue_item *const item = lq_rescue_item(rescue, i);
+
+        if (!item->settled) {
+            least = item->count < least ? item->count : least;
+            --left;
+        }
+    }
+    return least;
+}
+
+/*
  * A limit deletes the messages with the highest counts. Lowers `lowest_count`
  * until those are enough to explain `missing`, and returns their number.
  */
 static size_t find_suspects(struct lq_rescue *rescue)
 {
-    int64_t next = INT64_MAX;
+    int64_t next = least_count_at_head(rescue);
     size_t suspects = 0;
 
     while (suspects < rescue->missing && next >= 0) {
@@ -110,8 +132,8 @@ enum lq_requeue_end lq_requeue_judge(const struct lq_requeue *requeue,
     /* arrivals can make up for some of the messages that a limit deleted */
     fits_a_limit = find_suspects(rescue) < 2 * rescue->missing &&
                    (requeue->counted || rescue->lowest_count > 0);
-    /* without the policies, a TTL or a delayed retry may be hidden */
-    may_expire = !limits->known ||
+    /* where a requeue is free, a hidden TTL or delayed retry is likelier */
+    may_expire = (!limits->known && !requeue->counted) ||
                  count_expiring(rescue, LQ_UNLIMITED) >= rescue->missing;
     return fits_a_limit || !may_expire ? LQ_REQUEUE_SHORT : LQ_REQUEUE_SENT;
 }

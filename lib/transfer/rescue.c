@@ -1,6 +1,7 @@
 #include "transfer/rescue.h"
 
 #include "base/clock.h"
+#include "base/sha256.h"
 #include "base/text.h"
 #include "letter/properties.h"
 #include "model/names.h"
@@ -106,6 +107,8 @@ enum lq_status lq_rescue_note(struct lq_rescue *rescue,
         return LQ_OK;
     }
     rescue->due |= is_near;
+    rescue->all_due |=
+        is_near && item.count <= rescue->queue->rules.delivery_limit;
     rescue->file.queue = rescue->queue->name;
     item.position = position_of(rescue, delivery);
     status = lq_spill_add(&rescue->spill, &delivery->message, &item.at);
@@ -320,7 +323,8 @@ static bool needs_copy(const struct lq_rescue *rescue,
         return false;
     }
     return rescue->queue->cost.kind == LQ_COST_SPENT
-               ? item->count > 0 || lq_is_near_limit(rules, 0)
+               ? (rescue->all_due && item->count > 0) ||
+                     lq_is_near_limit(rules, item->count)
                : item->count > rules->delivery_limit;
 }
 
@@ -488,7 +492,7 @@ static bool is_deleted(const struct lq_rescue *rescue,
     }
     return rules->delivery_limit >= 0 &&
            item->count > rules->delivery_limit - counted &&
-           (end != LQ_REQUEUE_VERIFIED || rules->limit_known);
+           (end != LQ_REQUEUE_VERIFIED || (rules->limit_known && !counted));
 }
 
 /* Replaces the file by one with the deleted messages only, if it can. */
@@ -560,6 +564,30 @@ static void report_deleted(struct lq_rescue *rescue, enum lq_requeue_end end)
     }
 }
 
+const char *lq_rescue_marker(const struct lq_session *session,
+                             const struct lq_queue_info *queue)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const struct lq_bytes key = lq_bytes_of(
+        lq_format(arena, "%s\n%s\n%" PRId64, session->connection.vhost,
+                  queue->name, queue->rules.delivery_limit));
+    char digest[LQ_SHA256_TEXT];
+
+    lq_sha256(&key, 1, digest);
+    return lq_format(arena, "%s/lilyq-at-limit-%.16s", lq_rescue_directory(),
+                     digest);
+}
+
+static void leave_marker(const struct lq_rescue *rescue)
+{
+    FILE *const file =
+        fopen(lq_rescue_marker(rescue->session, rescue->queue), "wx");
+
+    if (file) {
+        (void)fclose(file);
+    }
+}
+
 /* Nothing can reset their count, so each read takes them nearer the limit. */
 static void warn_of_uncopyable(struct lq_rescue *rescue)
 {
@@ -579,6 +607,9 @@ static void warn_of_uncopyable(struct lq_rescue *rescue)
         }
     }
     if (highest >= 0 && highest < limit) {
+        if (lq_is_near_limit(&rescue->queue->rules, highest)) {
+            leave_marker(rescue);
+        }
         lq_warning(diags, NULL,
                    "queue '%s' has a message that is too large to be "
                    "republished, and survives only %s: lift the delivery limit",

@@ -61,6 +61,7 @@ struct lq_rescue {
     /* Private. */
     struct lq_array copies; /* size_t: the items that were copied, in order */
     bool due;               /* a message near the limit was delivered */
+    bool all_due;           /* and not past it: reads have raised its count */
     size_t altered;         /* copies that lack a property of their original */
     uint64_t max_body;  /* that the broker accepts, as far as it was asked */
     const char *reason; /* the broker's, for `uncopied`; or NULL */
@@ -92,6 +93,13 @@ lq_rescue_item(const struct lq_rescue *rescue, size_t index)
 /* A queue's only binding, if it is known to lead nowhere else; or NULL. */
 const struct lq_live_binding *lq_rescue_route(const struct lq_session *session,
                                               const char *queue);
+
+/*
+ * The path of an empty file that warns later runs of a message that is near the
+ * queue's present limit and cannot be copied. Only reading it would show that.
+ */
+const char *lq_rescue_marker(const struct lq_session *session,
+                             const struct lq_queue_info *queue);
 
 /* The caller ends with lq_rescue_finish(). */
 void lq_rescue_init(struct lq_rescue *rescue, struct lq_session *session,

@@ -20,11 +20,16 @@ static void create_in(struct lq_rescue_file *file, const char *directory)
     }
 }
 
-static void create(struct lq_rescue_file *file)
+const char *lq_rescue_directory(void)
 {
     const char *const named = getenv("LILYQ_RESCUE_DIR");
 
-    create_in(file, named && *named ? named : ".");
+    return named && *named ? named : ".";
+}
+
+static void create(struct lq_rescue_file *file)
+{
+    create_in(file, lq_rescue_directory());
     if (!file->stream) {
         create_in(file, "/tmp");
     }

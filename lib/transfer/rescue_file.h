@@ -18,9 +18,12 @@ struct lq_rescue_file {
     FILE *stream;     /* private */
 };
 
+/* Returns $LILYQ_RESCUE_DIR, or else ".". */
+const char *lq_rescue_directory(void);
+
 /*
  * Appends a message. The first creates the file, with mode 0600, in
- * $LILYQ_RESCUE_DIR or the working directory, or else in /tmp.
+ * that directory, or else in /tmp.
  */
 void lq_rescue_file_add(struct lq_rescue_file *file,
                         const struct lq_message *message);

@@ -107,6 +107,19 @@ for _ in 1 2 3; do
 done
 exits 4 'failing reads are refused before the limit'
 is "$(messages take $dead 5 | wc -w)" 5 'all messages are still there'
+rm -f lilyq-rescue-* # kept if the broker was slow to notice a cut
+
+if ! at_least 4.3; then
+    messages put orders 1 0 130850
+    messages dead-letter orders
+    messages await $dead 1 >/dev/null
+    for _ in 1 2 3; do
+        dlq show -m orders
+    done
+    is "$status $(messages await $dead 1)" '4 1' 'reads stop short of deleting what has no copy'
+    api DELETE "queues/$vhost/$dead/contents"
+    rm lilyq-at-limit-*
+fi
 
 # Leaves one message that the next requeue deletes.
 exhaust() {
@@ -173,6 +186,11 @@ if at_least 4.0; then
     has "$err" 'the consumer timeout is 5 minutes' 'a replay foresees the consumer timeout'
 fi
 if at_least 4.3; then
+    deadline=$((SECONDS + patience))
+    until [[ $(api GET "queues/$vhost/$dead") == *'"delivery_limit":"unlimited"'* ]]; do
+        ((SECONDS < deadline)) || bail_out 'the queue does not report its new limit'
+        pause 0.2
+    done
     new_user viewer '' '' "^$dead\$"
     api PUT "users/$user" "{\"password\":\"$user_password\",\"tags\":\"management\"}"
     LILYQ_PASSWORD=$user_password run "$lilyq" dlq show orders --url "$user_url" \

@@ -20,13 +20,15 @@ struct requeue_case {
     int64_t lowest_lost; /* count, or NO_LOSS */
     uint64_t ttl_millis; /* 0: none, like the next */
     uint64_t max_length;
-    bool hidden; /* its policies */
+    bool hidden;       /* its policies */
+    int64_t inherited; /* the count that the last message shows */
     struct lq_requeue seen;
 };
 
 static int64_t judge(const struct requeue_case *given, struct lq_diags *diags)
 {
     const struct lq_queue_info queue = {
+        .cost.kind = LQ_COST_SPENT,
         .limits = {.known = !given->hidden,
                    .drops_head = true,
                    .bytes = LQ_UNLIMITED,
@@ -46,6 +48,7 @@ static int64_t judge(const struct requeue_case *given, struct lq_diags *diags)
         assert_int_equal(lq_rescue_note(&rescue, &delivery), LQ_OK);
         lq_rescue_item(&rescue, i)->count = counts[i];
     }
+    lq_rescue_item(&rescue, HELD - 1)->count = given->inherited;
     requeue.rescue = &rescue;
     requeue.held = HELD;
     requeue.counted = true;
@@ -65,6 +68,7 @@ static void a_shortfall_is_a_loss_unless_it_has_another_cause(void **state)
          .seen.arrived = 2},
         {"a hidden length limit", 4, NO_LOSS, .hidden = true,
          .seen.arrived = 2},
+        {"a count from another queue", 5, 5, .inherited = 9, .hidden = true},
         {"a consumer", 0, NO_LOSS, .seen.shared = true},
         {"a client that polls", 4, NO_LOSS, .seen.shrinking = true},
         {"a purge", 0, NO_LOSS, .seen.before.ready = 9},
