@@ -1,5 +1,6 @@
 #include "dlq/preflight.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "transfer/inspect.h"
 
@@ -373,6 +374,38 @@ static enum lq_status verdict(const struct lq_dlq_job *job)
                            job->session.refused > 0 ? LQ_REFUSED : LQ_OK);
 }
 
+/* Where no message has an origin, suggests the likely queue and checks it. */
+static enum lq_status refuse_unreturned(struct lq_dlq_job *job)
+{
+    const struct lq_target_queue *const left = job->targets->first;
+    const size_t limit = job->options.letters ? job->options.letters->limit : 0;
+    struct lq_target_queue likely = {
+        .node = lq_routing_guess(job->graph, job->queue.name),
+        .messages =
+            limit > 0 && limit < left->messages ? limit : left->messages};
+    enum lq_status status = LQ_OK;
+
+    if (!likely.node || left->next || left->obstacle != LQ_OBSTACLE_UNKNOWN) {
+        return lq_session_refuse(&job->session,
+                                 "no matching message can be returned");
+    }
+    likely.queue = likely.node->queue->name;
+    REFUSE(job,
+           lq_format(arena_of(job), "--to-queue %s",
+                     lq_shell_quoted(arena_of(job), likely.queue)),
+           "no matching message can be returned; check whether they belong in "
+           "queue '%s'",
+           likely.queue);
+    check_count(job, likely.messages);
+    check_pace(job, likely.messages);
+    status = lq_queue_info_read(&job->session, likely.queue, LQ_QUORUM,
+                                &likely.info);
+    if (status == LQ_OK) {
+        check_target(job, &likely);
+    }
+    return lq_worse(status, LQ_REFUSED);
+}
+
 enum lq_status lq_preflight(struct lq_dlq_job *job)
 {
     const size_t count = job->browse.chosen.count;
@@ -380,8 +413,7 @@ enum lq_status lq_preflight(struct lq_dlq_job *job)
 
     if (count == 0 && job->targets &&
         job->targets->not_returned + job->refused > 0) {
-        return lq_session_refuse(&job->session,
-                                 "no matching message can be returned");
+        return refuse_unreturned(job);
     }
     check_count(job, count);
     if (count == 0 || !job->targets) {

@@ -328,3 +328,25 @@ void lq_routing_complete(const struct lq_queue_graph *graph, const char *dlq,
         }
     }
 }
+
+const struct lq_queue_node *lq_routing_guess(const struct lq_queue_graph *graph,
+                                             const char *dlq)
+{
+    const struct lq_queue_node *found =
+        graph ? lq_name_origin(&graph->index, dlq) : NULL;
+    size_t count = 0;
+
+    if (found || !graph) {
+        return found;
+    }
+    for (size_t i = 0; i < graph->count; ++i) {
+        const struct lq_queue_node *const node = &graph->nodes[i];
+
+        if (is_work(node) && node->queue->exclusive != LQ_LIVE_YES &&
+            !lq_str_equal(node->queue->name, dlq)) {
+            found = node;
+            ++count;
+        }
+    }
+    return count == 1 ? found : NULL;
+}

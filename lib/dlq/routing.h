@@ -25,6 +25,13 @@ bool lq_routing_reaches_only(const struct lq_queue_graph *graph,
 void lq_routing_complete(const struct lq_queue_graph *graph, const char *dlq,
                          struct lq_letter *letter);
 
+/*
+ * A queue to suggest for messages without an origin: the one that `dlq` is
+ * named after, or the only work queue. NULL: there is none, or no `graph`.
+ */
+const struct lq_queue_node *lq_routing_guess(const struct lq_queue_graph *graph,
+                                             const char *dlq);
+
 /* An AMQP short string, terminated. */
 struct lq_short_text {
     char text[UINT8_MAX + 1];

@@ -164,6 +164,7 @@ static bool is_next_gone(struct source_reading *reading, const char *digest)
         return false;
     }
     --reading->uncopied;
+    ++reading->letters;
     return true;
 }
 
@@ -289,6 +290,10 @@ static enum lq_status check_copy(const struct source_reading *reading,
         return lq_error(diags, &place,
                         "the line is damaged, and the copy lacks %s; delete "
                         "the line to restore the others",
+                        lacking);
+    }
+    if (reading->uncopied > 0 && reading->letters == 0) {
+        return lq_error(diags, &place, "the copy is empty or cut: it lacks %s",
                         lacking);
     }
     if (reading->uncopied > 0) {

@@ -408,7 +408,7 @@ static void read_deaths(struct lq_bytes deaths, struct lq_origin *out)
 
     out->work = read_death(entry);
     if (newest.type == LQ_FIELD_TABLE) {
-        out->newest = is_newest ? out->work : read_death(newest.value);
+        out->newest = read_death(newest.value);
     }
     if (entry.at && is_current(out, entry, is_newest)) {
         out->from_death = out->queue.length == 0 && !out->has_route;

@@ -126,6 +126,14 @@ def ends_a_refusal_with_a_command_that_works(shop):
     assert [each.headers["it"] for _, each, _ in shop.take("mail")] == ["isn't$HOME"] * 2
 
 
+def suggests_a_queue_for_messages_without_an_origin(shop):
+    shop.declare("jobs")
+    shop.declare("jobs.failed")
+    shop.put(2, "jobs.failed")
+    follow_advice(shop, "dlq replay --dlq jobs.failed --expect 2", "belong in queue 'jobs'")
+    assert shop.counts("jobs.failed", "jobs") == [0, 2]
+
+
 def refuses_before_it_reads(shop):
     shop.declare("small", max_length=2)
     shop.put(102)
@@ -176,6 +184,7 @@ CASES = {
     takes_the_origin_from_any_header: AMQP,
     keeps_the_key_for_a_second_failure: BOTH,
     ends_a_refusal_with_a_command_that_works: API,
+    suggests_a_queue_for_messages_without_an_origin: API,
     refuses_before_it_reads: AMQP,
     asks_about_a_queue_without_consumers: AMQP,
     reports_what_the_canary_saw: AMQP,
