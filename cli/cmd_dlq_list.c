@@ -4,6 +4,7 @@
 #include "input.h"
 #include "letters.h"
 #include "output.h"
+#include "remedy.h"
 #include "watch.h"
 
 static const char *const formats[] = {[LILYQ_DLQ_LIST_TEXT] = "text",
@@ -67,9 +68,9 @@ static enum exit_code count(struct invocation *invocation,
     struct target target;
     struct watch watch;
     enum lilyq_status status = LILYQ_OK;
-    const enum exit_code code = asked.scan > 0
-                                    ? connection_find(invocation, &target)
-                                    : connection_find_view(invocation, &target);
+    enum exit_code code = asked.scan > 0
+                              ? connection_find(invocation, &target)
+                              : connection_find_view(invocation, &target);
 
     if (code != EXIT_DONE) {
         return code;
@@ -78,7 +79,9 @@ static enum exit_code count(struct invocation *invocation,
     watch_begin(&watch, invocation);
     status = lilyq_dlq_list(invocation->run, &target.connection, &asked,
                             &watch.hooks, out);
-    return letters_outcome(invocation, &watch, status, out->declined, "listed");
+    code = letters_outcome(invocation, &watch, status, out->declined, "listed");
+    remedy_report(invocation, NULL);
+    return code;
 }
 
 static enum exit_code print(struct invocation *invocation)

@@ -165,6 +165,7 @@ static enum lq_status scan_all(const struct listing *listing, bool *declined)
         }
     }
     lq_session_close(&look.session);
+    run->remedy = lq_session_remedy(&look.session);
     *declined = look.session.refused > 0;
     return status;
 }

@@ -133,7 +133,7 @@ put orders.paid <sent
 if at_least 4.0 && ! at_least 4.3; then
     list --scan 3
     exits 4 'nothing is looked at where that costs a delivery'
-    has "$err" "'--spend-delivery' accepts it" 'unless it may'
+    has "$err" ' --scan 3 --spend-delivery' 'unless it may'
     is "$out" '' 'and nothing is listed'
 fi
 free_to_look
