@@ -40,9 +40,10 @@ static const struct option_row all_option = {
     .help = "find every dead-letter queue of the vhost; needs no file"};
 
 static const struct option_row *const options[] = {
-    &all_option,        &format_option,         &option_input,
-    &option_env,        &fail_above_option,     &scan_option,
-    &fail_older_option, &option_spend_delivery, NULL};
+    &all_option,  &format_option,     &option_input,
+    &option_env,  &option_only,       &fail_above_option,
+    &scan_option, &fail_older_option, &option_spend_delivery,
+    NULL};
 
 #define MOST_DAYS 3650
 
@@ -65,6 +66,7 @@ static enum exit_code count(struct invocation *invocation,
         .scan = option_number(invocation, &scan_option),
         .spend_delivery =
             option_text(invocation, &option_spend_delivery) != NULL};
+    struct lilyq_planned planned;
     struct target target;
     struct watch watch;
     enum lilyq_status status = LILYQ_OK;
@@ -74,6 +76,13 @@ static enum exit_code count(struct invocation *invocation,
 
     if (code != EXIT_DONE) {
         return code;
+    }
+    lilyq_count_planned(invocation->run, &planned);
+    if (planned.logical_queues == 0 && invocation->options.operand_count == 0 &&
+        target.connection.management_url &&
+        lilyq_set_option_number(invocation->run, LILYQ_OPTION_ALL_QUEUES, 1) !=
+            LILYQ_OK) {
+        return command_out_of_memory(invocation);
     }
     interrupt_catch(&invocation->reporter);
     watch_begin(&watch, invocation);
@@ -144,6 +153,21 @@ static bool is_alarming(const struct invocation *invocation,
             stock->oldest_millis > longest);
 }
 
+/* Without an entry file, a named broker is listed as a whole. */
+static enum exit_code read_input(struct invocation *invocation)
+{
+    static const struct option_row *const only[] = {&option_only, NULL};
+
+    if (!option_text(invocation, &all_option) &&
+        (input_is_given(invocation) || !connection_is_named(invocation))) {
+        return input_plan(invocation);
+    }
+    return options_absent(invocation, only,
+                          "needs an entry file, without '--all-queues'")
+               ? input_all_queues(invocation)
+               : EXIT_INVALID;
+}
+
 static enum exit_code run_command(struct invocation *invocation)
 {
     struct lilyq_dlq_stock stock;
@@ -151,9 +175,7 @@ static enum exit_code run_command(struct invocation *invocation)
     enum exit_code code = EXIT_INVALID;
 
     if (options_agree(invocation, &longest)) {
-        code = option_text(invocation, &all_option)
-                   ? input_all_queues(invocation)
-                   : input_plan(invocation);
+        code = read_input(invocation);
     }
     if (code == EXIT_DONE) {
         code = count(invocation, &stock);
@@ -165,6 +187,7 @@ static enum exit_code run_command(struct invocation *invocation)
         return code;
     }
     report_total(invocation, &stock);
+    input_tell_left_out(invocation, "listed");
     if (is_alarming(invocation, &stock, longest)) {
         return EXIT_DRIFT;
     }
@@ -180,7 +203,8 @@ const struct command cmd_dlq_list = {
              "given, otherwise over AMQP, which shows less. The queues that "
              "the entries used before 'lilyq import' are counted too.\n"
              "\n"
-             "With --all-queues it finds the dead-letter queues of any "
+             "With --all-queues, or without entries, it finds the dead-letter "
+             "queues of any "
              "topology, and shows which queues feed each.",
     .examples = "  lilyq dlq list --fail-above 0 -q\n"
                 "  lilyq dlq list --all-queues --management-url "

@@ -59,7 +59,9 @@ static const struct option_row *const options[] = {
 static bool asks_broker(const struct invocation *invocation)
 {
     return option_text(invocation, &option_management_url) ||
-           (option_text(invocation, &all_option) &&
+           ((option_text(invocation, &all_option) ||
+             (!input_is_given(invocation) &&
+              connection_is_named(invocation))) &&
             !option_text(invocation, &option_definitions));
 }
 

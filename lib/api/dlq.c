@@ -37,7 +37,7 @@ static enum lq_status read_managed(void *data)
     status = lq_management_open(&listing->management, &run->diags, &management);
     if (status == LQ_OK) {
         status = lq_stock_manage(management, run->stocks.vhost,
-                                 listing->all_queues ? NULL : run->topology,
+                                 listing->all_queues ? NULL : run->chosen,
                                  &run->diags, &listing->rows);
     }
     lq_management_close(management);
@@ -119,7 +119,7 @@ static enum lq_status list_asked(struct listing *listing)
             lq_stock_ask(&stages, listing->rows.items, listing->rows.count);
     }
     if (status == LQ_OK) {
-        lq_probe_unfinished(run->topology, stages.broker, listing->hooks,
+        lq_probe_unfinished(run->chosen, stages.broker, listing->hooks,
                             &run->diags);
     }
     lq_amqp_close(stages.broker);
@@ -217,6 +217,33 @@ static void keep_rows(const struct lq_array *rows, struct lq_stock_list *out)
     }
 }
 
+/* The recorded ones, except those named after an entry that is left out. */
+static struct lq_array former_dlqs(struct lilyq *run)
+{
+    const char *const *const names = run->config.former_dlqs.items;
+    struct lq_map left_out;
+    struct lq_array kept;
+
+    lq_map_init(&left_out, &run->arena);
+    lq_array_init(&kept, sizeof(*names));
+    for (size_t i = 0; run->marks && i < run->topology->logical_count; ++i) {
+        if (!run->marks[i]) {
+            (void)lq_map_keep(&left_out, run->topology->logicals[i].entry->name,
+                              run);
+        }
+    }
+    for (size_t i = 0; i < run->config.former_dlqs.count; ++i) {
+        const char **const slot = lq_name_origin(&left_out, names[i])
+                                      ? NULL
+                                      : lq_array_push(&kept, &run->arena);
+
+        if (slot) {
+            *slot = names[i];
+        }
+    }
+    return kept;
+}
+
 static enum lq_status list(struct listing *listing, struct lilyq_dlq_stock *out)
 {
     struct lilyq *const run = listing->run;
@@ -242,8 +269,9 @@ static enum lq_status list(struct listing *listing, struct lilyq_dlq_stock *out)
     };
     lq_array_init(&listing->rows, sizeof(struct lq_stock));
     if (!listing->all_queues) {
-        lq_discover_planned(run->topology, &run->config.former_dlqs,
-                            &run->arena, &listing->rows);
+        const struct lq_array former = former_dlqs(run);
+
+        lq_discover_planned(run->chosen, &former, &run->arena, &listing->rows);
     }
     if (run->arena.failed) {
         return LQ_NOMEM;

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+/* Each must match the filter in stock.c. */
 static const char *const former_suffixes[] = {
     ".dlq",  "-dlq",  "_dlq",         ".dlq.v1", ".dead",
     "-dead", "_dead", ".dead-letter", "_error",  "_skipped"};

@@ -6,53 +6,40 @@
 #include "compare/unfinished.h"
 #include "dlq/discover.h"
 #include "model/names.h"
+#include "policy/settings.h"
+#include "transfer/count.h"
 #include "json/check.h"
 
 #include <inttypes.h>
+#include <string.h>
+
+#define PAGE_SIZE 500 /* the most that the API allows */
+#define FILTER_MAX_BYTES 2000
 
 /* A reading of the management API under way. */
 struct reading {
     struct lq_management *management;
     struct lq_diags *diags;
-    const char *vhost;  /* percent-encoded */
-    const char *filter; /* a part of all their names */
+    const char *vhost; /* percent-encoded */
+    const char
+        *filter; /* a regex that all their names match, percent-encoded */
     struct lq_map rows; /* struct lq_stock by the name of its queue */
 };
 
-static bool take_integer(const json_t *object, const char *key, int64_t *out)
-{
-    const json_t *const value = json_object_get(object, key);
-
-    if (json_is_integer(value)) {
-        *out = json_integer_value(value);
-    }
-    return json_is_integer(value);
-}
-
 /*
- * Brokers from 4.0 on say which limit is in force. An older one has none of its
- * own, and says which policies apply once it has statistics.
+ * A queue with statistics that reports no limit is on a broker from before such
+ * reports, which saves asking for the version.
  */
 static void take_limit(const json_t *queue, struct lq_stock *out)
 {
-    const json_t *const policies =
-        json_object_get(queue, "effective_policy_definition");
-    const json_t *const arguments = json_object_get(queue, "arguments");
-    int64_t given = 0;
+    const struct lq_queue_facts facts = {
+        .broker = lq_behaviour_range(LQ_DOES_TESTED).since,
+        .target = LQ_TARGET_QUORUM,
+        .report = queue};
+    const struct lq_setting limit = lq_setting_of(&facts, "x-delivery-limit");
 
-    if (take_integer(queue, "delivery_limit", &out->delivery_limit)) {
-        out->limit_known = true;
-        return;
-    }
-    out->limit_known = policies != NULL;
-    out->delivery_limit = -1;
-    if (policies) {
-        (void)take_integer(policies, "delivery-limit", &out->delivery_limit);
-    }
-    if (arguments && take_integer(arguments, "x-delivery-limit", &given) &&
-        (out->delivery_limit < 0 || given < out->delivery_limit)) {
-        out->delivery_limit = given;
-    }
+    out->limit_known = limit.known && out->bytes.known;
+    out->delivery_limit = limit.number;
 }
 
 static void take_queue(const struct reading *reading, const json_t *queue)
@@ -70,19 +57,18 @@ static void take_queue(const struct reading *reading, const json_t *queue)
     take_limit(queue, row);
 }
 
-/* Reads a page of statistics; `*pages` becomes how many pages there are. */
-static enum lq_status read_page(const struct reading *reading, uint64_t number,
-                                uint64_t *pages)
+/* Reads the queues on a page; `*pages` becomes how many pages there are. */
+static enum lq_status read_page(const struct reading *reading,
+                                const char *query, uint64_t number,
+                                uint64_t *pages, const json_t **items)
 {
     const char *const path = lq_format(
         reading->diags->arena,
-        "queues/%s?page=%" PRIu64 "&page_size=500&name=%s&columns=name,type,"
-        "arguments,effective_policy_definition,delivery_limit,message_bytes,"
-        "consumers",
-        reading->vhost, number, reading->filter);
+        "queues/%s?page=%" PRIu64 "&page_size=%d&use_regex=true&name=%s&%s",
+        reading->vhost, number, PAGE_SIZE, reading->filter, query);
     struct lq_response response;
     struct lq_json_check check = {.diags = reading->diags};
-    const json_t *items = NULL;
+
     enum lq_status status =
         lq_management_get(reading->management, path, &response);
 
@@ -94,16 +80,83 @@ static enum lq_status read_page(const struct reading *reading, uint64_t number,
     }
     check.file = response.url;
     check.status = lq_response_json(&response, reading->diags, &check.document);
-    items = lq_check_typed(&check, check.document, "items", JSON_ARRAY);
+    *items = lq_check_typed(&check, check.document, "items", JSON_ARRAY);
     (void)lq_check_expect(
         &check,
         lq_json_as_count(json_object_get(check.document, "page_count"), pages),
         check.document, "page_count", "a count");
     status = lq_check_status(&check);
-    for (size_t i = 0; status == LQ_OK && i < json_array_size(items); ++i) {
-        take_queue(reading, json_array_get(items, i));
-    }
     return status == LQ_INVALID ? LQ_REFUSED : status;
+}
+
+static enum lq_status read_statistics(const struct reading *reading)
+{
+    static const char query[] =
+        "columns=name,type,arguments,effective_policy_definition,delivery_"
+        "limit,message_bytes,consumers";
+    enum lq_status status = LQ_OK;
+    uint64_t pages = reading->rows.count > 0;
+
+    for (uint64_t page = 1; page <= pages && status == LQ_OK; ++page) {
+        const json_t *items = NULL;
+
+        status = read_page(reading, query, page, &pages, &items);
+        for (size_t i = 0; status == LQ_OK && i < json_array_size(items); ++i) {
+            take_queue(reading, json_array_get(items, i));
+        }
+    }
+    return status;
+}
+
+/* For each page the broker asks every queue, so two pages cost more than all.
+ */
+static enum lq_status read_totals(const struct reading *reading,
+                                  const char *vhost, size_t count,
+                                  struct lq_map *out)
+{
+    if (count <= PAGE_SIZE && *reading->filter) {
+        const json_t *items = NULL;
+        uint64_t pages = 0;
+        const enum lq_status status =
+            read_page(reading, "disable_stats=true&enable_queue_totals=true", 1,
+                      &pages, &items);
+
+        if (status != LQ_OK || pages <= 1) {
+            lq_map_init(out, reading->diags->arena);
+            lq_totals_add(out, items);
+            return status;
+        }
+    }
+    return lq_totals_read(reading->management, vhost, reading->diags, out);
+}
+
+/*
+ * Returns a regex for the rows, for what lq_discover_former() may add and for
+ * temporary queues; "" for all. It may match more: a '.' is not escaped.
+ */
+static const char *filter_for(const struct lq_array *rows,
+                              struct lq_arena *arena)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+    const char *filter = "dlq|dead|_error|_skipped|" LQ_TEMPORARY_SUFFIX;
+
+    for (size_t i = 0; i < rows->count; ++i) {
+        const char *const name =
+            lq_stock_queue((const struct lq_stock *)rows->items + i);
+        const char *const part = name + strcspn(name, plain);
+
+        if (strstr(name, "dlq") || strstr(name, "dead") ||
+            strstr(name, "_error") || strstr(name, "_skipped")) {
+            continue;
+        }
+        filter =
+            lq_format(arena, "%s|%.*s", filter, (int)strspn(part, plain), part);
+        if (!*part || strlen(filter) > FILTER_MAX_BYTES) {
+            return "";
+        }
+    }
+    return lq_url_encode(arena, filter);
 }
 
 static void take_totals(const struct lq_map *all, struct lq_stock *row)
@@ -148,9 +201,7 @@ static void index_rows(struct reading *reading, const struct lq_map *totals,
         struct lq_stock *const row = (struct lq_stock *)rows->items + i;
 
         row->missing = !lq_totals_of(totals, lq_stock_queue(row)).listed;
-        if (!row->logical && !row->missing) {
-            reading->filter = "";
-        }
+
         (void)lq_map_keep(&reading->rows, lq_stock_queue(row), row);
     }
 }
@@ -163,10 +214,9 @@ enum lq_status lq_stock_manage(struct lq_management *management,
     struct reading reading = {.management = management,
                               .diags = diags,
                               .vhost = lq_url_encode(diags->arena, vhost),
-                              .filter = LQ_DEAD_LETTER_QUEUE_SUFFIX};
+                              .filter = filter_for(rows, diags->arena)};
     struct lq_map totals;
-    enum lq_status status = lq_totals_read(management, vhost, diags, &totals);
-    uint64_t pages = 1;
+    enum lq_status status = read_totals(&reading, vhost, rows->count, &totals);
 
     if (status != LQ_OK) {
         return status;
@@ -176,9 +226,7 @@ enum lq_status lq_stock_manage(struct lq_management *management,
         warn_of_migration(plan, &totals, diags);
     }
     index_rows(&reading, &totals, rows);
-    for (uint64_t page = 1; page <= pages && status == LQ_OK; ++page) {
-        status = read_page(&reading, page, &pages);
-    }
+    status = read_statistics(&reading);
     for (size_t i = 0; i < rows->count; ++i) {
         take_totals(&totals, (struct lq_stock *)rows->items + i);
     }
@@ -189,9 +237,10 @@ static void take_answer(const struct lq_answer *answer, struct lq_stock *out)
 {
     switch (answer->kind) {
     case LQ_DONE:
-        out->ready = (struct lq_count){true, answer->messages};
+        out->ready = (struct lq_count){!answer->uncounted, answer->messages};
         out->total = answer->messages;
-        out->consumers = (struct lq_count){true, answer->consumers};
+        out->consumers =
+            (struct lq_count){!answer->uncounted, answer->consumers};
         break;
     case LQ_DENIED:
         out->missing = lq_is_missing_queue(answer);
@@ -205,10 +254,23 @@ static void take_answer(const struct lq_answer *answer, struct lq_stock *out)
     }
 }
 
+/* A broker that asks again when a leader's count came too late. */
+struct counting_broker {
+    struct lq_broker broker;
+    struct lq_broker *inner;
+};
+
+static enum lq_status run_counting(struct lq_broker *broker,
+                                   const struct lq_batch *batch)
+{
+    return lq_count_queues(((struct counting_broker *)broker)->inner, batch);
+}
+
 enum lq_status lq_stock_ask(struct lq_stages *stages, struct lq_stock *rows,
                             size_t count)
 {
     struct lq_arena *const arena = stages->diags->arena;
+    struct counting_broker counting = {{.run = run_counting}, stages->broker};
     struct lq_queue *const queues =
         lq_alloc_array(arena, count, sizeof(*queues));
     struct lq_answer *const answers =
@@ -225,7 +287,9 @@ enum lq_status lq_stock_ask(struct lq_stages *stages, struct lq_stock *rows,
             stages, (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queues[i]}},
             &answers[i]);
     }
+    stages->broker = &counting.broker;
     status = lq_stages_run(stages, false);
+    stages->broker = counting.inner;
     for (size_t i = 0; i < count; ++i) {
         take_answer(&answers[i], &rows[i]);
     }

@@ -101,4 +101,43 @@ echo '# lilyq:dlq' >>lilyq.ini
 list
 like "$status $err" "^2 lilyq.ini:[0-9]+: .*needs a queue name" 'the comment needs a name'
 
+# --- without an entry file, and with --only -----------------------------------
+
+mkdir empty && cd empty || exit 1
+new_vhost
+"$root/tests/lib/definitions" >all.json <<END
+exchange errors topic
+exchange logs topic
+queue shop.errors
+queue log.error
+queue payment
+queue payment-failed
+queue payment-failed_error
+queue mail $to=почта(1)
+queue почта(1)
+binding errors error.# shop.errors
+binding logs error.# log.error
+END
+api POST "definitions/$vhost" \
+    "$(jq '{exchanges, queues, bindings} | del(.[][].vhost)' all.json)"
+publish shop.errors
+LILYQ_MANAGEMENT_URL=${management[1]} list -o json --fail-above 0
+is "$status $(jq -r '[.queues[].name] | join(" ")' "$out_file")" \
+    '3 payment-failed_error shop.errors почта(1)' 'without a file, the vhost is listed'
+LILYQ_MANAGEMENT_URL=${management[1]} run "$lilyq" lint --url "$url"
+like "$status $err" '^0 .*all-queues' 'and linted'
+printf '[broker]\nurl = %s\nmanagement_url = %s\n' "$url" "${management[1]}" >lilyq.ini
+run "$lilyq" dlq list --fail-above 0
+exits 3 'so it is with a file that only names the broker'
+
+{ queue a && queue b; } >lilyq.ini
+apply
+publish b.dlq.v2
+for way in '' "${management[1]}"; do
+    LILYQ_MANAGEMENT_URL=$way list --fail-above 0 --only a
+    exits 0 "--only leaves out the messages of other entries${way:+, by the API}"
+    LILYQ_MANAGEMENT_URL=$way list --fail-above 0 --only b
+    exits 3 'and counts those of its own'
+done
+
 done_testing
