@@ -78,6 +78,10 @@ bool lq_broker_does(struct lq_version version, enum lq_behaviour behaviour)
 {
     const struct lq_version_range range = ranges[behaviour];
 
+    /* A series such as "4.0" is not taken to have a bug that a patch fixed. */
+    if (version.patch == LATEST_PATCH && range.before.patch > 0) {
+        return false;
+    }
     return version.known && rank(version) >= rank(range.since) &&
            (!range.before.known || rank(version) < rank(range.before));
 }
@@ -119,17 +123,4 @@ void lq_warn_old_broker(struct lq_version version, struct lq_diags *diags)
                    version.major, version.minor, words, oldest.major,
                    oldest.minor);
     }
-}
-
-bool lq_version_is_before(struct lq_version version, unsigned major,
-                          unsigned minor)
-{
-    return version.known && (version.major < major ||
-                             (version.major == major && version.minor < minor));
-}
-
-bool lq_version_is_from(struct lq_version version, unsigned major,
-                        unsigned minor)
-{
-    return version.known && !lq_version_is_before(version, major, minor);
 }

@@ -59,12 +59,4 @@ int64_t lq_broker_default(struct lq_version version, enum lq_default name);
 /* Warns, once in `diags`, if a broker is older than the tested ones. */
 void lq_warn_old_broker(struct lq_version version, struct lq_diags *diags);
 
-/* False when the version is not known. */
-bool lq_version_is_before(struct lq_version version, unsigned major,
-                          unsigned minor);
-
-/* False when the version is not known. */
-bool lq_version_is_from(struct lq_version version, unsigned major,
-                        unsigned minor);
-
 #endif

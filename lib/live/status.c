@@ -6,7 +6,7 @@
 #include "json/value.h"
 
 /*
- * RabbitMQ 4.0 goes on listing a queue as running after its process has
+ * Some brokers go on listing a queue as running after its process has
  * stopped. Up to so many queues in a plan, each quorum queue is asked, at a
  * request each.
  */
@@ -180,8 +180,8 @@ static bool is_in_doubt(const struct lq_live *live,
 {
     return !queue->counted || queue->down ||
            (plan->queue_count <= ASK_EACH_MAX &&
-            !lq_broker_may(lq_version_of(live->version),
-                           LQ_DOES_LISTS_STOPPED_AS_DOWN));
+            lq_broker_does(lq_version_of(live->version),
+                           LQ_DOES_LISTS_STOPPED_AS_RUNNING));
 }
 
 enum lq_status lq_live_ask_leaders(struct lq_management *management,

@@ -1,7 +1,4 @@
-/*
- * Which policies are in force for a queue or an exchange, and which value of
- * each key.
- */
+/* Which policies are in force for a queue or an exchange. */
 #ifndef LQ_POLICY_IN_FORCE_H
 #define LQ_POLICY_IN_FORCE_H
 
@@ -45,18 +42,6 @@ static inline enum lq_target lq_target_of(enum lq_queue_type type)
 enum lq_match lq_policy_applies(const struct lq_live *live,
                                 const struct lq_live_policy *policy,
                                 enum lq_target target);
-
-/* Which value a broker uses if a key is set more than once. */
-enum lq_precedence {
-    LQ_SMALLEST,     /* the least of policy, operator policy and argument */
-    LQ_SMALLEST_SET, /* the same, but a negative number means no limit, and any
-                        limit wins */
-    LQ_OVERFLOW,     /* operator policy, then policy; on classic queues the
-                        argument wins */
-    LQ_ARGUMENT      /* argument, then operator policy, then policy */
-};
-
-enum lq_precedence lq_policy_precedence(const char *key);
 
 /* The policies or operator policies of a virtual host, ready to match. */
 struct lq_ready_policies {
@@ -109,22 +94,6 @@ bool lq_policies_none(const struct lq_policies *policies);
 enum lq_status lq_policies_find(const struct lq_policies *policies,
                                 enum lq_target target, const char *name,
                                 struct lq_in_force *out) LQ_CHECK;
-
-/* The value of a key that is in force, and where it comes from. */
-struct lq_effective {
-    const struct lq_live_argument *value; /* NULL: the argument's, if any */
-    const struct lq_live_policy *policy;  /* that sets `value` */
-    bool by_operator;                     /* `policy` is an operator policy */
-};
-
-/*
- * The value of a policy key, such as "message-ttl", that is in force for a
- * queue with that argument (NULL: without one). Brokers choose as
- * lq_policy_precedence() says; of equal values, the argument's wins.
- */
-struct lq_effective lq_effective(const struct lq_in_force *in_force,
-                                 enum lq_target target, const char *key,
-                                 const struct lq_argument *argument);
 
 /* The argument of a planned queue that matches a policy key, or NULL. */
 const struct lq_argument *lq_argument_of_key(const struct lq_queue *queue,

@@ -71,7 +71,7 @@ struct lq_version lq_own_policy_version(const char *known)
 
     return known && lq_version_read(known, &version)
                ? version
-               : lq_behaviour_range(LQ_DOES_NEGATIVE_LIMIT_IS_NONE).since;
+               : lq_behaviour_range(LQ_DOES_NEGATIVE_LIMIT_GROWS_LOG).before;
 }
 
 /* The rest of a text that begins with `start`, or NULL. */

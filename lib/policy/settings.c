@@ -190,7 +190,7 @@ static struct lq_setting delivery_limit(const struct lq_queue_facts *facts,
     out = or_default(choose(own, policy), facts->broker,
                      LQ_DEFAULT_OF_DELIVERY_LIMIT);
     out.number = out.number < 0 ? -1 : out.number;
-    if (reported.number >= 0 || is(reported.text, "unlimited")) {
+    if (reported.source == LQ_SET_BY_QUEUE) {
         out = reported.number == out.number ? out : reported;
         out.known = true;
     }

@@ -119,32 +119,6 @@ static void keeps_policies_and_operator_policies_apart(void **state)
     assert_string_equal(policy.definition.items[0].key, "a");
 }
 
-static void knows_which_version_comes_first(void **state)
-{
-    static const struct {
-        const char *version;
-        unsigned major;
-        unsigned minor;
-        bool before;
-    } rows[] = {
-        {"3.10.8", 3, 11, true}, {"3.10.8", 3, 10, false},
-        {"3.10.8", 4, 0, true},  {"3.9", 3, 10, true},
-        {"4.0.5", 3, 13, false}, {"4.0.5", 4, 1, true},
-        {"4.3.6", 4, 1, false},  {"4.3.6", 4, 3, false},
-        {"4", 4, 1, false},      {"", 4, 1, false},
-        {"beta", 4, 1, false},   {NULL, 4, 1, false},
-        {"10.0.0", 4, 1, false}, {"3.10.8", 0, 0, false},
-    };
-
-    (void)state;
-    for (size_t i = 0; i < COUNT(rows); ++i) {
-        const struct lq_live live = {.version = rows[i].version};
-
-        assert_int_equal(lq_live_is_before(&live, rows[i].major, rows[i].minor),
-                         rows[i].before);
-    }
-}
-
 /* Adds one of each kind. */
 static enum lq_status add_all(struct lq_live *live)
 {
@@ -191,7 +165,6 @@ int main(void)
         TEST(orders_arguments_and_finds_them),
         TEST(finds_no_argument_among_none),
         TEST(keeps_policies_and_operator_policies_apart),
-        TEST(knows_which_version_comes_first),
         TEST(survives_any_failed_allocation),
     };
 
