@@ -6,6 +6,7 @@
 #include "watch.h"
 
 #include <stdio.h>
+#include <string.h>
 
 static const struct option_row queue_option = {
     .name = "queue",
@@ -71,6 +72,7 @@ static enum exit_code conclude(const struct invocation *invocation,
 {
     const struct reporter *const reporter = &invocation->reporter;
     struct lq_arena *const arena = invocation->arena;
+    const char *const file = option_text(invocation, &option_definitions);
     const char *const source = lq_format(
         arena, "%s vhost '%s'", imported->drift.source, imported->drift.vhost);
 
@@ -93,6 +95,10 @@ static enum exit_code conclude(const struct invocation *invocation,
         report_note(reporter,
                     "v2 cannot express %s; these work on any topology:",
                     words_count(arena, imported->impossible, "queue"));
+        report_note(reporter, "  lilyq plan|diff|apply %s",
+                    file && !lq_str_equal(file, "-")
+                        ? lq_printable(arena, file, strlen(file))
+                        : "FILE, with the broker's exported definitions");
         report_note(reporter, "  lilyq lint --all-queues");
         report_note(reporter, "  lilyq dlq list --all-queues");
         report_note(reporter,

@@ -83,7 +83,8 @@ static enum lq_status expect_entries(struct lilyq *run,
                ? LQ_OK
                : lq_error(&run->diags, &place,
                           "vhost '%s' has nothing to import: no retries or "
-                          "dead letters in %s",
+                          "dead letters in %s; plan, diff and apply take a "
+                          "definitions file as it is",
                           vhost,
                           lq_counted(&run->arena, live->queues.count, "queue"));
 }

@@ -245,6 +245,15 @@ static void apply_all(struct lq_ignores *ignores, struct lq_lint_run *run,
                                   finding->field, finding->code);
         }
     }
+    /* The comment of 'lilyq init' may stay once its advice is followed. */
+    for (size_t i = 0; i < run->topology->logical_count; ++i) {
+        const struct lq_logical *const logical = &run->topology->logicals[i];
+
+        if (lq_lint_is_quorum(logical)) {
+            (void)lq_ignores_reason(ignores, logical->entry, LQ_QUEUE_TYPE,
+                                    LQ_LINT_LOSS_FULL_MAIN);
+        }
+    }
 }
 
 void lq_lint_ignores(struct lq_lint_run *run)

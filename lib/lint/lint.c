@@ -263,6 +263,7 @@ static void finish(struct lq_lint_run *run, struct lq_lint_report *out)
         keep_chosen(run);
     }
     out->version = run->settings->version;
+    out->has_source = run->settings->diff != NULL;
     out->chosen = run->settings->chosen;
     out->file = topology->logical_count > 0
                     ? topology->logicals[0].entry->place.file

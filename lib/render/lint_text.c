@@ -169,7 +169,7 @@ static void print_finding(struct lint_printer *printer,
 static bool is_only_named(const struct lint_printer *printer,
                           enum lq_lint_code code)
 {
-    return is_told_once(printer, code) &&
+    return !printer->report->has_source && is_told_once(printer, code) &&
            (code == LQ_LINT_DELIVERY_LIMIT_MAIN ||
             code == LQ_LINT_AT_LEAST_ONCE_ROUNDS ||
             code == LQ_LINT_AT_LEAST_ONCE_FULL ||

@@ -73,7 +73,8 @@ declare -A shown_by=([transient-deprecated]=transient-main
     [policy-in-force]=policy-smaller-wins)
 for slug in dead-letter-{unroutable,cycle} delivery-limit-drops queue-expires \
     {at-least-once,delayed-retry}-ignored messages-discarded \
-    waiting-{drops-head,consumed}; do
+    waiting-{drops-head,consumed} dead-letter-{queue-unfed,copies} \
+    misspelt-argument policy-outranked delay-fans-out transient-dead-letter-queue; do
     shown_by[$slug]=any-topology
 done
 while read -r slug; do

@@ -98,4 +98,51 @@ else
         'delayed retry is ignored, and lint says so'
 fi
 
+# fails FINDINGS COUNTS NAME QUEUE...: where a message that 'work' rejects ends.
+fails() {
+    is "$(findings)" "$1" "lint finds $1"
+    messages publish '' work 1 >/dev/null
+    is "$(messages see work 1 drop)" 1 'a message is rejected'
+    holds "${@:2}"
+}
+
+dlq=$'exchange dlx fanout\nqueue dead\nbinding dlx - dead'
+declare_topology <<<"$dlq"$'\nqueue work deadletter-exchange=dlx'
+fails LQ058:work '0 0' 'a misspelt argument is ignored' work dead
+declare_topology <<<"$dlq"$'\nqueue work'
+fails LQ057:dead '0 0' 'an unused exchange gets nothing' work dead
+api PUT "policies/$vhost/cap" '{"pattern":"work","priority":1,"definition":{"max-length":9}}'
+api PUT "policies/$vhost/dlx" '{"pattern":"work","definition":{"dead-letter-exchange":"dlx"}}'
+fails LQ059:work '0 0' 'policies are not merged' work dead
+
+declare_topology <<END
+exchange dlx fanout
+queue work dead-letter-exchange=dlx
+queue mail dead-letter-exchange=dlx
+queue work.dlq
+queue mail.dlq
+binding dlx work work.dlq
+binding dlx mail mail.dlq
+END
+fails 'LQ060:mail LQ060:work' '1 1' 'a fanout exchange ignores keys' work.dlq mail.dlq
+
+declare_topology <<END
+exchange events fanout
+queue work
+queue other
+queue work.delay message-ttl=50 dead-letter-exchange=events
+binding events - work
+binding events - other
+END
+is "$(findings)" LQ061:work.delay 'lint finds the shared return'
+messages publish '' work.delay 1 >/dev/null
+holds '1 1' 'both subscribers get the delayed message' work other
+
+declare_topology <<<"queue work $to=work.dlq"
+declare_queue work.dlq '{"durable": true, "auto_delete": true}'
+fails LQ062:work.dlq 1 'an auto-delete queue gets a dead letter' work.dlq
+amqp-consume -u "amqp://$BROKER_USER:$BROKER_PASSWORD@${url#*@}" -q work.dlq -c 1 \
+    -- sh -c 'cat; false' >/dev/null
+holds gone 'and goes when a consumer leaves without acknowledging it' work.dlq
+
 done_testing
