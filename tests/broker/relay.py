@@ -158,7 +158,7 @@ class Delay(Link):
 
 
 class Throttle(Link):
-    """throttle BYTES_PER_SECOND [BYTES]: a slow link; a direction ends after BYTES."""
+    """throttle BYTES_PER_SECOND [BYTES]: a slow link; it ends after BYTES in one direction."""
 
     chunk_size = 8192
 
@@ -169,6 +169,7 @@ class Throttle(Link):
         super().forward(side, data[:self.limit - self.counts[side]])
         time.sleep(len(data) / self.rate)
         if self.counts[side] == self.limit:
+            self.disconnect([SERVER])
             raise ConnectionAbortedError
 
 
