@@ -1,5 +1,5 @@
-# Tests. `make check` runs them all; every program and script writes TAP and
-# tests/run sums them up.
+# Tests. Every program and script writes TAP, and tests/run sums them up.
+# `make check` and `make check-more` divide PLAIN_TESTS and SAN_TESTS between them.
 
 # Unit tests of base, model, plan, live, compare, lint, explain, letter and
 # policy link only jansson, libcrypto and zlib, but for those of its doors and what needs
@@ -36,7 +36,7 @@ PLAIN_UNITS := $(BUILD)/tests/unit/explain/test_simulation
 PLAIN_SCRIPTS := $(addprefix tests/,cli/vectors.t cli/large-input.t cli/schema.t \
 	cli/usage.t cli/explain.t cli/drawing.t http/secrets.t)
 BROKER_SCRIPTS := $(wildcard tests/broker/*.t tests/dlq/*.t tests/migrate/*.t tests/rehearse/*.t)
-BROKER_SCRIPTS += $(wildcard tests/release/*.t)
+BROKER_SCRIPTS += $(wildcard tests/mcp/*.t tests/release/*.t)
 # It starts a broker of its own, whose timers it changes.
 CONSERVATION_SCRIPT := tests/conservation/conservation.t
 BROKER_SCRIPTS += $(CONSERVATION_SCRIPT)
@@ -54,17 +54,39 @@ SAN_FLAGS := -fsanitize=address,undefined -fno-sanitize-recover=all \
 SAN_SETTINGS := BUILD=$(SAN) VECTORS_STEP=12 UBSAN_OPTIONS=print_stacktrace=1
 ASAN_WANTS := abort_on_error=1:allocator_may_return_null=1:detect_stack_use_after_return=1:strict_string_checks=1
 # The search for leaks takes half the time of a short run: the library's tests do it.
-SAN_UNITS = $(SAN_SETTINGS) ASAN_OPTIONS=$(ASAN_WANTS) \
-	$(patsubst $(BUILD)/%,$(SAN)/%,$(filter-out $(PLAIN_UNITS),$(UNIT_BINARIES)))
-SAN_SCRIPTS = ASAN_OPTIONS=$(ASAN_WANTS):detect_leaks=0 \
-	$(filter-out $(PLAIN_SCRIPTS),$(CLI_SCRIPTS) $(HTTP_SCRIPTS))
+# $(call sanitized,TESTS) gives the arguments of tests/run.
+sanitized = $(SAN_SETTINGS) ASAN_OPTIONS=$(ASAN_WANTS):detect_leaks=0 $(filter %.t,$(1)) \
+	ASAN_OPTIONS=$(ASAN_WANTS) $(filter-out %.t,$(1))
 # clang: so both compilers see every file, and what they warn of ends the check.
 # A program that stays where it was linked starts in five sixths of the time; lld
 # links one in a third of what the usual linker takes.
 SAN_MAKE = $(MAKE) BUILD=$(SAN) CC=clang SANITIZE='$(SAN_FLAGS)' CFLAGS='-O0 -g1' \
 	LDFLAGS='-no-pie -fuse-ld=lld' $(SAN)/lilyq
 
-.PHONY: check check-brokers check-built check-conservation check-faults check-frameworks check-hazards check-san check-valgrind coverage units
+# The program as it is installed works with brokers, with all vectors and with
+# large input; everything else runs with sanitizers.
+PLAIN_TESTS := $(PLAIN_SCRIPTS) $(OTHER_SCRIPTS) $(PLAIN_UNITS) $(BROKER_SCRIPTS)
+SAN_TESTS := $(filter-out $(PLAIN_SCRIPTS),$(CLI_SCRIPTS) $(HTTP_SCRIPTS)) \
+	$(patsubst $(BUILD)/%,$(SAN)/%,$(filter-out $(PLAIN_UNITS),$(UNIT_BINARIES)))
+
+# The plain tests of `make check`, longest first. They take every command through
+# a real broker.
+QUICK_PLAIN := $(patsubst %,tests/%.t,rehearse/rehearse dlq/replay dlq/discard dlq/named \
+	migrate/migrate migrate/prune mcp/tools broker/amqp-diff broker/own-policies \
+	release/files release/interface dlq/list dlq/show dlq/export broker/apply broker/lint \
+	broker/import broker/migrator broker/toml release/abi cli/usage build/layers build/library)
+# The sanitized tests that `make check` leaves to `make check-more`.
+SLOW_SAN := $(patsubst %,tests/cli/%.t,alerts lint completion completion-names connect diff \
+	graphviz hidden import lint-all-queues manual own-policies policies spellings terraform) \
+	$(HTTP_SCRIPTS) $(addprefix $(SAN)/tests/golden/test_,diff_vectors unexpected_vectors \
+	saved_plans import_vectors policy_vectors)
+QUICK_SAN := $(filter-out $(SLOW_SAN),$(SAN_TESTS))
+# The scripts whose results depend most on the broker's version, and a cluster.
+VERSION_SCRIPTS := $(patsubst %,tests/%.t,dlq/reading dlq/discard dlq/origins \
+	migrate/migrate mcp/tools broker/apply cluster/members broker/one-target)
+
+.PHONY: check check-brokers check-conservation check-faults check-frameworks check-hazards \
+	check-more check-san check-valgrind check-versions coverage plain-build san-build units
 
 units: $(UNIT_BINARIES) $(DRIVERS)
 
@@ -86,26 +108,30 @@ $(DRIVERS): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a
 	@mkdir -p $(@D)
 	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ $(DEP_LIBS) -lm
 
-# Two steps, because pkg-config must be installed before make asks it. A warning
-# of the compiler ends it.
-check: ## install what tests need, run all tests, plain and sanitized
+# A second make, because pkg-config must be installed before make asks it. A
+# warning of the compiler ends it.
+plain-build:
 	@tests/lib/localhost
 	.mk/packages $(TEST_PACKAGES)
-	$(MAKE) -j$(JOBS) check-built STRICT=-Werror
+	$(MAKE) -j$(JOBS) STRICT=-Werror all $(DRIVERS) $(PLAIN_UNITS) $(BUILD)/fail_alloc.so
 
-# The program as it is installed works with brokers, with all vectors and with
-# large input; everything else runs once, with sanitizers. Scripts with a broker
-# mostly wait: they share a few, and two programs more than there are processors
-# keep those busy.
-check-built: all $(DRIVERS) $(PLAIN_UNITS) $(BUILD)/fail_alloc.so
-	+$(SAN_MAKE) units
-	@tests/run -j $$(($(JOBS) + 2)) -s 3 -o $(BUILD)/tap BUILD=$(BUILD) $(PLAIN_UNITS) \
-		$(OTHER_SCRIPTS) $(PLAIN_SCRIPTS) $(BROKER_SCRIPTS) \
-		$(SAN_UNITS) $(SAN_SCRIPTS)
+san-build:
+	+$(SAN_MAKE) -j$(JOBS) STRICT=-Werror units
 
-check-san: ## run unit and command-line tests with ASan and UBSan only
-	$(SAN_MAKE) -j$(JOBS) units
-	@tests/run -j $(JOBS) $(SAN_UNITS) $(SAN_SCRIPTS)
+# $(call run_tests,BROKERS,PLAIN,SANITIZED). Scripts with a broker wait much of the
+# time, so the sanitized build and more programs than processors run beside them.
+run_tests = tests/run -j $$(($(JOBS) + $(1))) -s $(1) -o $(BUILD)/tap/$@ BUILD=$(BUILD) $(2) \
+	'+$(MAKE) san-build' $(call sanitized,$(3))
+
+check: plain-build ## install what tests need, and run the quick tests
+	@$(call run_tests,2,$(QUICK_PLAIN),$(QUICK_SAN))
+
+check-more: plain-build ## run the slow and exhaustive tests that `check` leaves out
+	@$(call run_tests,3,$(filter-out $(QUICK_PLAIN),$(PLAIN_TESTS)),\
+		$(filter-out $(QUICK_SAN),$(SAN_TESTS)))
+
+check-san: san-build ## run unit and command-line tests with ASan and UBSan only
+	@tests/run -j $(JOBS) $(call sanitized,$(SAN_TESTS))
 
 check-valgrind: ## run unit and command-line tests under valgrind
 	.mk/packages $(VALGRIND_PACKAGES)
@@ -122,28 +148,32 @@ check-faults: ## kill brokers and nodes; cut, silence and change what they say
 	@tests/run -j $(JOBS) -t 840 BUILD=$(BUILD) $(FAULT_SCRIPTS)
 
 # Versions that are not installed are unpacked in BUILD/brokers.
-check-brokers: ## run the broker tests on BROKERS="3.10 3.12 3.13 4.0 4.1 4.2 newest"
-	.mk/packages $(TEST_PACKAGES)
-	$(MAKE) -j$(JOBS) all $(DRIVERS)
+check-versions: plain-build ## run a selection on RabbitMQ 3.13 and 4.2, with a cluster
+	JOBS=$(JOBS) tests/broker/versions $(BUILD) 3.13 4.2 -- $(VERSION_SCRIPTS)
+
+check-brokers: plain-build ## run the broker tests on BROKERS="3.10 3.12 3.13 4.0 4.1 4.2 newest"
 	JOBS=$(JOBS) tests/broker/versions $(BUILD) $(BROKERS) -- \
 		$(BROKER_SCRIPTS) $(CLUSTER_SCRIPTS)
 
-check-frameworks: ## replay the failed tasks of real Celery and rascal workers
+check-frameworks: ## test with real Celery and rascal workers, and the official MCP clients
 	.mk/packages $(FRAMEWORK_PACKAGES)
 	npm install --prefix $(BUILD)/frameworks --ignore-scripts --no-audit --no-fund \
-		rascal@21.0.1 amqplib@0.10.9
+		rascal@21.0.1 amqplib@0.10.9 \
+		@modelcontextprotocol/sdk@1.32.3 @modelcontextprotocol/client@2.6.0
 	$(MAKE) -j$(JOBS) $(BUILD)/lilyq
-	tests/broker/versions $(BUILD) 3.10 newest -- tests/frameworks/workers.t
+	tests/broker/versions $(BUILD) 3.10 newest -- $(wildcard tests/frameworks/*.t)
 
 # A hundred scenarios take about two minutes on each version.
 SCENARIOS ?= 100
 FIRST_SEED ?= 1
+CLUSTER_BROKERS ?= $(filter 3.13 4.2,$(BROKERS))
 check-conservation: ## count messages in SCENARIOS=100 random states on BROKERS="..."
 	.mk/packages $(TEST_PACKAGES)
 	$(MAKE) -j$(JOBS) all
 	SEEDS=$(FIRST_SEED)-$$(($(FIRST_SEED) + $(SCENARIOS) - 1)) \
 		tests/broker/versions $(BUILD) $(BROKERS) -- \
 		-c -t $$((900 + 10 * $(SCENARIOS))) $(CONSERVATION_SCRIPT)
+	tests/broker/versions $(BUILD) $(CLUSTER_BROKERS) -- -c -t 3600 tests/conservation/cluster.t
 
 # They mostly wait, so several run on one broker. Each version takes four minutes,
 # because the broker itself takes three.
