@@ -216,6 +216,8 @@ messages put $dead 3
 dlq replay -m --expect 3 --allow-no-consumer --dlq $dead --to-queue hasty
 has "$err" 'deletes messages after 1000 ms' 'messages are not replayed just to expire'
 sed -i 's/main_max_messages.*/main_max_messages = 2/' lilyq.ini
+api DELETE "queues/$vhost/orders"
+apply -q
 dlq replay --expect 3 --allow-no-consumer --continue --wait-for-room orders
 has "$err" 'cannot wait for room' 'nor through buckets to a queue without room'
 
