@@ -131,7 +131,7 @@ class Round:
     def _restart(self):
         self._calm()
         on_node(VICTIM, 'node_stop "$BROKER_DIR" && node_boot "$BROKER_DIR" && '
-                 'node_await "$BROKER_DIR" && node_ctl eval "$1"', TUNING)
+                'node_await "$BROKER_DIR" && node_ctl eval "$1"', TUNING)
 
     def _stall(self):
         self._calm()

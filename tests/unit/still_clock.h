@@ -9,6 +9,7 @@
 
 static struct timespec still_time = {.tv_sec = 1000};
 
+/* NOLINTBEGIN(readability-inconsistent-declaration-parameter-name) */
 int clock_gettime(clockid_t clock, struct timespec *out)
 {
     (void)clock;
@@ -25,5 +26,6 @@ int nanosleep(const struct timespec *nap, struct timespec *rest)
     still_time.tv_nsec = nanos % 1000000000;
     return 0;
 }
+/* NOLINTEND(readability-inconsistent-declaration-parameter-name) */
 
 #endif
