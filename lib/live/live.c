@@ -233,22 +233,6 @@ const char *lq_live_text(const struct lq_live_queue *queue, const char *key)
     return argument && argument->type == LQ_LIVE_STRING ? argument->text : NULL;
 }
 
-bool lq_live_is_before(const struct lq_live *live, unsigned major,
-                       unsigned minor)
-{
-    char *end = NULL;
-    unsigned long here = 0;
-
-    if (!live->version) {
-        return false;
-    }
-    here = strtoul(live->version, &end, 10);
-    if (here != major || *end != '.') {
-        return end != live->version && here < major;
-    }
-    return strtoul(end + 1, NULL, 10) < minor;
-}
-
 bool lq_live_arguments_equal(const struct lq_live_arguments *a,
                              const struct lq_live_arguments *b)
 {

@@ -214,10 +214,6 @@ lq_live_argument(const struct lq_live_arguments *arguments, const char *key);
 /* The value of a text argument; NULL: it has none, or there is no queue. */
 const char *lq_live_text(const struct lq_live_queue *queue, const char *key);
 
-/* Whether the broker is known to be older than major.minor. */
-bool lq_live_is_before(const struct lq_live *live, unsigned major,
-                       unsigned minor);
-
 /* How many more queues the virtual host takes; UINT64_MAX: no known limit. */
 uint64_t lq_live_queue_room(const struct lq_live *live);
 
