@@ -4,6 +4,7 @@
 #include "base/map.h"
 #include "base/text.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -70,15 +71,19 @@ static bool has_template(const char *text)
             return true;
         }
     }
-    return *text == '$' || encloses(text, "{", "}") || encloses(text, "<", ">");
+    return *text == '$' || encloses(text, "{", "}") ||
+           encloses(text, "<%", ">") ||
+           (*text == '<' && lq_ascii_has_suffix(text, ">"));
 }
 
 static bool is_list(const char *text)
 {
     const char *const dot = strchr(text, '.');
+    const char *const separator = strpbrk(text, ",|");
 
     /* "a.b a.c", but not "new orders" */
-    return strpbrk(text, ",|") || (dot && encloses(dot, " ", ".")) ||
+    return (separator && !ispunct((unsigned char)separator[1])) ||
+           (dot && encloses(dot, " ", ".")) ||
            (*text == '[' && lq_ascii_has_suffix(text, "]"));
 }
 
