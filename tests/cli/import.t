@@ -197,7 +197,8 @@ knows 'what does not fit together' '[queue:orders]' \
     "not possible in v2: another entry has a queue 'orders.dlq.v2' as well" ';[queue:orders.dlq.v2]' \
     "no entry for 3 queues that only pass messages on: 'retry-a', 'retry-b' and 'retry-c'" <<'END'
 queue orders dead-letter-exchange=gone
-queue orders.dlq.v2 dead-letter-exchange=gone
+queue orders.dlq.v2 dead-letter-exchange= dead-letter-routing-key=orders.dlq.v2.parked
+queue orders.dlq.v2.parked
 queue retry-a dead-letter-exchange= dead-letter-routing-key=retry-b
 queue retry-b dead-letter-exchange= dead-letter-routing-key=retry-c
 queue retry-c dead-letter-exchange= dead-letter-routing-key=retry-a
@@ -256,6 +257,7 @@ END
         "the $type exchange of the publishers counts, not that of retries"
 done
 has "$err" 'lilyq lint --all-queues' 'a topic exchange points to what still works'
+has "$err" 'lilyq plan|diff|apply rascal.json' 'and to the definitions as input'
 
 knows 'several bindings' "not in the entry: its binding to 'shop' with 'paid', and 1 more" \
     'routing_key = created' <<'END'
@@ -370,7 +372,7 @@ refuses() {
 }
 
 "$definitions" <<<'queue plain' >plain.json
-refuses 'queues without retries' "plain.json: vhost '/' has nothing to import: no retries or dead letters in 1 queue" \
+refuses 'queues without retries' "plain.json: vhost '/' has nothing to import: no retries or dead letters in 1 queue; plan, diff and apply take a definitions file as it is" \
     --definitions plain.json
 refuses 'a queue that is not there' "orders.json: no queue 'order' has retries or dead letters" \
     --definitions orders.json --queue order

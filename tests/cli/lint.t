@@ -34,7 +34,7 @@ END
 run "$lilyq" lint
 exits 3 'an error ends with 3'
 is "$out" "lilyq.ini:8: warning: LQ001 [queue:a] a message whose delay of 1000 to 4000 ms ends while the main queue is full (100000 messages or 1073741824 bytes) is lost: a classic bucket dead-letters it at most once, and the full queue refuses it
-    use queue_type = quorum with the policies that 'lilyq policies' prints, or keep the main queue far from its bounds and say so in an ignore comment
+    use queue_type = quorum with 'policies = yes' in [broker], or keep the main queue far from its bounds and say so in an ignore comment
 lilyq.ini:8: note: LQ041 [queue:a] a message whose headers the framework refuses reaches 'a.dlq.v2' without its delivery mode: it is not persistent, and a classic queue loses it when the broker restarts
     look at the dead letters before you restart the broker, or use queue_type = quorum, which keeps them
     the same applies to 1 more entry
