@@ -544,7 +544,7 @@ static enum lq_status flush_acks(struct lq_browse *browse)
     return status == LQ_OK ? unsubscribe(browse) : status;
 }
 
-/* With a delivery limit of 0 or 1, a copy that is read needs another copy. */
+/* With a delivery limit of 0 or 1, reading a copy uses up its reserve. */
 static bool can_hold_copies(const struct lq_browse *browse)
 {
     return browse->queue->cost.kind != LQ_COST_SPENT ||
@@ -558,7 +558,7 @@ static bool can_hold_copies(const struct lq_browse *browse)
 static enum lq_status copy_endangered(struct lq_browse *browse)
 {
     struct lq_rescue *const rescue = &browse->rescue;
-    bool may_help = can_hold_copies(browse);
+    bool may_help = browse->queue->rules.delivery_limit > 0;
     enum lq_status status = LQ_OK;
 
     lq_rescue_copy(rescue);
@@ -584,7 +584,7 @@ static enum lq_status count_overtakers(const struct lq_browse *browse,
     enum lq_status status = LQ_OK;
 
     *out = 0;
-    if (waiting > 0 && !can_hold_copies(browse)) {
+    if (waiting > 0 && rescue->copies_held == 0 && !can_hold_copies(browse)) {
         *out = browse->ready - least(browse->ready, browse->looked);
     } else if (waiting > 0) {
         status =

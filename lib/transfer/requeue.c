@@ -215,6 +215,18 @@ static enum lq_status watch_for_others(struct lq_requeue *requeue,
     return status;
 }
 
+/* The verdict when the queue has all that is expected, and `surplus` more. */
+static enum lq_requeue_end judge_complete(const struct lq_requeue *requeue,
+                                          uint64_t surplus)
+{
+    /* either the leader was away, or these are new messages */
+    if (requeue->was_empty && requeue->held > 0 &&
+        !requeue->rescue->queue->limits.delays_requeues) {
+        return LQ_REQUEUE_UNSEEN;
+    }
+    return surplus == 0 ? LQ_REQUEUE_VERIFIED : LQ_REQUEUE_SENT;
+}
+
 enum lq_status lq_requeue_await(struct lq_requeue *requeue,
                                 enum lq_requeue_end *end)
 {
@@ -228,12 +240,7 @@ enum lq_status lq_requeue_await(struct lq_requeue *requeue,
         return status;
     }
     if (stats.ready >= expected) {
-        /* either the leader was away, or these are new messages */
-        if (requeue->was_empty && requeue->held > 0 &&
-            !queue->limits.delays_requeues) {
-            return LQ_OK;
-        }
-        *end = stats.ready == expected ? LQ_REQUEUE_VERIFIED : LQ_REQUEUE_SENT;
+        *end = judge_complete(requeue, stats.ready - expected);
     } else if (requeue->shared || requeue->shrinking ||
                queue->limits.delays_requeues) {
         *end = LQ_REQUEUE_SENT;

@@ -100,6 +100,7 @@ enum lq_status lq_rescue_note(struct lq_rescue *rescue,
     struct lq_rescue_item item = {.tag = delivery->tag,
                                   .count = lq_delivery_count(delivery)};
     const bool is_near = lq_is_near_limit(&rescue->queue->rules, item.count);
+    const size_t copies_held = rescue->copies_held;
     struct lq_rescue_item *slot = NULL;
     enum lq_status status = LQ_OK;
 
@@ -111,6 +112,7 @@ enum lq_status lq_rescue_note(struct lq_rescue *rescue,
         is_near && item.count <= rescue->queue->rules.delivery_limit;
     rescue->file.queue = rescue->queue->name;
     item.position = position_of(rescue, delivery);
+    item.is_copy = rescue->copies_held > copies_held;
     status = lq_spill_add(&rescue->spill, &delivery->message, &item.at);
     slot = status == LQ_OK ? lq_array_push(&rescue->items, arena) : NULL;
     item.saved = is_near || !slot || rescue->scope == LQ_RESCUE_ALL;
@@ -319,7 +321,8 @@ static bool needs_copy(const struct lq_rescue *rescue,
 {
     const struct lq_requeue_rules *const rules = &rescue->queue->rules;
 
-    if (item->settled || !rescue->due) {
+    if (item->settled || !rescue->due ||
+        (item->is_copy && rules->delivery_limit > 0)) {
         return false;
     }
     return rescue->queue->cost.kind == LQ_COST_SPENT

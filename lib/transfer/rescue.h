@@ -27,6 +27,7 @@ struct lq_rescue_item {
     int64_t count; /* x-delivery-count */
     int64_t
         position; /* sorts by the queue's order; a copy has its original's */
+    bool is_copy; /* of an earlier item */
     bool settled; /* acknowledged */
     bool saved;   /* offered to the file */
 };

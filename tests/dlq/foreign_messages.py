@@ -84,10 +84,10 @@ def odd_headers():
                     {"NServiceBus.FailedQ": "work\0more"}, {"NServiceBus.FailedQ": "q" * 256},
                     {"MT-Fault-InputAddress": "rabbitmq://work"}, {"rascal": {"error": 1}}):
         publish("odd", "odd", headers=headers)
-    for number in range(25):
+    for letter in "abcdefghijklmnopqrstuvwxy":
         publish("odd", "i" * 255, headers={
             "NServiceBus.FailedQ": "ü" * 120,
-            "NServiceBus.ExceptionInfo.Message": f"{number} \x1b[2J\n" + "long " * 900})
+            "NServiceBus.ExceptionInfo.Message": f"{letter} \x1b[2J\n" + "long " * 900})
 
 
 def bodies():

@@ -112,9 +112,12 @@ is "$(rescue_files)" '' 'no read has left a file'
 api PUT "policies/$vhost/hidden" '{"pattern":"^hidden$","definition":{"delivery-limit":2}}'
 new_queue hidden quorum
 with_source hidden
-messages poison hidden.in 3 4
-messages await hidden 3 >/dev/null
-at_least 4.3 || messages reject hidden 2
+exhaust_first() {
+    messages poison hidden.in 3 4
+    messages await hidden 3 >/dev/null
+    at_least 4.3 || messages reject hidden 2
+}
+exhaust_first
 mkdir 'rescue files'
 LILYQ_RESCUE_DIR='rescue files' dlq show --spend-delivery hidden
 exits 1 'a read fails if the limit is lower than it seems'
@@ -122,6 +125,9 @@ has "$err" '1 message did not come back' 'and counts the loss'
 like "$(rescue_files)" '^\./rescue files/lilyq-rescue-.{6}$' 'one file stays'
 follow_advice
 is "$status $(messages take hidden 3)" '0 1 2 0' 'the advice restores that message alone'
+exhaust_first
+dlq discard --spend-delivery --dlq hidden --dry-run
+exits 1 'a dry run fails likewise'
 
 if at_least 4.0; then
     name="it's (a) \$dlq"

@@ -93,6 +93,9 @@ has "$out" $'\n  reason: ' 'and the rest is below them'
 dlq show odd --group-by reason
 fits groups
 has "$out" '... and 6 messages in 6 more groups' 'all messages are counted on one screen'
+dlq show odd --group-by reason -o json
+dlq show odd --reason "$(jq -r '.groups[-1].key' <<<"$out")" -o json
+is "$(jq '.letters | length' <<<"$out")" 1 'a key that is escaped and cut selects its group'
 
 selects 'gzip largest members mislabelled raw unlabelled zlib' bodies --match /country=DE
 has "$err" "could not read 4 of 12 bodies (1 not valid gzip or deflate, 1 over 16 MiB when \
