@@ -489,6 +489,16 @@ static const char *advice(const struct invocation *invocation,
                : lq_format(arena, "journal %s", report->journal);
 }
 
+/* Whether the broker deleted messages that the run requeued. */
+static bool has_lost_messages(const struct invocation *invocation)
+{
+    int64_t count = 0;
+
+    (void)lilyq_get_info_number(invocation->run, LILYQ_INFO_RESCUE_COUNT,
+                                &count);
+    return count > 0;
+}
+
 static enum exit_code conclude(const struct invocation *invocation,
                                const struct acting *acting,
                                const struct lilyq_dlq_report *report)
@@ -512,8 +522,10 @@ static enum exit_code conclude(const struct invocation *invocation,
                     copy_clause(invocation), report->journal);
         return EXIT_DONE;
     case LILYQ_DLQ_REFUSED:
-        report_error(reporter, "nothing %s; all messages are where they were",
-                     acting->done);
+        report_error(reporter, "nothing %s%s", acting->done,
+                     has_lost_messages(invocation)
+                         ? ""
+                         : "; all messages are where they were");
         return EXIT_CONFLICT;
     case LILYQ_DLQ_DECLINED:
         report_error(reporter, "cancelled; nothing %s", acting->done);
@@ -578,6 +590,12 @@ static enum exit_code act(struct invocation *invocation,
         printed = print_report(invocation);
     }
     code = conclude(invocation, acting, &report);
+    if (has_lost_messages(invocation) ||
+        (status == LILYQ_REFUSED &&
+         (code == EXIT_DONE || code == EXIT_DRIFT))) {
+        code = report.done > 0 || code == EXIT_PARTLY ? EXIT_PARTLY
+                                                      : EXIT_FAILED;
+    }
     remedy_report(invocation,
                   options->source ? options->source : options->queue);
     return code == EXIT_DONE ? printed : code;
