@@ -1,0 +1,272 @@
+"""behaviours.py VHOST ROW: prints what a broker does for a row of the table.
+
+Each probe is the function that has the row's name in lower case. None of them
+knows the broker's version.
+"""
+
+import base64
+import json
+import os
+import sys
+import time
+import urllib.error
+import urllib.request
+
+import pika
+
+VHOST, NAME = sys.argv[1:]
+LOGIN = f"{os.environ['BROKER_USER']}:{os.environ['BROKER_PASSWORD']}"
+URL = f"amqp://{LOGIN}@127.0.0.1:{os.environ['BROKER_PORT']}/{VHOST}"
+QUEUE = f"queues/{VHOST}/{NAME}"
+connection = pika.BlockingConnection(pika.URLParameters(URL))
+channel = connection.channel()
+channel.confirm_delivery()
+
+
+def api(path, body=None, login=LOGIN):
+    """Return the answer to a GET, or with a body a PUT; None if it is refused."""
+    request = urllib.request.Request(
+        f"http://127.0.0.1:{os.environ['BROKER_API_PORT']}/api/{path}",
+        json.dumps(body).encode() if body else None,
+        {
+            "content-type": "application/json",
+            "authorization": "Basic " + base64.b64encode(login.encode()).decode(),
+        },
+        method="PUT" if body else "GET",
+    )
+    try:
+        with urllib.request.urlopen(request) as response:
+            return json.loads(response.read() or "true")
+    except urllib.error.HTTPError:
+        return None
+
+
+def until(condition):
+    """Wait for a true value, and return it."""
+    deadline = time.monotonic() + 120
+    while not (value := condition()):
+        assert time.monotonic() < deadline
+        connection.sleep(0.1)
+    return value
+
+
+def declare(kind, name=NAME, **arguments):
+    """Declare a queue; return whether the broker accepted it."""
+    table = {"x-" + key.replace("_", "-"): value for key, value in arguments.items()}
+    try:
+        connection.channel().queue_declare(
+            name, durable=True, arguments={"x-queue-type": kind, **table}
+        )
+    except pika.exceptions.ChannelClosedByBroker:
+        return False
+    return True
+
+
+def policy(definition):
+    """Set a policy for the probe's queue; return whether it was accepted."""
+    body = {"pattern": f"^{NAME}$", "definition": definition}
+    return bool(api(f"policies/{VHOST}/{NAME}", body))
+
+
+def publish(headers=None, queue=NAME):
+    """Publish one byte; return whether it was confirmed."""
+    try:
+        channel.basic_publish("", queue, b"x", pika.BasicProperties(headers=headers))
+    except pika.exceptions.NackError:
+        return False
+    return True
+
+
+def await_ticks(count):
+    """Wait until a quorum queue has renewed its statistics so many times."""
+    for _ in range(count):
+        before = api(f"queues/{VHOST}/clock").get("messages", 0)
+        publish(queue="clock")
+        until(lambda n=before: api(f"queues/{VHOST}/clock").get("messages", 0) > n)
+
+
+def requeues_survived(requeue, **arguments):
+    """Return how often a message can be requeued; -1 for 50 times or more."""
+    declare("quorum", **arguments)
+    publish()
+    for count in range(-1, 50):
+        method = channel.basic_get(NAME)[0]
+        if not method:
+            return count
+        requeue(method.delivery_tag, requeue=True)
+    return -1
+
+
+def applies_to_classic(key, value):
+    """Return whether a policy with that key is in force on a classic queue."""
+    policy({key: value, "max-length": 0, "overflow": "reject-publish"})
+    declare("classic")
+    return not publish()
+
+
+def is_compared(kind, key, first, second):
+    """Return whether another value of an argument is a conflict."""
+    return declare(kind, **{key: first}) and not declare(kind, **{key: second})
+
+
+def times_out(kind):
+    """Return whether a consumer is ended by the queue's own timeout."""
+    policy({"consumer-timeout": 100})
+    declare(kind)
+    publish()
+    consumer = connection.channel()
+    consumer.basic_consume(NAME, lambda *_: None)
+    await_ticks(2)
+    return consumer.is_closed or not consumer.consumer_tags
+
+
+def prepare():
+    for name in "clock", "stopped":
+        declare("quorum", name)
+    until(lambda: "messages" in api(f"queues/{VHOST}/stopped"))
+    sys.exit()
+
+
+def delivery_limit():
+    return requeues_survived(channel.basic_reject)
+
+
+def negative_limit_is_none():
+    return {-1: True, 0: False}[
+        requeues_survived(channel.basic_reject, delivery_limit=-1)
+    ]
+
+
+def negative_limit_grows_log():
+    if not policy({"delivery-limit": -1}):
+        return False
+    status = f"queues/quorum/{VHOST}/{NAME}/status"
+    declare("quorum")
+    await_ticks(1)
+    before = api(status)[0]["Last Log Index"]
+    await_ticks(4)
+    return api(status)[0]["Last Log Index"] > before + 1
+
+
+def reports_delivery_limit():
+    declare("quorum", delivery_limit=7)
+    until(lambda: "message_bytes" in api(QUEUE))
+    return api(QUEUE).get("delivery_limit") == 7
+
+
+def nack_is_free():
+    return requeues_survived(channel.basic_nack, delivery_limit=2) < 0
+
+
+def quorum_message_ttl():
+    return declare("quorum", message_ttl=1000)
+
+
+def at_least_once():
+    return policy({"dead-letter-strategy": "at-least-once"})
+
+
+def delayed_retry():
+    return policy({"delayed-retry-type": "all", "delayed-retry-min": 1000})
+
+
+def quorum_counts_headers():
+    declare("quorum", max_length_bytes=2500)
+    for _ in range(5):
+        publish({"padding": "x" * 1000})
+    return not all(channel.basic_get(NAME)[0] for _ in range(5))
+
+
+def quorum_consumer_timeout():
+    return times_out("quorum")
+
+
+def classic_consumer_timeout():
+    return times_out("classic")
+
+
+def classic_mirroring():
+    return applies_to_classic("ha-mode", "all")
+
+
+def classic_in_memory_policy():
+    return applies_to_classic("max-in-memory-length", 5)
+
+
+def classic_leader_locator():
+    return applies_to_classic("queue-leader-locator", "client-local")
+
+
+def extends_published_x_death():
+    declare("classic", "dead")
+    declare(
+        "classic",
+        message_ttl=0,
+        dead_letter_exchange="",
+        dead_letter_routing_key="dead",
+    )
+    publish()
+    headers = until(lambda: channel.basic_get("dead", auto_ack=True)[1]).headers
+    headers["x-death"][0]["queue"] = "earlier"
+    publish(headers)
+    return len(until(lambda: channel.basic_get("dead")[1]).headers["x-death"]) > 1
+
+
+def deprecates_transient_queues():
+    return "transient_nonexcl_queues" in str(api("deprecated-features"))
+
+
+def compares_consumer_timeouts():
+    return is_compared("quorum", "consumer_timeout", 60000, 70000)
+
+
+def compares_stream_filter_size():
+    return is_compared("stream", "stream_filter_size_bytes", 32, 64)
+
+
+def errors_need_latin_1():
+    try:
+        declare("classic", "очередь")
+        declare("classic", "очередь", max_length=1)
+        channel.queue_declare("нет", passive=True)
+    except pika.exceptions.ChannelClosedByBroker:
+        return False
+    except pika.exceptions.ConnectionClosedByBroker as error:
+        return error.reply_code == 541
+    raise AssertionError
+
+
+def lists_quorum_status():
+    return "Raft State" in str(api(f"queues/quorum/{VHOST}/clock/status"))
+
+
+def lists_stopped_as_running():
+    queues = api(f"queues/{VHOST}?disable_stats=true&enable_queue_totals=true")
+    queue = next(queue for queue in queues if queue["name"] == "stopped")
+    return queue.get("state") != "down" and queue.get("online") != []
+
+
+def lists_connections_at_once():
+    login = f"{VHOST}:plain-secret"
+    api(f"users/{VHOST}", {"password": "plain-secret", "tags": "management"})
+    api(f"permissions/{VHOST}/{VHOST}", {"configure": "", "write": "", "read": ""})
+    url = pika.URLParameters(URL.replace(LOGIN, login))
+    with pika.BlockingConnection(url) as other:
+        other.channel()
+        return api(f"connections/username/{VHOST}", login=login) is None and bool(
+            api("connections?disable_stats=true", login=login)
+        )
+
+
+def export_omits_internal():
+    channel.exchange_declare(NAME, durable=True, internal=True)
+    return NAME not in str(api(f"definitions/{VHOST}")["exchanges"])
+
+
+def exports_exclusive_bindings():
+    channel.queue_declare(NAME, exclusive=True)
+    channel.queue_bind(NAME, "amq.direct")
+    return NAME in str(api(f"definitions/{VHOST}")["bindings"])
+
+
+print(int(globals()[NAME.lower()]()))
