@@ -72,6 +72,7 @@ SAN_TESTS := $(filter-out $(PLAIN_SCRIPTS),$(CLI_SCRIPTS) $(HTTP_SCRIPTS)) \
 # The plain tests of `make check`, longest first. They take every command through
 # a real broker.
 QUICK_PLAIN := $(patsubst %,tests/%.t,rehearse/rehearse dlq/replay dlq/discard dlq/named \
+	dlq/origins dlq/repeat \
 	migrate/migrate migrate/prune mcp/tools broker/amqp-diff broker/own-policies \
 	release/files release/interface dlq/list dlq/show dlq/export broker/apply broker/lint \
 	broker/import broker/migrator broker/toml release/abi cli/usage build/layers build/library)
@@ -155,7 +156,7 @@ check-brokers: plain-build ## run the broker tests on BROKERS="3.10 3.12 3.13 4.
 	JOBS=$(JOBS) tests/broker/versions $(BUILD) $(BROKERS) -- \
 		$(BROKER_SCRIPTS) $(CLUSTER_SCRIPTS)
 
-check-frameworks: ## test with real Celery and rascal workers, and the official MCP clients
+check-frameworks: ## test with real Celery, rascal and Symfony workers, and MCP clients
 	.mk/packages $(FRAMEWORK_PACKAGES)
 	npm install --prefix $(BUILD)/frameworks --ignore-scripts --no-audit --no-fund \
 		rascal@21.0.1 amqplib@0.10.9 \
