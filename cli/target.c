@@ -36,6 +36,10 @@ static enum target_source choose_url(const struct target_sources *sources)
 static bool matches_section(const struct target_sources *sources,
                             enum target_source url)
 {
+    /* '--url' alone is the way to do without the API of [broker] */
+    if (url == SOURCE_OPTION && !sources->names_environment) {
+        return false;
+    }
     return sources->match == MATCH_LOGIN ||
            (sources->match == MATCH_BROKER && sources->names_environment &&
             url == SOURCE_APPLICATION);

@@ -31,16 +31,16 @@ static const struct {
 } cases[] = {
     {"", "", "", "--", "00000"},         {"", "ovs", "", "-o", "00000"},
     {"ovasl", "ovs", "", "oo", "00110"}, {"os", "vs", "e", "o-", "00000"},
-    {"os", "vs", "el", "os", "11110"},   {"vasl", "vs", "e", "vv", "11410"},
-    {"vs", "vs", "el", "vv", "11410"},   {"vs", "s", "el", "vs", "11110"},
-    {"vs", "s", "eb", "v-", "00000"},    {"v", "o", "", "vo", "23430"},
-    {"asl", "s", "", "a-", "00000"},     {"as", "s", "b", "a-", "00000"},
-    {"as", "s", "l", "as", "11110"},     {"as", "vs", "eb", "as", "11110"},
-    {"as", "vs", "ebp", "ss", "11110"},  {"a", "s", "eb", "as", "33430"},
-    {"a", "v", "", "av", "33430"},       {"sl", "vs", "e", "ss", "11110"},
-    {"s", "vs", "", "sv", "33430"},      {"s", "v", "e", "sv", "33430"},
-    {"s", "s", "es", "ss", "33430"},     {"l", "s", "", "ls", "33430"},
-    {"l", "v", "", "lv", "33430"},
+    {"os", "vs", "el", "os", "11110"},   {"os", "s", "l", "o-", "00000"},
+    {"vasl", "vs", "e", "vv", "11410"},  {"vs", "vs", "el", "vv", "11410"},
+    {"vs", "s", "el", "vs", "11110"},    {"vs", "s", "eb", "v-", "00000"},
+    {"v", "o", "", "vo", "23430"},       {"asl", "s", "", "a-", "00000"},
+    {"as", "s", "b", "a-", "00000"},     {"as", "s", "l", "as", "11110"},
+    {"as", "vs", "eb", "as", "11110"},   {"as", "vs", "ebp", "ss", "11110"},
+    {"a", "s", "eb", "as", "33430"},     {"a", "v", "", "av", "33430"},
+    {"sl", "vs", "e", "ss", "11110"},    {"s", "vs", "", "sv", "33430"},
+    {"s", "v", "e", "sv", "33430"},      {"s", "s", "es", "ss", "33430"},
+    {"l", "s", "", "ls", "33430"},       {"l", "v", "", "lv", "33430"},
 };
 
 static void chooses_as_the_table_says(void **state)
@@ -103,7 +103,8 @@ static void check_api(const struct target_sources *sources,
     const bool agree =
         choice->management == SOURCE_SECTION && sources->match != MATCH_NONE;
 
-    if (in_section && sources->match == MATCH_LOGIN) {
+    if (in_section && sources->match == MATCH_LOGIN &&
+        (choice->url != SOURCE_OPTION || sources->names_environment)) {
         assert_int_not_equal(choice->management, SOURCE_NONE);
     }
     if (in_section && sources->names_environment &&
