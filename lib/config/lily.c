@@ -6,6 +6,8 @@
 #include <string.h>
 #include <strings.h>
 
+#define CELLS_MAX 1024U
+
 /* What stands for a dot in a variable's name, and in its older form. */
 #define JOINT "__"
 #define LEGACY_JOINT "_"
@@ -134,6 +136,12 @@ static void add_cells(struct lq_config *config, const char *file,
 
     if (variable) {
         refuse(file, variable, "the publisher's cells", diags);
+    }
+    if (json_array_size(cells) > CELLS_MAX) {
+        lq_error(diags, &(struct lq_place){.file = file},
+                 "[" LQ_PUBLISHER_TABLE "] must have at most %u cells",
+                 CELLS_MAX);
+        return;
     }
     for (size_t i = 0; i < json_array_size(cells); ++i) {
         const struct lq_place place = {

@@ -9,7 +9,8 @@
 
 static bool is_literal(const struct lq_key *key)
 {
-    return key->type == LQ_KEY_IDENTITY || key->type == LQ_KEY_TEXT;
+    return key->type == LQ_KEY_IDENTITY ||
+           (key->type == LQ_KEY_TEXT && !key->is_quantity);
 }
 
 static char *lower(char *text)
@@ -132,7 +133,7 @@ const char *lq_spelling_canonical(const struct lq_key *key, const char *text,
         return text;
     }
     copy(trim(unquote(trim(value))), buffer);
-    if (key->type == LQ_KEY_INTEGER) {
+    if (key->type == LQ_KEY_INTEGER || key->is_quantity) {
         return buffer;
     }
     return key->type == LQ_KEY_RATIO ? canonical_ratio(buffer)

@@ -11,7 +11,7 @@ static const struct {
 } limits[COUNTS] = {
     [LINES] = {1000000, "lines"},
     [VALUES] = {500000, "values"},
-    [DOTS] = {131072, "dots and [[headers]] outside strings and comments"},
+    [DOTS] = {100000, "dots and [[headers]] outside strings and comments"},
     [KEY_DOTS] = {32, "dots in a key"},
     [DEPTH] = {32, "levels of brackets"},
 };

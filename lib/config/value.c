@@ -223,7 +223,7 @@ bool lq_value_store(const struct lq_key *key, const struct lq_value *value,
     case LQ_KEY_TEXT:
         break;
     }
-    return store_text(key, value, arena, object);
+    return store_text(key, &plain, arena, object);
 }
 
 static size_t stored_size(enum lq_key_type type)

@@ -37,6 +37,7 @@ struct lq_key {
     bool required;
     bool runtime_only;          /* checked, but no part of the topology */
     bool is_path;               /* LQ_KEY_TEXT: names a file */
+    bool is_quantity;           /* LQ_KEY_TEXT: spelled as a number is */
     uint64_t min;               /* LQ_KEY_INTEGER */
     uint64_t max;               /* LQ_KEY_INTEGER; bytes of LQ_KEY_IDENTITY */
     enum lq_unit unit;          /* LQ_KEY_INTEGER */

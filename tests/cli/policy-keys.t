@@ -6,7 +6,7 @@
 
 "$lilyq" init | sed '/^retry_attempts/a queue_type = quorum' >plain.ini
 printf '%s\n' 'policies = yes' 'policy_name = shop' 'policy_priority = 7' 'dlq-retention = 1d12h' \
-    'dlq_delivery_limit = 50' 'broker_version = 4.2' '[broker:qa]' 'dlq_retention = 1h' |
+    'dlq_delivery_limit = 50' 'broker_version = 4.2' '[broker:qa]' 'dlq_retention = "1h" # short' |
     cat plain.ini - >lilyq.ini
 options=(--policy-name shop --priority 7 --dlq-retention 36h --dlq-delivery-limit 50 --broker-version 4.2)
 

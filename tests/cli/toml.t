@@ -86,7 +86,7 @@ for text in "\"\\\"$dots\"" "'$dots\\'" "'''$dots''''" "\"\"\"a\"$dots\"\"\"\"\"
 done
 seq -f 't%.0f.a.a.a.a = 1' 33000 >lily.toml
 run "$lilyq" plan
-like "$status $err" '^2 lily.toml:32769: .*131072 dots' 'the dots of a file are limited'
+like "$status $err" '^2 lily.toml:25001: .*100000 dots' 'the dots of a file are limited'
 for password in trustno1 987654321987654321987654321; do
     refuses 'a password without quotes is refused' "2s/.*/password = $password/" '2: '
     hasnt "$err" "${password:0:4}" 'and not shown'
@@ -169,6 +169,8 @@ printf '%s\n' 'mode = "factory"' "${cell[@]}" 'vhost = "a"' >>lily.toml
 chooses "localhost:4 vhost 'a' as u" 'or cells'
 printf '%s\n' "${cell[@]}" 'vhost = "b"' >>lily.toml
 chooses "cells[1]] 'vhost' differs from" 'which must agree'
+printf '[[queue_client.cells]]\n%.0s' {1..1023} >>lily.toml
+chooses 'at most 1024 cells' 'and are limited'
 
 echo '{"rabbitmq": {"consumer": {"vhost": "shop", "port": "x"}}, "queues": []}' >lily.json
 run "$lilyq" plan -o definitions lily.json same.ini
