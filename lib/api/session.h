@@ -43,6 +43,9 @@ struct lilyq {
     const bool *marks; /* for each entry of `topology` whether it is chosen;
                           NULL: all are */
     struct lq_diags chosen_warnings; /* from planning what is chosen */
+    const char *definitions_file;    /* the first one loaded, or NULL */
+    /* `topology` and the objects of definitions files; NULL without any */
+    const struct lq_topology *wanted;
     struct lq_apply_report report;
     struct lq_diff_document drift;
     bool compared; /* there is a drift to render */

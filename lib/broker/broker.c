@@ -29,10 +29,9 @@ static const char *binding_subject(const struct lq_binding *binding,
     const char *const key = shown(arena, binding->routing_key);
     const char *const name = shown(arena, binding->destination);
 
-    return lq_format(arena,
-                     "binding of queue '%s' to exchange '%s' "
-                     "with key '%s'",
-                     name, source, key);
+    return lq_format(arena, "binding of %s '%s' to exchange '%s' with key '%s'",
+                     binding->to_exchange ? "exchange" : "queue", name, source,
+                     key);
 }
 
 const char *lq_request_subject(const struct lq_request *request,

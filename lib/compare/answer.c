@@ -220,33 +220,34 @@ static struct lq_side side_of(const char *value, const char *type)
     return (struct lq_side){.known = true, .value = value, .type = type};
 }
 
+/* `argument` may be NULL: not set. */
 static struct lq_side argument_side(const struct lq_argument *argument,
                                     struct lq_arena *arena)
 {
-    switch (argument->type) {
-    case LQ_LONGSTR:
-        return side_of(argument->text, "string");
-    case LQ_BOOL:
-        return side_of(truth(argument->number != 0), "boolean");
-    case LQ_INT32:
-    case LQ_INT64:
-        break;
-    }
-    return side_of(lq_format(arena, "%" PRId64, argument->number), "integer");
+    const struct lq_side_value value =
+        argument ? lq_planned_value(argument, arena) : lq_no_value;
+
+    return side_of(value.text, value.type);
 }
 
-/* An exchange has no arguments. */
-static struct lq_side exchange_side(const char *field)
+static struct lq_side exchange_side(const struct lq_exchange *exchange,
+                                    const char *field, struct lq_arena *arena)
 {
     if (lq_str_equal(field, "type")) {
-        return side_of("direct", "string");
+        return side_of(lq_exchange_type(exchange), "string");
     }
     if (lq_str_equal(field, "durable")) {
-        return side_of(truth(true), "boolean");
+        return side_of(truth(!exchange->transient), "boolean");
     }
-    return lq_str_equal(field, "auto_delete") || lq_str_equal(field, "internal")
-               ? side_of(truth(false), "boolean")
-               : side_of(NULL, NULL);
+    if (lq_str_equal(field, "auto_delete")) {
+        return side_of(truth(exchange->auto_delete), "boolean");
+    }
+    if (lq_str_equal(field, "internal")) {
+        return side_of(truth(exchange->internal), "boolean");
+    }
+    return argument_side(
+        lq_argument_find(exchange->arguments, exchange->argument_count, field),
+        arena);
 }
 
 struct lq_side lq_planned_side(const struct lq_request *request,
@@ -255,7 +256,7 @@ struct lq_side lq_planned_side(const struct lq_request *request,
     const struct lq_queue *const queue = request->of.queue;
 
     if (lq_is_about_exchange(request)) {
-        return exchange_side(field);
+        return exchange_side(request->of.exchange, field, arena);
     }
     if (lq_str_equal(field, "durable")) {
         return side_of(truth(queue->durable), "boolean");
@@ -266,12 +267,9 @@ struct lq_side lq_planned_side(const struct lq_request *request,
     if (lq_str_equal(field, "exclusive")) {
         return side_of(truth(false), "boolean");
     }
-    for (size_t i = 0; i < queue->argument_count; ++i) {
-        if (lq_str_equal(field, queue->arguments[i].key)) {
-            return argument_side(&queue->arguments[i], arena);
-        }
-    }
-    return side_of(NULL, NULL);
+    return argument_side(
+        lq_argument_find(queue->arguments, queue->argument_count, field),
+        arena);
 }
 
 /* Whether the broker would have created it, had it not been for the barrier. */
@@ -363,18 +361,21 @@ static void differ(struct lq_meaning *out, const char *field,
 }
 
 /* All else is equal: only an alternate exchange can differ. */
-static void read_alternate(const struct lq_side *there, struct lq_meaning *out)
+static void read_alternate(const struct lq_side *there,
+                           const struct lq_side *planned,
+                           struct lq_meaning *out)
 {
-    const struct lq_side_value none = {NULL, NULL};
-
     if (!there->known) {
         out->kind = LQ_MEANS_UNCLEAR;
         out->field = LQ_EXCHANGE_BARRIER;
-    } else if (there->value) {
-        differ(out, LQ_EXCHANGE_BARRIER, none,
-               (struct lq_side_value){there->value, "string"});
-    } else {
+    } else if (there->value && planned->value
+                   ? lq_str_equal(there->value, planned->value)
+                   : there->value == planned->value) {
         out->kind = LQ_MEANS_EQUAL;
+    } else {
+        differ(out, LQ_EXCHANGE_BARRIER,
+               (struct lq_side_value){planned->value, planned->type},
+               there->value ? lq_text_value(there->value) : lq_no_value);
     }
 }
 
@@ -388,7 +389,7 @@ static void read_difference(const struct lq_request *request,
 
     if (lq_is_about_exchange(request) &&
         lq_str_equal(field, LQ_EXCHANGE_BARRIER)) {
-        read_alternate(&difference->there, out);
+        read_alternate(&difference->there, &planned, out);
         return;
     }
     differ(out, field, (struct lq_side_value){planned.value, planned.type},

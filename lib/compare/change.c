@@ -2,103 +2,9 @@
 
 #include "base/map.h"
 #include "base/text.h"
+#include "live/planned.h"
 
-#include <inttypes.h>
 #include <string.h>
-
-static struct lq_live_argument copy_argument(const struct lq_argument *argument,
-                                             struct lq_arena *arena)
-{
-    struct lq_live_argument copy = {.key = argument->key,
-                                    .number = argument->number};
-
-    switch (argument->type) {
-    case LQ_LONGSTR:
-        copy.type = LQ_LIVE_STRING;
-        copy.text = argument->text;
-        return copy;
-    case LQ_BOOL:
-        copy.type = LQ_LIVE_BOOL;
-        copy.text = argument->number ? "true" : "false";
-        return copy;
-    case LQ_INT32:
-    case LQ_INT64:
-        break;
-    }
-    copy.type = LQ_LIVE_INTEGER;
-    copy.text = lq_format(arena, "%" PRId64, argument->number);
-    return copy;
-}
-
-static enum lq_status add_queue(struct lq_live *live,
-                                const struct lq_queue *queue)
-{
-    const size_t count = queue->argument_count;
-    struct lq_live_queue *const item = lq_alloc(live->arena, sizeof(*item));
-    struct lq_live_argument *const arguments =
-        lq_alloc_array(live->arena, count, sizeof(*arguments));
-    const struct lq_live_argument *type = NULL;
-
-    if (!item || !arguments) {
-        return LQ_NOMEM;
-    }
-    for (size_t i = 0; i < count; ++i) {
-        arguments[i] = copy_argument(&queue->arguments[i], live->arena);
-    }
-    *item = (struct lq_live_queue){
-        .name = queue->name,
-        .durable = queue->durable ? LQ_LIVE_YES : LQ_LIVE_NO,
-        .auto_delete = queue->auto_delete ? LQ_LIVE_YES : LQ_LIVE_NO,
-        .exclusive = LQ_LIVE_NO,
-        .arguments = {arguments, count, true},
-    };
-    if (lq_live_add_queue(live, item) != LQ_OK) {
-        return LQ_NOMEM;
-    }
-    type = lq_live_argument(&item->arguments, "x-queue-type");
-    item->type = type && type->type == LQ_LIVE_STRING ? type->text : "classic";
-    return LQ_OK;
-}
-
-static enum lq_status add_binding(struct lq_live *live,
-                                  const struct lq_binding *binding)
-{
-    struct lq_live_binding *const item = lq_alloc(live->arena, sizeof(*item));
-
-    if (!item) {
-        return LQ_NOMEM;
-    }
-    *item = (struct lq_live_binding){.source = binding->source,
-                                     .destination = binding->destination,
-                                     .routing_key = binding->routing_key,
-                                     .arguments.known = true};
-    return lq_live_add_binding(live, item);
-}
-
-/*
- * What a broker holds after a plan, and nothing else, was declared there:
- * exchanges, queues and bindings, external ones too, and the exchanges that
- * every virtual host has.
- */
-static enum lq_status live_of(const struct lq_topology *plan,
-                              struct lq_arena *arena, struct lq_live *out)
-{
-    enum lq_status status = LQ_OK;
-
-    lq_live_init(out, "/", arena);
-    out->parts = LQ_LIVE_HAS_EXCHANGES | LQ_LIVE_HAS_RESERVED |
-                 LQ_LIVE_HAS_QUEUES | LQ_LIVE_HAS_BINDINGS;
-    for (size_t i = 0; i < plan->exchange_count && status == LQ_OK; ++i) {
-        status = lq_live_add_plain(out, plan->exchanges[i].name, "direct");
-    }
-    for (size_t i = 0; i < plan->queue_count && status == LQ_OK; ++i) {
-        status = add_queue(out, &plan->queues[i]);
-    }
-    for (size_t i = 0; i < plan->binding_count && status == LQ_OK; ++i) {
-        status = add_binding(out, &plan->bindings[i]);
-    }
-    return status == LQ_OK ? lq_live_add_reserved(out) : LQ_NOMEM;
-}
 
 /* Two plans while they are compared. */
 struct change {
@@ -141,8 +47,8 @@ static enum lq_status prepare(struct change *change)
         note(&change->new_logicals, after->logicals[i].entry->name,
              &after->logicals[i]);
     }
-    return lq_worse(live_of(before, change->arena, &change->old),
-                    live_of(after, change->arena, &change->new));
+    return lq_worse(lq_live_of(before, change->arena, &change->old),
+                    lq_live_of(after, change->arena, &change->new));
 }
 
 static void add(const struct change *change, struct lq_finding finding,

@@ -2,8 +2,7 @@
 
 #include "base/text.h"
 #include "compare/compare.h"
-
-#include <inttypes.h>
+#include "live/planned.h"
 
 struct finding_row {
     const char *code;
@@ -557,17 +556,9 @@ struct lq_side_value lq_truth_value(bool value)
 struct lq_side_value lq_planned_value(const struct lq_argument *argument,
                                       struct lq_arena *arena)
 {
-    switch (argument->type) {
-    case LQ_LONGSTR:
-        return lq_text_value(argument->text);
-    case LQ_BOOL:
-        return lq_truth_value(argument->number != 0);
-    case LQ_INT32:
-    case LQ_INT64:
-        break;
-    }
-    return (struct lq_side_value){
-        lq_format(arena, "%" PRId64, argument->number), "integer"};
+    const struct lq_live_argument value = lq_live_value_of(argument, arena);
+
+    return lq_actual_value(&value);
 }
 
 struct lq_side_value lq_actual_value(const struct lq_live_argument *value)

@@ -1,6 +1,7 @@
 #ifndef LQ_CONFIG_LOAD_H
 #define LQ_CONFIG_LOAD_H
 
+#include "base/buffer.h"
 #include "base/diag.h"
 #include "lilyq.h"
 #include "model/schema.h"
@@ -12,6 +13,8 @@ struct lq_slice;
 
 /* What all files of a run say together. */
 struct lq_config {
+    /* The names of all documents but definitions files, each on a line. */
+    struct lq_buffer entry_files;
     struct lq_array entries;          /* struct lq_entry, in input order */
     struct lq_array remarks;          /* struct lq_remark, likewise */
     struct lq_array former_dlqs;      /* const char *, from "lilyq:dlq NAME" */

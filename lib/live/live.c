@@ -1,6 +1,8 @@
 #include "live/live.h"
 
 #include "base/text.h"
+#include "json/dump.h"
+#include "json/parse.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +15,17 @@ const char *const lq_live_scope_words[LQ_LIVE_OTHERS] = {
     [LQ_LIVE_QUORUM_QUEUES] = "quorum_queues",
     [LQ_LIVE_STREAMS] = "streams",
 };
+
+enum lq_live_scope lq_live_scope_of(const char *word)
+{
+    unsigned scope = LQ_LIVE_ALL;
+
+    while (scope < LQ_LIVE_OTHERS &&
+           !lq_str_equal(lq_live_scope_words[scope], word)) {
+        ++scope;
+    }
+    return (enum lq_live_scope)scope;
+}
 
 void lq_live_init(struct lq_live *live, const char *vhost,
                   struct lq_arena *arena)
@@ -259,6 +272,26 @@ uint64_t lq_live_queue_room(const struct lq_live *live)
     return live->max_queues > count ? live->max_queues - count : 0;
 }
 
+const char *lq_live_normal_json(const char *json, struct lq_arena *arena)
+{
+    const json_t *const value = lq_json_try(json, strlen(json), 0, arena);
+
+    return value ? lq_json_canonical(value, arena) : json;
+}
+
+static bool is_same_json(const char *a, const char *b)
+{
+    struct lq_arena scratch;
+    bool same = lq_str_equal(a, b);
+
+    lq_arena_init(&scratch);
+    same = same || (lq_str_equal(lq_live_normal_json(a, &scratch),
+                                 lq_live_normal_json(b, &scratch)) &&
+                    !scratch.failed);
+    lq_arena_free(&scratch);
+    return same;
+}
+
 bool lq_is_same_value(const struct lq_argument *planned,
                       const struct lq_live_argument *actual)
 {
@@ -266,6 +299,9 @@ bool lq_is_same_value(const struct lq_argument *planned,
     case LQ_LONGSTR:
         return actual->type == LQ_LIVE_STRING &&
                lq_str_equal(planned->text, actual->text);
+    case LQ_JSON:
+        return actual->type != LQ_LIVE_STRING &&
+               is_same_json(planned->text, actual->text);
     case LQ_INT64:
     case LQ_INT32:
         return actual->type == LQ_LIVE_INTEGER &&

@@ -89,6 +89,9 @@ enum lq_live_scope {
 /* The broker's words for all but the last of these. */
 extern const char *const lq_live_scope_words[LQ_LIVE_OTHERS];
 
+/* The scope for such a word. */
+enum lq_live_scope lq_live_scope_of(const char *word);
+
 /* A policy or operator policy. */
 struct lq_live_policy {
     const char *name;
@@ -220,5 +223,8 @@ uint64_t lq_live_queue_room(const struct lq_live *live);
 /* Whether a broker considers two values the same. */
 bool lq_is_same_value(const struct lq_argument *planned,
                       const struct lq_live_argument *actual);
+
+/* Returns JSON with one spelling for each number: 1e3 and 1000.0 are equal. */
+const char *lq_live_normal_json(const char *json, struct lq_arena *arena);
 
 #endif

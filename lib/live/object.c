@@ -307,17 +307,6 @@ void lq_take_figures(struct lq_intake *intake, const json_t *object)
     }
 }
 
-static enum lq_live_scope scope_of(const char *text)
-{
-    unsigned scope = LQ_LIVE_ALL;
-
-    while (scope < LQ_LIVE_OTHERS &&
-           !lq_str_equal(lq_live_scope_words[scope], text)) {
-        ++scope;
-    }
-    return (enum lq_live_scope)scope;
-}
-
 static double take_priority(struct lq_intake *intake, const json_t *object)
 {
     const json_t *const value = lq_json_optional(object, "priority");
@@ -346,7 +335,8 @@ static void add_policy(struct lq_intake *intake, const json_t *object,
     }
     item->name = take_name(intake, object, "name");
     item->pattern = take_name(intake, value, "pattern");
-    item->scope = scope_of(lq_check_text_or(check, value, "apply-to", "all"));
+    item->scope =
+        lq_live_scope_of(lq_check_text_or(check, value, "apply-to", "all"));
     item->priority = take_priority(intake, value);
     item->definition = take_arguments(intake, value, "definition");
     expect_added(intake, object,

@@ -1,12 +1,65 @@
 #include "model/topology.h"
 
+#include "base/text.h"
+#include "json/parse.h"
 #include "json/write.h"
+
+#include <string.h>
+
+const char *lq_exchange_type(const struct lq_exchange *exchange)
+{
+    if (exchange->for_replay) {
+        return "fanout";
+    }
+    return exchange->type ? exchange->type : "direct";
+}
+
+const struct lq_argument *lq_argument_find(const struct lq_argument *arguments,
+                                           size_t count, const char *key)
+{
+    for (size_t i = 0; i < count; ++i) {
+        if (lq_str_equal(arguments[i].key, key)) {
+            return &arguments[i];
+        }
+    }
+    return NULL;
+}
+
+const char *lq_argument_text(const struct lq_argument *arguments, size_t count,
+                             const char *key)
+{
+    const struct lq_argument *const found =
+        lq_argument_find(arguments, count, key);
+
+    return found && found->type == LQ_LONGSTR ? found->text : NULL;
+}
+
+const char *lq_queue_type_name(const struct lq_queue *queue)
+{
+    return lq_argument_text(queue->arguments, queue->argument_count,
+                            "x-queue-type");
+}
+
+/* Returns a new reference; NULL when out of memory. */
+static json_t *parse_value(const char *text)
+{
+    struct lq_arena scratch;
+    json_t *value = NULL;
+
+    lq_arena_init(&scratch);
+    value =
+        json_incref(lq_json_try(text, strlen(text), LQ_JSON_EXACT, &scratch));
+    lq_arena_free(&scratch);
+    return value;
+}
 
 static json_t *pack_value(const struct lq_argument *argument)
 {
     switch (argument->type) {
     case LQ_LONGSTR:
         return lq_json_string(argument->text);
+    case LQ_JSON:
+        return parse_value(argument->text);
     case LQ_BOOL:
         return json_boolean(argument->number != 0);
     case LQ_INT64:
@@ -30,4 +83,16 @@ json_t *lq_arguments_json(const struct lq_argument *arguments, size_t count)
 void lq_json_argument(struct lq_json *json, const struct lq_argument *argument)
 {
     lq_json_value(json, argument->key, pack_value(argument));
+}
+
+json_t *lq_policy_json(const struct lq_policy *policy)
+{
+    json_t *object = json_object();
+
+    object = lq_json_with(object, "name", lq_json_string(policy->name));
+    object = lq_json_with(object, "pattern", lq_json_string(policy->pattern));
+    object = lq_json_with(object, "apply-to", lq_json_string(policy->apply_to));
+    object = lq_json_with(object, "priority", json_integer(policy->priority));
+    return lq_json_with(object, "definition",
+                        lq_arguments_json(policy->keys, policy->key_count));
 }

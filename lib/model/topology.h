@@ -15,26 +15,43 @@
 /* What a resource is for. An exchange has the role of its first appearance. */
 enum lq_role { LQ_ROLE_MAIN, LQ_ROLE_RETRY, LQ_ROLE_DEAD_LETTER };
 
-/* The AMQP 0-9-1 field types that v2 uses on the wire. */
-enum lq_argument_type { LQ_LONGSTR, LQ_INT64, LQ_INT32, LQ_BOOL };
+/* The AMQP 0-9-1 field types on the wire. */
+enum lq_argument_type {
+    LQ_LONGSTR,
+    LQ_INT64,
+    LQ_INT32,
+    LQ_BOOL,
+    LQ_JSON /* a double, an array, a table or void; v2 has none */
+};
 
-/* One x-argument of a queue. */
+/* An argument of an exchange, queue or binding, or a key of a policy. */
 struct lq_argument {
     const char *key;
     enum lq_argument_type type;
-    const char *text; /* LQ_LONGSTR */
+    const char *text; /* LQ_LONGSTR; LQ_JSON: lq_json_canonical() */
     int64_t number;   /* LQ_INT64, LQ_INT32; LQ_BOOL as 0 or 1 */
 };
 
 struct lq_logical;
 
-/* Always direct, durable, neither auto-delete nor internal, no arguments. */
+/*
+ * An exchange, queue or binding comes from an entry and has a `logical`, or
+ * from a definitions file and has a `place`. Those of entries leave `place` and
+ * the members after it zero.
+ */
 struct lq_exchange {
     const char *name;
     enum lq_ownership ownership;
     enum lq_role role;
     const struct lq_logical *logical; /* where the name first appears */
     bool for_replay; /* fanout and auto-delete instead; never in a plan */
+    const struct lq_place *place;
+    const char *type; /* NULL: direct */
+    bool transient;
+    bool auto_delete;
+    bool internal;
+    const struct lq_argument *arguments;
+    size_t argument_count;
 };
 
 /* Never exclusive. */
@@ -46,15 +63,32 @@ struct lq_queue {
     const struct lq_argument *arguments; /* in the contract's table order */
     size_t argument_count;
     const struct lq_logical *logical;
+    const struct lq_place *place;
+    bool external;      /* the file binds it, but does not define it */
+    bool default_typed; /* x-queue-type is the default of the file's vhost */
 };
 
-/* An exchange-to-queue binding without arguments. */
 struct lq_binding {
     const char *source;
     const char *destination;
     const char *routing_key;
     enum lq_role role; /* of the destination */
     const struct lq_logical *logical;
+    const struct lq_place *place;
+    bool to_exchange;                    /* the destination is an exchange */
+    const struct lq_argument *arguments; /* in the order of their keys */
+    size_t argument_count;
+};
+
+/* A policy of a definitions file. */
+struct lq_policy {
+    const char *name;
+    const char *pattern;
+    const char *apply_to; /* "all", "queues", ... */
+    int64_t priority;
+    const struct lq_argument *keys; /* of its definition */
+    size_t key_count;
+    const struct lq_place *place;
 };
 
 /* The delays one attempt may take: lower, nominal, upper less repeats. */
@@ -97,7 +131,7 @@ struct lq_logical {
 };
 
 /*
- * The whole v2 topology, in declaration order: every exchange, then every
+ * The whole topology, in declaration order: every exchange, then every
  * queue, then every binding. Owned by the arena it was built in.
  */
 struct lq_topology {
@@ -111,13 +145,45 @@ struct lq_topology {
     size_t binding_count;
     size_t bucket_count;
     struct lq_capacity capacity;
+    /* The rest is zero unless definitions files add to the entries. */
+    const struct lq_topology *entries; /* the v2 part; it has these logicals */
+    const char *vhost;                 /* NULL: the files fit any */
+    const struct lq_policy *policies;  /* the greatest priority first */
+    size_t policy_count;
 };
 
-/* Ownership of a queue or binding is its entry's. */
+/* The part of a topology that entries expand to. */
+static inline const struct lq_topology *
+lq_v2_part(const struct lq_topology *topology)
+{
+    return topology->entries ? topology->entries : topology;
+}
+
+/* Ownership of a queue or binding is its entry's, if it has one. */
 static inline enum lq_ownership lq_owner(const struct lq_logical *logical)
 {
-    return logical->entry->topology_ownership;
+    return logical ? logical->entry->topology_ownership : LQ_FRAMEWORK_MANAGED;
 }
+
+/* The same for a queue that may come from a definitions file. */
+static inline enum lq_ownership lq_queue_owner(const struct lq_queue *queue)
+{
+    return queue->external ? LQ_EXTERNAL : lq_owner(queue->logical);
+}
+
+/* "direct", "topic", ... */
+const char *lq_exchange_type(const struct lq_exchange *exchange);
+
+/* The x-queue-type of a queue; NULL: the broker's default. */
+const char *lq_queue_type_name(const struct lq_queue *queue);
+
+/* Returns the argument with that key, or NULL. */
+const struct lq_argument *lq_argument_find(const struct lq_argument *arguments,
+                                           size_t count, const char *key);
+
+/* The same for its text; NULL also if it is no string. */
+const char *lq_argument_text(const struct lq_argument *arguments, size_t count,
+                             const char *key);
 
 struct json_t;
 struct lq_json;
@@ -128,5 +194,8 @@ struct json_t *lq_arguments_json(const struct lq_argument *arguments,
 
 /* An x-argument, or a key of a policy, as a member. */
 void lq_json_argument(struct lq_json *json, const struct lq_argument *argument);
+
+/* Returns a policy as a new JSON object, as in the export of a virtual host. */
+struct json_t *lq_policy_json(const struct lq_policy *policy);
 
 #endif

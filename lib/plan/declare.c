@@ -83,12 +83,18 @@ static enum lq_status add_exchanges_of(struct lq_draft *draft,
     const struct lq_entry *const entry = logical->entry;
     const bool named = lq_entry_sound(entry, lq_field_bit(LQ_EXCHANGE_NAME));
     const struct lq_exchange exchanges[] = {
-        {named ? entry->exchange_name : NULL, lq_owner(logical), LQ_ROLE_MAIN,
-         logical, false},
-        {logical->retry_exchange, lq_owner(logical), LQ_ROLE_RETRY, logical,
-         false},
-        {logical->dead_letter_exchange, lq_owner(logical), LQ_ROLE_DEAD_LETTER,
-         logical, false},
+        {.name = named ? entry->exchange_name : NULL,
+         .ownership = lq_owner(logical),
+         .role = LQ_ROLE_MAIN,
+         .logical = logical},
+        {.name = logical->retry_exchange,
+         .ownership = lq_owner(logical),
+         .role = LQ_ROLE_RETRY,
+         .logical = logical},
+        {.name = logical->dead_letter_exchange,
+         .ownership = lq_owner(logical),
+         .role = LQ_ROLE_DEAD_LETTER,
+         .logical = logical},
     };
     enum lq_status status = LQ_OK;
 

@@ -1,6 +1,7 @@
 #include "base/clock.h"
 
 #include "base/text.h"
+#include "broker/amqp/arguments.h"
 #include "broker/amqp/link.h"
 #include "broker/broker.h"
 
@@ -14,72 +15,20 @@ static amqp_bytes_t bytes_of(const char *text)
     return amqp_cstring_bytes(text);
 }
 
-static amqp_field_value_t value_of(const struct lq_argument *argument)
-{
-    amqp_field_value_t value = {0};
-
-    switch (argument->type) {
-    case LQ_LONGSTR:
-        value.kind = AMQP_FIELD_KIND_UTF8;
-        value.value.bytes = bytes_of(argument->text);
-        break;
-    case LQ_INT64:
-        value.kind = AMQP_FIELD_KIND_I64;
-        value.value.i64 = argument->number;
-        break;
-    case LQ_INT32:
-        value.kind = AMQP_FIELD_KIND_I32;
-        value.value.i32 = (int32_t)argument->number;
-        break;
-    case LQ_BOOL:
-        value.kind = AMQP_FIELD_KIND_BOOLEAN;
-        value.value.boolean = argument->number != 0;
-        break;
-    }
-    return value;
-}
-
-/* Makes room for `count` arguments in the link's scratch. */
-static bool reserve(struct lq_link *link, size_t count)
-{
-    amqp_table_entry_t *entries = NULL;
-
-    if (count <= link->entry_capacity) {
-        return true;
-    }
-    entries =
-        lq_alloc_array(link->diags->arena, count * 2, sizeof(*link->entries));
-    if (!entries) {
-        return false;
-    }
-    link->entries = entries;
-    link->entry_capacity = count * 2;
-    return true;
-}
-
 /*
  * The argument that keeps a declaration from creating anything. Only streams
- * compare it, and they are never planned.
+ * compare it, so they cannot be compared this way.
  */
-static amqp_table_entry_t barrier_of_queue(void)
-{
-    return (amqp_table_entry_t){
-        .key = bytes_of(LQ_QUEUE_BARRIER),
-        .value = {.kind = AMQP_FIELD_KIND_I64, .value.i64 = -1}};
-}
+static const struct lq_argument queue_barrier = {LQ_QUEUE_BARRIER, LQ_INT64,
+                                                 NULL, -1};
 
 /* The same for exchanges, which compare it last. */
-static amqp_table_entry_t barrier_of_exchange(void)
-{
-    return (amqp_table_entry_t){
-        .key = bytes_of(LQ_EXCHANGE_BARRIER),
-        .value = {.kind = AMQP_FIELD_KIND_I64, .value.i64 = 0}};
-}
+static const struct lq_argument exchange_barrier = {LQ_EXCHANGE_BARRIER,
+                                                    LQ_INT64, NULL, 0};
 
 static int send_queue(struct lq_link *link, amqp_channel_t channel,
                       const struct lq_queue *queue, bool creates, bool quiet)
 {
-    const size_t count = queue->argument_count + !creates;
     amqp_queue_declare_t method = {
         .queue = bytes_of(queue->name),
         .durable = queue->durable,
@@ -87,49 +36,34 @@ static int send_queue(struct lq_link *link, amqp_channel_t channel,
         .nowait = quiet,
     };
 
-    if (!reserve(link, count)) {
+    if (!lq_amqp_arguments(link, queue->arguments, queue->argument_count,
+                           creates ? NULL : &queue_barrier,
+                           &method.arguments)) {
         return AMQP_STATUS_NO_MEMORY;
     }
-    for (size_t i = 0; i < queue->argument_count; ++i) {
-        link->entries[i].key = bytes_of(queue->arguments[i].key);
-        link->entries[i].value = value_of(&queue->arguments[i]);
-    }
-    if (!creates) {
-        link->entries[queue->argument_count] = barrier_of_queue();
-    }
-    method.arguments.num_entries = (int)count;
-    method.arguments.entries = link->entries;
     return amqp_send_method(link->state, channel, AMQP_QUEUE_DECLARE_METHOD,
                             &method);
 }
 
 static int send_exchange(struct lq_link *link, amqp_channel_t channel,
-                         const struct lq_exchange *exchange, bool passive)
+                         const struct lq_exchange *exchange,
+                         enum lq_request_kind kind)
 {
     amqp_exchange_declare_t method = {
         .exchange = bytes_of(exchange->name),
-        .type = bytes_of(exchange->for_replay ? "fanout" : "direct"),
-        .passive = passive,
-        .durable = true,
-        .auto_delete = exchange->for_replay,
+        .type = bytes_of(lq_exchange_type(exchange)),
+        .passive = kind == LQ_CHECK_EXCHANGE,
+        .durable = !exchange->transient,
+        .auto_delete = exchange->auto_delete || exchange->for_replay,
+        .internal = exchange->internal,
     };
 
-    return amqp_send_method(link->state, channel, AMQP_EXCHANGE_DECLARE_METHOD,
-                            &method);
-}
-
-static int send_exchange_comparison(struct lq_link *link,
-                                    amqp_channel_t channel,
-                                    const struct lq_exchange *exchange)
-{
-    amqp_table_entry_t barrier = barrier_of_exchange();
-    amqp_exchange_declare_t method = {
-        .exchange = bytes_of(exchange->name),
-        .type = bytes_of("direct"),
-        .durable = true,
-        .arguments = {.num_entries = 1, .entries = &barrier},
-    };
-
+    if (!lq_amqp_arguments(link, exchange->arguments, exchange->argument_count,
+                           kind == LQ_COMPARE_EXCHANGE ? &exchange_barrier
+                                                       : NULL,
+                           &method.arguments)) {
+        return AMQP_STATUS_NO_MEMORY;
+    }
     return amqp_send_method(link->state, channel, AMQP_EXCHANGE_DECLARE_METHOD,
                             &method);
 }
@@ -156,7 +90,29 @@ static int send_bind(struct lq_link *link, amqp_channel_t channel,
         .nowait = quiet,
     };
 
+    if (!lq_amqp_arguments(link, binding->arguments, binding->argument_count,
+                           NULL, &method.arguments)) {
+        return AMQP_STATUS_NO_MEMORY;
+    }
     return amqp_send_method(link->state, channel, AMQP_QUEUE_BIND_METHOD,
+                            &method);
+}
+
+static int send_exchange_bind(struct lq_link *link, amqp_channel_t channel,
+                              const struct lq_binding *binding, bool quiet)
+{
+    amqp_exchange_bind_t method = {
+        .destination = bytes_of(binding->destination),
+        .source = bytes_of(binding->source),
+        .routing_key = bytes_of(binding->routing_key),
+        .nowait = quiet,
+    };
+
+    if (!lq_amqp_arguments(link, binding->arguments, binding->argument_count,
+                           NULL, &method.arguments)) {
+        return AMQP_STATUS_NO_MEMORY;
+    }
+    return amqp_send_method(link->state, channel, AMQP_EXCHANGE_BIND_METHOD,
                             &method);
 }
 
@@ -209,19 +165,21 @@ static int send_request(struct lq_link *link, amqp_channel_t channel,
 {
     switch (request->kind) {
     case LQ_DECLARE_EXCHANGE:
-        return send_exchange(link, channel, request->of.exchange, false);
+    case LQ_COMPARE_EXCHANGE:
     case LQ_CHECK_EXCHANGE:
-        return send_exchange(link, channel, request->of.exchange, true);
+        return send_exchange(link, channel, request->of.exchange,
+                             request->kind);
     case LQ_DECLARE_QUEUE:
         return send_queue(link, channel, request->of.queue, true, quiet);
     case LQ_COMPARE_QUEUE:
         return send_queue(link, channel, request->of.queue, false, quiet);
-    case LQ_COMPARE_EXCHANGE:
-        return send_exchange_comparison(link, channel, request->of.exchange);
     case LQ_CHECK_QUEUE:
         return send_check(link, channel, request->of.queue);
     case LQ_BIND_QUEUE:
-        return send_bind(link, channel, request->of.binding, quiet);
+        return request->of.binding->to_exchange
+                   ? send_exchange_bind(link, channel, request->of.binding,
+                                        quiet)
+                   : send_bind(link, channel, request->of.binding, quiet);
     case LQ_UNBIND_QUEUE:
         return send_unbind(link, channel, request->of.binding);
     case LQ_DELETE_QUEUE:
@@ -235,9 +193,9 @@ static int send_request(struct lq_link *link, amqp_channel_t channel,
 }
 
 /* The method that grants such a request. */
-static amqp_method_number_t reply_to(enum lq_request_kind kind)
+static amqp_method_number_t reply_to(const struct lq_request *request)
 {
-    switch (kind) {
+    switch (request->kind) {
     case LQ_DECLARE_EXCHANGE:
     case LQ_CHECK_EXCHANGE:
     case LQ_COMPARE_EXCHANGE:
@@ -247,7 +205,8 @@ static amqp_method_number_t reply_to(enum lq_request_kind kind)
     case LQ_COMPARE_QUEUE:
         return AMQP_QUEUE_DECLARE_OK_METHOD;
     case LQ_BIND_QUEUE:
-        return AMQP_QUEUE_BIND_OK_METHOD;
+        return request->of.binding->to_exchange ? AMQP_EXCHANGE_BIND_OK_METHOD
+                                                : AMQP_QUEUE_BIND_OK_METHOD;
     case LQ_UNBIND_QUEUE:
         return AMQP_QUEUE_UNBIND_OK_METHOD;
     case LQ_DELETE_QUEUE:
@@ -470,7 +429,7 @@ static bool answers_head(const struct lq_flight *flight,
     const struct lq_request *const requests = flight->batch->requests;
 
     return channel->state == LQ_CHANNEL_OPEN && channel->head < channel->sent &&
-           id == reply_to(requests[*slot(channel, channel->head)].kind);
+           id == reply_to(&requests[*slot(channel, channel->head)]);
 }
 
 /* Half the timeout is left as a margin for a round trip that varies. */

@@ -6,8 +6,8 @@
 
 static const struct lq_exchange orders = {.name = "orders"};
 static const struct lq_queue queue = {.name = "q", .durable = true};
-static const struct lq_binding binding = {"orders", "q", "key", LQ_ROLE_MAIN,
-                                          NULL};
+static const struct lq_binding binding = {
+    .source = "orders", .destination = "q", .routing_key = "key"};
 
 /* A batch of one kind of requests, and what the broker said meanwhile. */
 struct work {

@@ -1,0 +1,45 @@
+/* Converts between what is planned and what a broker holds. */
+
+#ifndef LQ_LIVE_PLANNED_H
+#define LQ_LIVE_PLANNED_H
+
+#include "live/live.h"
+
+/* A planned value as a broker reports it. Texts are borrowed where possible. */
+struct lq_live_argument lq_live_value_of(const struct lq_argument *argument,
+                                         struct lq_arena *arena);
+
+/* The same for a table, in the order of its keys; empty when out of memory. */
+struct lq_live_arguments lq_live_table_of(const struct lq_argument *arguments,
+                                          size_t count, struct lq_arena *arena);
+
+/* The reverse: `table->count` arguments; NULL when out of memory. */
+struct lq_argument *lq_planned_table_of(const struct lq_live_arguments *table,
+                                        struct lq_arena *arena);
+
+/* A broker's binding as a planned one; NULL when out of memory. */
+struct lq_binding *lq_planned_binding_of(const struct lq_live_binding *binding,
+                                         struct lq_arena *arena);
+
+/* A planned policy as a broker reports it; NULL when out of memory. */
+struct lq_live_policy *lq_live_policy_of(const struct lq_policy *policy,
+                                         struct lq_arena *arena);
+
+/*
+ * Returns a text that is equal for two bindings if they have the same ends,
+ * routing key and arguments.
+ */
+const char *lq_binding_id(const struct lq_binding *binding,
+                          struct lq_arena *arena);
+const char *lq_live_binding_id(const struct lq_live_binding *binding,
+                               struct lq_arena *arena);
+
+/*
+ * What a virtual host holds after a plan, and nothing else, was applied:
+ * external objects too, and the exchanges that every virtual host has. LQ_OK or
+ * LQ_NOMEM.
+ */
+enum lq_status lq_live_of(const struct lq_topology *plan,
+                          struct lq_arena *arena, struct lq_live *out) LQ_CHECK;
+
+#endif
