@@ -2,83 +2,16 @@
 
 #include "base/text.h"
 #include "base/version.h"
+#include "model/arguments.h"
 #include "model/names.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-enum { CLASSIC = 1 << 0, QUORUM = 1 << 1, STREAM = 1 << 2 };
-
-/* An argument, which types of queues compare it, and since when. */
-struct argument_row {
-    const char *key;
-    unsigned types;
-    enum lq_behaviour needs;
-};
-
-static const struct argument_row rows[] = {
-    {"x-consumer-disconnected-timeout", QUORUM,
-     LQ_DOES_COMPARES_CONSUMER_TIMEOUTS},
-    {"x-consumer-timeout", QUORUM, LQ_DOES_COMPARES_CONSUMER_TIMEOUTS},
-    {"x-dead-letter-exchange", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
-    {"x-dead-letter-routing-key", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
-    {"x-dead-letter-strategy", QUORUM, LQ_DOES_ALWAYS},
-    {"x-delayed-retry-max", QUORUM, LQ_DOES_DELAYED_RETRY},
-    {"x-delayed-retry-min", QUORUM, LQ_DOES_DELAYED_RETRY},
-    {"x-delayed-retry-type", QUORUM, LQ_DOES_DELAYED_RETRY},
-    {"x-delivery-limit", QUORUM, LQ_DOES_ALWAYS},
-    {"x-expires", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
-    {"x-initial-cluster-size", STREAM, LQ_DOES_ALWAYS},
-    {"x-max-age", STREAM, LQ_DOES_ALWAYS},
-    {"x-max-in-memory-bytes", QUORUM, LQ_DOES_ALWAYS},
-    {"x-max-in-memory-length", QUORUM, LQ_DOES_ALWAYS},
-    {"x-max-length", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
-    {"x-max-length-bytes", CLASSIC | QUORUM | STREAM, LQ_DOES_ALWAYS},
-    {"x-max-priority", CLASSIC, LQ_DOES_ALWAYS},
-    {"x-message-ttl", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
-    {"x-overflow", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
-    {"x-queue-leader-locator", QUORUM | STREAM, LQ_DOES_ALWAYS},
-    {"x-queue-leader-locator", CLASSIC, LQ_DOES_CLASSIC_LEADER_LOCATOR},
-    {"x-queue-master-locator", CLASSIC, LQ_DOES_ALWAYS},
-    {"x-queue-mode", CLASSIC, LQ_DOES_ALWAYS},
-    {"x-queue-type", CLASSIC | QUORUM | STREAM, LQ_DOES_ALWAYS},
-    {"x-queue-version", CLASSIC, LQ_DOES_ALWAYS},
-    {"x-quorum-initial-group-size", QUORUM, LQ_DOES_ALWAYS},
-    {"x-single-active-consumer", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
-    {"x-stream-filter-size-bytes", STREAM, LQ_DOES_COMPARES_STREAM_FILTER_SIZE},
-    {"x-stream-max-segment-size-bytes", STREAM, LQ_DOES_ALWAYS},
-};
-
-/* The bit of a type; all bits if it is unknown. */
-static unsigned type_bit(const char *type)
-{
-    static const struct {
-        const char *name;
-        unsigned bit;
-    } types[] = {{"classic", CLASSIC}, {"quorum", QUORUM}, {"stream", STREAM}};
-
-    for (size_t i = 0; type && i < sizeof(types) / sizeof(types[0]); ++i) {
-        if (lq_str_equal(type, types[i].name)) {
-            return types[i].bit;
-        }
-    }
-    return CLASSIC | QUORUM | STREAM;
-}
-
 bool lq_is_compared(const struct lq_live *live,
                     const struct lq_live_queue *queue, const char *key)
 {
-    const unsigned types = type_bit(queue->type);
-
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); ++i) {
-        const struct argument_row *const row = &rows[i];
-
-        if ((row->types & types) && lq_str_equal(row->key, key) &&
-            lq_broker_may(lq_version_of(live->version), row->needs)) {
-            return true;
-        }
-    }
-    return false;
+    return lq_queue_knows(lq_version_of(live->version), queue->type, key);
 }
 
 bool lq_is_compared_exchange(const char *key)

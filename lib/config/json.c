@@ -285,16 +285,6 @@ static void check_topology(const struct entry_reader *reader, json_t *topology)
     }
 }
 
-/* Whether the first queue is one that a broker has: no entry has arguments. */
-static bool has_declared_queues(json_t *document)
-{
-    json_t *const queues = json_object_get(document, "queues");
-    json_t *const first = json_array_get(queues, 0);
-
-    return json_is_object(first) && json_object_get(first, "arguments") &&
-           !json_object_get(first, "exchange_name");
-}
-
 /* What a document is whose queues are no entries, or NULL. */
 static const char *find_other_kind(json_t *document)
 {
@@ -305,10 +295,7 @@ static const char *find_other_kind(json_t *document)
         return "is a saved plan, not queue entries: use the file that it was "
                "made from; 'lilyq diff --against' takes saved plans";
     }
-    return has_declared_queues(document)
-               ? "has a broker's definitions, not queue entries; 'lilyq import "
-                 "--definitions' derives entries from them"
-               : NULL;
+    return NULL;
 }
 
 void lq_consumer_read(const json_t *table, const struct lq_place *place,

@@ -5,8 +5,10 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "config/consumer.h"
+#include "config/detect.h"
 #include "config/directory.h"
 #include "config/ini_lines.h"
+#include "json/parse.h"
 
 #include <string.h>
 
@@ -15,6 +17,7 @@ void lq_config_init(struct lq_config *config)
     memset(config, 0, sizeof(*config));
     lq_array_init(&config->entries, sizeof(struct lq_entry));
     lq_array_init(&config->former_dlqs, sizeof(const char *));
+    lq_array_init(&config->definitions, sizeof(struct lq_json_source));
     lq_array_init(&config->remarks, sizeof(struct lq_remark));
     lq_array_init(&config->consumers, sizeof(struct lq_consumer_settings));
 }
@@ -198,6 +201,30 @@ static void load(struct lq_config *config, const char *file,
     }
 }
 
+static bool is_definitions(const struct lq_document *document)
+{
+    return (document->input == LILYQ_INPUT_AUTO || is_json(document)) &&
+           document->length <= LQ_ENTRIES_MAX_BYTES &&
+           lq_looks_like_json(document->text, document->length) &&
+           lq_looks_like_definitions(document->text, document->length);
+}
+
+/* They are parsed later: another file may name the virtual host. */
+static enum lq_status keep_definitions(struct lq_config *config,
+                                       const char *file,
+                                       const struct lq_document *document,
+                                       struct lq_arena *arena)
+{
+    const char *const text = lq_copy(arena, document->text, document->length);
+    struct lq_json_source *const source =
+        text ? lq_array_push(&config->definitions, arena) : NULL;
+
+    if (source) {
+        *source = (struct lq_json_source){file, text, document->length};
+    }
+    return lq_arena_status(arena, LQ_OK);
+}
+
 enum lq_status lq_load_text(struct lq_config *config,
                             const struct lq_document *document,
                             struct lq_diags *diags)
@@ -212,6 +239,12 @@ enum lq_status lq_load_text(struct lq_config *config,
             lq_decode_text(diags->arena, decoded.text, &decoded.length);
     }
     lq_diags_add_file(diags, file);
+    if (is_definitions(&decoded)) {
+        return keep_definitions(config, file, &decoded, diags->arena);
+    }
+    config->entry_files.arena = diags->arena;
+    lq_buffer_add(&config->entry_files, document->name);
+    lq_buffer_add(&config->entry_files, "\n");
     load(config, file, &decoded, diags);
     for (struct lq_broker_settings *broker = &config->broker; broker;
          broker = broker->next) {

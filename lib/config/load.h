@@ -15,9 +15,10 @@ struct lq_slice;
 struct lq_config {
     /* The names of all documents but definitions files, each on a line. */
     struct lq_buffer entry_files;
-    struct lq_array entries;          /* struct lq_entry, in input order */
-    struct lq_array remarks;          /* struct lq_remark, likewise */
-    struct lq_array former_dlqs;      /* const char *, from "lilyq:dlq NAME" */
+    struct lq_array definitions; /* struct lq_json_source, not parsed yet */
+    struct lq_array entries;     /* struct lq_entry, in input order */
+    struct lq_array remarks;     /* struct lq_remark, likewise */
+    struct lq_array former_dlqs; /* const char *, from "lilyq:dlq NAME" */
     struct lq_broker_settings broker; /* [broker], then the environments */
     size_t environment_count;
     struct lq_array consumers; /* struct lq_consumer_settings, in input order */

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "json/guard.h"
 #include "json/number.h"
+#include "json/scan.h"
 #include "json/span.h"
 
 /* A longer token is not quoted in an error. */
@@ -72,7 +73,8 @@ static enum lq_status report_near(const struct json_parser *parser,
     while (at + length < end && (unsigned char)at[length] >= ' ') {
         ++length;
     }
-    if (length <= QUOTE_MAX_BYTES && !lq_diags_hides(parser->diags)) {
+    if (length <= QUOTE_MAX_BYTES && !(parser->flags & LQ_JSON_SECRET) &&
+        !lq_diags_hides(parser->diags)) {
         text = lq_format(arena, "%s near '%s'", text,
                          lq_printable(arena, at, length));
     }
@@ -180,6 +182,26 @@ static json_t *finish_scalar(json_t *value, void *data)
     return json_incref(value);
 }
 
+/* Returns a copy in which keys have U+2400, the symbol for NUL, for U+0000. */
+static const char *replace_key_nuls(const struct lq_json_input *input,
+                                    struct lq_arena *arena)
+{
+    struct lq_json_scan scan = lq_json_scan_of(input->text, input->length);
+    char *const copy = lq_copy(arena, input->text, input->length);
+
+    while (copy && lq_json_scan_next(&scan)) {
+        const char *at =
+            lq_json_scan_is_key(&scan, NULL) ? scan.token : scan.rest;
+
+        while ((at = lq_json_find_nul(at, scan.rest))) {
+            at += strlen("\\u");
+            copy[at - input->text] = '2';
+            copy[at - input->text + 1] = '4';
+        }
+    }
+    return copy;
+}
+
 static enum lq_status load(struct json_parser *parser, json_t **out)
 {
     const size_t flags =
@@ -198,7 +220,11 @@ static enum lq_status load(struct json_parser *parser, json_t **out)
         input.length = copy.length;
         input.longest += LQ_PLACEHOLDER_DIGITS;
     }
-    if (copy.failed) {
+    if (!copy.failed && !(parser->flags & LQ_JSON_BINARY) &&
+        lq_json_find_nul(input.text, input.text + input.length)) {
+        input.text = replace_key_nuls(&input, &parser->scratch);
+    }
+    if (copy.failed || !input.text) {
         return LQ_NOMEM;
     }
     status = lq_json_load_guarded(&input, flags, &error, out);

@@ -24,9 +24,12 @@ enum lq_json_flag {
     LQ_JSON_EXACT = 2,
     /*
      * U+0000 in a string is a NUL byte. By default it is the bytes C0 80, so
-     * that strings which differ also differ as C strings.
+     * that strings which differ also differ as C strings. jansson takes
+     * none in a key: that is an error, and by default becomes U+2400.
      */
-    LQ_JSON_BINARY = 4
+    LQ_JSON_BINARY = 4,
+    /* The text may contain passwords, so errors quote none of it. */
+    LQ_JSON_SECRET = 8
 };
 
 /* A JSON text and its name in messages, printable; NULL: none. */

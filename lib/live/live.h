@@ -126,6 +126,8 @@ struct lq_live {
     bool has_unlisted;              /* there are other queues */
     bool has_max_queues;            /* the virtual host has the next limit */
     uint64_t max_queues;
+    bool shows_internal; /* an exchange was listed with that member */
+    const char *const *exchange_types;   /* up to a NULL; NULL: unknown */
     enum lq_live_flag permits_transient; /* non-exclusive queues */
     struct lq_array exchanges;           /* all five: pointers, see ..._at() */
     struct lq_array queues;

@@ -14,6 +14,14 @@ static const char *take_name(struct lq_intake *intake, const json_t *object,
     return text ? lq_strdup(intake->live->arena, text) : NULL;
 }
 
+/* The same for a member that may be left out. */
+static const char *take_text(struct lq_intake *intake, const json_t *object,
+                             const char *key, const char *missing)
+{
+    return lq_json_optional(object, key) ? take_name(intake, object, key)
+                                         : missing;
+}
+
 /* A truth value that a broker may leave out. */
 static enum lq_live_flag take_flag(struct lq_intake *intake,
                                    const json_t *object, const char *key,
@@ -21,7 +29,8 @@ static enum lq_live_flag take_flag(struct lq_intake *intake,
 {
     const json_t *const node = lq_json_optional(object, key);
 
-    if (!node) {
+    /* an import stores "undefined" for what its file leaves out */
+    if (!node || lq_str_equal(lq_json_get_text(object, key, ""), "undefined")) {
         return missing;
     }
     lq_check_expect(&intake->check, json_is_boolean(node), object, key,
@@ -166,23 +175,29 @@ static void expect_added(struct lq_intake *intake, const json_t *object,
     }
 }
 
+void lq_read_exchange(struct lq_intake *intake, const json_t *object,
+                      struct lq_live_exchange *out)
+{
+    out->name = take_name(intake, object, "name");
+    out->type = take_name(intake, object, "type");
+    out->durable = take_flag(intake, object, "durable", LQ_LIVE_UNKNOWN);
+    out->auto_delete =
+        take_flag(intake, object, "auto_delete", LQ_LIVE_UNKNOWN);
+    out->internal = take_flag(intake, object, "internal", LQ_LIVE_UNKNOWN);
+    out->arguments = take_arguments(intake, object, "arguments");
+}
+
 void lq_take_exchange(struct lq_intake *intake, const json_t *object)
 {
-    struct lq_json_check *const check = &intake->check;
     struct lq_live_exchange *const item =
         lq_alloc(intake->live->arena, sizeof(*item));
 
-    if (!item) {
-        return;
+    if (item) {
+        lq_read_exchange(intake, object, item);
     }
-    item->name = take_name(intake, object, "name");
-    item->type = take_name(intake, object, "type");
-    item->durable = take_flag(intake, object, "durable", LQ_LIVE_UNKNOWN);
-    item->auto_delete =
-        take_flag(intake, object, "auto_delete", LQ_LIVE_UNKNOWN);
-    item->internal = take_flag(intake, object, "internal", LQ_LIVE_UNKNOWN);
-    item->arguments = take_arguments(intake, object, "arguments");
-    if (lq_check_ok(check)) {
+    if (lq_check_ok(&intake->check)) {
+        intake->live->shows_internal |=
+            json_object_get(object, "internal") != NULL;
         expect_added(intake, object, lq_live_add_exchange(intake->live, item));
     }
 }
@@ -214,49 +229,59 @@ void lq_find_types(const struct lq_live *live)
     }
 }
 
+void lq_read_queue(struct lq_intake *intake, const json_t *object,
+                   struct lq_live_queue *out)
+{
+    out->name = take_name(intake, object, "name");
+    out->durable = take_flag(intake, object, "durable", LQ_LIVE_UNKNOWN);
+    out->auto_delete =
+        take_flag(intake, object, "auto_delete", LQ_LIVE_UNKNOWN);
+    /* documents that cannot have exclusive queues leave this out */
+    out->exclusive = take_flag(intake, object, "exclusive", LQ_LIVE_NO);
+    out->type = take_text(intake, object, "type", NULL);
+    out->arguments = take_arguments(intake, object, "arguments");
+}
+
 void lq_take_queue(struct lq_intake *intake, const json_t *object)
 {
-    struct lq_json_check *const check = &intake->check;
     struct lq_live_queue *const item =
         lq_alloc(intake->live->arena, sizeof(*item));
 
-    if (!item) {
-        return;
+    if (item) {
+        lq_read_queue(intake, object, item);
     }
-    item->name = take_name(intake, object, "name");
-    item->durable = take_flag(intake, object, "durable", LQ_LIVE_UNKNOWN);
-    item->auto_delete =
-        take_flag(intake, object, "auto_delete", LQ_LIVE_UNKNOWN);
-    /* documents that cannot have exclusive queues leave this out */
-    item->exclusive = take_flag(intake, object, "exclusive", LQ_LIVE_NO);
-    item->type = lq_json_optional(object, "type")
-                     ? take_name(intake, object, "type")
-                     : NULL;
-    item->arguments = take_arguments(intake, object, "arguments");
-    if (lq_check_ok(check)) {
+    if (lq_check_ok(&intake->check)) {
         expect_added(intake, object, lq_live_add_queue(intake->live, item));
+    }
+}
+
+void lq_read_binding(struct lq_intake *intake, const json_t *object,
+                     struct lq_live_binding *out)
+{
+    struct lq_json_check *const check = &intake->check;
+    const char *kind = NULL;
+
+    out->source = take_name(intake, object, "source");
+    out->destination = take_name(intake, object, "destination");
+    kind = lq_check_text(check, object, "destination_type");
+    out->routing_key = take_text(intake, object, "routing_key", "");
+    out->arguments = take_arguments(intake, object, "arguments");
+    if (lq_check_ok(check)) {
+        out->to_exchange = lq_str_equal(kind, "exchange");
+        lq_check_expect(check, out->to_exchange || lq_str_equal(kind, "queue"),
+                        object, "destination_type", "'queue' or 'exchange'");
     }
 }
 
 void lq_take_binding(struct lq_intake *intake, const json_t *object)
 {
-    struct lq_json_check *const check = &intake->check;
     struct lq_live_binding *const item =
         lq_alloc(intake->live->arena, sizeof(*item));
-    const char *kind = NULL;
 
-    if (!item) {
-        return;
+    if (item) {
+        lq_read_binding(intake, object, item);
     }
-    item->source = take_name(intake, object, "source");
-    item->destination = take_name(intake, object, "destination");
-    kind = lq_check_text(check, object, "destination_type");
-    item->routing_key = take_name(intake, object, "routing_key");
-    item->arguments = take_arguments(intake, object, "arguments");
-    if (lq_check_ok(check)) {
-        item->to_exchange = lq_str_equal(kind, "exchange");
-        lq_check_expect(check, item->to_exchange || lq_str_equal(kind, "queue"),
-                        object, "destination_type", "'queue' or 'exchange'");
+    if (lq_check_ok(&intake->check)) {
         expect_added(intake, object, lq_live_add_binding(intake->live, item));
     }
 }
@@ -323,24 +348,34 @@ static double take_priority(struct lq_intake *intake, const json_t *object)
 }
 
 /* `object` has the name, `value` all else; they may be the same. */
+static void read_policy(struct lq_intake *intake, const json_t *object,
+                        const json_t *value, struct lq_live_policy *out)
+{
+    out->name = take_name(intake, object, "name");
+    out->pattern = take_name(intake, value, "pattern");
+    out->scope = lq_live_scope_of(
+        lq_check_text_or(&intake->check, value, "apply-to", "all"));
+    out->priority = take_priority(intake, value);
+    out->definition = take_arguments(intake, value, "definition");
+}
+
+void lq_read_policy(struct lq_intake *intake, const json_t *object,
+                    struct lq_live_policy *out)
+{
+    read_policy(intake, object, object, out);
+}
+
 static void add_policy(struct lq_intake *intake, const json_t *object,
                        const json_t *value, struct lq_array *policies)
 {
-    struct lq_json_check *const check = &intake->check;
     struct lq_live_policy *const item =
         lq_alloc(intake->live->arena, sizeof(*item));
 
-    if (!item) {
-        return;
+    if (item) {
+        read_policy(intake, object, value, item);
+        expect_added(intake, object,
+                     lq_live_add_policy(intake->live, policies, item));
     }
-    item->name = take_name(intake, object, "name");
-    item->pattern = take_name(intake, value, "pattern");
-    item->scope =
-        lq_live_scope_of(lq_check_text_or(check, value, "apply-to", "all"));
-    item->priority = take_priority(intake, value);
-    item->definition = take_arguments(intake, value, "definition");
-    expect_added(intake, object,
-                 lq_live_add_policy(intake->live, policies, item));
 }
 
 void lq_take_policy(struct lq_intake *intake, const json_t *object)
@@ -404,4 +439,15 @@ void lq_take_sums(struct lq_intake *intake, const json_t *document)
     if (has_count(document, "total_count", &queues)) {
         live->has_unlisted = queues > live->queues.count;
     }
+}
+
+const char *lq_read_default_type(const json_t *object, struct lq_arena *arena)
+{
+    static const char key[] = "default_queue_type";
+    const char *const type = lq_json_get_text(
+        object, key,
+        lq_json_get_text(json_object_get(object, "metadata"), key, NULL));
+
+    return type && !lq_str_equal(type, "undefined") ? lq_strdup(arena, type)
+                                                    : NULL;
 }

@@ -12,6 +12,20 @@ struct lq_intake {
     struct lq_live_arguments last; /* those of the last object */
 };
 
+/* Each reads one object; `out` is complete unless the check has failed. */
+void lq_read_exchange(struct lq_intake *intake, const json_t *object,
+                      struct lq_live_exchange *out);
+void lq_read_queue(struct lq_intake *intake, const json_t *object,
+                   struct lq_live_queue *out);
+void lq_read_binding(struct lq_intake *intake, const json_t *object,
+                     struct lq_live_binding *out);
+void lq_read_policy(struct lq_intake *intake, const json_t *object,
+                    struct lq_live_policy *out);
+
+/* A copy of "default_queue_type" of an object or of its "metadata", or NULL. */
+const char *lq_read_default_type(const json_t *object, struct lq_arena *arena);
+
+/* Each reads one object, and adds it to `live`. */
 void lq_take_exchange(struct lq_intake *intake, const json_t *object);
 void lq_take_queue(struct lq_intake *intake, const json_t *object);
 void lq_take_binding(struct lq_intake *intake, const json_t *object);

@@ -48,22 +48,6 @@ static bool is_ours(struct lq_live_reader *reader, const char *vhost)
     return false;
 }
 
-/* "default_queue_type" of an object, or of its "metadata". */
-static void note_default_type(struct lq_live *live, const json_t *object)
-{
-    const json_t *const metadata = lq_json_optional(object, "metadata");
-    const json_t *node = lq_json_optional(object, "default_queue_type");
-
-    if (!node && metadata) {
-        node = lq_json_optional(metadata, "default_queue_type");
-    }
-    if (lq_json_as_text(node) &&
-        !lq_str_equal(lq_json_as_text(node), "undefined")) {
-        live->default_queue_type =
-            lq_strdup(live->arena, lq_json_as_text(node));
-    }
-}
-
 /* An entry for a virtual host itself. */
 static void take_vhost(struct lq_live_reader *reader, const json_t *object)
 {
@@ -73,7 +57,8 @@ static void take_vhost(struct lq_live_reader *reader, const json_t *object)
     reader->lists_any = true;
     if (name && is_ours(reader, name)) {
         reader->lists_ours = true;
-        note_default_type(reader->intake.live, object);
+        reader->intake.live->default_queue_type =
+            lq_read_default_type(object, reader->intake.live->arena);
     }
 }
 
@@ -227,7 +212,7 @@ static void end_definitions(struct lq_live_reader *reader,
     expect_definitions(reader, document);
     live->vhost = live->vhost ? live->vhost : origin_of(document);
     if (!live->default_queue_type) {
-        note_default_type(live, document);
+        live->default_queue_type = lq_read_default_type(document, live->arena);
     }
     read_version(reader, document);
     for (size_t i = 0; i < PART_COUNT; ++i) {

@@ -1,0 +1,301 @@
+/* Finds, without a broker, the objects that any broker would refuse. */
+
+#include "definitions/object.h"
+
+#include "base/text.h"
+#include "broker/broker.h"
+#include "model/arguments.h"
+#include "policy/pcre.h"
+#include "json/check.h"
+
+#include <string.h>
+
+#define NAME_MAX_BYTES 255 /* a short string of AMQP */
+#define ARGUMENTS_MAX 256
+#define TABLE_MAX_BYTES 65536 /* on the wire; half a default frame */
+#define FIELD_BYTES 10        /* of a field, beside its name and text */
+
+/* The object that is being checked. */
+struct object_check {
+    const struct lq_object *object;
+    struct lq_diags *diags;
+    struct lq_arena *arena;
+    struct lq_matcher matcher;
+};
+
+const char *lq_object_label(const struct lq_object *object,
+                            struct lq_arena *arena)
+{
+    const struct lq_request bind = {LQ_BIND_QUEUE,
+                                    {.binding = &object->as.binding}};
+
+    switch (object->kind) {
+    case LQ_OBJECT_EXCHANGE:
+        return lq_format(arena, "exchange '%s'", object->as.exchange.name);
+    case LQ_OBJECT_QUEUE:
+        return lq_format(arena, "queue '%s'", object->as.queue.name);
+    case LQ_OBJECT_POLICY:
+        return lq_format(arena, "policy '%s'", object->as.policy.name);
+    case LQ_OBJECT_BINDING:
+        break;
+    }
+    return lq_request_subject(&bind, arena);
+}
+
+struct lq_place lq_object_place(const struct lq_object *object, const char *key,
+                                const struct lq_diags *diags)
+{
+    struct lq_place place = object->place;
+
+    /* later errors are only counted, so the search would be wasted */
+    if (key && diags->error_count < LQ_ERRORS_MAX) {
+        place.line = lq_json_scan_line(object->text, key);
+    }
+    return place;
+}
+
+/* Reports "LABEL: 'KEY' TEXT" at the line of the key. */
+static void fail(const struct object_check *check, const char *key,
+                 const char *text)
+{
+    const struct lq_place place =
+        lq_object_place(check->object, key, check->diags);
+
+    lq_error(check->diags, &place, "%s: '%s' %s",
+             lq_object_label(check->object, check->arena), key, text);
+}
+
+/* The parser turns U+0000 into C0 80, and in a key into U+2400. */
+static void check_nul(const struct object_check *check, const char *key,
+                      const char *text)
+{
+    if (strchr(text, '\xc0') || strstr(key, "\xe2\x90\x80")) {
+        fail(check, key, "must not contain U+0000");
+    }
+}
+
+static void check_short(const struct object_check *check, const char *key,
+                        const char *text)
+{
+    if (strlen(text) > NAME_MAX_BYTES) {
+        fail(check, key, "must be at most 255 bytes");
+    }
+    check_nul(check, key, text);
+}
+
+/* Over AMQP, RabbitMQ removes line breaks from names. */
+static void check_name(const struct object_check *check, const char *key,
+                       const char *name)
+{
+    if (!*name) {
+        fail(check, key, "must not be empty");
+    } else if (strpbrk(name, "\r\n")) {
+        fail(check, key, "must not contain a line break");
+    }
+    check_short(check, key, name);
+}
+
+/* Checks a value and all within it. Returns its bytes on the wire, at most. */
+/* NOLINTNEXTLINE(misc-no-recursion): jansson limits the depth */
+static size_t check_nested(const struct object_check *check, const char *key,
+                           json_t *value)
+{
+    const char *const number = lq_json_as_literal(value);
+    size_t bytes = FIELD_BYTES + json_string_length(value);
+    double real = 0;
+
+    if (json_is_null(value)) {
+        fail(check, key, "must not be null");
+    } else if (number && (!strpbrk(number, ".eE") ||
+                          lq_parse_double(number, &real) != LQ_NUMBER_OK)) {
+        fail(check, key, "must fit in 64 bits");
+    } else if (lq_json_as_text(value)) {
+        check_nul(check, key, lq_json_as_text(value));
+    }
+    for (size_t i = 0; i < json_array_size(value) && bytes <= TABLE_MAX_BYTES;
+         ++i) {
+        bytes += check_nested(check, key, json_array_get(value, i));
+    }
+    for (void *at = json_object_iter(value); at && bytes <= TABLE_MAX_BYTES;
+         at = json_object_iter_next(value, at)) {
+        const char *const inner = json_object_iter_key(at);
+
+        check_short(check, inner, inner);
+        bytes += strlen(inner) +
+                 check_nested(check, inner, json_object_iter_value(at));
+    }
+    return bytes;
+}
+
+/* The same for an argument. */
+static size_t check_argument(const struct object_check *check,
+                             const struct lq_argument *argument,
+                             enum lq_argument_owner owner)
+{
+    const char *const fault = lq_argument_fault(argument, owner, check->arena);
+    const char *const quote = argument->type == LQ_LONGSTR ? "\"" : "";
+    const char *const text = argument->text;
+    size_t bytes = strlen(text);
+
+    check_short(check, argument->key, argument->key);
+    if (fault) {
+        fail(check, argument->key,
+             lq_format(check->arena, "must be %s, not %s%.80s%s", fault, quote,
+                       text, quote));
+    } else if (argument->type != LQ_JSON || strchr(text, '\xc0')) {
+        check_nul(check, argument->key, text);
+    } else if (bytes <= TABLE_MAX_BYTES) {
+        bytes =
+            check_nested(check, argument->key,
+                         lq_json_try(text, bytes, LQ_JSON_EXACT, check->arena));
+    }
+    return FIELD_BYTES + strlen(argument->key) + bytes;
+}
+
+static void check_table(const struct object_check *check,
+                        const struct lq_argument *arguments, size_t count,
+                        enum lq_argument_owner owner)
+{
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < count && i < ARGUMENTS_MAX; ++i) {
+        bytes += check_argument(check, &arguments[i], owner);
+    }
+    if (count > ARGUMENTS_MAX || bytes > TABLE_MAX_BYTES) {
+        fail(check, owner == LQ_OF_POLICY ? "definition" : "arguments",
+             "must have at most 256 keys and 64 KiB");
+    }
+}
+
+static void check_exchange(const struct object_check *check,
+                           const struct lq_exchange *exchange)
+{
+    check_name(check, "name", exchange->name);
+    check_short(check, "type", exchange->type);
+    /* AMQP reserves all other names for itself */
+    if (!lq_is_builtin_exchange_type(exchange->type) &&
+        strncmp(exchange->type, "x-", 2) != 0) {
+        fail(check, "type",
+             lq_format(check->arena,
+                       "must be direct, fanout, headers, topic or a plugin's "
+                       "x-..., not \"%s\"",
+                       exchange->type));
+    }
+    check_table(check, exchange->arguments, exchange->argument_count,
+                LQ_OF_EXCHANGE);
+}
+
+/* Only a warning: an old broker may have created such a queue. */
+static void check_queue_type(const struct object_check *check,
+                             const struct lq_queue *queue, const char *type)
+{
+    const char *const key =
+        lq_refused_argument(lq_version_of(NULL), type, queue);
+
+    if (key) {
+        const struct lq_place place =
+            lq_object_place(check->object, key, check->diags);
+
+        lq_warning(check->diags, &place,
+                   "queue '%s': RabbitMQ creates no %s queue with '%s'",
+                   queue->name, type, key);
+    }
+}
+
+static void check_queue(const struct object_check *check,
+                        const struct lq_queue *queue)
+{
+    const char *const type = lq_queue_type_name(queue);
+    const bool replicated = type && !lq_str_equal(type, "classic");
+    const size_t count = queue->argument_count;
+
+    check_name(check, "name", queue->name);
+    check_table(check, queue->arguments, count, LQ_OF_QUEUE);
+    if (replicated && !queue->durable) {
+        fail(check, "durable", "can be false for classic queues only");
+    }
+    if (replicated && queue->auto_delete) {
+        fail(check, "auto_delete", "can be true for classic queues only");
+    }
+    if (lq_argument_find(queue->arguments, count,
+                         "x-dead-letter-routing-key") &&
+        !lq_argument_find(queue->arguments, count, "x-dead-letter-exchange")) {
+        fail(check, "x-dead-letter-routing-key",
+             "needs 'x-dead-letter-exchange'");
+    }
+    if (type && !queue->default_typed) {
+        check_queue_type(check, queue, type);
+    }
+}
+
+static void check_binding(const struct object_check *check,
+                          const struct lq_binding *binding)
+{
+    check_name(check, "source", binding->source);
+    check_name(check, "destination", binding->destination);
+    check_short(check, "routing_key", binding->routing_key);
+    check_table(check, binding->arguments, binding->argument_count,
+                LQ_OF_BINDING);
+}
+
+static void check_policy(const struct object_check *check,
+                         const struct lq_policy *policy)
+{
+    void *compiled = NULL;
+
+    check_name(check, "name", policy->name);
+    lq_arena_note(check->arena,
+                  check->matcher.compile(check->matcher.context,
+                                         policy->pattern, &compiled));
+    if (!compiled) {
+        fail(check, "pattern", "must be a regular expression");
+    }
+    if (policy->key_count == 0) {
+        fail(check, "definition", "must have a key");
+    }
+    check_table(check, policy->keys, policy->key_count, LQ_OF_POLICY);
+    for (size_t i = 0; i < policy->key_count; ++i) {
+        const char *const key = policy->keys[i].key;
+
+        if (lq_str_equal(key, "queue-type") ||
+            lq_str_equal(key, "max-priority") ||
+            lq_queue_knows(lq_version_of(NULL), NULL, key)) {
+            fail(check, key, "is a queue argument, not a policy key");
+        }
+    }
+}
+
+static void check_object(const struct object_check *check)
+{
+    const struct lq_object *const object = check->object;
+
+    switch (object->kind) {
+    case LQ_OBJECT_EXCHANGE:
+        check_exchange(check, &object->as.exchange);
+        break;
+    case LQ_OBJECT_QUEUE:
+        check_queue(check, &object->as.queue);
+        break;
+    case LQ_OBJECT_BINDING:
+        check_binding(check, &object->as.binding);
+        break;
+    case LQ_OBJECT_POLICY:
+        check_policy(check, &object->as.policy);
+        break;
+    }
+}
+
+void lq_objects_check(const struct lq_objects *objects, struct lq_diags *diags)
+{
+    struct object_check check = {
+        .object = objects->first, .diags = diags, .arena = diags->arena};
+    struct lq_pcre *pcre = NULL;
+
+    lq_arena_note(diags->arena, lq_pcre_open(diags->arena, &pcre));
+    check.matcher = lq_pcre_matcher(pcre);
+    for (; check.object && !diags->arena->failed;
+         check.object = check.object->next) {
+        check_object(&check);
+    }
+    lq_pcre_close(pcre);
+}

@@ -1,0 +1,163 @@
+/* Chooses the virtual host of a run, and the objects that belong to it. */
+
+#include "definitions/object.h"
+
+#include "base/text.h"
+#include "broker/connection.h"
+#include "model/names.h"
+
+/* How many virtual hosts a message names. */
+#define NAMED_MAX 20
+
+/* Virtual hosts that have objects. */
+struct vhost_list {
+    size_t count;
+    const char *first;
+    const char *text; /* "'a', 'b'" */
+};
+
+/* Lists all but `except`, which may be NULL. */
+static struct vhost_list list_vhosts(const struct lq_objects *objects,
+                                     const char *except, struct lq_arena *arena)
+{
+    struct vhost_list list = {.text = ""};
+    struct lq_map seen;
+
+    lq_map_init(&seen, arena);
+    for (struct lq_object *at = objects->first; at; at = at->next) {
+        if (!at->vhost || (except && lq_str_equal(at->vhost, except)) ||
+            lq_map_keep(&seen, at->vhost, at) != at) {
+            continue;
+        }
+        if (++list.count <= NAMED_MAX) {
+            list.text = lq_format(arena, "%s%s'%s'", list.text,
+                                  list.first ? ", " : "", at->vhost);
+        }
+        list.first = list.first ? list.first : at->vhost;
+    }
+    if (list.count > NAMED_MAX) {
+        list.text = lq_format(arena, "%s and %zu more", list.text,
+                              list.count - NAMED_MAX);
+    }
+    return list;
+}
+
+/* Whether the broker creates an object by itself; an import skips these too. */
+static bool is_predeclared(const struct lq_object *object)
+{
+    const struct lq_binding *const binding = &object->as.binding;
+
+    switch (object->kind) {
+    case LQ_OBJECT_EXCHANGE:
+        return !*object->as.exchange.name ||
+               lq_name_is_reserved(object->as.exchange.name);
+    case LQ_OBJECT_QUEUE:
+        return lq_name_is_reserved(object->as.queue.name);
+    case LQ_OBJECT_BINDING:
+        return !binding->to_exchange &&
+               (lq_name_is_reserved(binding->destination) ||
+                (!*binding->source &&
+                 lq_str_equal(binding->routing_key, binding->destination)));
+    case LQ_OBJECT_POLICY:
+        break;
+    }
+    return false;
+}
+
+/* Unlinks the objects that are not wanted in a virtual host; NULL: in any. */
+static void keep_wanted(struct lq_objects *objects, const char *vhost,
+                        bool skip_policies, struct lq_diags *diags)
+{
+    objects->end = &objects->first;
+    for (struct lq_object *at = objects->first; at; at = at->next) {
+        if ((vhost && at->vhost && !lq_str_equal(at->vhost, vhost)) ||
+            (skip_policies && at->kind == LQ_OBJECT_POLICY)) {
+            continue;
+        }
+        if (!is_predeclared(at)) {
+            *objects->end = at;
+            objects->end = &at->next;
+        } else if (at->kind == LQ_OBJECT_QUEUE) {
+            lq_warning(
+                diags, &at->place,
+                "queue '%s' is skipped: only the broker gives such names",
+                at->as.queue.name);
+        }
+    }
+    *objects->end = NULL;
+}
+
+static void report_nothing(const struct lq_place *place, const char *vhost,
+                           const struct vhost_list *others,
+                           struct lq_diags *diags)
+{
+    if (others->count == 0) {
+        lq_error(diags, place, "defines no exchange, queue, binding or policy");
+    } else {
+        lq_error(diags, place,
+                 "defines nothing for vhost '%s', only for %s: choose with "
+                 "'--vhost'",
+                 vhost, others->text);
+    }
+}
+
+/* Narrows the objects to one virtual host. False if there are several. */
+static bool choose_vhost(const struct lq_definitions_input *input,
+                         struct lq_objects *objects, struct lq_diags *diags,
+                         const char **out)
+{
+    const struct lq_place place = {.file = input->files->file};
+    struct vhost_list others = list_vhosts(objects, input->vhost, diags->arena);
+
+    *out = input->vhost;
+    if (!*out && others.count <= 1) {
+        *out = others.first ? others.first : objects->original_vhost;
+        others.count = 0;
+    }
+    keep_wanted(objects, *out, input->skip_policies, diags);
+    if (!*out && others.count > 0) {
+        lq_error(diags, &place,
+                 "has several vhosts, %s: choose one with '--vhost'",
+                 others.text);
+        return false;
+    }
+    if (objects->first && others.count > 0) {
+        lq_warning(diags, &place, "only vhost '%s' is covered; skipped: %s",
+                   *out, others.text);
+    } else if (!objects->first && !input->earlier && !objects->incomplete) {
+        report_nothing(&place, *out, &others, diags);
+    }
+    return !*out || lq_vhost_check(*out, diags) == LQ_OK;
+}
+
+enum lq_status lq_definitions_plan(const struct lq_definitions_input *input,
+                                   const struct lq_topology *entries,
+                                   struct lq_diags *diags,
+                                   const struct lq_topology **out)
+{
+    static const struct lq_topology no_entries;
+    const size_t errors = diags->error_count;
+    struct lq_topology *const plan = lq_alloc(diags->arena, sizeof(*plan));
+    struct lq_objects objects = {.end = &objects.first};
+    bool chosen = false;
+
+    for (size_t i = 0; i < input->count; ++i) {
+        lq_objects_read(&input->files[i], diags, &objects);
+    }
+    if (!plan || diags->arena->failed) {
+        return LQ_NOMEM;
+    }
+    objects.incomplete = diags->error_count > errors;
+    *plan = entries ? *entries : no_entries;
+    plan->entries = entries ? entries : &no_entries;
+    chosen = choose_vhost(input, &objects, diags, &plan->vhost);
+    /* the change from a former version may well be to correct it */
+    if (!input->earlier) {
+        lq_objects_check(&objects, diags);
+    }
+    if (chosen) {
+        lq_objects_merge(&objects, diags, plan);
+    }
+    *out = plan;
+    return lq_diags_status(diags, errors);
+}

@@ -1,0 +1,32 @@
+/* Definitions files as what is wanted on a broker. */
+
+#ifndef LQ_DEFINITIONS_DEFINITIONS_H
+#define LQ_DEFINITIONS_DEFINITIONS_H
+
+#include "model/topology.h"
+#include "json/parse.h"
+
+/* The most exchanges, queues, bindings and policies in all files together. */
+#define LQ_DEFINITIONS_MAX_OBJECTS ((size_t)500000)
+
+/* The files of a run, and which part of them counts. */
+struct lq_definitions_input {
+    const struct lq_json_source *files; /* at least one; the arena owns them */
+    size_t count;
+    const char *vhost; /* NULL: their only one */
+    bool skip_policies;
+    bool earlier; /* a former version: it may have nothing for the vhost */
+};
+
+/*
+ * Reads and checks the files, and adds the objects of one virtual host to the
+ * plan of entries, which may be NULL. Ends of bindings that neither has become
+ * external. Reports every problem. LQ_OK, LQ_INVALID or LQ_NOMEM; `out` lives
+ * in the arena of `diags`.
+ */
+enum lq_status lq_definitions_plan(const struct lq_definitions_input *input,
+                                   const struct lq_topology *entries,
+                                   struct lq_diags *diags,
+                                   const struct lq_topology **out) LQ_CHECK;
+
+#endif

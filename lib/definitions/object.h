@@ -1,0 +1,65 @@
+/* The objects of definitions files; private to this folder. */
+
+#ifndef LQ_DEFINITIONS_OBJECT_H
+#define LQ_DEFINITIONS_OBJECT_H
+
+#include "base/map.h"
+#include "definitions/definitions.h"
+#include "json/scan.h"
+
+enum lq_object_kind {
+    LQ_OBJECT_EXCHANGE,
+    LQ_OBJECT_QUEUE,
+    LQ_OBJECT_BINDING,
+    LQ_OBJECT_POLICY
+};
+
+#define LQ_OBJECT_KINDS 4
+
+/* An element of one of a file's lists, with defaults filled in. */
+struct lq_object {
+    enum lq_object_kind kind;
+    const char *vhost; /* NULL: any */
+    struct lq_place place;
+    struct lq_json_scan text; /* where it begins, for the lines of its keys */
+    union {
+        struct lq_exchange exchange;
+        struct lq_queue queue;
+        struct lq_binding binding;
+        struct lq_policy policy;
+    } as;
+    struct lq_object *next;
+};
+
+/* The objects of all files, in input order. */
+struct lq_objects {
+    struct lq_object *first;
+    struct lq_object **end;     /* where the next one is linked */
+    size_t count;               /* that were read */
+    bool incomplete;            /* some could not be read */
+    const char *original_vhost; /* of the export of a single vhost, or NULL */
+};
+
+/* read.c: appends the objects of a file, and reports those of a wrong shape. */
+void lq_objects_read(const struct lq_json_source *file, struct lq_diags *diags,
+                     struct lq_objects *objects);
+
+/* check.c: reports what a broker would refuse about each object by itself. */
+void lq_objects_check(const struct lq_objects *objects, struct lq_diags *diags);
+
+/* check.c: "queue 'orders'", to begin a message. */
+const char *lq_object_label(const struct lq_object *object,
+                            struct lq_arena *arena);
+
+/* check.c: the place of a key within an object, or else of the object. */
+struct lq_place lq_object_place(const struct lq_object *object, const char *key,
+                                const struct lq_diags *diags);
+
+/*
+ * merge.c: fills in the lists of `out` from its `entries` and the objects.
+ * Reports duplicates that differ, and ends of bindings that are not defined.
+ */
+void lq_objects_merge(const struct lq_objects *objects, struct lq_diags *diags,
+                      struct lq_topology *out);
+
+#endif

@@ -1,0 +1,471 @@
+/*
+ * Reads a definitions file with the reader of what is live, and adds lines, the
+ * defaults of RabbitMQ's import, and warnings about what that ignores.
+ */
+
+#include "definitions/object.h"
+
+#include "base/buffer.h"
+#include "base/text.h"
+#include "live/object.h"
+#include "live/planned.h"
+
+#include <string.h>
+
+#define COUNT_OF(array) (sizeof(array) / sizeof(*(array)))
+
+/* Further warnings about a file would bury its errors. */
+#define WARNINGS_MAX 100
+
+/* The lists of a file; the first are by enum lq_object_kind. */
+static const char *const lists[] = {"exchanges",   "queues",
+                                    "bindings",    "policies",
+                                    "vhosts",      "users",
+                                    "permissions", "topic_permissions",
+                                    "parameters",  "global_parameters"};
+
+enum { LIST_VHOSTS = LQ_OBJECT_KINDS, LIST_COUNT = COUNT_OF(lists) };
+
+/* The members of objects of any kind. The last are those of a saved plan. */
+static const char *const members[] = {
+    "name",           "vhost",     "arguments",   "durable",
+    "auto_delete",    "source",    "destination", "destination_type",
+    "routing_key",    "type",      "internal",    "exclusive",
+    "pattern",        "apply-to",  "priority",    "definition",
+    "properties_key", "ownership", "role",        "logical_queue"};
+
+/* A file while its elements come in. */
+struct file_reader {
+    const struct lq_json_source *file;
+    struct lq_diags *diags;
+    struct lq_arena *arena;
+    struct lq_objects *objects;
+    struct lq_intake intake;
+    struct lq_json_scan scan;    /* at the current element */
+    struct lq_map default_types; /* of queues, by virtual host */
+    const char *vhost;           /* of the last object that had one */
+    bool has_elements[LIST_COUNT];
+    size_t warnings;
+};
+
+/* The position of a word in a list; `count` if it is not there. */
+static size_t index_of(const char *word, const char *const *words, size_t count)
+{
+    size_t index = 0;
+
+    while (index < count && !lq_str_equal(words[index], word)) {
+        ++index;
+    }
+    return index;
+}
+
+static void warn(struct file_reader *reader, const struct lq_object *object,
+                 const char *key, const char *text)
+{
+    if (reader->warnings++ < WARNINGS_MAX) {
+        const struct lq_place place =
+            lq_object_place(object, key, reader->diags);
+
+        lq_warning(reader->diags, &place, "%s: %s",
+                   lq_object_label(object, reader->arena), text);
+    }
+}
+
+/* Only a saved plan says so. */
+static bool is_external(const json_t *value)
+{
+    return lq_str_equal(lq_json_get_text(value, "ownership", ""), "external");
+}
+
+/* Sets a member that is left out; whether it was. */
+static bool fill_in(const struct file_reader *reader, json_t *value,
+                    const char *key, const char *text)
+{
+    const bool missing = !lq_json_optional(value, key);
+
+    if (missing && json_object_set_new(value, key, json_string(text))) {
+        lq_arena_note(reader->arena, LQ_NOMEM);
+    }
+    return missing;
+}
+
+static void read_exchange(struct file_reader *reader, json_t *value,
+                          struct lq_object *out)
+{
+    const bool untyped = fill_in(reader, value, "type", "direct");
+    struct lq_live_exchange found = {0};
+
+    lq_read_exchange(&reader->intake, value, &found);
+    out->as.exchange = (struct lq_exchange){
+        .name = found.name,
+        .ownership = is_external(value) ? LQ_EXTERNAL : LQ_FRAMEWORK_MANAGED,
+        .place = &out->place,
+        .type = found.type,
+        .transient = found.durable == LQ_LIVE_NO,
+        .auto_delete = found.auto_delete == LQ_LIVE_YES,
+        .internal = found.internal == LQ_LIVE_YES,
+        .arguments = lq_planned_table_of(&found.arguments, reader->arena),
+        .argument_count = found.arguments.count};
+    if (untyped && lq_check_ok(&reader->intake.check)) {
+        warn(reader, out, NULL, "has no 'type', and is taken to be direct");
+    }
+}
+
+static void read_queue(struct file_reader *reader, json_t *value,
+                       struct lq_object *out)
+{
+    struct lq_live_queue found = {0};
+    const char *type = NULL;
+
+    lq_read_queue(&reader->intake, value, &found);
+    out->as.queue = (struct lq_queue){
+        .name = found.name,
+        .durable = found.durable != LQ_LIVE_NO,
+        .auto_delete = found.auto_delete == LQ_LIVE_YES,
+        .arguments = lq_planned_table_of(&found.arguments, reader->arena),
+        .argument_count = found.arguments.count,
+        .place = &out->place,
+        .external = is_external(value)};
+    if (!lq_check_ok(&reader->intake.check)) {
+        return;
+    }
+    type = lq_queue_type_name(&out->as.queue);
+    if (found.type && !strstr(found.type, type ? type : "classic")) {
+        warn(reader, out, "type",
+             "'type' is ignored, as by RabbitMQ: the argument 'x-queue-type' "
+             "sets the type");
+    }
+    if (found.exclusive == LQ_LIVE_YES) {
+        warn(reader, out, "exclusive",
+             "'exclusive' is ignored, as by RabbitMQ");
+    }
+}
+
+static void read_binding(struct file_reader *reader, json_t *value,
+                         struct lq_object *out)
+{
+    struct lq_live_binding found = {0};
+    const struct lq_binding *planned = NULL;
+
+    (void)fill_in(reader, value, "destination_type", "queue");
+    lq_read_binding(&reader->intake, value, &found);
+    planned = lq_planned_binding_of(&found, reader->arena);
+    if (planned) {
+        out->as.binding = *planned;
+        out->as.binding.place = &out->place;
+    }
+}
+
+static void read_policy(struct file_reader *reader, json_t *value,
+                        struct lq_object *out)
+{
+    struct lq_json_check *const check = &reader->intake.check;
+    const json_t *const priority = lq_json_optional(value, "priority");
+    struct lq_live_policy found = {0};
+
+    lq_read_policy(&reader->intake, value, &found);
+    lq_check_expect(check, !priority || json_is_integer(priority), value,
+                    "priority", "an integer");
+    if (lq_check_expect(check, found.scope != LQ_LIVE_OTHERS, value, "apply-to",
+                        "all, exchanges, queues, classic_queues, quorum_queues "
+                        "or streams")) {
+        out->as.policy = (struct lq_policy){
+            .name = found.name,
+            .pattern = found.pattern,
+            .apply_to = lq_live_scope_words[found.scope],
+            .priority = json_integer_value(priority),
+            .keys = lq_planned_table_of(&found.definition, reader->arena),
+            .key_count = found.definition.count,
+            .place = &out->place};
+    }
+}
+
+/* Warns of members that look misspelt or misplaced; others may be comments. */
+static void check_members(struct file_reader *reader, json_t *value,
+                          const struct lq_object *object)
+{
+    for (void *at = json_object_iter(value);
+         at && reader->warnings < WARNINGS_MAX;
+         at = json_object_iter_next(value, at)) {
+        const char *const key = json_object_iter_key(at);
+        const char *meant = NULL;
+
+        if (index_of(key, members, COUNT_OF(members)) < COUNT_OF(members) ||
+            lq_str_equal(key, "description")) {
+            continue;
+        }
+        meant = lq_suggest(key, members, COUNT_OF(members));
+        if (strncmp(key, "x-", 2) == 0 || lq_str_equal(key, "args") ||
+            lq_str_equal(key, "alternate-exchange")) {
+            warn(reader, object, key,
+                 lq_format(reader->arena,
+                           "'%s' is ignored: arguments belong in 'arguments'",
+                           key));
+        } else if (meant) {
+            warn(reader, object, key,
+                 lq_format(reader->arena, "'%s' is ignored; did you mean '%s'?",
+                           key, meant));
+        }
+    }
+}
+
+/* Reports the failure of a check, which knows a path, with a line. */
+static void report_shape(const struct file_reader *reader,
+                         const struct lq_object *object,
+                         const struct lq_diag *failure)
+{
+    const char *const path = failure->place.path ? failure->place.path : "";
+    const char *const dot = strchr(path, '.');
+    const struct lq_place place =
+        lq_object_place(object, dot ? dot + 1 : NULL, reader->diags);
+
+    lq_error(reader->diags, &place, "%s: %s", path, failure->text);
+}
+
+/* Objects that follow each other share the name of their virtual host. */
+static const char *read_vhost(struct file_reader *reader, const json_t *value)
+{
+    const char *const name =
+        lq_check_text_or(&reader->intake.check, value, "vhost", NULL);
+
+    if (name && (!reader->vhost || !lq_str_equal(name, reader->vhost))) {
+        reader->vhost = lq_strdup(reader->arena, name);
+    }
+    return name ? reader->vhost : NULL;
+}
+
+static void read_object(struct file_reader *reader,
+                        const struct lq_json_element *element,
+                        struct lq_object *object)
+{
+    static void (*const readers[])(struct file_reader *, json_t *,
+                                   struct lq_object *) = {
+        read_exchange, read_queue, read_binding, read_policy};
+    struct lq_json_check *const check = &reader->intake.check;
+    struct lq_diags failures;
+
+    lq_diags_init(&failures, reader->arena);
+    *check = (struct lq_json_check){.diags = &failures, .element = element};
+    if (lq_check_type(check, element->value, JSON_OBJECT)) {
+        object->vhost = read_vhost(reader, element->value);
+        readers[object->kind](reader, element->value, object);
+    }
+    if (lq_check_ok(check)) {
+        check_members(reader, element->value, object);
+        *reader->objects->end = object;
+        reader->objects->end = &object->next;
+    } else if (!reader->arena->failed) {
+        report_shape(reader, object, lq_diags_at(&failures, 0));
+    }
+    check->diags = NULL;
+}
+
+static enum lq_status add_object(struct file_reader *reader,
+                                 const struct lq_json_element *element,
+                                 enum lq_object_kind kind)
+{
+    struct lq_object *const object = lq_alloc(reader->arena, sizeof(*object));
+
+    if (!object) {
+        return LQ_NOMEM;
+    }
+    object->kind = kind;
+    object->text = reader->scan;
+    object->place.file = reader->file->file;
+    object->place.line = reader->scan.line;
+    if (++reader->objects->count > LQ_DEFINITIONS_MAX_OBJECTS) {
+        return lq_error(reader->diags, &object->place,
+                        "definitions must have at most %zu objects in all",
+                        LQ_DEFINITIONS_MAX_OBJECTS);
+    }
+    if (reader->diags->error_count > (size_t)LQ_ERRORS_MAX * LQ_ERRORS_MAX) {
+        return LQ_INVALID;
+    }
+    read_object(reader, element, object);
+    return lq_arena_status(reader->arena, LQ_OK);
+}
+
+static void note_vhost(struct file_reader *reader, const json_t *value)
+{
+    const char *const name = lq_json_get_text(value, "name", NULL);
+    const char *const type = lq_read_default_type(value, reader->arena);
+    char *const copy =
+        name && type ? lq_copy(reader->arena, type, strlen(type)) : NULL;
+
+    if (copy) {
+        (void)lq_map_keep(&reader->default_types,
+                          lq_strdup(reader->arena, name), copy);
+    }
+}
+
+static enum lq_status take_element(void *data,
+                                   const struct lq_json_element *element)
+{
+    struct file_reader *const reader = data;
+    const size_t list = index_of(element->key, lists, LIST_COUNT);
+
+    lq_json_scan_element(&reader->scan);
+    if (list < LQ_OBJECT_KINDS) {
+        return add_object(reader, element, (enum lq_object_kind)list);
+    }
+    if (list == LIST_VHOSTS) {
+        note_vhost(reader, element->value);
+    } else if (list < LIST_COUNT) {
+        reader->has_elements[list] = true;
+    }
+    return LQ_OK;
+}
+
+/* The place of a member of the document. */
+static struct lq_place member_place(const struct file_reader *reader,
+                                    const char *key)
+{
+    struct lq_json_scan scan =
+        lq_json_scan_of(reader->file->text, reader->file->length);
+    struct lq_place place = {.file = reader->file->file};
+
+    while (!place.line && lq_json_scan_next(&scan)) {
+        if (scan.depth == 1 && lq_json_scan_is_key(&scan, key)) {
+            place.line = scan.line;
+        }
+    }
+    return place;
+}
+
+static void check_list(struct file_reader *reader, const char *key,
+                       const json_t *value)
+{
+    const bool known = index_of(key, lists, LIST_COUNT) < LQ_OBJECT_KINDS;
+    const char *const meant = lq_suggest(key, lists, LQ_OBJECT_KINDS);
+    struct lq_place place;
+
+    if (known && !json_is_array(value) && !json_is_null(value)) {
+        place = member_place(reader, key);
+        lq_error(reader->diags, &place, "'%s' must be an array", key);
+    } else if (!known && meant && reader->warnings++ < WARNINGS_MAX) {
+        place = member_place(reader, key);
+        lq_warning(reader->diags, &place, "'%s' is ignored; did you mean '%s'?",
+                   key, meant);
+    }
+}
+
+static void warn_unmanaged(const struct file_reader *reader)
+{
+    const struct lq_place place = {.file = reader->file->file};
+    struct lq_buffer names;
+
+    lq_buffer_init(&names, reader->arena);
+    for (size_t i = 0; i < LIST_COUNT; ++i) {
+        if (reader->has_elements[i]) {
+            lq_buffer_add(&names, names.length > 0 ? ", " : "");
+            lq_buffer_add(&names, lists[i]);
+        }
+    }
+    if (names.length > 0) {
+        lq_warning(reader->diags, &place, "not managed by lilyq: %s",
+                   lq_buffer_text(&names));
+    }
+}
+
+/*
+ * An import would give the virtual host this default. lilyq changes no virtual
+ * host, so the queue gets the type itself.
+ */
+static void set_default_type(struct lq_queue *queue, const char *type,
+                             struct lq_arena *arena)
+{
+    static const char key[] = "x-queue-type";
+    const size_t count = queue->argument_count;
+    struct lq_argument *arguments = NULL;
+
+    if (!type || lq_str_equal(type, "classic") || !queue->durable ||
+        queue->auto_delete || lq_argument_find(queue->arguments, count, key)) {
+        return;
+    }
+    arguments = lq_alloc_array(arena, count + 1, sizeof(*arguments));
+    if (arguments) {
+        memcpy(arguments, queue->arguments, count * sizeof(*arguments));
+        arguments[count] = (struct lq_argument){key, LQ_LONGSTR, type, 0};
+        queue->arguments = arguments;
+        queue->argument_count = count + 1;
+        queue->default_typed = true;
+    }
+}
+
+/* Whether only policies name a virtual host, as in old exports of one. */
+static bool is_vhost_export(const struct lq_object *object,
+                            const json_t *document)
+{
+    bool found = false;
+
+    for (; object; object = object->next) {
+        if (object->vhost && object->kind != LQ_OBJECT_POLICY) {
+            return false;
+        }
+        found = found || !object->vhost;
+    }
+    return found && json_object_get(document, "rabbit_version") &&
+           !json_object_get(document, "vhosts");
+}
+
+/* Applies what the document says about its objects, which begin at `first`. */
+static void finish(struct file_reader *reader, json_t *document,
+                   struct lq_object *first)
+{
+    const char *const type = lq_read_default_type(document, reader->arena);
+    const bool portable = is_vhost_export(first, document);
+    struct lq_objects *const objects = reader->objects;
+
+    for (struct lq_object *at = first; at; at = at->next) {
+        if (portable) {
+            at->vhost = NULL;
+        } else if (!at->vhost) {
+            at->vhost = lq_json_get_text(document, "vhost", NULL);
+        }
+        if (at->kind == LQ_OBJECT_QUEUE) {
+            set_default_type(&at->as.queue,
+                             at->vhost && !type
+                                 ? lq_map_get(&reader->default_types, at->vhost)
+                                 : type,
+                             reader->arena);
+        }
+    }
+    for (void *at = json_object_iter(document); at;
+         at = json_object_iter_next(document, at)) {
+        check_list(reader, json_object_iter_key(at),
+                   json_object_iter_value(at));
+    }
+    objects->original_vhost = lq_json_get_text(document, "original_vhost_name",
+                                               objects->original_vhost);
+    warn_unmanaged(reader);
+}
+
+void lq_objects_read(const struct lq_json_source *file, struct lq_diags *diags,
+                     struct lq_objects *objects)
+{
+    struct lq_object **const first = objects->end;
+    struct lq_live live = {.arena = diags->arena};
+    struct file_reader reader = {.file = file,
+                                 .diags = diags,
+                                 .arena = diags->arena,
+                                 .objects = objects,
+                                 .intake.live = &live,
+                                 .scan =
+                                     lq_json_scan_of(file->text, file->length)};
+    struct lq_json_stream *const stream = lq_json_stream_open(
+        file->file, LQ_JSON_EXACT | LQ_JSON_SECRET,
+        (struct lq_json_handler){take_element, &reader}, diags);
+    json_t *document = NULL;
+
+    if (!stream) {
+        return;
+    }
+    lq_map_init(&reader.default_types, diags->arena);
+    lq_json_stream_feed(stream, file->text, file->length);
+    if (lq_json_stream_close(stream, &document) == LQ_OK) {
+        finish(&reader, document, *first);
+    } else {
+        *first = NULL; /* half a file would cause misleading problems */
+        objects->end = first;
+    }
+}
