@@ -1,5 +1,6 @@
 #include "command.h"
 #include "connection.h"
+#include "definitions.h"
 #include "input.h"
 #include "output.h"
 #include "policy.h"
@@ -381,7 +382,7 @@ static enum exit_code finish(struct invocation *invocation,
     }
     code = conclude(invocation, report, mode, target);
     input_tell_left_out(invocation, "applied");
-    if (policies) {
+    if (policies && !definitions_only(invocation)) {
         report_policies(invocation, report);
     }
     return code == EXIT_DONE ? printed : code;
@@ -413,9 +414,11 @@ static enum exit_code apply_plan(struct invocation *invocation,
     enum lilyq_apply_mode mode = asks ? LILYQ_DRY_RUN : mode_of(invocation);
     struct target target;
     const char *name = NULL;
-    enum exit_code code = mode_of(invocation) == LILYQ_DRY_RUN
-                              ? connection_find_view(invocation, &target)
-                              : connection_find(invocation, &target);
+    /* a dry run of definitions may count messages over AMQP */
+    enum exit_code code =
+        mode_of(invocation) == LILYQ_DRY_RUN && !definitions_file(invocation)
+            ? connection_find_view(invocation, &target)
+            : connection_find(invocation, &target);
 
     if (code != EXIT_DONE) {
         return code;
@@ -575,6 +578,9 @@ const struct command cmd_apply = {
         "checks everything first; with '--dry-run' it stops there, and exits "
         "with 3 when something is missing. With '--policies' it first sets its "
         "own policies, and changes those that differ.\n"
+        "\n"
+        "A FILE may be a RabbitMQ definitions file. Its missing policies are "
+        "set; one that differs is changed only with '--policies'.\n"
         "\n"
         "The broker is the first of: --url, the environment variables "
         "LILYQ_URL, RABBITMQ_URL and AMQP_URL, [broker] in the file, and "

@@ -1,5 +1,6 @@
 #include "command.h"
 #include "connection.h"
+#include "definitions.h"
 #include "input.h"
 #include "output.h"
 #include "policy.h"
@@ -32,8 +33,8 @@ static const struct option_row against_option = {
     .name = "against",
     .kind = OPTION_INPUT_FILE,
     .metavar = "FILE",
-    .help = "compare with this file instead: entries, or a plan saved as JSON; "
-            "'-' is standard input"};
+    .help = "compare with this file instead: entries, definitions or a saved "
+            "plan; '-' is standard input"};
 static const struct option_row passive_only_option = {
     .name = "passive-only",
     .help = "without a management API, check only what exists, not how it was "
@@ -250,6 +251,33 @@ static const char *name_there(const struct command *command,
                : NULL;
 }
 
+/* Adds the files; only apply takes definitions. */
+static void add_operands(struct lq_buffer *buffer,
+                         const struct invocation *invocation,
+                         const struct command *command)
+{
+    const char *files = "";
+    const char *vhost = NULL;
+
+    if (command == &cmd_apply || !definitions_file(invocation)) {
+        for (size_t i = 0; i < invocation->options.operand_count; ++i) {
+            remedy_add_word(buffer, invocation->options.operands[i]);
+        }
+        return;
+    }
+    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_DEFINITIONS_VHOST,
+                              &vhost);
+    if (vhost && !option_text(invocation, &option_vhost)) {
+        remedy_add_word(buffer, "--vhost");
+        remedy_add_word(buffer, vhost);
+    }
+    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_ENTRY_FILES, &files);
+    for (size_t length = 0; *files; files += length + 1) {
+        length = strcspn(files, "\n");
+        remedy_add_word(buffer, lq_strndup(buffer->arena, files, length));
+    }
+}
+
 /* "lilyq migrate --vhost shop orders.ini": with the options of this one */
 static const char *command_line(const struct invocation *invocation,
                                 const struct command *command,
@@ -272,9 +300,12 @@ static const char *command_line(const struct invocation *invocation,
         !lq_str_equal(command->name, "apply")) {
         lq_buffer_add(&buffer, " --management-url URL"); /* none is known */
     }
-    for (size_t i = 0; i < given->operand_count; ++i) {
-        remedy_add_word(&buffer, given->operands[i]);
+    if (command == &cmd_apply && drift->menders & LILYQ_MENDS_POLICIES &&
+        definitions_file(invocation) &&
+        !option_text(invocation, &option_policies)) {
+        lq_buffer_add(&buffer, " --policies");
     }
+    add_operands(&buffer, invocation, command);
     return words_shown(invocation->arena, lq_buffer_text(&buffer));
 }
 
@@ -291,7 +322,12 @@ static void tell_commands(const struct invocation *invocation,
     };
     unsigned menders = drift->menders;
 
-    if (menders & (LILYQ_MENDS_MIGRATE | LILYQ_MENDS_POLICIES)) {
+    /* prune would not know the objects that only definitions files want */
+    if (definitions_file(invocation)) {
+        menders &= ~(unsigned)LILYQ_MENDS_PRUNE;
+    }
+    if (menders & LILYQ_MENDS_POLICIES ||
+        (menders & LILYQ_MENDS_MIGRATE && !definitions_file(invocation))) {
         menders &= ~(unsigned)LILYQ_MENDS_APPLY;
     }
     for (size_t i = 0; i < sizeof(mendings) / sizeof(mendings[0]); ++i) {
@@ -457,7 +493,6 @@ static bool is_consistent(const struct invocation *invocation)
         {&option_definitions, &against_option},
         {&against_option, &option_management_url},
         {&against_option, &passive_only_option},
-        {&against_option, &option_vhost},
         {&owns_vhost_option, &no_owns_vhost_option},
         {&option_management_url, &passive_only_option},
     };
@@ -472,6 +507,8 @@ static bool is_consistent(const struct invocation *invocation)
 
 static enum exit_code run_command(struct invocation *invocation)
 {
+    static const struct option_pair for_entries = {&against_option,
+                                                   &option_vhost};
     struct lilyq_policy_options policies;
     enum exit_code code = EXIT_DONE;
 
@@ -480,6 +517,10 @@ static enum exit_code run_command(struct invocation *invocation)
         return EXIT_INVALID;
     }
     code = input_plan(invocation);
+    if (code == EXIT_DONE && !definitions_file(invocation) &&
+        !option_pairs_agree(invocation, &for_entries, 1)) {
+        return EXIT_INVALID;
+    }
     return code == EXIT_DONE ? diff_plan(invocation, &policies) : code;
 }
 
@@ -505,6 +546,9 @@ const struct command cmd_diff = {
         "apply' finds them. With --definitions it needs no broker. With "
         "--policies it also compares the policies that 'lilyq policies' "
         "prints.\n"
+        "\n"
+        "A FILE may be a RabbitMQ definitions file. A further binding to one "
+        "of its queues is drift; other objects only with --owns-vhost.\n"
         "\n"
         "A comment on or above the header of an entry accepts the bindings of "
         "others that take messages from it or bring it some:\n"

@@ -1,8 +1,12 @@
 #include "command.h"
 #include "connection.h"
+#include "definitions.h"
 #include "input.h"
 #include "output.h"
 #include "policy.h"
+
+#define NEEDS_DECLARATIONS                                                     \
+    "needs '--output' definitions, kubernetes or terraform"
 
 static const char *const formats[] = {
     [LILYQ_FORMAT_JSON] = "json",
@@ -119,7 +123,7 @@ static enum exit_code print_plan(struct invocation *invocation,
     if (code == EXIT_DONE && declares) {
         warn_left_out(invocation);
     }
-    if (code == EXIT_DONE && wanted.policies) {
+    if (code == EXIT_DONE && wanted.policies && !definitions_only(invocation)) {
         policy_options_tell(invocation, policies->broker_version);
     }
     return code;
@@ -129,7 +133,7 @@ static enum exit_code print_plan(struct invocation *invocation,
 static bool is_consistent(const struct invocation *invocation)
 {
     static const struct option_row *const about_declarations[] = {
-        &vhost_option, &option_policies, NULL};
+        &option_policies, NULL};
     static const struct option_row *const about_kubernetes[] = {
         &cluster_option, &deletion_option, NULL};
     static const struct option_row *const about_boot[] = {&boot_option, NULL};
@@ -144,8 +148,7 @@ static bool is_consistent(const struct invocation *invocation)
                               "needs '--output kubernetes'") &&
                (declarations[format_of(invocation)] ||
                 options_absent(invocation, about_declarations,
-                               "needs '--output' definitions, kubernetes or "
-                               "terraform"));
+                               NEEDS_DECLARATIONS));
     }
     if (!option_text(invocation, &cluster_option)) {
         report_error(&invocation->reporter,
@@ -154,6 +157,16 @@ static bool is_consistent(const struct invocation *invocation)
         return false;
     }
     return true;
+}
+
+/* Entries are the same in every virtual host. */
+static bool is_vhost_used(const struct invocation *invocation)
+{
+    static const struct option_row *const rows[] = {&vhost_option, NULL};
+
+    return declarations[format_of(invocation)] ||
+           definitions_file(invocation) ||
+           options_absent(invocation, rows, NEEDS_DECLARATIONS);
 }
 
 static enum exit_code run_command(struct invocation *invocation)
@@ -166,6 +179,9 @@ static enum exit_code run_command(struct invocation *invocation)
         return EXIT_INVALID;
     }
     code = input_plan(invocation);
+    if (code == EXIT_DONE && !is_vhost_used(invocation)) {
+        return EXIT_INVALID;
+    }
     if (code == EXIT_DONE && option_text(invocation, &option_policies)) {
         code = policy_options_complete(invocation, &policies);
     }
@@ -178,7 +194,8 @@ const struct command cmd_plan = {
     .summary = "print the topology that queue entries expand to",
     .about =
         "Reads queue entries, expands each into its exchanges, retry buckets "
-        "and dead-letter queue, and prints the result. It needs no broker.",
+        "and dead-letter queue, and prints the result. It also checks and "
+        "draws a RabbitMQ definitions file. It needs no broker.",
     .examples = "  lilyq plan -o tree\n"
                 "  lilyq plan > plan.json\n",
     .common = {"output", "only"},

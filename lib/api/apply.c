@@ -1,9 +1,13 @@
 #include "api/session.h"
 
+#include "api/policy_guard.h"
 #include "apply/apply.h"
+#include "apply/defined_policies.h"
 #include "broker/route.h"
+#include "compare/amqp.h"
 #include "compare/unfinished.h"
 #include "live/cluster.h"
+#include "live/defaults.h"
 #include "live/source.h"
 #include "render/apply.h"
 
@@ -12,6 +16,7 @@
 /* An apply under way. */
 struct job {
     struct lilyq *run;
+    const struct lq_topology *plan;
     const struct lilyq_hooks *hooks;
     struct lq_route route;
     struct lq_lazy broker;
@@ -22,12 +27,18 @@ struct job {
     struct lq_policy_job setting;                /* of the policies */
 };
 
+static bool has_policies(const struct job *job)
+{
+    return job->policies || job->plan->policy_count > 0;
+}
+
 /* Reads what is live through the management API. */
 static enum lq_status read_live(struct job *job,
                                 const struct lilyq_connection *connection)
 {
-    const struct lq_live_wants wants = {.policies = job->policies != NULL,
-                                        .limits_for = job->run->chosen};
+    const struct lq_live_wants wants = {.policies = has_policies(job),
+                                        .limits = job->plan->policy_count > 0,
+                                        .limits_for = job->plan};
     struct lq_diags *const diags = &job->run->diags;
     struct lq_management_settings *const management = &job->setting.management;
     const struct lq_live_source source = {&job->route, management, &wants,
@@ -39,8 +50,10 @@ static enum lq_status read_live(struct job *job,
         status = lq_live_persist(&source, diags, &job->live);
     }
     if (status == LQ_OK) {
-        status = lq_cluster_warn(management, job->run->chosen, job->live.vhost,
-                                 diags);
+        status = lq_cluster_warn(management, job->plan, job->live.vhost, diags);
+    }
+    if (status == LQ_OK) {
+        status = lq_live_ask_types(management, job->plan, diags, &job->live);
     }
     job->route.management = management;
     job->options.live = status == LQ_OK ? &job->live : NULL;
@@ -60,7 +73,7 @@ static bool any(const struct lq_outcome *outcomes, size_t count,
 
 static bool has_declarations(const struct job *job)
 {
-    const struct lq_topology *const plan = job->run->chosen;
+    const struct lq_topology *const plan = job->plan;
     const struct lq_apply_report *const report = &job->run->report;
 
     return any(report->exchanges, plan->exchange_count, LQ_NOT_DONE) ||
@@ -84,15 +97,26 @@ static enum lq_status set_policies(void *data)
 
 /* Prepares the policies, which are set before anything is declared, so that no
  * queue ever exists without them. */
-static enum lq_status judge_policies(struct job *job)
+static enum lq_status judge_policies(struct job *job,
+                                     const struct lilyq_connection *connection)
 {
+    enum lq_status status = LQ_OK;
+
     job->setting.topology = job->run->topology;
     job->setting.diags = &job->run->diags;
     job->setting.route = &job->route;
     job->setting.hooks = job->hooks;
     job->options.before = set_policies;
     job->options.before_data = job;
-    return lq_policy_job_compare(&job->setting, &job->wants, &job->live);
+    if (!job->plan->entries) {
+        return lq_policy_job_compare(&job->setting, &job->wants, &job->live);
+    }
+    status = lq_policy_job_compare_defined(&job->setting, job->plan,
+                                           job->policies ? &job->wants : NULL,
+                                           &job->live);
+    return status == LQ_OK
+               ? lq_policy_guard(&job->setting, &job->live, connection)
+               : status;
 }
 
 /* Policies need a preflight, and an API to set them. */
@@ -122,6 +146,54 @@ static enum lq_status read_policies(struct job *job,
     return lq_session_policy_wants(&options, diags, &job->wants);
 }
 
+/* Refuses an exchange or queue that AMQP cannot check before it writes. */
+static enum lq_status need_comparable(struct lq_diags *diags,
+                                      struct lq_request request,
+                                      const struct lq_place *place)
+{
+    return !place || lq_amqp_can_compare(&request)
+               ? LQ_OK
+               : lq_error(diags, place,
+                          "%s: checking %s needs the management API: give its "
+                          "URL with '--management-url'",
+                          lq_request_subject(&request, diags->arena),
+                          lq_is_about_exchange(&request)
+                              ? "the type of a plugin"
+                              : "a stream");
+}
+
+/* Refuses definitions that cannot be applied over AMQP alone. */
+static enum lq_status check_amqp_suffices(const struct job *job)
+{
+    const struct lq_topology *const plan = job->plan;
+    struct lq_diags *const diags = &job->run->diags;
+    enum lq_status status = LQ_OK;
+
+    if (plan->policy_count > 0) {
+        return lq_error(
+            diags, plan->policies->place,
+            "policies need a preflight through the management API: give its "
+            "URL with '--management-url', or skip them with '--no-policies'");
+    }
+    if (job->options.mode == LILYQ_NO_PREFLIGHT) {
+        return LQ_OK;
+    }
+    for (size_t i = 0; status == LQ_OK && i < plan->exchange_count; ++i) {
+        status = need_comparable(
+            diags,
+            (struct lq_request){LQ_CHECK_EXCHANGE,
+                                {.exchange = &plan->exchanges[i]}},
+            plan->exchanges[i].place);
+    }
+    for (size_t i = 0; status == LQ_OK && i < plan->queue_count; ++i) {
+        status = need_comparable(
+            diags,
+            (struct lq_request){LQ_CHECK_QUEUE, {.queue = &plan->queues[i]}},
+            plan->queues[i].place);
+    }
+    return status;
+}
+
 /* Reads what is live, or connects to ask for it. */
 static enum lq_status prepare(struct job *job,
                               const struct lilyq_connection *connection)
@@ -130,16 +202,22 @@ static enum lq_status prepare(struct job *job,
                          job->options.mode != LILYQ_NO_PREFLIGHT;
     enum lq_status status = read_policies(job, connection);
 
+    if (status == LQ_OK && !managed) {
+        status = check_amqp_suffices(job);
+    }
     if (status == LQ_OK) {
         status = lq_resolve(connection, &job->run->diags, &job->route);
+    }
+    for (size_t i = 0; status == LQ_OK && i < job->route.count; ++i) {
+        status = lq_session_check_vhost(job->run, job->route.ways[i].vhost);
     }
     lq_lazy_init(&job->broker, &job->route, job->hooks, &job->run->diags);
     if (status == LQ_OK) {
         status = managed ? read_live(job, connection)
                          : lq_lazy_connect(&job->broker);
     }
-    if (status == LQ_OK && job->policies) {
-        status = judge_policies(job);
+    if (status == LQ_OK && has_policies(job)) {
+        status = judge_policies(job, connection);
     }
     return status;
 }
@@ -163,7 +241,7 @@ static enum lq_status conclude(struct job *job, enum lq_status status)
     struct lq_apply_report *const report = &job->run->report;
     const struct lq_policy_job *const setting = &job->setting;
 
-    if (!job->policies) {
+    if (!has_policies(job)) {
         return status;
     }
     report->policies = setting->policies;
@@ -186,7 +264,7 @@ static enum lq_status conclude(struct job *job, enum lq_status status)
 /* Whether something was refused, on its own or with the connection. */
 static bool is_refused(const struct job *job)
 {
-    const struct lq_topology *const plan = job->run->chosen;
+    const struct lq_topology *const plan = job->plan;
     const struct lq_apply_report *const report = &job->run->report;
 
     return job->broker.broker.refused ||
@@ -199,7 +277,7 @@ static bool is_refused(const struct job *job)
 
 static bool has_conflict(const struct job *job)
 {
-    const struct lq_topology *const plan = job->run->chosen;
+    const struct lq_topology *const plan = job->plan;
     const struct lq_apply_report *const report = &job->run->report;
 
     return job->setting.conflict ||
@@ -259,7 +337,7 @@ static enum lq_status apply(struct job *job,
     enum lq_status status = prepare(job, connection);
 
     if (status == LQ_OK) {
-        status = lq_apply(&job->broker.broker, run->chosen, &job->options,
+        status = lq_apply(&job->broker.broker, job->plan, &job->options,
                           &run->diags, &run->report);
         add_addresses(job);
         status = conclude(job, status);
@@ -313,7 +391,7 @@ static struct lilyq_counts count_up(const struct lq_outcome *outcomes,
 
 static void summarise(const struct lilyq *run, struct lilyq_report *out)
 {
-    const struct lq_topology *const topology = run->chosen;
+    const struct lq_topology *const topology = lq_session_wanted(run);
     const struct lq_apply_report *const report = &run->report;
 
     out->ending = report->ending;
@@ -337,7 +415,9 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
     static const struct lilyq_apply_options no_options;
     static const struct lilyq_hooks no_hooks;
     const size_t first = run->diags.items.count;
-    struct job job = {.run = run, .hooks = hooks ? hooks : &no_hooks};
+    struct job job = {.run = run,
+                      .plan = lq_session_wanted(run),
+                      .hooks = hooks ? hooks : &no_hooks};
     enum lq_status status = LQ_OK;
 
     *out = (struct lilyq_report){.ending = LILYQ_ENDED_UNTOUCHED};
@@ -354,7 +434,7 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
             run, first,
             lq_error(&run->diags, NULL, "there is no plan to apply"));
     }
-    lq_apply_report_init(&run->report, run->chosen, options->mode, &run->arena);
+    lq_apply_report_init(&run->report, job.plan, options->mode, &run->arena);
     if (run->arena.failed) {
         return LILYQ_NOMEM;
     }
@@ -375,10 +455,10 @@ enum lilyq_status lilyq_render_report(struct lilyq *run,
     if (run->stage != LQ_STAGE_APPLIED) {
         status = lq_error(&run->diags, NULL, "nothing was applied yet");
     } else if (format == LILYQ_REPORT_JSON) {
-        status = lq_apply_json_render(run->chosen, &run->report, &run->arena,
-                                      lq_session_sink(run, sink));
+        status = lq_apply_json_render(lq_session_wanted(run), &run->report,
+                                      &run->arena, lq_session_sink(run, sink));
     } else {
-        status = lq_apply_text_render(run->chosen, &run->report,
+        status = lq_apply_text_render(lq_session_wanted(run), &run->report,
                                       format == LILYQ_REPORT_WHOLE,
                                       lq_session_sink(run, sink));
     }

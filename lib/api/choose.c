@@ -102,6 +102,9 @@ static enum lq_status choose(struct lilyq *run, const char *const *names)
     if (!run->topology) {
         return lq_error(&run->diags, NULL, "there is no plan to choose from");
     }
+    if (run->wanted) {
+        return lq_session_need_entries(run, "'--only'");
+    }
     marks = lq_alloc_array(&run->arena, run->topology->logical_count + 1,
                            sizeof(*marks));
     status = marks ? mark(run, names, marks) : LQ_NOMEM;

@@ -8,11 +8,18 @@
 #include "compare/reported.h"
 #include "compare/unfinished.h"
 #include "live/cluster.h"
+#include "live/defaults.h"
 #include "live/source.h"
 #include "render/diff.h"
 #include "transfer/depth.h"
 
 #include <string.h>
+
+/* All that is wanted, chosen or not. */
+static const struct lq_topology *whole_plan(const struct lilyq *run)
+{
+    return run->wanted ? run->wanted : run->ranked;
+}
 
 /* Adds as unverified what AMQP never shows: policies, and what is not planned.
  */
@@ -27,9 +34,9 @@ static enum lq_status add_unseen(struct lilyq *run,
     struct lq_live nothing;
 
     lq_live_init(&nothing, out->vhost, arena);
-    return status == LQ_OK
-               ? lq_diff_complete(run->ranked, &nothing, own, arena, &out->diff)
-               : status;
+    return status == LQ_OK ? lq_diff_complete(whole_plan(run), &nothing, own,
+                                              arena, &out->diff)
+                           : status;
 }
 
 static enum lq_status look_over_amqp(struct lilyq *run, struct lq_lazy *lazy,
@@ -46,7 +53,7 @@ static enum lq_status look_over_amqp(struct lilyq *run, struct lq_lazy *lazy,
     out->kind = LILYQ_SOURCE_AMQP;
     out->vhost = lazy->used->vhost;
     status = lq_amqp_diff(
-        &stages, run->chosen,
+        &stages, lq_session_wanted(run),
         source->passive_only ? LQ_AMQP_PASSIVE : LQ_AMQP_COMPARED, &out->diff);
     out->source = lq_connection_address(&run->arena, lazy->used);
     if (status == LQ_OK) {
@@ -66,6 +73,9 @@ static enum lq_status compare_amqp(struct lilyq *run,
     enum lq_status status = lq_resolve(source->connection, &run->diags, &route);
 
     lq_lazy_init(&lazy, &route, hooks, &run->diags);
+    if (status == LQ_OK) {
+        status = lq_session_check_vhost(run, route.ways->vhost);
+    }
     if (status == LQ_OK) {
         status = look_over_amqp(run, &lazy, source, out);
     }
@@ -117,19 +127,20 @@ static enum lq_status compare_earlier(struct lilyq *run,
 {
     const struct lilyq_earlier *const earlier = source->earlier;
     const struct lq_topology *before = NULL;
-    enum lq_status status = lq_session_earlier(run, earlier, &before);
+    enum lq_status status = lq_session_any_earlier(run, earlier, &before);
 
     out->kind = LILYQ_SOURCE_EARLIER;
     out->source =
         lq_printable(&run->arena, earlier->name, strlen(earlier->name));
     if (status == LQ_OK) {
-        status = lq_change(before, run->ranked, &run->arena, &out->diff);
+        status = lq_change(before, whole_plan(run), &run->arena, &out->diff);
     }
     if (status == LQ_OK) {
         status = lq_diff_order(run->ranked, &run->arena, &out->diff);
     }
-    return status == LQ_OK ? look_at_policies(run, before, source, out)
-                           : status;
+    return status == LQ_OK
+               ? look_at_policies(run, lq_v2_part(before), source, out)
+               : status;
 }
 
 /* A comparison under way. */
@@ -155,7 +166,7 @@ static enum lq_status compare(struct comparison *job,
     job->drift.version = live->version;
     status = lq_session_live_policies(job->run->topology, live, job->policies,
                                       &job->run->diags, &own);
-    return status == LQ_OK ? lq_diff_all(job->run->ranked, live, own,
+    return status == LQ_OK ? lq_diff_all(whole_plan(job->run), live, own,
                                          &job->run->arena, &job->drift.diff)
                            : status;
 }
@@ -165,9 +176,10 @@ compare_management(struct comparison *job,
                    const struct lilyq_connection *connection)
 {
     const struct lq_live_wants wants = {.policies = true,
-                                        .exclusive = true,
-                                        .sums = true,
-                                        .leaders_of = job->run->chosen};
+                                        .exclusive =
+                                            lq_has_v2_part(job->drift.plan),
+                                        .sums = lq_has_v2_part(job->drift.plan),
+                                        .leaders_of = job->drift.plan};
     struct lq_diags *const diags = &job->run->diags;
     struct lq_management_settings management;
     struct lq_route route;
@@ -181,17 +193,23 @@ compare_management(struct comparison *job,
         status = lq_resolve_management(connection, &route, diags, &management);
     }
     if (status == LQ_OK) {
+        status = lq_session_check_vhost(job->run, management.peer.vhost);
+    }
+    if (status == LQ_OK) {
         status = lq_live_persist(&source, diags, &live);
     }
     if (status == LQ_OK) {
+        status = lq_live_ask_types(&management, job->drift.plan, diags, &live);
+    }
+    if (status == LQ_OK) {
         status =
-            lq_cluster_warn(&management, job->run->chosen, live.vhost, diags);
+            lq_cluster_warn(&management, job->drift.plan, live.vhost, diags);
     }
     if (status == LQ_OK) {
         status = compare(job, &live);
     }
     if (status == LQ_OK &&
-        lq_diff_needs_figures(job->run->ranked, &live, &job->drift.diff)) {
+        lq_diff_needs_figures(whole_plan(job->run), &live, &job->drift.diff)) {
         status = lq_live_persist_counting(&source, diags, &live);
     }
     management.stop = job->hooks->stop;
@@ -211,9 +229,11 @@ compare_definitions(struct comparison *job,
                     const struct lilyq_definitions *definitions)
 {
     struct lq_live live = {0};
-    const enum lq_status status =
-        lq_live_from_definitions(definitions, &job->run->diags, &live);
+    struct lilyq_definitions export = *definitions;
+    enum lq_status status = LQ_OK;
 
+    export.vhost = export.vhost ? export.vhost : job->drift.plan->vhost;
+    status = lq_live_from_definitions(&export, &job->run->diags, &live);
     job->drift.kind = LILYQ_SOURCE_DEFINITIONS;
     return status == LQ_OK ? compare(job, &live) : status;
 }
@@ -359,8 +379,8 @@ enum lq_status lq_session_compare(struct lilyq *run, const struct lq_live *live,
                                   enum lilyq_source_kind kind,
                                   struct lilyq_drift *out)
 {
-    struct comparison job = {.run = run,
-                             .drift = {.plan = run->chosen, .kind = kind}};
+    struct comparison job = {
+        .run = run, .drift = {.plan = lq_session_wanted(run), .kind = kind}};
     const enum lq_status status = compare(&job, live);
 
     conclude(&job, status, out);
@@ -378,7 +398,7 @@ enum lilyq_status lilyq_diff(struct lilyq *run,
         .run = run,
         .hooks = hooks ? hooks : &no_hooks,
         .policies = source->policies,
-        .drift = {.plan = run->chosen,
+        .drift = {.plan = lq_session_wanted(run),
                   .has_policies = source->policies != NULL}};
     enum lq_status status = compare_source(&job, source);
 

@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "config/directory.h"
+#include "definitions/definitions.h"
 #include "plan/plan.h"
 #include "plan/saved.h"
 #include "render/plan.h"
@@ -11,52 +12,6 @@
 
 #include <string.h>
 #include <sys/stat.h>
-
-/* Whether it has all the parts of what a broker exports. */
-static bool is_exported(json_t *root)
-{
-    return json_object_get(root, "exchanges") &&
-           json_object_get(root, "queues") && json_object_get(root, "bindings");
-}
-
-/*
- * The document as a saved plan; `*known` is false when it may be queue entries.
- */
-static enum lq_status read_saved(const struct lq_document *document,
-                                 struct lq_diags *diags, bool *known,
-                                 const struct lq_topology **out)
-{
-    const char *const file =
-        lq_printable(diags->arena, document->name, strlen(document->name));
-    const struct lq_json_source source = {file, document->text,
-                                          document->length};
-    struct lq_diags unheard;
-    json_t *root = NULL;
-    enum lq_status status = LQ_OK;
-
-    *known = false;
-    lq_diags_init(&unheard, diags->arena);
-    status = lq_json_parse(&source, LQ_JSON_EXACT, &unheard, &root);
-    if (status != LQ_OK) {
-        return status;
-    }
-    if (lq_plan_is_saved(root)) {
-        const struct lq_saved_plan saved = {root, file, lq_plan_json_render};
-
-        *known = true;
-        lq_diags_init(&unheard, diags->arena);
-        return lq_plan_read(&saved, diags, &unheard, out);
-    }
-    if (is_exported(root)) {
-        const struct lq_place place = {.file = file};
-
-        *known = true;
-        return lq_error(diags, &place,
-                        "document is a broker's definitions, not queue entries "
-                        "or a plan");
-    }
-    return LQ_OK;
-}
 
 /* Copies errors, but no warnings. */
 static void hand_on_errors(const struct lq_diags *from, struct lq_diags *diags)
@@ -71,6 +26,66 @@ static void hand_on_errors(const struct lq_diags *from, struct lq_diags *diags)
     if (from->error_count > LQ_ERRORS_MAX) {
         lq_diags_count(diags, from->error_count - LQ_ERRORS_MAX);
     }
+}
+
+/* Adds former definitions, of the same virtual host as the present ones. */
+static enum lq_status add_definitions(struct lilyq *run,
+                                      const struct lq_json_source *files,
+                                      size_t count,
+                                      const struct lq_topology **plan)
+{
+    const struct lq_definitions_input input = {
+        .files = files,
+        .count = count,
+        .vhost = run->wanted ? run->wanted->vhost : NULL,
+        .skip_policies = lq_option_number(run, LILYQ_OPTION_SKIP_POLICIES),
+        .earlier = true};
+    struct lq_diags own;
+    enum lq_status status = LQ_OK;
+
+    lq_diags_init(&own, &run->arena);
+    status = lq_definitions_plan(&input, *plan, &own, plan);
+    lq_diags_sort(&own);
+    hand_on_errors(&own, &run->diags);
+    return status;
+}
+
+/*
+ * The document as a saved plan; `*known` is false when it may be queue entries.
+ */
+static enum lq_status read_saved(const struct lq_document *document,
+                                 struct lilyq *run, bool *known,
+                                 const struct lq_topology **out)
+{
+    struct lq_diags *const diags = &run->diags;
+    const char *const file =
+        lq_printable(diags->arena, document->name, strlen(document->name));
+    const struct lq_json_source source = {file, document->text,
+                                          document->length};
+    struct lq_diags unheard;
+    json_t *root = NULL;
+    enum lq_status status = LQ_OK;
+
+    *known = false;
+    lq_diags_init(&unheard, diags->arena);
+    status = lq_json_parse(&source, LQ_JSON_EXACT, &unheard, &root);
+    if (status != LQ_OK) {
+        return status;
+    }
+    /* a plan with definitions lists every object as definitions do */
+    if (lq_plan_is_saved(root) &&
+        json_is_true(json_object_get(root, "definitions"))) {
+        *known = true;
+        return add_definitions(run, &source, 1, out);
+    }
+    if (lq_plan_is_saved(root)) {
+        const struct lq_saved_plan saved = {root, file, lq_plan_json_render};
+
+        *known = true;
+        lq_diags_init(&unheard, diags->arena);
+        return lq_plan_read(&saved, diags, &unheard, out);
+    }
+    return LQ_OK;
 }
 
 static enum lq_status plan_entries(struct lilyq *run,
@@ -94,7 +109,10 @@ static enum lq_status plan_entries(struct lilyq *run,
     }
     lq_diags_sort(&own);
     hand_on_errors(&own, &run->diags);
-    return status;
+    return status == LQ_OK && config.definitions.count > 0
+               ? add_definitions(run, config.definitions.items,
+                                 config.definitions.count, out)
+               : status;
 }
 
 /*
@@ -111,9 +129,10 @@ static enum lq_status read_plan(struct lilyq *run,
     bool known = false;
 
     *out = NULL;
-    if (lq_looks_like_json(document->text, document->length)) {
+    if (lq_looks_like_json(document->text, document->length) &&
+        !lq_looks_like_definitions(document->text, document->length)) {
         entries.input = LILYQ_INPUT_JSON;
-        status = read_saved(document, &run->diags, &known, out);
+        status = read_saved(document, run, &known, out);
         if (known || status == LQ_NOMEM) {
             return status;
         }
@@ -121,9 +140,9 @@ static enum lq_status read_plan(struct lilyq *run,
     return plan_entries(run, &entries, out);
 }
 
-enum lq_status lq_session_earlier(struct lilyq *run,
-                                  const struct lilyq_earlier *earlier,
-                                  const struct lq_topology **out)
+enum lq_status lq_session_any_earlier(struct lilyq *run,
+                                      const struct lilyq_earlier *earlier,
+                                      const struct lq_topology **out)
 {
     struct lq_diags *const diags = &run->diags;
     struct lq_document document = {earlier->name, earlier->text,
@@ -145,6 +164,20 @@ enum lq_status lq_session_earlier(struct lilyq *run,
     return status == LQ_OK ? read_plan(run, &document, out) : status;
 }
 
+enum lq_status lq_session_earlier(struct lilyq *run,
+                                  const struct lilyq_earlier *earlier,
+                                  const struct lq_topology **out)
+{
+    const enum lq_status status = lq_session_any_earlier(run, earlier, out);
+
+    return status == LQ_OK && (*out)->entries
+               ? lq_error(
+                     &run->diags, NULL,
+                     "%s has definitions, but this command needs queue entries",
+                     earlier->name)
+               : status;
+}
+
 static enum lq_status skip(void *data, const struct lq_json_element *element)
 {
     (void)data;
@@ -164,7 +197,8 @@ bool lilyq_is_saved_plan(struct lilyq *run, const char *path)
     /* a pipe would be empty for whoever reads it next */
     if (stat(path, &about) != 0 || !S_ISREG(about.st_mode) ||
         lq_read_file(path, LQ_FILE_MAX_BYTES, &unheard, &text) != LQ_OK ||
-        !lq_looks_like_json(text.bytes, text.length)) {
+        !lq_looks_like_json(text.bytes, text.length) ||
+        lq_looks_like_definitions(text.bytes, text.length)) {
         return false;
     }
     stream = lq_json_stream_open(path, 0, (struct lq_json_handler){skip, NULL},

@@ -10,8 +10,9 @@ static enum lq_status read_options(struct lilyq *run,
 {
     const struct lilyq_policy_options *const policies = options->policies;
     struct lq_policy_wants wants;
-    enum lq_status status =
-        lq_session_vhost(options->vhost, &run->diags, &out->vhost);
+    enum lq_status status = lq_session_vhost(
+        options->vhost ? options->vhost : lq_session_wanted(run)->vhost,
+        &run->diags, &out->vhost);
 
     if (status != LQ_OK || !policies) {
         return status;
@@ -38,6 +39,9 @@ render_declarations(struct lilyq *run, enum lilyq_format format,
     if (status != LQ_OK) {
         return status;
     }
+    if (run->wanted && format != LILYQ_FORMAT_DEFINITIONS) {
+        return lq_session_need_entries(run, "this output format");
+    }
     if (format == LILYQ_FORMAT_KUBERNETES) {
         const struct lq_kubernetes_options wanted = {
             options->cluster,
@@ -49,7 +53,7 @@ render_declarations(struct lilyq *run, enum lilyq_format format,
     return format == LILYQ_FORMAT_TERRAFORM
                ? lq_terraform_render(run->chosen, &set, &run->diags, sink)
                : lq_definitions_render(
-                     run->chosen, set.vhost,
+                     lq_session_wanted(run), set.vhost,
                      lq_option_number(run, LILYQ_OPTION_AT_BOOT) != 0,
                      options->policies ? &set : NULL, sink);
 }
@@ -60,17 +64,20 @@ static enum lq_status render(struct lilyq *run, enum lilyq_format format,
 {
     switch (format) {
     case LILYQ_FORMAT_JSON:
-        return lq_plan_json_render(run->chosen, &run->chosen_warnings, sink);
+        return lq_plan_json_render(lq_session_wanted(run),
+                                   &run->chosen_warnings, sink);
     case LILYQ_FORMAT_TREE:
-        return lq_tree_render(run->chosen, sink);
+        return run->wanted
+                   ? lq_defined_tree_render(run->wanted, &run->arena, sink)
+                   : lq_tree_render(run->chosen, sink);
     case LILYQ_FORMAT_DEFINITIONS:
     case LILYQ_FORMAT_KUBERNETES:
     case LILYQ_FORMAT_TERRAFORM:
         return render_declarations(run, format, options, sink);
     case LILYQ_FORMAT_DOT:
-        return lq_dot_render(run->chosen, &run->arena, sink);
+        return lq_dot_render(lq_session_wanted(run), &run->arena, sink);
     case LILYQ_FORMAT_MERMAID:
-        return lq_mermaid_render(run->chosen, &run->arena, sink);
+        return lq_mermaid_render(lq_session_wanted(run), &run->arena, sink);
     }
     return lq_error(&run->diags, NULL, "no output format has number %d",
                     (int)format);

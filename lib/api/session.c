@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "broker/connection.h"
+#include "definitions/definitions.h"
 #include "plan/plan.h"
 
 #include <assert.h>
@@ -127,6 +128,31 @@ enum lq_status lq_session_vhost(const char *vhost, struct lq_diags *diags,
     return lq_vhost_check(*out, diags);
 }
 
+enum lq_status lq_session_need_entries(struct lilyq *run, const char *what)
+{
+    const struct lq_place place = {.file = run->definitions_file};
+
+    return place.file
+               ? lq_error(&run->diags, &place,
+                          "is a definitions file, but %s needs queue entries",
+                          what)
+               : LQ_OK;
+}
+
+enum lq_status lq_session_check_vhost(struct lilyq *run, const char *vhost)
+{
+    const struct lq_place place = {.file = run->definitions_file};
+    const char *const wanted = run->wanted ? run->wanted->vhost : NULL;
+
+    vhost = vhost ? vhost : "/";
+    return wanted && !lq_str_equal(wanted, vhost)
+               ? lq_error(
+                     &run->diags, &place,
+                     "is planned for vhost '%s', but the connection is to '%s'",
+                     wanted, vhost)
+               : LQ_OK;
+}
+
 /* The entry that a bucket or DLQ of this name belongs to, or NULL. */
 static const char *owner_of(const struct lq_topology *topology,
                             const char *name)
@@ -188,6 +214,12 @@ static enum lilyq_status end_load(struct lilyq *run, size_t first,
 {
     const enum lilyq_status ended = lq_session_end(run, first, status);
 
+    if (run->config.definitions.count > 0) {
+        const struct lq_json_source *const files =
+            run->config.definitions.items;
+
+        run->definitions_file = files->file;
+    }
     if (ended == LILYQ_NOMEM) {
         run->stage = LQ_STAGE_PLANNED;
         run->outcome = LQ_NOMEM;
@@ -233,6 +265,21 @@ enum lilyq_status lilyq_load_text(struct lilyq *run, const char *name,
     return end_load(run, first, status);
 }
 
+/* `entries` is NULL if they have errors; the files are checked all the same. */
+static enum lq_status add_definitions(struct lilyq *run,
+                                      const struct lq_topology *entries)
+{
+    const struct lq_definitions_input input = {
+        .files = run->config.definitions.items,
+        .count = run->config.definitions.count,
+        .vhost = lq_option_text(run, LILYQ_OPTION_VHOST),
+        .skip_policies = lq_option_number(run, LILYQ_OPTION_SKIP_POLICIES)};
+
+    return input.count > 0
+               ? lq_definitions_plan(&input, entries, &run->diags, &run->wanted)
+               : LQ_OK;
+}
+
 enum lilyq_status lilyq_plan(struct lilyq *run)
 {
     const struct lq_topology *topology = NULL;
@@ -243,12 +290,15 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
     }
     status = lq_plan_build(run->config.entries.items, run->config.entries.count,
                            &run->diags, &topology);
+    status = lq_worse(status,
+                      add_definitions(run, status == LQ_OK ? topology : NULL));
     if (status == LQ_OK && run->diags.error_count > run->option_errors) {
         status = LQ_INVALID;
     }
     run->stage = LQ_STAGE_PLANNED;
     status = (enum lq_status)lq_session_end(run, 0, status);
     run->topology = status == LQ_OK ? topology : NULL;
+    run->wanted = status == LQ_OK ? run->wanted : NULL;
     run->ranked = run->topology;
     run->chosen = run->topology;
     run->chosen_warnings = run->diags;
@@ -276,7 +326,7 @@ size_t lilyq_error_count(const struct lilyq *run)
 
 void lilyq_count_planned(const struct lilyq *run, struct lilyq_planned *out)
 {
-    const struct lq_topology *const topology = run->chosen;
+    const struct lq_topology *const topology = lq_session_wanted(run);
 
     *out = (struct lilyq_planned){0};
     if (!topology) {
@@ -287,7 +337,7 @@ void lilyq_count_planned(const struct lilyq *run, struct lilyq_planned *out)
     out->exchanges = topology->exchange_count;
     out->queues = topology->queue_count;
     out->bindings = topology->binding_count;
-    out->has_quorum_dlq = lq_has_quorum_dlq(topology);
+    out->has_quorum_dlq = lq_has_quorum_dlq(run->chosen);
     for (size_t i = 0; i < topology->logical_count; ++i) {
         out->external += lq_owner(&topology->logicals[i]) == LQ_EXTERNAL;
     }

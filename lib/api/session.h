@@ -58,7 +58,7 @@ struct lilyq {
     struct lq_look *look; /* the last one; NULL: there are no letters */
     void (*forget)(struct lq_look *look); /* set with `look`, so that only
                                              programs with letters link them */
-    struct lq_run_remedy remedy; /* of the last run on dead letters */
+    struct lq_run_remedy remedy;          /* of the last run on dead letters */
     bool verified; /* there is a verdict on an audit to render */
     struct lq_verdict verdict;
     struct lilyq_dlq_report dlq_report; /* of the last run on dead letters;
@@ -72,6 +72,21 @@ struct lilyq {
     bool rehearsed;                 /* there is a rehearsal to render */
     struct lq_rehearsal rehearsal;
 };
+
+/* What a run renders, applies and compares; NULL without a plan. */
+static inline const struct lq_topology *
+lq_session_wanted(const struct lilyq *run)
+{
+    return run->wanted ? run->wanted : run->chosen;
+}
+
+/* LQ_INVALID with an error about `what` if the run has a definitions file. */
+enum lq_status lq_session_need_entries(struct lilyq *run,
+                                       const char *what) LQ_CHECK;
+
+/* LQ_INVALID with an error if definitions files are for another vhost. */
+enum lq_status lq_session_check_vhost(struct lilyq *run,
+                                      const char *vhost) LQ_CHECK;
 
 /*
  * Ends a public function: orders the diags from `first` on by place and makes
@@ -128,6 +143,11 @@ enum lq_status lq_session_compare(struct lilyq *run, const struct lq_live *live,
 enum lq_status lq_session_earlier(struct lilyq *run,
                                   const struct lilyq_earlier *earlier,
                                   const struct lq_topology **out) LQ_CHECK;
+
+/* The same, but it may have definitions files too. */
+enum lq_status lq_session_any_earlier(struct lilyq *run,
+                                      const struct lilyq_earlier *earlier,
+                                      const struct lq_topology **out) LQ_CHECK;
 
 /*
  * Reads what the options ask for. LQ_OK, LQ_NOMEM, or LQ_INVALID with an error

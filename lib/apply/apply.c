@@ -13,7 +13,7 @@ static size_t count_requests(const struct lq_job *job)
         count += managed && !blind ? 2 : 1;
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        const bool managed = lq_is_managed(lq_owner(plan->queues[i].logical));
+        const bool managed = lq_is_managed(lq_queue_owner(&plan->queues[i]));
 
         count += managed && !blind ? 2 : 1;
     }

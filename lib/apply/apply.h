@@ -115,13 +115,17 @@ struct lq_policy_job {
     struct lq_outcome *outcomes;
     const char *version; /* of the broker; NULL: not known */
     bool conflict;       /* something is in the way of one */
+    /* of definitions files; they stand for the first of `policies` */
+    const struct lq_policy *defined;
+    size_t defined_count;
 };
 
 /*
  * Builds the policies for a broker that holds `live`, and finds out what
  * setting them would do there. The broker's version is that of `live`, whatever
- * `wants` says. A conflict is reported, and is no failure. LQ_OK, LQ_INVALID,
- * LQ_REFUSED (policies are not shown) or LQ_NOMEM.
+ * `wants` says; without `wants` there are none. A conflict is reported, and is
+ * no failure. LQ_OK, LQ_INVALID, LQ_REFUSED (policies are not shown) or
+ * LQ_NOMEM.
  */
 enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
                                      const struct lq_policy_wants *wants,

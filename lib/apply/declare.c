@@ -19,7 +19,7 @@ static bool is_exchange_missing(const struct lq_job *job, size_t index)
 static bool is_queue_missing(const struct lq_job *job, size_t index)
 {
     return is_missing(&job->report->queues[index],
-                      lq_owner(job->plan->queues[index].logical));
+                      lq_queue_owner(&job->plan->queues[index]));
 }
 
 static bool is_binding_missing(const struct lq_job *job, size_t index)
@@ -71,7 +71,8 @@ static bool has_new_end(const struct news *news,
                         const struct lq_binding *binding)
 {
     return lq_map_get(&news->exchanges, binding->source) ||
-           lq_map_get(&news->queues, binding->destination);
+           lq_map_get(binding->to_exchange ? &news->exchanges : &news->queues,
+                      binding->destination);
 }
 
 /* A declaration, and what depends on its answer. */

@@ -9,6 +9,7 @@
 #include "apply/job.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 
 #include <poll.h>
 
@@ -18,7 +19,10 @@
 static bool may_have_created_quorum(const struct lq_job *job)
 {
     for (size_t i = 0; i < job->plan->queue_count; ++i) {
-        if (job->plan->queues[i].logical->entry->queue_type == LQ_QUORUM &&
+        const char *const type = lq_job_queue_type(job, &job->plan->queues[i]);
+
+        if ((type ? lq_str_equal(type, "quorum")
+                  : job->plan->queues[i].durable) &&
             lq_is_write(job->report->queues[i].result)) {
             return true;
         }
@@ -29,8 +33,11 @@ static bool may_have_created_quorum(const struct lq_job *job)
 /* Any answer shows that the broker is still running. */
 static enum lq_status check_alive(struct lq_job *job)
 {
-    const struct lq_request request = {LQ_CHECK_EXCHANGE,
-                                       {.exchange = job->plan->exchanges}};
+    static const struct lq_exchange predeclared = {.name = "amq.direct"};
+    const struct lq_request request = {
+        LQ_CHECK_EXCHANGE,
+        {.exchange = job->plan->exchange_count > 0 ? job->plan->exchanges
+                                                   : &predeclared}};
     struct lq_stages stages = job->stages;
     struct lq_answer answer;
 

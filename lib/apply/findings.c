@@ -49,26 +49,13 @@ static struct lq_outcome *find(struct taking *taking,
     return &report->bindings[finding->binding - plan->bindings];
 }
 
-/* "x-max-length is 1000 there, plan says 2000" */
-static const char *words_of(const struct taking *taking,
-                            const struct lq_finding *finding)
-{
-    const struct lq_difference difference = {
-        .field = finding->field,
-        .planned = {true, finding->planned.text, finding->planned.type},
-        .there = {true, finding->actual.text, finding->actual.type},
-    };
-
-    return lq_difference_text(&difference, taking->job->stages.diags->arena);
-}
-
 /* Adds a finding to a conflict. */
 static void add_conflict(struct taking *taking,
                          const struct lq_finding *finding,
                          struct lq_outcome *outcome)
 {
     struct lq_arena *const arena = taking->job->stages.diags->arena;
-    const char *text = words_of(taking, finding);
+    const char *text = lq_finding_difference(finding, arena);
 
     if (outcome->text) {
         text = lq_format(arena, "%s; %s", outcome->text, text);
@@ -94,19 +81,21 @@ static void close_conflict(struct taking *taking)
     }
     taking->conflict = NULL;
     subject = lq_request_subject(&taking->subject, diags->arena);
-    lq_error(diags, NULL, "%s: %s; %s", subject, taking->outcome->text,
-             lq_finding_advice(conflict));
+    lq_error(diags, conflict->place, "%s: %s; %s", subject,
+             taking->outcome->text, lq_finding_advice(conflict));
 }
 
 /* What is external must be there before anything is declared. */
-static void add_absence(struct taking *taking, const char *subject)
+static void add_absence(struct taking *taking, const char *subject,
+                        const struct lq_place *place)
 {
     struct lq_diags *const diags = taking->job->stages.diags;
 
     *taking->outcome = (struct lq_outcome){.result = LQ_FAILED,
                                            .text = "external, and missing"};
     taking->job->conflict = true;
-    lq_error(diags, NULL, "%s: is external, but does not exist", subject);
+    lq_error(diags, place, "%s: %s", subject,
+             lq_absence_text(&taking->subject));
 }
 
 /* What does not stand in the way is worth a warning. */
@@ -114,8 +103,9 @@ static void warn(const struct taking *taking, const char *subject,
                  const struct lq_finding *finding)
 {
     struct lq_diags *const diags = taking->job->stages.diags;
-    const char *const text = finding->field ? words_of(taking, finding)
-                                            : "is external, but does not exist";
+    const char *const text = finding->field
+                                 ? lq_finding_difference(finding, diags->arena)
+                                 : "is external, but does not exist";
 
     lq_warning(diags, NULL, "%s: %s; %s", subject, text,
                lq_finding_advice(finding));
@@ -150,6 +140,13 @@ static void take_shown_over_amqp(const struct taking *taking,
     const bool partly = finding->code == LQ_PROPERTY_NOT_SEEN &&
                         !lq_str_equal(finding->field, "declaration");
 
+    if (partly && finding->place) {
+        lq_warning(
+            job->stages.diags, finding->place,
+            "%s: AMQP cannot compare '%s'; '--management-url' checks it",
+            lq_request_subject(&taking->subject, job->stages.diags->arena),
+            finding->field);
+    }
     if (outcome->result == LQ_CONFLICT || outcome->result == LQ_FAILED ||
         partly) {
         return;
@@ -176,7 +173,7 @@ static void add(struct taking *taking, const struct lq_finding *finding)
             taking->outcome->result = LQ_NOT_DONE;
             ++taking->job->stages.total;
         } else if (remedy == LQ_REMEDY_NONE) {
-            add_absence(taking, subject);
+            add_absence(taking, subject, finding->place);
         } else {
             taking->outcome->result = LQ_UNVERIFIED;
             warn(taking, subject, finding);
@@ -223,7 +220,7 @@ static void assume_all(struct lq_job *job)
         report->exchanges[i].result = at_first(plan->exchanges[i].ownership);
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        report->queues[i].result = at_first(lq_owner(plan->queues[i].logical));
+        report->queues[i].result = at_first(lq_queue_owner(&plan->queues[i]));
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
         report->bindings[i].result =

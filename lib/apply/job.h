@@ -53,7 +53,7 @@ enum lq_status lq_job_declare(struct lq_job *job) LQ_CHECK;
 /* declare.c: marks what is missing as pending: LQ_OK or LQ_NOMEM. */
 enum lq_status lq_job_leave_pending(struct lq_job *job) LQ_CHECK;
 
-/* limits.c: fails the missing queues that the broker is known to refuse. */
+/* limits.c: fails the missing objects that the broker is known to refuse. */
 void lq_job_check_limits(struct lq_job *job);
 
 /*
@@ -62,5 +62,9 @@ void lq_job_check_limits(struct lq_job *job);
  */
 enum lq_status lq_job_await_durable(struct lq_job *job,
                                     uint64_t declared_at) LQ_CHECK;
+
+/* limits.c: the type that a new queue gets; NULL: an unknown default. */
+const char *lq_job_queue_type(const struct lq_job *job,
+                              const struct lq_queue *queue);
 
 #endif

@@ -3,6 +3,7 @@
 #include "apply/job.h"
 
 #include "base/text.h"
+#include "model/arguments.h"
 #include "policy/settings.h"
 
 #include <inttypes.h>
@@ -10,7 +11,7 @@
 static bool is_to_create(const struct lq_job *job, size_t index)
 {
     return job->report->queues[index].result == LQ_NOT_DONE &&
-           lq_is_managed(lq_owner(job->plan->queues[index].logical));
+           lq_is_managed(lq_queue_owner(&job->plan->queues[index]));
 }
 
 static void refuse(struct lq_job *job, size_t index, const char *reason)
@@ -97,14 +98,72 @@ static void check_quorum_ttl(struct lq_job *job, struct lq_version broker)
     }
 }
 
+const char *lq_job_queue_type(const struct lq_job *job,
+                              const struct lq_queue *queue)
+{
+    const struct lq_live *const live = job->options->live;
+    const char *const type = lq_queue_type_name(queue);
+
+    if (type || !queue->durable || queue->auto_delete) {
+        return type ? type : "classic";
+    }
+    if (!live) {
+        return NULL;
+    }
+    return live->default_queue_type ? live->default_queue_type : "classic";
+}
+
+static void check_arguments(struct lq_job *job, struct lq_version broker)
+{
+    for (size_t i = 0; i < job->plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &job->plan->queues[i];
+        const char *const type = queue->place && is_to_create(job, i)
+                                     ? lq_job_queue_type(job, queue)
+                                     : NULL;
+        const char *const key =
+            type ? lq_refused_argument(broker, type, queue) : NULL;
+
+        if (key) {
+            refuse(job, i, "has an argument of another queue type");
+            lq_error(job->stages.diags, queue->place,
+                     "queue '%s': the broker creates no %s queue with '%s'",
+                     queue->name, type, key);
+        }
+    }
+}
+
+static void check_exchange_types(struct lq_job *job, const char *const *types)
+{
+    for (size_t i = 0; types && i < job->plan->exchange_count; ++i) {
+        const struct lq_exchange *const exchange = &job->plan->exchanges[i];
+        const char *const *known = types;
+
+        while (*known && !lq_str_equal(*known, lq_exchange_type(exchange))) {
+            ++known;
+        }
+        if (!*known && job->report->exchanges[i].result == LQ_NOT_DONE) {
+            job->report->exchanges[i] = (struct lq_outcome){
+                .result = LQ_FAILED, .text = "the broker lacks its type"};
+            job->conflict = true;
+            lq_error(
+                job->stages.diags, exchange->place,
+                "exchange '%s': the broker has no type '%s': enable its plugin",
+                exchange->name, lq_exchange_type(exchange));
+        }
+    }
+}
+
 void lq_job_check_limits(struct lq_job *job)
 {
     const struct lq_live *const live = job->options->live;
+    const struct lq_version broker =
+        live ? lq_version_of(live->version) : job->stages.broker->version;
 
     if (live) {
         check_max_queues(job, live);
+        check_exchange_types(job, live->exchange_types);
     }
-    check_quorum_ttl(job, live ? lq_version_of(live->version)
-                               : job->stages.broker->version);
+    check_quorum_ttl(job, broker);
+    check_arguments(job, broker);
     check_transient(job, live ? live->permits_transient : LQ_LIVE_UNKNOWN);
 }

@@ -73,6 +73,7 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
                                      const struct lq_policy_wants *wants,
                                      const struct lq_live *live)
 {
+    static const struct lq_own_policies none;
     enum lq_status status = LQ_OK;
 
     if (!lq_live_has(live, LQ_LIVE_HAS_POLICIES)) {
@@ -80,6 +81,10 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
                  "the management API does not show policies to this user, who "
                  "needs the tag policymaker");
         return LQ_REFUSED;
+    }
+    if (!wants) {
+        job->policies = &none;
+        return LQ_OK;
     }
     status = find_policies(job, wants, live);
     return status == LQ_OK ? judge(job, live) : status;
@@ -140,7 +145,11 @@ static enum lq_status put(struct lq_policy_job *job, size_t index,
 {
     struct lq_arena *const arena = job->diags->arena;
     const char *const path = path_of(job, policy->name);
-    const char *const body = lq_policy_body(policy, arena);
+    const char *const body =
+        index < job->defined_count
+            ? lq_json_print(lq_policy_json(&job->defined[index]), JSON_COMPACT,
+                            arena)
+            : lq_policy_body(policy, arena);
     struct lq_response response;
     enum lq_status status = lq_arena_status(arena, LQ_OK);
 

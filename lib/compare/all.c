@@ -1,21 +1,23 @@
 #include "compare/compare.h"
 
+#include "compare/defined.h"
 #include "model/names.h"
 #include "policy/pcre.h"
 
-/* The place of a finding's logical queue; those of none come last. */
+/* The place of a finding's logical queue; then the rest, then policies. */
 static size_t group_of(const struct lq_topology *plan,
                        const struct lq_finding *finding)
 {
-    return finding->logical ? (size_t)(finding->logical - plan->logicals)
-                            : plan->logical_count;
+    return finding->logical
+               ? (size_t)(finding->logical - plan->logicals)
+               : plan->logical_count + (finding->resource == LQ_POLICY);
 }
 
 enum lq_status lq_diff_order(const struct lq_topology *plan,
                              struct lq_arena *arena, struct lq_diff *diff)
 {
     const size_t count = diff->findings.count;
-    const size_t groups = plan->logical_count + 1;
+    const size_t groups = plan->logical_count + 2;
     size_t *const next = lq_alloc_array(arena, groups, sizeof(*next));
     struct lq_finding *const ordered =
         lq_alloc_array(arena, count, sizeof(*ordered));
@@ -78,6 +80,16 @@ static size_t count_exchanges(const struct lq_live *live)
     return count;
 }
 
+static size_t count_planned_exchanges(const struct lq_topology *plan)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        count += !lq_name_is_reserved(plan->exchanges[i].name);
+    }
+    return count;
+}
+
 /* Whether all that is planned is there, and nothing else. */
 static bool is_all_planned(const struct lq_topology *plan,
                            const struct lq_live *live,
@@ -87,7 +99,23 @@ static bool is_all_planned(const struct lq_topology *plan,
            diff->counts[LILYQ_UNVERIFIED] == 0 &&
            live->queues.count == plan->queue_count &&
            live->bindings.count == plan->binding_count &&
-           count_exchanges(live) == plan->exchange_count;
+           count_exchanges(live) == count_planned_exchanges(plan);
+}
+
+/* What the source does not show of definitions; the checks of v2 add it too. */
+static void add_unseen(const struct lq_topology *plan,
+                       const struct lq_live *live, struct lq_arena *arena,
+                       struct lq_diff *diff)
+{
+    const struct lq_differ differ = {
+        live, arena, diff, {.resource = LQ_VHOST, .name = live->vhost}};
+
+    if (!lq_live_has(live, LQ_LIVE_HAS_BINDINGS)) {
+        lq_differ_add(&differ, LQ_EXTRAS_NOT_SEEN);
+    }
+    if (!lq_live_has(live, LQ_LIVE_HAS_POLICIES) && plan->policy_count > 0) {
+        lq_differ_add(&differ, LQ_POLICIES_NOT_SEEN);
+    }
 }
 
 enum lq_status lq_diff_complete(const struct lq_topology *plan,
@@ -95,17 +123,28 @@ enum lq_status lq_diff_complete(const struct lq_topology *plan,
                                 const struct lq_own_policies *own,
                                 struct lq_arena *arena, struct lq_diff *diff)
 {
-    enum lq_status status = is_all_planned(plan, live, diff)
-                                ? LQ_OK
-                                : lq_diff_unexpected(plan, live, arena, diff);
+    const struct lq_topology *const entries = lq_v2_part(plan);
+    const bool exact = is_all_planned(plan, live, diff);
+    enum lq_status status = LQ_OK;
 
-    if (status == LQ_OK) {
-        status = add_policies(plan, live, own, arena, diff);
+    if (lq_has_v2_part(plan)) {
+        status = exact ? LQ_OK : lq_diff_unexpected(entries, live, arena, diff);
+        status = status == LQ_OK ? add_policies(entries, live, own, arena, diff)
+                                 : status;
+    } else {
+        add_unseen(plan, live, arena, diff);
     }
-    if (status == LQ_OK) {
-        lq_diff_notes(plan, live, arena, diff);
+    if (status != LQ_OK) {
+        return status;
     }
-    return status == LQ_OK ? lq_diff_order(plan, arena, diff) : status;
+    if (plan->policy_count > 0 && lq_live_has(live, LQ_LIVE_HAS_POLICIES)) {
+        lq_diff_defined_policies(plan, live, arena, diff);
+    }
+    if (plan->entries) {
+        lq_diff_undefined(plan, live, exact, arena, diff);
+    }
+    lq_diff_notes(plan, live, arena, diff);
+    return lq_diff_order(plan, arena, diff);
 }
 
 enum lq_status lq_diff_all(const struct lq_topology *plan,

@@ -3,6 +3,7 @@
 #include "base/map.h"
 #include "base/text.h"
 #include "compare/answer.h"
+#include "model/arguments.h"
 
 /* One in SAMPLED is checked first, in a plan that has at least LARGE. */
 enum { SAMPLED = 32, LARGE = 64 };
@@ -39,6 +40,19 @@ static bool is_check(const struct seen *seen)
            seen->request.kind == LQ_CHECK_QUEUE;
 }
 
+bool lq_amqp_can_compare(const struct lq_request *request)
+{
+    const char *type = NULL;
+
+    if (lq_is_about_exchange(request)) {
+        return lq_is_builtin_exchange_type(
+            lq_exchange_type(request->of.exchange));
+    }
+    type =
+        request->of.queue->place ? lq_queue_type_name(request->of.queue) : NULL;
+    return !type || !lq_str_equal(type, "stream");
+}
+
 static enum lq_status prepare(struct run *run)
 {
     const struct lq_topology *const plan = run->plan;
@@ -60,7 +74,7 @@ static enum lq_status prepare(struct run *run)
         run->seen[exchanges + i] = (struct seen){
             .request = {LQ_CHECK_QUEUE, {.queue = &plan->queues[i]}},
             .meaning.kind = LQ_MEANS_NOTHING,
-            .managed = is_managed(lq_owner(plan->queues[i].logical))};
+            .managed = is_managed(lq_queue_owner(&plan->queues[i]))};
     }
     return lq_stages_reserve(run->stages, run->count);
 }
@@ -137,6 +151,7 @@ static enum lq_status compare_range(struct run *run, size_t first, size_t end,
         struct seen *const seen = &run->seen[i];
 
         if (seen->managed && is_check(seen) &&
+            lq_amqp_can_compare(&seen->request) &&
             seen->meaning.kind == LQ_MEANS_EQUAL) {
             seen->request.kind = kind;
             ask(run, seen);
@@ -305,6 +320,27 @@ static void add_open(const struct run *run, const struct seen *seen,
     add(run, finding);
 }
 
+/* Adds the arguments that the broker has accepted without comparing them. */
+static void add_uncompared(const struct run *run, const struct seen *seen,
+                           struct lq_finding *finding)
+{
+    const struct lq_queue *const queue = finding->declared;
+    const struct lq_exchange *const exchange = seen->request.of.exchange;
+    const size_t count =
+        queue ? queue->argument_count : exchange->argument_count;
+
+    finding->code = LQ_PROPERTY_NOT_SEEN;
+    for (size_t i = 0; i < count; ++i) {
+        finding->field =
+            (queue ? queue->arguments : exchange->arguments)[i].key;
+        if (queue ? !lq_queue_knows(run->stages->broker->version,
+                                    lq_queue_type_name(queue), finding->field)
+                  : !lq_is_compared_exchange(finding->field)) {
+            add(run, finding);
+        }
+    }
+}
+
 static void add_finding(struct run *run, struct seen *seen)
 {
     const struct lq_meaning *const meaning = &seen->meaning;
@@ -336,6 +372,8 @@ static void add_finding(struct run *run, struct seen *seen)
     case LQ_MEANS_EQUAL:
         if (is_check(seen)) {
             add_open(run, seen, &finding);
+        } else if (finding.place) {
+            add_uncompared(run, seen, &finding);
         }
         return;
     case LQ_MEANS_REFUSED:
@@ -378,8 +416,11 @@ static void add_denial(const struct run *run, const struct seen *seen)
 /* AMQP shows no bindings, but without its ends there is none. */
 static void add_binding(const struct run *run, const struct lq_binding *binding)
 {
-    const bool missing = lq_map_get(&run->missing_exchanges, binding->source) ||
-                         lq_map_get(&run->missing_queues, binding->destination);
+    const bool missing =
+        lq_map_get(&run->missing_exchanges, binding->source) ||
+        lq_map_get(binding->to_exchange ? &run->missing_exchanges
+                                        : &run->missing_queues,
+                   binding->destination);
     struct lq_finding finding = lq_about_binding(binding);
 
     finding.code = !missing ? LQ_BINDING_NOT_SEEN

@@ -52,4 +52,10 @@ enum lq_status lq_amqp_diff(struct lq_stages *stages,
                             enum lq_amqp_scope scope,
                             struct lq_diff *out) LQ_CHECK;
 
+/*
+ * Whether AMQP can compare the exchange or queue of a request. A stream would
+ * differ in the barrier, and a missing plugin may close the connection.
+ */
+bool lq_amqp_can_compare(const struct lq_request *request);
+
 #endif

@@ -95,6 +95,10 @@ struct lq_meaning lq_meaning_of(const struct lq_request *request,
 const char *lq_difference_text(const struct lq_difference *difference,
                                struct lq_arena *arena);
 
+/* The same for a finding about a field. */
+const char *lq_finding_difference(const struct lq_finding *finding,
+                                  struct lq_arena *arena);
+
 /*
  * A denial in one line: which resource, what differs or is not allowed, and
  * what to do about it; for answers of an unknown shape, the broker's own words.
@@ -105,5 +109,8 @@ const char *lq_reason_text(const struct lq_request *request,
 
 /* The broker's own words, fit to be shown; NULL: it has none. */
 const char *lq_answer_words(const struct lq_answer *answer);
+
+/* What it means that the external exchange or queue of a request is missing. */
+const char *lq_absence_text(const struct lq_request *request);
 
 #endif

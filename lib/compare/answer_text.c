@@ -107,10 +107,35 @@ const char *lq_difference_text(const struct lq_difference *difference,
     return lq_format(arena, "%s %s, %s", field, there, plan);
 }
 
+const char *lq_finding_difference(const struct lq_finding *finding,
+                                  struct lq_arena *arena)
+{
+    const struct lq_difference difference = {
+        .field = finding->field,
+        .planned = {true, finding->planned.text, finding->planned.type},
+        .there = {true, finding->actual.text, finding->actual.type},
+    };
+
+    return lq_difference_text(&difference, arena);
+}
+
 static const char *name_of(const struct lq_request *request)
 {
     return lq_is_about_exchange(request) ? request->of.exchange->name
                                          : request->of.queue->name;
+}
+
+static const struct lq_place *place_of(const struct lq_request *request)
+{
+    return lq_is_about_exchange(request) ? request->of.exchange->place
+                                         : request->of.queue->place;
+}
+
+const char *lq_absence_text(const struct lq_request *request)
+{
+    return place_of(request)
+               ? "is bound, but neither the file nor the broker has it"
+               : "is external, but does not exist";
 }
 
 const char *lq_answer_words(const struct lq_answer *answer)
@@ -131,6 +156,7 @@ static const char *advice(const struct lq_request *request)
                                               : LQ_QUEUE_PROPERTY_DIFFERENT,
         .role = lq_is_about_exchange(request) ? request->of.exchange->role
                                               : request->of.queue->role,
+        .place = place_of(request),
     };
 
     return lq_finding_advice(&finding);
@@ -167,7 +193,12 @@ static const char *usual_permission(const struct lq_request *request,
     switch (request->kind) {
     case LQ_BIND_QUEUE:
     case LQ_UNBIND_QUEUE:
-        return refusal->exchange ? "read" : "write";
+        return refusal->exchange &&
+                       !(request->of.binding->to_exchange &&
+                         lq_str_equal(refusal->name,
+                                      request->of.binding->destination))
+                   ? "read"
+                   : "write";
     case LQ_DECLARE_EXCHANGE:
     case LQ_COMPARE_EXCHANGE:
     case LQ_COMPARE_QUEUE:
@@ -236,7 +267,7 @@ const char *lq_reason_text(const struct lq_request *request,
     enum lq_status status = LQ_INVALID;
 
     if (lq_reason_of(request, answer) == LQ_REASON_MISSING) {
-        return lq_format(arena, "%s: is external, but does not exist", what);
+        return lq_format(arena, "%s: %s", what, lq_absence_text(request));
     }
     if (answer->code == LOCKED) {
         return lq_format(arena, "%s: is exclusive to another connection there",

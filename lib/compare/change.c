@@ -2,6 +2,7 @@
 
 #include "base/map.h"
 #include "base/text.h"
+#include "compare/defined.h"
 #include "live/planned.h"
 
 #include <string.h>
@@ -73,6 +74,10 @@ static enum lq_finding_code code_of(enum lq_finding_code code)
         {LQ_EXTERNAL_BINDING_MISSING, LQ_EXTERNAL_BINDING_WANTED},
         {LQ_QUEUE_PROPERTY_DIFFERENT, LQ_QUEUE_PROPERTY_CHANGED},
         {LQ_QUEUE_ARGUMENT_DIFFERENT, LQ_QUEUE_ARGUMENT_CHANGED},
+        {LQ_EXCHANGE_PROPERTY_DIFFERENT, LQ_EXCHANGE_PROPERTY_CHANGED},
+        {LQ_EXCHANGE_ARGUMENT_DIFFERENT, LQ_EXCHANGE_ARGUMENT_CHANGED},
+        {LQ_POLICY_MISSING, LQ_POLICY_CREATED},
+        {LQ_POLICY_DIFFERENT, LQ_POLICY_CHANGED},
     };
 
     for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); ++i) {
@@ -96,7 +101,7 @@ static bool was_external(const struct change *change,
         return exchange && exchange->ownership == LQ_EXTERNAL;
     case LQ_QUEUE:
         queue = lq_map_get(&change->old_queues, finding->name);
-        return queue && lq_owner(queue->logical) == LQ_EXTERNAL;
+        return queue && lq_queue_owner(queue) == LQ_EXTERNAL;
     case LQ_BINDING:
     case LQ_POLICY:
     case LQ_VHOST:
@@ -111,6 +116,8 @@ static enum lq_status add_differences(const struct change *change)
     enum lq_status status =
         lq_diff(change->after, &change->old, change->arena, &found);
 
+    lq_diff_defined_policies(change->after, &change->old, change->arena,
+                             &found);
     for (size_t i = 0; i < found.findings.count && status == LQ_OK; ++i) {
         const struct lq_finding *const finding = lq_diff_at(&found, i);
 
@@ -159,13 +166,12 @@ static void compare_queue_owner(const struct change *change,
         lq_map_get(&change->old_queues, after->name);
     const struct lq_finding about = lq_about_queue(after);
 
-    if (!before || (after->role != LQ_ROLE_MAIN &&
+    if (!before || (after->role != LQ_ROLE_MAIN && before->logical &&
                     lq_str_equal(before->logical->entry->name,
                                  after->logical->entry->name))) {
         return;
     }
-    add_owner(change, about, lq_owner(before->logical),
-              lq_owner(after->logical));
+    add_owner(change, about, lq_queue_owner(before), lq_queue_owner(after));
 }
 
 static void compare_owners(const struct change *change)
@@ -184,8 +190,15 @@ static void compare_owners(const struct change *change)
 static void leave(const struct change *change, struct lq_finding about,
                   enum lq_finding_code code)
 {
-    about.logical =
-        lq_map_get(&change->new_logicals, about.logical->entry->name);
+    /* a line of the former file would mislead */
+    static const struct lq_place removed;
+
+    if (about.logical) {
+        about.logical =
+            lq_map_get(&change->new_logicals, about.logical->entry->name);
+    } else {
+        about.place = &removed;
+    }
     add(change, about, code);
 }
 
@@ -204,19 +217,20 @@ static void leave_queue(const struct change *change,
 {
     if (!lq_live_queue(&change->new, before->name)) {
         leave(change, lq_about_queue(before),
-              lq_owner(before->logical) == LQ_EXTERNAL
-                  ? LQ_EXTERNAL_QUEUE_DROPPED
-                  : LQ_QUEUE_ORPHANED);
+              lq_queue_owner(before) == LQ_EXTERNAL ? LQ_EXTERNAL_QUEUE_DROPPED
+                                                    : LQ_QUEUE_ORPHANED);
     }
 }
 
 static void leave_binding(const struct change *change,
+                          struct lq_binding_index *kept,
                           const struct lq_binding *before)
 {
     const bool keeps_queue =
+        before->to_exchange ||
         lq_live_queue(&change->new, before->destination) != NULL;
 
-    if (lq_live_is_bound(&change->new, before) != LQ_LIVE_YES) {
+    if (lq_binding_index_has(kept, before) != LQ_LIVE_YES) {
         leave(change, lq_about_binding(before),
               lq_owner(before->logical) == LQ_EXTERNAL
                   ? LQ_EXTERNAL_BINDING_DROPPED
@@ -228,6 +242,9 @@ static void leave_binding(const struct change *change,
 static void leave_behind(const struct change *change)
 {
     const struct lq_topology *const before = change->before;
+    const struct lq_map policies = lq_policy_index(&change->new, change->arena);
+    struct lq_binding_index kept = {.live = &change->new,
+                                    .ids.arena = change->arena};
 
     for (size_t i = 0; i < before->exchange_count; ++i) {
         leave_exchange(change, &before->exchanges[i]);
@@ -236,7 +253,15 @@ static void leave_behind(const struct change *change)
         leave_queue(change, &before->queues[i]);
     }
     for (size_t i = 0; i < before->binding_count; ++i) {
-        leave_binding(change, &before->bindings[i]);
+        leave_binding(change, &kept, &before->bindings[i]);
+    }
+    for (size_t i = 0; i < before->policy_count; ++i) {
+        const struct lq_finding about = {.resource = LQ_POLICY,
+                                         .name = before->policies[i].name};
+
+        if (!lq_map_get(&policies, about.name)) {
+            leave(change, about, LQ_POLICY_ORPHANED);
+        }
     }
 }
 

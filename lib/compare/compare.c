@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "base/version.h"
+#include "live/planned.h"
 #include "model/arguments.h"
 #include "model/names.h"
 
@@ -43,6 +44,11 @@ static void compare_flag(const struct lq_differ *differ,
     const struct lq_side_value wanted = lq_truth_value(planned);
     const struct lq_side_value found = lq_truth_value(actual == LQ_LIVE_YES);
 
+    /* the import of a file that leaves a flag out does not store it */
+    if (actual == LQ_LIVE_UNKNOWN && differ->about.place &&
+        planned == lq_str_equal(field, "durable")) {
+        return;
+    }
     if (actual == LQ_LIVE_UNKNOWN) {
         lq_differ_add_field(differ, LQ_PROPERTY_NOT_SEEN, field, &wanted,
                             &lq_no_value);
@@ -53,84 +59,92 @@ static void compare_flag(const struct lq_differ *differ,
     }
 }
 
-/* A queue without the argument still has a type. */
-static void compare_unset(const struct lq_differ *differ,
-                          const struct lq_argument *planned,
-                          const struct lq_live_queue *actual)
+/* The arguments of an exchange or queue, or the definition of a policy. */
+struct table_pair {
+    const struct lq_argument *planned;
+    size_t count;
+    const struct lq_live_arguments *actual;
+    enum lq_finding_code different;
+    const struct lq_live_queue *queue; /* that has `actual`, or NULL */
+};
+
+static bool is_queue_type(const struct table_pair *pair, const char *key)
 {
-    const enum lq_finding_code code = LQ_QUEUE_ARGUMENT_DIFFERENT;
-
-    if (lq_str_equal(planned->key, "x-queue-type")) {
-        compare_text(differ, code, planned->key, planned->text, actual->type);
-    } else {
-        const struct lq_side_value wanted =
-            lq_planned_value(planned, differ->arena);
-
-        lq_differ_add_field(differ, code, planned->key, &wanted, &lq_no_value);
-    }
+    return pair->queue && lq_str_equal(key, "x-queue-type");
 }
 
 static void compare_argument(const struct lq_differ *differ,
-                             const struct lq_argument *planned,
-                             const struct lq_live_queue *actual)
+                             const struct table_pair *pair,
+                             const struct lq_argument *planned)
 {
     const struct lq_live_argument *const value =
-        lq_live_argument(&actual->arguments, planned->key);
+        lq_live_argument(pair->actual, planned->key);
 
-    if (!value) {
-        compare_unset(differ, planned, actual);
-    } else if (!lq_is_same_value(planned, value)) {
+    if (!value && is_queue_type(pair, planned->key)) {
+        /* it still has a type, and may be older than its vhost's default */
+        if (!differ->about.declared->default_typed) {
+            compare_text(differ, pair->different, planned->key, planned->text,
+                         pair->queue->type);
+        }
+    } else if (!value || !lq_is_same_value(planned, value)) {
         const struct lq_side_value wanted =
             lq_planned_value(planned, differ->arena);
-        const struct lq_side_value found = lq_actual_value(value);
+        const struct lq_side_value found =
+            value ? lq_actual_value(value) : lq_no_value;
 
-        lq_differ_add_field(differ, LQ_QUEUE_ARGUMENT_DIFFERENT, planned->key,
-                            &wanted, &found);
+        lq_differ_add_field(differ, pair->different, planned->key, &wanted,
+                            &found);
     }
 }
 
-static bool is_planned(const struct lq_queue *queue, const char *key)
+/* Whether the broker adds an argument to a declaration that lacks it. */
+static bool is_filled_in(const struct lq_live *live,
+                         const struct table_pair *pair,
+                         const struct lq_live_argument *argument)
 {
-    for (size_t i = 0; i < queue->argument_count; ++i) {
-        if (lq_str_equal(queue->arguments[i].key, key)) {
-            return true;
-        }
-    }
-    return false;
+    return is_queue_type(pair, argument->key) &&
+           (lq_str_equal(argument->text, "classic") ||
+            (live->default_queue_type &&
+             lq_str_equal(argument->text, live->default_queue_type)));
 }
 
-static void find_extra(const struct lq_differ *differ,
-                       const struct lq_queue *planned,
-                       const struct lq_live_queue *actual)
+/* An entry cannot have further arguments, so it tolerates harmless ones. */
+static enum lq_finding_code extra_code(const struct lq_differ *differ,
+                                       const struct table_pair *pair,
+                                       const char *key)
 {
-    for (size_t i = 0; i < actual->arguments.count; ++i) {
-        const struct lq_live_argument *const argument =
-            &actual->arguments.items[i];
-
-        if (!is_planned(planned, argument->key)) {
-            lq_differ_add_extra(
-                differ,
-                lq_is_compared(differ->live, actual, argument->key)
-                    ? LQ_QUEUE_ARGUMENT_DIFFERENT
-                    : LQ_QUEUE_ARGUMENT_EXTRA,
-                argument);
-        }
+    if (differ->about.place) {
+        return pair->different;
     }
+    if (pair->queue) {
+        return lq_is_compared(differ->live, pair->queue, key)
+                   ? pair->different
+                   : LQ_QUEUE_ARGUMENT_EXTRA;
+    }
+    return lq_is_compared_exchange(key) ? pair->different
+                                        : LQ_EXCHANGE_ARGUMENT_EXTRA;
 }
 
-static void compare_arguments(const struct lq_differ *differ,
-                              const struct lq_queue *planned,
-                              const struct lq_live_queue *actual)
+static void compare_table(const struct lq_differ *differ,
+                          const struct table_pair *pair)
 {
-    if (!actual->arguments.known) {
+    if (!pair->actual->known) {
         lq_differ_add_field(differ, LQ_PROPERTY_NOT_SEEN, "arguments",
                             &lq_no_value, &lq_no_value);
         return;
     }
-    for (size_t i = 0; i < planned->argument_count; ++i) {
-        compare_argument(differ, &planned->arguments[i], actual);
+    for (size_t i = 0; i < pair->count; ++i) {
+        compare_argument(differ, pair, &pair->planned[i]);
     }
-    find_extra(differ, planned, actual);
+    for (size_t i = 0; i < pair->actual->count; ++i) {
+        const struct lq_live_argument *const argument = &pair->actual->items[i];
+
+        if (!lq_argument_find(pair->planned, pair->count, argument->key) &&
+            !is_filled_in(differ->live, pair, argument)) {
+            lq_differ_add_extra(differ, extra_code(differ, pair, argument->key),
+                                argument);
+        }
+    }
 }
 
 static void compare_queue(const struct lq_differ *differ,
@@ -138,19 +152,22 @@ static void compare_queue(const struct lq_differ *differ,
                           const struct lq_live_queue *actual)
 {
     const enum lq_finding_code code = LQ_QUEUE_PROPERTY_DIFFERENT;
+    const struct table_pair pair = {planned->arguments, planned->argument_count,
+                                    &actual->arguments,
+                                    LQ_QUEUE_ARGUMENT_DIFFERENT, actual};
 
     compare_flag(differ, code, "durable", planned->durable, actual->durable);
     compare_flag(differ, code, "auto_delete", planned->auto_delete,
                  actual->auto_delete);
     compare_flag(differ, code, "exclusive", false, actual->exclusive);
-    compare_arguments(differ, planned, actual);
+    compare_table(differ, &pair);
 }
 
 static void check_queue(struct lq_differ *differ, const struct lq_queue *queue)
 {
     const struct lq_live_queue *const actual =
         lq_live_queue(differ->live, queue->name);
-    const bool external = lq_owner(queue->logical) == LQ_EXTERNAL;
+    const bool external = lq_queue_owner(queue) == LQ_EXTERNAL;
 
     differ->about = lq_about_queue(queue);
     if (!actual && !lq_live_has(differ->live, LQ_LIVE_HAS_QUEUES)) {
@@ -163,45 +180,36 @@ static void check_queue(struct lq_differ *differ, const struct lq_queue *queue)
     }
 }
 
-static void compare_exchange_arguments(const struct lq_differ *differ,
-                                       const struct lq_live_arguments *actual)
+/*
+ * Whether the source is an export without internal exchanges, and without the
+ * member "internal". Those of rabbitmqctl are, on every version.
+ */
+static bool omits_internal(const struct lq_live *live)
 {
-    if (!actual->known) {
-        lq_differ_add_field(differ, LQ_PROPERTY_NOT_SEEN, "arguments",
-                            &lq_no_value, &lq_no_value);
-        return;
-    }
-    for (size_t i = 0; i < actual->count; ++i) {
-        lq_differ_add_extra(differ,
-                            lq_is_compared_exchange(actual->items[i].key)
-                                ? LQ_EXCHANGE_ARGUMENT_DIFFERENT
-                                : LQ_EXCHANGE_ARGUMENT_EXTRA,
-                            &actual->items[i]);
-    }
-}
-
-/* 4.3 exports no internal exchanges, and leaves this member out. */
-static enum lq_live_flag is_internal(const struct lq_live *live,
-                                     const struct lq_live_exchange *actual)
-{
-    const bool told = actual->internal != LQ_LIVE_UNKNOWN ||
-                      !lq_broker_does(lq_version_of(live->version),
-                                      LQ_DOES_EXPORT_OMITS_INTERNAL);
-
-    return told ? actual->internal : LQ_LIVE_NO;
+    return live->version && !lq_live_has(live, LQ_LIVE_HAS_RESERVED) &&
+           (!live->shows_internal ||
+            lq_broker_does(lq_version_of(live->version),
+                           LQ_DOES_EXPORT_OMITS_INTERNAL));
 }
 
 static void compare_exchange(const struct lq_differ *differ,
+                             const struct lq_exchange *planned,
                              const struct lq_live_exchange *actual)
 {
     const enum lq_finding_code code = LQ_EXCHANGE_PROPERTY_DIFFERENT;
+    const struct table_pair pair = {planned->arguments, planned->argument_count,
+                                    &actual->arguments,
+                                    LQ_EXCHANGE_ARGUMENT_DIFFERENT, NULL};
+    const bool implied =
+        actual->internal == LQ_LIVE_UNKNOWN && omits_internal(differ->live);
 
-    compare_text(differ, code, "type", "direct", actual->type);
-    compare_flag(differ, code, "durable", true, actual->durable);
-    compare_flag(differ, code, "auto_delete", false, actual->auto_delete);
-    compare_flag(differ, code, "internal", false,
-                 is_internal(differ->live, actual));
-    compare_exchange_arguments(differ, &actual->arguments);
+    compare_text(differ, code, "type", lq_exchange_type(planned), actual->type);
+    compare_flag(differ, code, "durable", !planned->transient, actual->durable);
+    compare_flag(differ, code, "auto_delete", planned->auto_delete,
+                 actual->auto_delete);
+    compare_flag(differ, code, "internal", planned->internal,
+                 implied ? LQ_LIVE_NO : actual->internal);
+    compare_table(differ, &pair);
 }
 
 static bool is_exchange_shown(const struct lq_live *live, const char *name)
@@ -210,15 +218,10 @@ static bool is_exchange_shown(const struct lq_live *live, const char *name)
                                                        : LQ_LIVE_HAS_EXCHANGES);
 }
 
-/*
- * Whether an exchange exists though it is not listed: 4.3 exports no internal
- * ones, but only an exchange that exists has bindings.
- */
+/* Whether an exchange exists though it is not listed: it has bindings. */
 static bool is_left_out(const struct lq_live *live, const char *name)
 {
-    return lq_broker_does(lq_version_of(live->version),
-                          LQ_DOES_EXPORT_OMITS_INTERNAL) &&
-           lq_live_is_source(live, name);
+    return omits_internal(live) && lq_live_is_source(live, name);
 }
 
 static void check_exchange(struct lq_differ *differ,
@@ -231,9 +234,10 @@ static void check_exchange(struct lq_differ *differ,
     differ->about = lq_about_exchange(exchange);
     if (actual) {
         if (!external) {
-            compare_exchange(differ, actual);
+            compare_exchange(differ, exchange, actual);
         }
-    } else if (!is_exchange_shown(differ->live, exchange->name)) {
+    } else if (!is_exchange_shown(differ->live, exchange->name) ||
+               (exchange->internal && omits_internal(differ->live))) {
         lq_differ_add(differ, LQ_EXCHANGE_NOT_SEEN);
     } else if (!is_left_out(differ->live, exchange->name)) {
         lq_differ_add(differ, external ? LQ_EXTERNAL_EXCHANGE_MISSING
@@ -245,11 +249,12 @@ static void check_exchange(struct lq_differ *differ,
 }
 
 static void check_binding(struct lq_differ *differ,
+                          struct lq_binding_index *index,
                           const struct lq_binding *binding)
 {
     const enum lq_live_flag bound =
         lq_live_has(differ->live, LQ_LIVE_HAS_BINDINGS)
-            ? lq_live_is_bound(differ->live, binding)
+            ? lq_binding_index_has(index, binding)
             : LQ_LIVE_UNKNOWN;
 
     differ->about = lq_about_binding(binding);
@@ -272,6 +277,7 @@ enum lq_status lq_diff(const struct lq_topology *plan,
                        struct lq_diff *out)
 {
     struct lq_differ differ = {.live = live, .arena = arena, .diff = out};
+    struct lq_binding_index index = {.live = live, .ids.arena = arena};
 
     *out = (struct lq_diff){.counts = {0}};
     lq_array_init(&out->findings, sizeof(struct lq_finding));
@@ -282,9 +288,42 @@ enum lq_status lq_diff(const struct lq_topology *plan,
         check_queue(&differ, &plan->queues[i]);
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
-        check_binding(&differ, &plan->bindings[i]);
+        check_binding(&differ, &index, &plan->bindings[i]);
     }
     return lq_arena_status(arena, LQ_OK);
+}
+
+void lq_diff_policy(const struct lq_policy *planned,
+                    const struct lq_live_policy *actual, struct lq_arena *arena,
+                    struct lq_diff *diff)
+{
+    const enum lq_finding_code code = LQ_POLICY_DIFFERENT;
+    const struct lq_differ differ = {.arena = arena,
+                                     .diff = diff,
+                                     .about = {.resource = LQ_POLICY,
+                                               .name = planned->name,
+                                               .place = planned->place}};
+
+    if (!actual) {
+        lq_differ_add(&differ, LQ_POLICY_MISSING);
+        return;
+    }
+    compare_text(&differ, code, "pattern", planned->pattern, actual->pattern);
+    compare_text(&differ, code, "apply-to", planned->apply_to,
+                 actual->scope == LQ_LIVE_OTHERS
+                     ? "?"
+                     : lq_live_scope_words[actual->scope]);
+    if ((double)planned->priority != actual->priority) {
+        const struct lq_side_value wanted = {
+            lq_format(arena, "%" PRId64, planned->priority), "integer"};
+        const struct lq_side_value found = {
+            lq_format(arena, "%.17g", actual->priority), "integer"};
+
+        lq_differ_add_field(&differ, code, "priority", &wanted, &found);
+    }
+    compare_table(&differ,
+                  &(struct table_pair){planned->keys, planned->key_count,
+                                       &actual->definition, code, NULL});
 }
 
 /* A double holds every integer below this, and prints at most 17 digits. */
@@ -413,7 +452,8 @@ static bool may_be_noted(const struct lq_queue *planned,
         lq_live_queue(live, planned->name);
     const int64_t bound = actual ? actual_bound(planned, actual) : 0;
 
-    return actual && lq_owner(planned->logical) != LQ_EXTERNAL &&
+    return actual && planned->logical &&
+           lq_owner(planned->logical) != LQ_EXTERNAL &&
            ((planned->role == LQ_ROLE_RETRY && actual->consumed) ||
             (bound > 0 && is_near(live->messages, bound)));
 }
@@ -425,7 +465,7 @@ bool lq_diff_needs_figures(const struct lq_topology *plan,
     if (lq_live_has(live, LQ_LIVE_HAS_FIGURES)) {
         return false;
     }
-    if (!lq_live_has(live, LQ_LIVE_HAS_SUMS)) {
+    if (!lq_live_has(live, LQ_LIVE_HAS_SUMS) && lq_has_v2_part(plan)) {
         return true;
     }
     for (size_t i = 0; i < diff->findings.count; ++i) {
@@ -433,6 +473,7 @@ bool lq_diff_needs_figures(const struct lq_topology *plan,
         const enum lilyq_finding kind = lq_finding_kind(finding->code);
 
         if (finding->resource == LQ_QUEUE &&
+            finding->code != LQ_QUEUE_UNDEFINED &&
             (kind == LILYQ_MISSING || kind == LILYQ_UNEXPECTED)) {
             return true;
         }
@@ -460,7 +501,7 @@ void lq_diff_notes(const struct lq_topology *plan, const struct lq_live *live,
 
             about.code = LQ_QUEUE_LEADERLESS;
             lq_diff_add(diff, &about, arena);
-        } else if (actual && actual->counted &&
+        } else if (actual && actual->counted && planned->logical &&
                    lq_owner(planned->logical) != LQ_EXTERNAL) {
             note_queue(planned, actual, arena, diff);
         }

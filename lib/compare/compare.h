@@ -50,6 +50,11 @@ enum lq_status lq_diff(const struct lq_topology *plan,
                        const struct lq_live *live, struct lq_arena *arena,
                        struct lq_diff *out) LQ_CHECK;
 
+/* Adds how a policy of a definitions file differs; `actual` may be NULL. */
+void lq_diff_policy(const struct lq_policy *planned,
+                    const struct lq_live_policy *actual, struct lq_arena *arena,
+                    struct lq_diff *diff);
+
 /*
  * Whether a broker compares an x-argument of a queue when the queue is declared
  * again. It compares those that the type of the existing queue knows; any other

@@ -169,6 +169,36 @@ static const char *advise_on_orphan(const struct lq_finding *finding)
                               "it with its queues";
 }
 
+#define UNDEFINED "add to the definitions file, or delete by hand"
+#define UNBIND                                                                 \
+    "messages still take this route, as apply never unbinds: add the binding " \
+    "to the file, or delete it by hand"
+#define UPDATE "update with 'lilyq apply --policies'"
+#define FIXED_EXCHANGE                                                         \
+    "an exchange cannot be changed in place: change the file to match, use a " \
+    "new name, or stop the publishers, delete the exchange and apply"
+#define FIXED_QUEUE                                                            \
+    "a queue cannot be changed in place: change the file to match, use a new " \
+    "name, or empty the queue, delete it and apply"
+#define BOUND                                                                  \
+    "a binding needs it: add it to the file, or have its owner declare it"
+#define LEFT "apply deletes nothing: delete by hand what is no longer in use"
+
+/* For objects of a definitions file, which migrate and prune never touch. */
+static const char *const defined_advice[LQ_FINDING_CODE_COUNT] = {
+    [LQ_EXCHANGE_PROPERTY_DIFFERENT] = FIXED_EXCHANGE,
+    [LQ_EXCHANGE_ARGUMENT_DIFFERENT] = FIXED_EXCHANGE,
+    [LQ_QUEUE_PROPERTY_DIFFERENT] = FIXED_QUEUE,
+    [LQ_QUEUE_PROPERTY_CHANGED] = FIXED_QUEUE,
+    [LQ_QUEUE_ARGUMENT_DIFFERENT] = FIXED_QUEUE,
+    [LQ_QUEUE_ARGUMENT_CHANGED] = FIXED_QUEUE,
+    [LQ_EXTERNAL_EXCHANGE_MISSING] = BOUND,
+    [LQ_EXTERNAL_QUEUE_MISSING] = BOUND,
+    [LQ_EXCHANGE_ORPHANED] = LEFT,
+    [LQ_QUEUE_ORPHANED] = LEFT,
+    [LQ_BINDING_LEFT] = UNBIND,
+};
+
 static const struct finding_row rows[] = {
     [LQ_EXCHANGE_MISSING] = {"exchange-missing", LILYQ_MISSING, LQ_REMEDY_APPLY,
                              true, DECLARE},
@@ -364,6 +394,32 @@ static const struct finding_row rows[] = {
         {"own-policy-changed", LILYQ_DIFFERENT, LQ_REMEDY_APPLY, true,
          "update with 'lilyq apply --policies', which keeps former retry "
          "buckets in the policy until they are pruned"},
+    [LQ_EXCHANGE_PROPERTY_CHANGED] = {"exchange-property-changed",
+                                      LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
+                                      FIXED_EXCHANGE},
+    [LQ_EXCHANGE_ARGUMENT_CHANGED] = {"exchange-argument-changed",
+                                      LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
+                                      FIXED_EXCHANGE},
+    [LQ_BINDING_EXTRA] = {"binding-extra", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
+                          false, UNBIND},
+    [LQ_POLICY_MISSING] = {"policy-missing", LILYQ_MISSING, LQ_REMEDY_APPLY,
+                           true, DECLARE},
+    [LQ_POLICY_DIFFERENT] = {"policy-different", LILYQ_DIFFERENT,
+                             LQ_REMEDY_APPLY, true, UPDATE},
+    [LQ_POLICY_CREATED] = {"policy-created", LILYQ_MISSING, LQ_REMEDY_APPLY,
+                           true, DECLARE},
+    [LQ_POLICY_CHANGED] = {"policy-changed", LILYQ_DIFFERENT, LQ_REMEDY_APPLY,
+                           true, UPDATE},
+    [LQ_POLICY_ORPHANED] = {"policy-orphaned", LILYQ_UNEXPECTED,
+                            LQ_REMEDY_LEAVE, false, LEFT},
+    [LQ_EXCHANGE_UNDEFINED] = {"exchange-undefined", LILYQ_UNEXPECTED,
+                               LQ_REMEDY_LEAVE, false, UNDEFINED},
+    [LQ_QUEUE_UNDEFINED] = {"queue-undefined", LILYQ_UNEXPECTED,
+                            LQ_REMEDY_LEAVE, false, UNDEFINED},
+    [LQ_BINDING_UNDEFINED] = {"binding-undefined", LILYQ_UNEXPECTED,
+                              LQ_REMEDY_LEAVE, false, UNDEFINED},
+    [LQ_POLICY_UNDEFINED] = {"policy-undefined", LILYQ_UNEXPECTED,
+                             LQ_REMEDY_LEAVE, false, UNDEFINED},
 };
 
 /* The advice that depends on the role of a resource. */
@@ -385,7 +441,8 @@ struct lq_finding lq_about_exchange(const struct lq_exchange *exchange)
     return (struct lq_finding){.resource = LQ_EXCHANGE,
                                .name = exchange->name,
                                .logical = exchange->logical,
-                               .role = exchange->role};
+                               .role = exchange->role,
+                               .place = exchange->place};
 }
 
 struct lq_finding lq_about_queue(const struct lq_queue *queue)
@@ -394,7 +451,8 @@ struct lq_finding lq_about_queue(const struct lq_queue *queue)
                                .name = queue->name,
                                .declared = queue,
                                .logical = queue->logical,
-                               .role = queue->role};
+                               .role = queue->role,
+                               .place = queue->place};
 }
 
 struct lq_finding lq_about_binding(const struct lq_binding *binding)
@@ -403,7 +461,9 @@ struct lq_finding lq_about_binding(const struct lq_binding *binding)
                                .name = binding->destination,
                                .binding = binding,
                                .logical = binding->logical,
-                               .role = binding->role};
+                               .role = binding->role,
+                               .to_exchange = binding->to_exchange,
+                               .place = binding->place};
 }
 
 const char *lq_finding_code(enum lq_finding_code code)
@@ -465,11 +525,15 @@ unsigned lq_finding_mender(const struct lq_finding *finding)
         [LQ_QUEUE_OF_V1] = LILYQ_MENDS_PRUNE,
     };
 
+    if (finding->code == LQ_POLICY_MISSING ||
+        finding->code == LQ_POLICY_CREATED) {
+        return LILYQ_MENDS_APPLY;
+    }
     if (lq_finding_remedy(finding->code) == LQ_REMEDY_APPLY) {
         return finding->resource == LQ_POLICY ? LILYQ_MENDS_POLICIES
                                               : LILYQ_MENDS_APPLY;
     }
-    return others[finding->code];
+    return finding->place ? 0 : others[finding->code];
 }
 
 bool lq_finding_is_of_gone(const struct lq_finding *finding)
@@ -499,6 +563,9 @@ const char *lq_finding_advice(const struct lq_finding *finding)
     if (is_exclusive(finding)) {
         return "another connection owns an exclusive queue of this name: close "
                "that connection, or rename the entry";
+    }
+    if (finding->place && defined_advice[finding->code]) {
+        return defined_advice[finding->code];
     }
     return row->advice ? row->advice : advisers[finding->code](finding);
 }

@@ -12,7 +12,7 @@ enum lq_resource {
     LQ_EXCHANGE,
     LQ_QUEUE,
     LQ_BINDING,
-    LQ_POLICY, /* one of lilyq's own */
+    LQ_POLICY, /* lilyq's own, or one of a definitions file */
     LQ_VHOST   /* the virtual host as a whole */
 };
 
@@ -90,10 +90,24 @@ enum lq_finding_code {
     LQ_POLICY_NOT_IN_FORCE, /* the queue reports another value */
     LQ_OWN_POLICY_NOT_SEEN,
     LQ_OWN_POLICY_CREATED, /* by a change of plans */
-    LQ_OWN_POLICY_CHANGED
+    LQ_OWN_POLICY_CHANGED,
+    /* what only definitions files cause: compare/defined.h and lq_change() */
+    LQ_EXCHANGE_PROPERTY_CHANGED,
+    LQ_EXCHANGE_ARGUMENT_CHANGED,
+    LQ_BINDING_EXTRA, /* to a queue of the file */
+    LQ_POLICY_MISSING,
+    LQ_POLICY_DIFFERENT,
+    LQ_POLICY_CREATED,
+    LQ_POLICY_CHANGED,
+    LQ_POLICY_ORPHANED,
+    /* these four may be a neighbour's */
+    LQ_EXCHANGE_UNDEFINED,
+    LQ_QUEUE_UNDEFINED,
+    LQ_BINDING_UNDEFINED,
+    LQ_POLICY_UNDEFINED
 };
 
-#define LQ_FINDING_CODE_COUNT (LQ_OWN_POLICY_CHANGED + 1)
+#define LQ_FINDING_CODE_COUNT (LQ_POLICY_UNDEFINED + 1)
 
 /* What `apply` can do about a finding. */
 enum lq_remedy {
@@ -141,6 +155,7 @@ struct lq_finding {
     bool serves_others; /* an orphaned policy is in force for others' queues */
     bool removes; /* shadowed: the broker then deletes the queue, or messages
                      that the plan keeps */
+    const struct lq_place *place; /* in a definitions file, or NULL */
 };
 
 /* A finding about something planned, without a code yet. */

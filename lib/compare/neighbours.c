@@ -1,6 +1,7 @@
 #include "compare/neighbours.h"
 
 #include "compare/compare.h"
+#include "compare/defined.h"
 #include "model/names.h"
 
 /* Whether a binding leads to an unplanned entry, or to its temporary queue. */
@@ -42,7 +43,8 @@ static bool is_neighbours(const struct lq_finding *finding,
         return !finding->logical || lq_map_get(sources, finding->name);
     }
     return finding->code == LQ_QUEUE_OF_GONE_ENTRY ||
-           finding->code == LQ_BINDING_OF_GONE_ENTRY || finding->serves_others;
+           finding->code == LQ_BINDING_OF_GONE_ENTRY ||
+           finding->serves_others || lq_finding_is_undefined(finding);
 }
 
 enum lq_status lq_diff_split_neighbours(const struct lq_topology *plan,

@@ -3,6 +3,7 @@
 #include "base/buffer.h"
 #include "base/text.h"
 #include "compare/former.h"
+#include "live/planned.h"
 #include "model/names.h"
 
 #include <stdlib.h>
@@ -168,16 +169,14 @@ static void add_binding(const struct extras *extras,
                         const struct lq_live_binding *binding,
                         struct lq_finding *about, enum lq_finding_code code)
 {
-    struct lq_binding *const found = lq_alloc(extras->arena, sizeof(*found));
+    struct lq_binding *const found =
+        lq_planned_binding_of(binding, extras->arena);
 
     if (!found) {
         return;
     }
-    *found = (struct lq_binding){.source = binding->source,
-                                 .destination = binding->destination,
-                                 .routing_key = binding->routing_key,
-                                 .role = about->role,
-                                 .logical = about->logical};
+    found->role = about->role;
+    found->logical = about->logical;
     about->code = code;
     about->resource = LQ_BINDING;
     about->name = binding->destination;

@@ -5,7 +5,6 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "config/consumer.h"
-#include "config/detect.h"
 #include "config/directory.h"
 #include "config/ini_lines.h"
 #include "json/parse.h"

@@ -76,6 +76,12 @@ struct lq_document {
 bool lq_looks_like_json(const char *text, size_t length);
 
 /*
+ * Whether the keys of a JSON object, which need not be valid, are those of a
+ * broker's definitions. Linear, and allocates nothing.
+ */
+bool lq_looks_like_definitions(const char *text, size_t length);
+
+/*
  * Adds one document. AUTO goes by its name, and knows TOML by its headers.
  * [defaults] reaches the queues of its own document only. Reports every
  * problem in `diags`, whose arena keeps all that is loaded; LQ_INVALID leaves

@@ -150,6 +150,7 @@ enum lq_status lq_definitions_plan(const struct lq_definitions_input *input,
     objects.incomplete = diags->error_count > errors;
     *plan = entries ? *entries : no_entries;
     plan->entries = entries ? entries : &no_entries;
+    plan->skips_policies = input->skip_policies;
     chosen = choose_vhost(input, &objects, diags, &plan->vhost);
     /* the change from a former version may well be to correct it */
     if (!input->earlier) {

@@ -12,7 +12,7 @@
 /* A list of the topology, with an index of its items. */
 struct object_list {
     struct lq_array items;
-    struct lq_map positions; /* size_t, by name or lq_binding_id() */
+    struct lq_map positions; /* size_t, by name or lq_planned_binding_id() */
 };
 
 struct object_merge {
@@ -234,7 +234,8 @@ static void add_binding(struct object_merge *merge,
 {
     const struct lq_binding *const binding = &object->as.binding;
     struct lq_binding *const earlier =
-        add(merge, object->kind, lq_binding_id(binding, merge->arena), binding);
+        add(merge, object->kind, lq_planned_binding_id(binding, merge->arena),
+            binding);
 
     if (earlier && lq_owner(earlier->logical) == LQ_EXTERNAL) {
         *earlier = *binding;
@@ -257,7 +258,7 @@ static void add_entries(struct object_merge *merge,
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
         add(merge, LQ_OBJECT_BINDING,
-            lq_binding_id(&plan->bindings[i], merge->arena),
+            lq_planned_binding_id(&plan->bindings[i], merge->arena),
             &plan->bindings[i]);
     }
 }

@@ -176,8 +176,8 @@ const char *lq_live_binding_id(const struct lq_live_binding *binding,
     return id ? id : "";
 }
 
-const char *lq_binding_id(const struct lq_binding *binding,
-                          struct lq_arena *arena)
+const char *lq_planned_binding_id(const struct lq_binding *binding,
+                                  struct lq_arena *arena)
 {
     const struct lq_live_binding live = live_binding_of(binding, arena);
 
@@ -267,4 +267,39 @@ enum lq_status lq_live_of(const struct lq_topology *plan,
         add_policy(out, &plan->policies[i]);
     }
     return lq_arena_status(arena, LQ_OK);
+}
+
+enum lq_live_flag lq_binding_index_has(struct lq_binding_index *index,
+                                       const struct lq_binding *planned)
+{
+    struct lq_live_binding *const *const items = index->live->bindings.items;
+    struct lq_arena *const arena = index->ids.arena;
+    const struct lq_live_binding *found = NULL;
+
+    /* the queue of an entry has one binding to look for */
+    if (!planned->place) {
+        return lq_live_is_bound(index->live, planned);
+    }
+    if (index->ids.count == 0 && !arena->failed) {
+        for (size_t i = 0; i < index->live->bindings.count; ++i) {
+            (void)lq_map_keep(&index->ids, lq_live_binding_id(items[i], arena),
+                              items[i]);
+        }
+    }
+    found = lq_map_get(&index->ids, lq_planned_binding_id(planned, arena));
+    return found && !found->arguments.known ? LQ_LIVE_UNKNOWN
+                                            : flag_of(found != NULL);
+}
+
+struct lq_map lq_policy_index(const struct lq_live *live,
+                              struct lq_arena *arena)
+{
+    struct lq_live_policy *const *const items = live->policies.items;
+    struct lq_map index;
+
+    lq_map_init(&index, arena);
+    for (size_t i = 0; i < live->policies.count; ++i) {
+        (void)lq_map_keep(&index, items[i]->name, items[i]);
+    }
+    return index;
 }

@@ -29,8 +29,8 @@ struct lq_live_policy *lq_live_policy_of(const struct lq_policy *policy,
  * Returns a text that is equal for two bindings if they have the same ends,
  * routing key and arguments.
  */
-const char *lq_binding_id(const struct lq_binding *binding,
-                          struct lq_arena *arena);
+const char *lq_planned_binding_id(const struct lq_binding *binding,
+                                  struct lq_arena *arena);
 const char *lq_live_binding_id(const struct lq_live_binding *binding,
                                struct lq_arena *arena);
 
@@ -41,5 +41,19 @@ const char *lq_live_binding_id(const struct lq_live_binding *binding,
  */
 enum lq_status lq_live_of(const struct lq_topology *plan,
                           struct lq_arena *arena, struct lq_live *out) LQ_CHECK;
+
+/* Finds bindings in constant time. Set `live` and the arena of `ids`. */
+struct lq_binding_index {
+    const struct lq_live *live;
+    struct lq_map ids; /* built on first use */
+};
+
+/* As lq_live_is_bound(), for any binding. */
+enum lq_live_flag lq_binding_index_has(struct lq_binding_index *index,
+                                       const struct lq_binding *planned);
+
+/* Returns the policies, as struct lq_live_policy, by name. */
+struct lq_map lq_policy_index(const struct lq_live *live,
+                              struct lq_arena *arena);
 
 #endif

@@ -96,3 +96,13 @@ json_t *lq_policy_json(const struct lq_policy *policy)
     return lq_json_with(object, "definition",
                         lq_arguments_json(policy->keys, policy->key_count));
 }
+
+const char *lq_binding_arguments_text(const struct lq_binding *binding,
+                                      struct lq_arena *arena)
+{
+    return binding->argument_count > 0
+               ? lq_json_print(lq_arguments_json(binding->arguments,
+                                                 binding->argument_count),
+                               JSON_COMPACT, arena)
+               : "";
+}

@@ -150,6 +150,7 @@ struct lq_topology {
     const char *vhost;                 /* NULL: the files fit any */
     const struct lq_policy *policies;  /* the greatest priority first */
     size_t policy_count;
+    bool skips_policies; /* those of the files were left out */
 };
 
 /* The part of a topology that entries expand to. */
@@ -157,6 +158,12 @@ static inline const struct lq_topology *
 lq_v2_part(const struct lq_topology *topology)
 {
     return topology->entries ? topology->entries : topology;
+}
+
+/* False if all of a topology comes from definitions files. */
+static inline bool lq_has_v2_part(const struct lq_topology *topology)
+{
+    return !topology->entries || topology->logical_count > 0;
 }
 
 /* Ownership of a queue or binding is its entry's, if it has one. */
@@ -197,5 +204,9 @@ void lq_json_argument(struct lq_json *json, const struct lq_argument *argument);
 
 /* Returns a policy as a new JSON object, as in the export of a virtual host. */
 struct json_t *lq_policy_json(const struct lq_policy *policy);
+
+/* The arguments of a binding as printable JSON; "" if it has none. */
+const char *lq_binding_arguments_text(const struct lq_binding *binding,
+                                      struct lq_arena *arena);
 
 #endif

@@ -221,7 +221,8 @@ static void write_binding(struct apply_printer *printer,
         lq_write_texts(writer, word_of(outcome->result),
                        "binding from exchange '", NULL);
         lq_write_shown(writer, binding->source);
-        lq_write_text(writer, "' to queue '");
+        lq_write_text(writer, binding->to_exchange ? "' to exchange '"
+                                                   : "' to queue '");
         lq_write_shown(writer, binding->destination);
         lq_write_text(writer, "' with key '");
         lq_write_shown(writer, binding->routing_key);
@@ -417,7 +418,7 @@ static void write_queues(struct apply_document *document,
 
         lq_json_object_begin(&document->json, NULL);
         lq_json_text(&document->json, "name", queue->name);
-        write_outcome(document, lq_owner(queue->logical), &outcomes[i]);
+        write_outcome(document, lq_queue_owner(queue), &outcomes[i]);
     }
     lq_json_lines_end(&document->json);
 }
@@ -434,6 +435,13 @@ static void write_bindings(struct apply_document *document,
         lq_json_text(&document->json, "source", binding->source);
         lq_json_text(&document->json, "destination", binding->destination);
         lq_json_text(&document->json, "routing_key", binding->routing_key);
+        if (binding->place) {
+            lq_json_text(&document->json, "destination_type",
+                         binding->to_exchange ? "exchange" : "queue");
+            lq_json_value(
+                &document->json, "arguments",
+                lq_arguments_json(binding->arguments, binding->argument_count));
+        }
         write_outcome(document, lq_owner(binding->logical), &outcomes[i]);
     }
     lq_json_lines_end(&document->json);

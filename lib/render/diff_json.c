@@ -136,6 +136,11 @@ static void write_resource(struct diff_document *document,
     lq_json_text(&document->json, "destination_type",
                  finding->to_exchange ? "exchange" : "queue");
     write_text(document, "routing_key", binding->routing_key);
+    if (binding->argument_count > 0 && !finding->field) {
+        lq_json_value(
+            &document->json, "arguments",
+            lq_arguments_json(binding->arguments, binding->argument_count));
+    }
 }
 
 /* The logical queue, and its place in the input. */
@@ -148,6 +153,10 @@ static void write_owner(struct diff_document *document,
 
     if (!entry) {
         lq_json_null(json, "logical_queue");
+        if (finding->place && finding->place->file) {
+            write_text(document, "file", finding->place->file);
+            lq_json_count(json, "line", finding->place->line);
+        }
         return;
     }
     write_text(document, "logical_queue", entry->name);

@@ -36,7 +36,7 @@ static bool is_last_of_its_kind(const struct lq_diff *diff, size_t index)
         index + 1 < diff->findings.count ? finding + 1 : NULL;
 
     return !next || next->code != finding->code ||
-           next->logical != finding->logical ||
+           next->logical != finding->logical || next->place != finding->place ||
            !lq_str_equal(lq_finding_advice(next), lq_finding_advice(finding));
 }
 
@@ -133,6 +133,30 @@ static enum lq_status add_rest(struct diff_cases *builder, size_t *next)
     return item->name ? LQ_OK : LQ_NOMEM;
 }
 
+/* With definitions: a case for each object with findings, or one in all. */
+static void add_objects(struct diff_cases *builder, size_t next)
+{
+    const struct lq_diff *const diff = &builder->about->diff;
+    struct lq_case *item = NULL;
+
+    for (; next < diff->findings.count; ++next) {
+        const struct lq_finding *const finding = lq_diff_at(diff, next);
+        const char *const name = lq_finding_subject(finding, builder->arena);
+
+        if (!item || !lq_str_equal(item->name, name)) {
+            item = &builder->cases[builder->count++];
+            item->name = name;
+            item->rows = &builder->rows[next];
+            item->file = finding->place ? finding->place->file : NULL;
+            item->line = finding->place ? finding->place->line : 0;
+        }
+        ++item->count;
+    }
+    if (!item) {
+        builder->cases[builder->count++].name = "definitions";
+    }
+}
+
 static enum lq_status build(struct diff_cases *builder)
 {
     const struct lq_topology *const plan = builder->about->plan;
@@ -142,8 +166,9 @@ static enum lq_status build(struct diff_cases *builder)
 
     builder->rows =
         lq_alloc_array(builder->arena, count, sizeof(*builder->rows));
-    builder->cases = lq_alloc_array(builder->arena, plan->logical_count + 2,
-                                    sizeof(*builder->cases));
+    builder->cases = lq_alloc_array(
+        builder->arena, plan->logical_count + 2 + (plan->entries ? count : 0),
+        sizeof(*builder->cases));
     if (!builder->rows || !builder->cases) {
         return LQ_NOMEM;
     }
@@ -153,10 +178,14 @@ static enum lq_status build(struct diff_cases *builder)
     for (size_t i = 0; i < plan->logical_count && status == LQ_OK; ++i) {
         add_logical(builder, &plan->logicals[i], &next);
     }
+    if (status == LQ_OK && plan->entries) {
+        add_objects(builder, next);
+        return LQ_OK;
+    }
     if (status == LQ_OK) {
         status = add_rest(builder, &next);
     }
-    if (status == LQ_OK && builder->about->has_policies) {
+    if (status == LQ_OK && (builder->about->has_policies || next < count)) {
         begin_case(builder, NULL, true, &next)->name = "policies";
     }
     return status;

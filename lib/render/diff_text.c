@@ -2,6 +2,7 @@
 #include "base/map.h"
 #include "base/text.h"
 #include "base/writer.h"
+#include "compare/defined.h"
 #include "compare/finding.h"
 #include "render/diff.h"
 #include "render/plan.h"
@@ -157,6 +158,12 @@ static const char *likeness(const struct lq_finding *finding,
 {
     const char *const detail = lq_finding_detail(finding, arena);
 
+    /* nothing else would tell which objects of a definitions file are meant */
+    if ((finding->place || lq_finding_is_undefined(finding)) &&
+        lq_finding_kind(finding->code) != LILYQ_UNVERIFIED) {
+        return lq_format(arena, "%s %s", lq_finding_subject(finding, arena),
+                         detail);
+    }
     return lq_format(arena, "%d %d %s", (int)finding->code,
                      (int)finding->resource, detail);
 }
@@ -358,7 +365,8 @@ static const char *heading(const struct diff_printer *printer,
         return "policies";
     }
     if (!name) {
-        return "no longer planned";
+        return printer->about->plan->entries ? "definitions"
+                                             : "no longer planned";
     }
     shown = lq_printable(printer->arena, name, strlen(name));
     return logical ? shown

@@ -56,12 +56,15 @@ static const char *binding_subject(const struct lq_finding *finding,
     const char *const source = shown(binding->source, arena);
     const char *const destination = shown(binding->destination, arena);
     const char *const key = shown(binding->routing_key, arena);
+    const char *const arguments =
+        finding->field ? "" : lq_binding_arguments_text(binding, arena);
 
     return lq_format(arena,
                      "binding from exchange '%s' to %s '%s' with key "
-                     "'%s'",
+                     "'%s'%s%s",
                      source, finding->to_exchange ? "exchange" : "queue",
-                     destination, key);
+                     destination, key, *arguments ? " and arguments " : "",
+                     arguments);
 }
 
 const char *lq_finding_subject(const struct lq_finding *finding,
@@ -304,6 +307,13 @@ static const char *const outcomes[LQ_FINDING_CODE_COUNT] = {
     [LQ_EXTERNAL_QUEUE_WANTED] = "external, and now wanted",
     [LQ_EXTERNAL_BINDING_WANTED] = "external, and now wanted",
     [LQ_OWN_POLICY_CREATED] = "created",
+    [LQ_POLICY_CREATED] = "created",
+    [LQ_POLICY_ORPHANED] = "no longer planned",
+    [LQ_BINDING_EXTRA] = "not in the file",
+    [LQ_EXCHANGE_UNDEFINED] = "not in the file",
+    [LQ_QUEUE_UNDEFINED] = "not in the file",
+    [LQ_BINDING_UNDEFINED] = "not in the file",
+    [LQ_POLICY_UNDEFINED] = "not in the file",
     [LQ_OWN_POLICY_ORPHANED] = "no longer planned",
     [LQ_EXCHANGE_ORPHANED] = "orphaned",
     [LQ_QUEUE_ORPHANED] = "orphaned",
@@ -378,7 +388,9 @@ static bool is_changed(enum lq_finding_code code)
 {
     return code == LQ_QUEUE_PROPERTY_CHANGED ||
            code == LQ_QUEUE_ARGUMENT_CHANGED || code == LQ_OWNER_ENTERS ||
-           code == LQ_OWNER_LEAVES || code == LQ_OWN_POLICY_CHANGED;
+           code == LQ_OWNER_LEAVES || code == LQ_OWN_POLICY_CHANGED ||
+           code == LQ_POLICY_CHANGED || code == LQ_EXCHANGE_PROPERTY_CHANGED ||
+           code == LQ_EXCHANGE_ARGUMENT_CHANGED;
 }
 
 const char *lq_finding_detail(const struct lq_finding *finding,

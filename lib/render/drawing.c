@@ -35,16 +35,20 @@ static void write_nodes(struct lq_writer *writer, const struct lq_graph *graph,
 {
     const struct lq_logical *group = NULL;
     size_t groups = 0;
+    bool defined = false;
 
     for (size_t i = 0; i < graph->node_count; ++i) {
         const struct lq_graph_node *const node =
             &graph->nodes[graph->drawing[i]];
 
-        if (i == 0 || node->logical != group) {
+        if (i == 0 || node->logical != group || (node->label && !defined)) {
             lq_write_text(writer, i > 0 ? language->end_group : "");
             if (node->logical) {
                 language->begin_group(writer, node->logical->entry->name,
                                       groups++);
+            } else if (node->label) {
+                language->begin_group(writer, "definitions", groups++);
+                defined = true;
             } else {
                 lq_write_text(writer, language->begin_shared);
             }
@@ -72,7 +76,7 @@ static enum lq_status render(const struct lq_topology *topology,
     for (size_t i = 0; i < graph.edge_count; ++i) {
         language->write_edge(&writer, &graph, &graph.edges[i]);
     }
-    lq_write_text(&writer, graph.node_count > 0 ? language->legend : "");
+    lq_write_text(&writer, topology->logical_count > 0 ? language->legend : "");
     lq_write_text(&writer, language->end);
     return lq_writer_end(&writer);
 }
@@ -226,7 +230,7 @@ static void write_dot_node(struct lq_writer *writer,
         return;
     }
     lq_write_text(writer, " [");
-    write_dot_label(writer, node->name);
+    write_dot_label(writer, node->label ? node->label : node->name);
     lq_write_texts(writer, ", shape=", node->is_queue ? "box" : "ellipse",
                    ", fillcolor=\"", node_fill(node), "\"",
                    node->external ? ", style=\"filled,dashed\"" : "", "]\n",
@@ -461,7 +465,7 @@ static void write_mermaid_node(struct lq_writer *writer,
     }
     write_mermaid_id(writer, graph, node);
     lq_write_text(writer, node->is_queue ? "[" : "([");
-    write_mermaid_label(writer, node->name);
+    write_mermaid_label(writer, node->label ? node->label : node->name);
     lq_write_texts(writer, node->is_queue ? "]" : "])", ":::", node_class(node),
                    "\n", NULL);
     if (node->external) {

@@ -5,9 +5,17 @@
 struct graph_builder {
     const struct lq_topology *topology;
     struct lq_map exchanges; /* struct lq_graph_node by name */
+    struct lq_map queues;    /* the same, with definitions files only */
+    struct lq_arena *arena;
     struct lq_graph *graph;
     const struct lq_graph_node *next_queue;
 };
+
+static const char *label_of(const struct graph_builder *builder,
+                            const char *name, const char *type)
+{
+    return type ? lq_format(builder->arena, "%s (%s)", name, type) : name;
+}
 
 static void add_exchanges(struct graph_builder *builder)
 {
@@ -22,6 +30,10 @@ static void add_exchanges(struct graph_builder *builder)
                                        .external =
                                            exchange->ownership == LQ_EXTERNAL,
                                        .logical = exchange->logical};
+        if (exchange->place) {
+            node->label = label_of(builder, node->name,
+                                   node->external ? NULL : exchange->type);
+        }
         (void)lq_map_keep(&builder->exchanges, node->name, node);
     }
 }
@@ -135,14 +147,120 @@ static void group_nodes(struct lq_graph *graph)
     size_t drawn = 0;
 
     for (size_t i = 0; i < graph->exchange_count; ++i) {
-        if (!graph->nodes[i].logical) {
+        if (!graph->nodes[i].logical && !graph->nodes[i].label) {
             graph->drawing[drawn++] = i;
         }
     }
-    for (size_t i = graph->exchange_count; i < graph->node_count; ++i) {
+    for (size_t i = graph->exchange_count;
+         i < graph->node_count && !graph->nodes[i].label; ++i) {
         exchange =
             draw_exchanges(graph, exchange, graph->nodes[i].logical, &drawn);
         graph->drawing[drawn++] = i;
+    }
+    for (size_t i = 0; i < graph->node_count; ++i) {
+        if (graph->nodes[i].label) {
+            graph->drawing[drawn++] = i;
+        }
+    }
+}
+
+/* Indexes the nodes of entries, and adds those of definitions files. */
+static void add_defined_queues(struct graph_builder *builder)
+{
+    const struct lq_topology *const plan = builder->topology;
+    const struct lq_queue *const queues = plan->entries->queues;
+    struct lq_graph *const graph = builder->graph;
+    size_t next = graph->exchange_count;
+
+    for (size_t i = 0; i < plan->entries->queue_count; ++i) {
+        next += queues[i].role != LQ_ROLE_RETRY ||
+                queues[i - 1].role != LQ_ROLE_RETRY;
+        (void)lq_map_keep(&builder->queues, queues[i].name,
+                          &graph->nodes[next - 1]);
+    }
+    for (size_t i = plan->entries->queue_count; i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+        struct lq_graph_node *const node = &graph->nodes[graph->node_count++];
+
+        *node = (struct lq_graph_node){
+            .name = queue->name,
+            .is_queue = true,
+            .external = queue->external,
+            .label = label_of(builder, queue->name, lq_queue_type_name(queue))};
+        (void)lq_map_keep(&builder->queues, node->name, node);
+    }
+}
+
+static void add_defined_binding(struct graph_builder *builder,
+                                const struct lq_binding *binding)
+{
+    const char *const key = binding->routing_key;
+    const char *const arguments =
+        lq_binding_arguments_text(binding, builder->arena);
+    const char *const label =
+        lq_format(builder->arena, "%s%s%s", key, *key && *arguments ? " " : "",
+                  arguments);
+
+    add_binding(builder, lq_map_get(&builder->exchanges, binding->source),
+                lq_map_get(binding->to_exchange ? &builder->exchanges
+                                                : &builder->queues,
+                           binding->destination),
+                *label ? label : "(no key)");
+}
+
+static void add_alternate(struct graph_builder *builder, size_t index)
+{
+    const struct lq_exchange *const exchange =
+        &builder->topology->exchanges[index];
+    const char *const name = lq_argument_text(
+        exchange->arguments, exchange->argument_count, "alternate-exchange");
+    const struct lq_graph_node *const to =
+        name ? lq_map_get(&builder->exchanges, name) : NULL;
+
+    if (to) {
+        add_binding(builder, &builder->graph->nodes[index], to, "(unroutable)");
+    }
+}
+
+/* The default exchange has no node: its edge leads straight to the queue. */
+static void add_dead_lettering(struct graph_builder *builder,
+                               const struct lq_queue *queue)
+{
+    const size_t count = queue->argument_count;
+    const char *const exchange =
+        lq_argument_text(queue->arguments, count, "x-dead-letter-exchange");
+    const char *const key =
+        lq_argument_text(queue->arguments, count, "x-dead-letter-routing-key");
+    const struct lq_argument *const ttl =
+        lq_argument_find(queue->arguments, count, "x-message-ttl");
+    const struct lq_graph_node *to = NULL;
+
+    if (exchange) {
+        to = !*exchange && key ? lq_map_get(&builder->queues, key)
+                               : lq_map_get(&builder->exchanges, exchange);
+    }
+    if (to) {
+        add_edge(builder,
+                 (struct lq_edge){lq_map_get(&builder->queues, queue->name), to,
+                                  LQ_EDGE_DEAD_LETTER, NULL,
+                                  ttl ? (uint64_t)ttl->number : 0});
+    }
+}
+
+static void add_defined(struct graph_builder *builder)
+{
+    const struct lq_topology *const plan = builder->topology;
+
+    add_defined_queues(builder);
+    for (size_t i = plan->entries->binding_count; i < plan->binding_count;
+         ++i) {
+        add_defined_binding(builder, &plan->bindings[i]);
+    }
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        add_alternate(builder, i);
+    }
+    for (size_t i = plan->entries->queue_count; i < plan->queue_count; ++i) {
+        add_dead_lettering(builder, &plan->queues[i]);
     }
 }
 
@@ -152,16 +270,20 @@ static void group_nodes(struct lq_graph *graph)
 enum lq_status lq_graph_build(const struct lq_topology *topology,
                               struct lq_arena *arena, struct lq_graph *out)
 {
-    struct graph_builder builder = {.topology = topology, .graph = out};
+    struct graph_builder builder = {
+        .topology = topology, .arena = arena, .graph = out};
 
     *out = (struct lq_graph){.exchange_count = topology->exchange_count};
     out->node_count = topology->exchange_count + topology->queue_count;
     out->nodes = lq_alloc_array(arena, out->node_count, sizeof(*out->nodes));
-    out->edges = lq_alloc_array(arena, topology->logical_count * MOST_EDGES,
+    out->edges = lq_alloc_array(arena,
+                                topology->logical_count * MOST_EDGES +
+                                    out->node_count + topology->binding_count,
                                 sizeof(*out->edges));
     out->drawing =
         lq_alloc_array(arena, out->node_count, sizeof(*out->drawing));
     lq_map_init(&builder.exchanges, arena);
+    lq_map_init(&builder.queues, arena);
     if (arena->failed) {
         return LQ_NOMEM;
     }
@@ -171,11 +293,15 @@ enum lq_status lq_graph_build(const struct lq_topology *topology,
     }
     out->node_count =
         out->exchange_count +
-        add_queues(topology, out->nodes + topology->exchange_count);
+        add_queues(lq_v2_part(topology), out->nodes + topology->exchange_count);
     builder.next_queue = out->nodes + topology->exchange_count;
     for (size_t i = 0; i < topology->logical_count; ++i) {
         add_logical(&builder, &topology->logicals[i]);
     }
+    out->entry_edge_count = out->edge_count;
+    if (topology->entries) {
+        add_defined(&builder);
+    }
     group_nodes(out);
-    return LQ_OK;
+    return lq_arena_status(arena, LQ_OK);
 }

@@ -20,6 +20,7 @@ struct lq_graph_node {
     bool external;
     /* the only logical queue that uses it; NULL: several do */
     const struct lq_logical *logical;
+    const char *label; /* "name (type)" if a definitions file has it; or NULL */
 };
 
 enum lq_edge_kind {
@@ -42,7 +43,8 @@ struct lq_edge {
 /*
  * `nodes` are the exchanges, then the queues, in the topology's order;
  * `drawing` has their indices by group: what logical queues share, then what
- * belongs to each. Edges are in the order of logical queues.
+ * belongs to each, then the nodes of definitions files. Edges are in the order
+ * of logical queues.
  */
 struct lq_graph {
     struct lq_graph_node *nodes;
@@ -51,6 +53,7 @@ struct lq_graph {
     size_t node_count;
     struct lq_edge *edges;
     size_t edge_count;
+    size_t entry_edge_count; /* the later ones are of definitions files */
 };
 
 /* Builds the graph in `arena`, in linear time: LQ_OK or LQ_NOMEM. */

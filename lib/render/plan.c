@@ -119,8 +119,10 @@ static void write_origin(struct lq_json *json, enum lq_ownership ownership,
                          const char *role, const struct lq_logical *logical)
 {
     lq_json_text(json, "ownership", lq_ownership_word(ownership));
-    lq_json_text(json, "role", role);
-    lq_json_text(json, "logical_queue", logical->entry->name);
+    if (logical) {
+        lq_json_text(json, "role", role);
+        lq_json_text(json, "logical_queue", logical->entry->name);
+    }
 }
 
 static void write_logicals(struct lq_json *json,
@@ -152,9 +154,13 @@ static void write_name(struct lq_json *json, const char *key, const char *name,
     }
 }
 
-static void write_no_arguments(struct lq_json *json)
+static void write_arguments(struct lq_json *json,
+                            const struct lq_argument *arguments, size_t count)
 {
     lq_json_object_begin(json, "arguments");
+    for (size_t i = 0; i < count; ++i) {
+        lq_json_argument(json, &arguments[i]);
+    }
     lq_json_object_end(json);
 }
 
@@ -163,11 +169,11 @@ static void write_exchange(struct lq_json *json,
                            const char *vhost)
 {
     write_name(json, "name", exchange->name, vhost);
-    lq_json_text(json, "type", "direct");
-    lq_json_bool(json, "durable", true);
-    lq_json_bool(json, "auto_delete", false);
-    lq_json_bool(json, "internal", false);
-    write_no_arguments(json);
+    lq_json_text(json, "type", lq_exchange_type(exchange));
+    lq_json_bool(json, "durable", !exchange->transient);
+    lq_json_bool(json, "auto_delete", exchange->auto_delete);
+    lq_json_bool(json, "internal", exchange->internal);
+    write_arguments(json, exchange->arguments, exchange->argument_count);
     if (!vhost) {
         write_origin(json, exchange->ownership,
                      lq_exchange_role_word(exchange->role), exchange->logical);
@@ -181,13 +187,9 @@ static void write_queue(struct lq_json *json, const struct lq_queue *queue,
     write_name(json, "name", queue->name, vhost);
     lq_json_bool(json, "durable", queue->durable);
     lq_json_bool(json, "auto_delete", queue->auto_delete);
-    lq_json_object_begin(json, "arguments");
-    for (size_t i = 0; i < queue->argument_count; ++i) {
-        lq_json_argument(json, &queue->arguments[i]);
-    }
-    lq_json_object_end(json);
+    write_arguments(json, queue->arguments, queue->argument_count);
     if (!vhost) {
-        write_origin(json, lq_owner(queue->logical),
+        write_origin(json, lq_queue_owner(queue),
                      lq_queue_role_word(queue->role), queue->logical);
     }
     lq_json_object_end(json);
@@ -198,9 +200,10 @@ static void write_binding(struct lq_json *json,
 {
     write_name(json, "source", binding->source, vhost);
     lq_json_text(json, "destination", binding->destination);
-    lq_json_text(json, "destination_type", "queue");
+    lq_json_text(json, "destination_type",
+                 binding->to_exchange ? "exchange" : "queue");
     lq_json_text(json, "routing_key", binding->routing_key);
-    write_no_arguments(json);
+    write_arguments(json, binding->arguments, binding->argument_count);
     if (!vhost) {
         write_origin(json, lq_owner(binding->logical),
                      lq_queue_role_word(binding->role), binding->logical);
@@ -222,7 +225,7 @@ static void write_resources(struct lq_json *json,
     lq_json_lines_end(json);
     lq_json_lines_begin(json, "queues");
     for (size_t i = 0; i < topology->queue_count; ++i) {
-        if (is_listed(lq_owner(topology->queues[i].logical), vhost)) {
+        if (is_listed(lq_queue_owner(&topology->queues[i]), vhost)) {
             write_queue(json, &topology->queues[i], vhost);
         }
     }
@@ -232,6 +235,28 @@ static void write_resources(struct lq_json *json,
         if (is_listed(lq_owner(topology->bindings[i].logical), vhost)) {
             write_binding(json, &topology->bindings[i], vhost);
         }
+    }
+    lq_json_lines_end(json);
+}
+
+/* Those of definitions files, then lilyq's own unless `set` is NULL. */
+static void write_policies(struct lq_json *json,
+                           const struct lq_topology *topology,
+                           const char *vhost, const struct lq_policy_set *set)
+{
+    lq_json_lines_begin(json, "policies");
+    for (size_t i = 0; i < topology->policy_count; ++i) {
+        json_t *const policy = lq_policy_json(&topology->policies[i]);
+
+        lq_json_value(json, NULL,
+                      vhost
+                          ? lq_json_with(policy, "vhost", lq_json_string(vhost))
+                          : policy);
+    }
+    for (size_t i = 0; set && i < set->own.count; ++i) {
+        write_name(json, "name", set->own.list[i].name, vhost);
+        lq_json_own_policy(json, &set->own.list[i]);
+        lq_json_object_end(json);
     }
     lq_json_lines_end(json);
 }
@@ -271,6 +296,11 @@ enum lq_status lq_plan_json_render(const struct lq_topology *topology,
     write_summary(&json, topology);
     write_logicals(&json, topology);
     write_resources(&json, topology, NULL);
+    if (topology->entries) {
+        write_policies(&json, topology, NULL, NULL);
+        lq_json_bool(&json, "definitions", true);
+        lq_json_text_or_null(&json, "vhost", topology->vhost);
+    }
     write_warnings(&json, diags);
     return lq_json_end(&json);
 }
@@ -290,7 +320,9 @@ enum lq_status lq_definitions_render(const struct lq_topology *topology,
         lq_json_object_end(&json);
         lq_json_lines_end(&json);
     }
-    if (policies) {
+    if (topology->policy_count > 0) {
+        write_policies(&json, topology, vhost, policies);
+    } else if (policies) {
         lq_json_policies(&json, policies);
     }
     write_resources(&json, topology, vhost);
@@ -303,8 +335,11 @@ static void write_argument(struct lq_writer *writer,
 {
     const uint64_t number = (uint64_t)argument->number;
 
-    lq_write_texts(writer, " ", argument->key, " ", NULL);
-    if (argument->type == LQ_LONGSTR) {
+    lq_write_text(writer, " ");
+    lq_write_shown(writer, argument->key);
+    lq_write_text(writer, " ");
+    if (argument->text &&
+        (argument->type != LQ_INT64 || argument->number < 0)) {
         lq_write_shown(writer, argument->text);
         return;
     }
@@ -316,16 +351,17 @@ void lq_write_declaration(struct lq_writer *writer,
                           const struct lq_queue *queue)
 {
     static const char leads[] = "x-dead-letter-";
+    const char *const type = lq_queue_type_name(queue);
 
-    lq_write_text(writer,
-                  lq_queue_type_word(queue->logical->entry->queue_type));
+    lq_write_text(writer, type ? type : "default type");
     lq_write_texts(writer, queue->durable ? "" : ", transient",
                    queue->auto_delete ? ", auto-delete" : "", NULL);
     for (size_t i = 0; i < queue->argument_count; ++i) {
         const struct lq_argument *const argument = &queue->arguments[i];
 
         if (!lq_str_equal(argument->key, "x-queue-type") &&
-            strncmp(argument->key, leads, sizeof(leads) - 1) != 0) {
+            (queue->place ||
+             strncmp(argument->key, leads, sizeof(leads) - 1) != 0)) {
             lq_write_text(writer, ",");
             write_argument(writer, argument);
         }

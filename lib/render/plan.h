@@ -39,6 +39,11 @@ void lq_write_declaration(struct lq_writer *writer,
 enum lq_status lq_tree_render(const struct lq_topology *topology,
                               const struct lilyq_sink *sink) LQ_CHECK;
 
+/* The same, followed by the objects of definitions files. Also LQ_NOMEM. */
+enum lq_status lq_defined_tree_render(const struct lq_topology *topology,
+                                      struct lq_arena *arena,
+                                      const struct lilyq_sink *sink) LQ_CHECK;
+
 /*
  * A definitions file for rabbitmqctl import_definitions and the HTTP API: all
  * that is framework-managed, in the virtual host `vhost`, which

@@ -1,0 +1,61 @@
+#include "definitions.h"
+
+#include "connection.h"
+#include "input.h"
+#include "policy.h"
+
+const char *definitions_file(const struct invocation *invocation)
+{
+    const char *file = NULL;
+
+    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_DEFINITIONS_FILE,
+                              &file);
+    return file;
+}
+
+bool definitions_only(const struct invocation *invocation)
+{
+    return definitions_file(invocation) &&
+           !lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0);
+}
+
+static bool takes_definitions(const struct command *command)
+{
+    return command == &cmd_plan || command == &cmd_apply ||
+           command == &cmd_diff || command == &cmd_lint;
+}
+
+enum exit_code definitions_prepare(struct invocation *invocation)
+{
+    struct lilyq *const run = invocation->run;
+    const char *const file = definitions_file(invocation);
+    const char *vhost = option_text(invocation, &option_vhost);
+    enum exit_code code = EXIT_DONE;
+
+    if (!file) {
+        return EXIT_DONE;
+    }
+    if (!takes_definitions(invocation->command)) {
+        report_error(&invocation->reporter,
+                     "%s is a definitions file, but '%s' needs queue entries; "
+                     "plan, apply, diff and lint take it",
+                     file, invocation->command->name);
+        return EXIT_INVALID;
+    }
+    if (lilyq_error_count(run) == 0) {
+        /* planning sorts the warnings so far; they are shown after it */
+        const size_t shown = invocation->shown;
+
+        invocation->shown = lilyq_problem_count(run);
+        code = connection_named_vhost(invocation, &vhost);
+        invocation->shown = shown;
+    }
+    if (code == EXIT_DONE &&
+        (lilyq_set_option_text(run, LILYQ_OPTION_VHOST, vhost) != LILYQ_OK ||
+         lilyq_set_option_number(run, LILYQ_OPTION_SKIP_POLICIES,
+                                 option_text(invocation, &option_no_policies) !=
+                                     NULL) != LILYQ_OK)) {
+        return command_out_of_memory(invocation);
+    }
+    return code;
+}

@@ -1,0 +1,20 @@
+/* Definitions files among the operands of a command. */
+
+#ifndef CLI_DEFINITIONS_H
+#define CLI_DEFINITIONS_H
+
+#include "command.h"
+
+/* The first one that was loaded, printable; NULL: there is none. */
+const char *definitions_file(const struct invocation *invocation);
+
+/* Whether the plan comes from such files alone. */
+bool definitions_only(const struct invocation *invocation);
+
+/*
+ * Between loading and planning: refuses such files for a command that needs
+ * entries, and otherwise tells the run which part of them is wanted.
+ */
+enum exit_code definitions_prepare(struct invocation *invocation);
+
+#endif

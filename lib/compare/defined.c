@@ -1,0 +1,258 @@
+#include "compare/defined.h"
+
+#include "compare/compare.h"
+#include "live/planned.h"
+#include "model/names.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* An object that is planned, or has a finding already. */
+struct known_object {
+    const struct lq_place *place; /* where a file defines it, or NULL */
+};
+
+/* A finding with its name or lq_planned_binding_id(), to sort by. */
+struct keyed_finding {
+    const char *id;
+    struct lq_finding finding;
+};
+
+struct undefined_search {
+    const struct lq_topology *plan;
+    const struct lq_live *live;
+    struct lq_arena *arena;
+    struct lq_map known[LQ_VHOST + 1]; /* by enum lq_resource, then id */
+    struct lq_array found;             /* struct keyed_finding */
+};
+
+void lq_diff_defined_policies(const struct lq_topology *plan,
+                              const struct lq_live *live,
+                              struct lq_arena *arena, struct lq_diff *diff)
+{
+    const struct lq_map index = lq_policy_index(live, arena);
+
+    for (size_t i = 0; i < plan->policy_count; ++i) {
+        const struct lq_policy *const policy = &plan->policies[i];
+
+        lq_diff_policy(policy, lq_map_get(&index, policy->name), arena, diff);
+    }
+}
+
+static void note(struct undefined_search *search, enum lq_resource resource,
+                 const char *id, const struct lq_place *place)
+{
+    struct known_object *const known = lq_alloc(search->arena, sizeof(*known));
+
+    if (known) {
+        known->place = place;
+        (void)lq_map_keep(&search->known[resource], id, known);
+    }
+}
+
+static void note_planned(struct undefined_search *search)
+{
+    const struct lq_topology *const plan = search->plan;
+
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        note(search, LQ_EXCHANGE, plan->exchanges[i].name,
+             plan->exchanges[i].place);
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+
+        note(search, LQ_QUEUE, queue->name,
+             queue->external ? NULL : queue->place);
+    }
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        note(search, LQ_BINDING,
+             lq_planned_binding_id(&plan->bindings[i], search->arena),
+             plan->bindings[i].place);
+    }
+}
+
+static const struct lq_place *place_of(const struct undefined_search *search,
+                                       enum lq_resource resource,
+                                       const char *id)
+{
+    const struct known_object *const known =
+        lq_map_get(&search->known[resource], id);
+
+    return known ? known->place : NULL;
+}
+
+/* Whether an unexpected object is none of the files' concern; notes it then. */
+static bool is_left_to_entries(struct undefined_search *search,
+                               const struct lq_finding *finding)
+{
+    const struct lq_binding *const binding = finding->binding;
+    const char *const id =
+        binding ? lq_planned_binding_id(binding, search->arena) : finding->name;
+
+    if (place_of(search, finding->resource, id) ||
+        (binding && !binding->to_exchange &&
+         place_of(search, LQ_QUEUE, binding->destination))) {
+        return false;
+    }
+    note(search, finding->resource, id, NULL);
+    return true;
+}
+
+static void drop_defined(struct undefined_search *search, struct lq_diff *diff)
+{
+    struct lq_finding *const findings = diff->findings.items;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        if (lq_finding_kind(findings[i].code) != LILYQ_UNEXPECTED ||
+            is_left_to_entries(search, &findings[i])) {
+            findings[kept++] = findings[i];
+        }
+    }
+    diff->counts[LILYQ_UNEXPECTED] -= diff->findings.count - kept;
+    diff->findings.count = kept;
+}
+
+/* Adds and returns a finding, unless the object is known or memory is out. */
+static struct lq_finding *add(struct undefined_search *search,
+                              enum lq_resource resource, const char *id)
+{
+    static const enum lq_finding_code codes[] = {
+        [LQ_EXCHANGE] = LQ_EXCHANGE_UNDEFINED,
+        [LQ_QUEUE] = LQ_QUEUE_UNDEFINED,
+        [LQ_BINDING] = LQ_BINDING_UNDEFINED,
+        [LQ_POLICY] = LQ_POLICY_UNDEFINED};
+    struct keyed_finding *const item =
+        lq_map_get(&search->known[resource], id)
+            ? NULL
+            : lq_array_push(&search->found, search->arena);
+
+    if (!item) {
+        return NULL;
+    }
+    *item = (struct keyed_finding){
+        id, {.code = codes[resource], .resource = resource, .name = id}};
+    return &item->finding;
+}
+
+/* Whether a queue belongs to a connection, so that no file can define it. */
+static bool is_temporary(const struct lq_live *live, const char *name)
+{
+    const struct lq_live_queue *const queue = lq_live_queue(live, name);
+
+    return !queue || queue->exclusive == LQ_LIVE_YES ||
+           lq_name_is_reserved(name);
+}
+
+static void check_binding(struct undefined_search *search,
+                          const struct lq_live_binding *binding)
+{
+    struct lq_finding *finding = NULL;
+
+    if (!*binding->source ||
+        (!binding->to_exchange &&
+         is_temporary(search->live, binding->destination))) {
+        return;
+    }
+    finding =
+        add(search, LQ_BINDING, lq_live_binding_id(binding, search->arena));
+    if (finding) {
+        finding->name = binding->destination;
+        finding->binding = lq_planned_binding_of(binding, search->arena);
+        finding->to_exchange = binding->to_exchange;
+        finding->place = binding->to_exchange
+                             ? NULL
+                             : place_of(search, LQ_QUEUE, binding->destination);
+        finding->code = finding->place ? LQ_BINDING_EXTRA : finding->code;
+    }
+}
+
+static void check_objects(struct undefined_search *search)
+{
+    const struct lq_live *const live = search->live;
+    const struct lq_live_exchange *const *const exchanges =
+        live->exchanges.items;
+
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        if (*exchanges[i]->name && !lq_name_is_reserved(exchanges[i]->name)) {
+            add(search, LQ_EXCHANGE, exchanges[i]->name);
+        }
+    }
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const char *const name = lq_live_queue_at(live, i)->name;
+
+        if (!is_temporary(live, name)) {
+            add(search, LQ_QUEUE, name);
+        }
+    }
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        check_binding(search, lq_live_binding_at(live, i));
+    }
+}
+
+/* The policies of entries are compared with '--policies', or not at all. */
+static void check_policies(struct undefined_search *search)
+{
+    const struct lq_array *const policies = &search->live->policies;
+
+    for (size_t i = 0; i < policies->count; ++i) {
+        const char *const name = lq_live_policy_at(policies, i)->name;
+
+        if (!lq_has_v2_part(search->plan) ||
+            strncmp(name, LQ_OWN_POLICY_PREFIX, strlen(LQ_OWN_POLICY_PREFIX)) !=
+                0) {
+            add(search, LQ_POLICY, name);
+        }
+    }
+}
+
+static int compare_ids(const void *left, const void *right)
+{
+    const struct keyed_finding *const a = left;
+    const struct keyed_finding *const b = right;
+    const int order = (int)a->finding.resource - (int)b->finding.resource;
+
+    return order ? order : strcmp(a->id, b->id);
+}
+
+/* A broker lists its objects in no particular order. */
+static void add_sorted(const struct undefined_search *search,
+                       struct lq_diff *diff)
+{
+    struct keyed_finding *const items = search->found.items;
+
+    if (search->found.count > 1) {
+        qsort(items, search->found.count, sizeof(*items), compare_ids);
+    }
+    for (size_t i = 0; i < search->found.count; ++i) {
+        lq_diff_add(diff, &items[i].finding, search->arena);
+    }
+}
+
+void lq_diff_undefined(const struct lq_topology *plan,
+                       const struct lq_live *live, bool policies_only,
+                       struct lq_arena *arena, struct lq_diff *diff)
+{
+    struct undefined_search search = {
+        .plan = plan, .live = live, .arena = arena};
+
+    lq_array_init(&search.found, sizeof(struct keyed_finding));
+    for (size_t i = 0; i <= LQ_VHOST; ++i) {
+        lq_map_init(&search.known[i], arena);
+    }
+    for (size_t i = 0; i < plan->policy_count; ++i) {
+        note(&search, LQ_POLICY, plan->policies[i].name,
+             plan->policies[i].place);
+    }
+    if (!policies_only) {
+        note_planned(&search);
+    }
+    drop_defined(&search, diff);
+    if (!policies_only) {
+        check_objects(&search);
+    }
+    if (!plan->skips_policies) {
+        check_policies(&search);
+    }
+    add_sorted(&search, diff);
+}

@@ -1,0 +1,30 @@
+/* The findings that only a topology with definitions files has. */
+
+#ifndef LQ_COMPARE_DEFINED_H
+#define LQ_COMPARE_DEFINED_H
+
+#include "compare/finding.h"
+
+/* Adds the policies of the files that are missing or differ. */
+void lq_diff_defined_policies(const struct lq_topology *plan,
+                              const struct lq_live *live,
+                              struct lq_arena *arena, struct lq_diff *diff);
+
+/*
+ * Revises what the checks of v2 found to be unexpected: drops what the files
+ * define, and adds, by name, all else that the plan lacks. Exclusive and
+ * server-named queues are left out. With `policies_only`, the caller knows that
+ * there are no further exchanges, queues and bindings.
+ */
+void lq_diff_undefined(const struct lq_topology *plan,
+                       const struct lq_live *live, bool policies_only,
+                       struct lq_arena *arena, struct lq_diff *diff);
+
+/* Whether a finding is about an object that may be anybody's. */
+static inline bool lq_finding_is_undefined(const struct lq_finding *finding)
+{
+    return finding->code >= LQ_EXCHANGE_UNDEFINED &&
+           finding->code <= LQ_POLICY_UNDEFINED;
+}
+
+#endif

@@ -1,0 +1,93 @@
+#include "live/defaults.h"
+
+#include "base/text.h"
+#include "live/object.h"
+#include "model/arguments.h"
+
+static bool needs_plugin(const struct lq_topology *plan,
+                         const struct lq_live *live)
+{
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        const struct lq_exchange *const exchange = &plan->exchanges[i];
+
+        if (!lq_is_builtin_exchange_type(lq_exchange_type(exchange)) &&
+            !lq_live_exchange(live, exchange->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool needs_default(const struct lq_topology *plan,
+                          const struct lq_live *live)
+{
+    for (size_t i = 0; !live->default_queue_type && i < plan->queue_count;
+         ++i) {
+        if (plan->queues[i].place && !lq_queue_type_name(&plan->queues[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `*out` is NULL for any answer but a document. */
+static enum lq_status get(const struct lq_management_settings *settings,
+                          const char *path, struct lq_diags *diags,
+                          json_t **out)
+{
+    struct lq_management *management = NULL;
+    struct lq_response response;
+    enum lq_status status = lq_management_open(settings, diags, &management);
+
+    if (status == LQ_OK) {
+        status = lq_management_get(management, path, &response);
+    }
+    if (status == LQ_OK && response.status == 200) {
+        status = lq_response_json(&response, diags, out);
+    }
+    lq_management_close(management);
+    return status == LQ_INVALID ? LQ_REFUSED : status;
+}
+
+static void take_exchange_types(const json_t *list, struct lq_live *live)
+{
+    const size_t count = json_array_size(list);
+    const char **const types =
+        count ? lq_alloc_array(live->arena, count + 1, sizeof(*types)) : NULL;
+
+    for (size_t i = 0; types && i < count; ++i) {
+        types[i] = lq_json_get_text(json_array_get(list, i), "name", "");
+    }
+    live->exchange_types = types;
+}
+
+static void take_default(const json_t *vhosts, struct lq_live *live)
+{
+    for (size_t i = 0; i < json_array_size(vhosts); ++i) {
+        const json_t *const vhost = json_array_get(vhosts, i);
+
+        if (lq_str_equal(lq_json_get_text(vhost, "name", ""), live->vhost)) {
+            live->default_queue_type = lq_read_default_type(vhost, live->arena);
+        }
+    }
+}
+
+enum lq_status lq_live_ask_types(const struct lq_management_settings *settings,
+                                 const struct lq_topology *plan,
+                                 struct lq_diags *diags, struct lq_live *live)
+{
+    json_t *overview = NULL;
+    json_t *vhosts = NULL;
+    enum lq_status status = LQ_OK;
+
+    if (needs_plugin(plan, live)) {
+        status = get(settings, "overview", diags, &overview);
+        take_exchange_types(json_object_get(overview, "exchange_types"), live);
+    }
+    /* only administrators may ask for a single virtual host */
+    if (status == LQ_OK && needs_default(plan, live)) {
+        status = get(settings, "vhosts?disable_stats=true", diags, &vhosts);
+        take_default(vhosts, live);
+    }
+    return lq_arena_status(diags->arena, status);
+}

@@ -1,0 +1,19 @@
+/* What a broker makes of the types in a definitions file. */
+
+#ifndef LQ_LIVE_DEFAULTS_H
+#define LQ_LIVE_DEFAULTS_H
+
+#include "broker/http/management.h"
+#include "live/live.h"
+
+/*
+ * Asks for `exchange_types` if the plan needs a plugin's, and for
+ * `default_queue_type` if it has a queue without a type. What the API does not
+ * show stays NULL. Returns as lq_management_open() and lq_management_get().
+ */
+enum lq_status lq_live_ask_types(const struct lq_management_settings *settings,
+                                 const struct lq_topology *plan,
+                                 struct lq_diags *diags,
+                                 struct lq_live *live) LQ_CHECK;
+
+#endif
