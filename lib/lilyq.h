@@ -124,6 +124,11 @@ enum lilyq_option {
     LILYQ_OPTION_NO_COPY,
     /* text: a header whose value is the queue that a message failed in */
     LILYQ_OPTION_ORIGIN_HEADER,
+    /* Text: the virtual host that lilyq_plan() takes from definitions files.
+     * NULL: their only one. */
+    LILYQ_OPTION_VHOST,
+    /* 0 or 1: lilyq_plan() leaves out the policies of definitions files. */
+    LILYQ_OPTION_SKIP_POLICIES,
     /* 0 or 1: LILYQ_FORMAT_DEFINITIONS declares the virtual host too */
     LILYQ_OPTION_AT_BOOT,
     /* 0 or 1: LILYQ_DIFF_TEXT lists changes since a review, without advice */
@@ -172,6 +177,12 @@ enum lilyq_info {
     LILYQ_INFO_DONE_BEFORE_COUNT,
     /* number: the destinations of a replay that have no consumer */
     LILYQ_INFO_NO_CONSUMER_COUNT,
+    /* Text: the first definitions file that was loaded, printable. */
+    LILYQ_INFO_DEFINITIONS_FILE,
+    /* Text: the virtual host that lilyq_plan() took from definitions files. */
+    LILYQ_INFO_DEFINITIONS_VHOST,
+    /* Text: the names of all other loaded files, each on a line. */
+    LILYQ_INFO_ENTRY_FILES,
     /* text: the program's options that lift all refusals of a dlq function */
     LILYQ_INFO_REMEDY_OPTIONS,
     /* text: a shell command that lifts the delivery limit that it refused */

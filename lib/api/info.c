@@ -71,6 +71,21 @@ static int64_t not_returned_count(const struct lilyq *run)
     return run->targets ? (int64_t)run->targets->not_returned : -1;
 }
 
+static const char *definitions_file(const struct lilyq *run)
+{
+    return run->definitions_file;
+}
+
+static const char *definitions_vhost(const struct lilyq *run)
+{
+    return run->wanted ? run->wanted->vhost : NULL;
+}
+
+static const char *entry_files(const struct lilyq *run)
+{
+    return lq_buffer_text(&run->config.entry_files);
+}
+
 static const char *copy(const struct lilyq *run)
 {
     return run->dlq_result.copy;
@@ -96,6 +111,9 @@ static const struct info_getter getters[] = {
     [LILYQ_INFO_RESCUE_COUNT] = {.number = rescue_count},
     [LILYQ_INFO_NEIGHBOUR_COUNT] = {.number = neighbour_count},
     [LILYQ_INFO_ROLLBACK] = {.text = rollback},
+    [LILYQ_INFO_DEFINITIONS_FILE] = {.text = definitions_file},
+    [LILYQ_INFO_DEFINITIONS_VHOST] = {.text = definitions_vhost},
+    [LILYQ_INFO_ENTRY_FILES] = {.text = entry_files},
     [LILYQ_INFO_DESTINATIONS] = {.text = destinations},
     [LILYQ_INFO_NOT_RETURNED_COUNT] = {.number = not_returned_count},
     [LILYQ_INFO_COPY] = {.text = copy},

@@ -12,6 +12,7 @@ rooms=(
     'broker: model json base'
     'live: broker model json base'
     'policy: live broker model json base'
+    'definitions: policy live broker config model json base'
     'graph: policy live broker model json base'
     'letter: graph plan model json base'
     'transfer: letter compare policy live broker model json base'
@@ -24,7 +25,7 @@ rooms=(
     'lint: compare graph policy live broker model json base'
     'explain: plan model json base'
     'render: rehearse migrate dlq transfer letter apply lint explain compare graph policy live broker plan model json base'
-    'api: import render rehearse migrate dlq transfer letter apply lint explain compare graph policy live broker plan config model json base'
+    'api: definitions import render rehearse migrate dlq transfer letter apply lint explain compare graph policy live broker plan config model json base'
 )
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
