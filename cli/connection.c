@@ -763,6 +763,16 @@ static enum exit_code find_tls(struct search *search)
     return code;
 }
 
+/* The virtual host that a definitions file among the input names, or NULL. */
+static const char *definitions_vhost(const struct invocation *invocation)
+{
+    const char *vhost = NULL;
+
+    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_DEFINITIONS_VHOST,
+                              &vhost);
+    return vhost;
+}
+
 /* Takes from lily.toml, and then from definitions, what nothing else has set.
  */
 static enum exit_code find_in_consumer(struct search *search)
@@ -773,6 +783,9 @@ static enum exit_code find_in_consumer(struct search *search)
             ? EXIT_DONE
             : consumer_vhost(search->invocation, search->url, &found->vhost);
 
+    if (!found->vhost && !address_names_vhost(search->url)) {
+        found->vhost = definitions_vhost(search->invocation);
+    }
     return code == EXIT_DONE && search->choice.url == SOURCE_LILY
                ? consumer_login(search->invocation, found)
                : code;
@@ -1102,6 +1115,9 @@ enum exit_code connection_vhost(struct invocation *invocation,
     code = *out ? EXIT_DONE : find_named_vhost(&search, &assumed, out);
     if (code != EXIT_DONE) {
         return code;
+    }
+    if (!*out) {
+        *out = definitions_vhost(invocation);
     }
     if (!*out) {
         *out = "/";

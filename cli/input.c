@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "connection.h"
 #include "consumer.h"
+#include "definitions.h"
 #include "toml.h"
 
 #include <errno.h>
@@ -374,7 +375,7 @@ static void report_plan(const struct invocation *invocation)
     struct lilyq_planned planned;
 
     lilyq_count_planned(invocation->run, &planned);
-    if (planned.logical_queues == 0) {
+    if (planned.logical_queues == 0 && !definitions_file(invocation)) {
         report_warning(reporter, "the input has no queue entry");
     }
     report_detail(reporter, "planned %s: %s, %s, %s",
@@ -552,6 +553,10 @@ static enum exit_code load_and_plan(struct invocation *invocation,
     if (load_named(invocation, needs_entries, &loading) != EXIT_DONE) {
         return EXIT_INVALID;
     }
+    code = definitions_prepare(invocation);
+    if (code != EXIT_DONE) {
+        return code;
+    }
     status = loading.status == LILYQ_NOMEM ? LILYQ_NOMEM
                                            : lilyq_plan(invocation->run);
     if (status == LILYQ_NOMEM) {
@@ -588,7 +593,8 @@ enum exit_code input_check_compared(const struct invocation *invocation,
     for (size_t kind = 0; kind < LILYQ_UNVERIFIED; ++kind) {
         findings += drift->counts[kind];
     }
-    if (findings > 0 || lilyq_has_queue_list(invocation->run) ||
+    if (findings > 0 || definitions_file(invocation) ||
+        lilyq_has_queue_list(invocation->run) ||
         lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0)) {
         return EXIT_DONE;
     }
