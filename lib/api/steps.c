@@ -21,6 +21,9 @@ static enum lq_status open_session(struct lq_steps_job *job)
                         "there is no plan to work "
                         "with");
     }
+    if (job->run->wanted) {
+        return lq_session_need_entries(job->run, job->command);
+    }
     if (!lq_has_management(job->connection)) {
         return lq_error(&job->run->diags, NULL,
                         "the management API is needed to list the queues: "
