@@ -75,7 +75,8 @@ QUICK_PLAIN := $(patsubst %,tests/%.t,rehearse/rehearse dlq/replay dlq/discard d
 	dlq/origins dlq/repeat \
 	migrate/migrate migrate/prune mcp/tools broker/amqp-diff broker/own-policies \
 	release/files release/interface dlq/list dlq/show dlq/export broker/apply broker/lint \
-	broker/import broker/migrator broker/toml release/abi cli/usage build/layers build/library)
+	broker/import broker/migrator broker/toml release/abi cli/usage build/layers build/library \
+	build/versions)
 # The sanitized tests that `make check` leaves to `make check-more`.
 SLOW_SAN := $(patsubst %,tests/cli/%.t,alerts lint completion completion-names connect diff \
 	graphviz hidden import lint-all-queues manual own-policies policies spellings terraform) \
@@ -83,7 +84,7 @@ SLOW_SAN := $(patsubst %,tests/cli/%.t,alerts lint completion completion-names c
 	saved_plans import_vectors policy_vectors)
 QUICK_SAN := $(filter-out $(SLOW_SAN),$(SAN_TESTS))
 # The scripts whose results depend most on the broker's version, and a cluster.
-VERSION_SCRIPTS := $(patsubst %,tests/%.t,dlq/reading dlq/discard dlq/origins \
+VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard dlq/origins \
 	migrate/migrate mcp/tools broker/apply cluster/members broker/one-target)
 
 .PHONY: check check-brokers check-conservation check-faults check-frameworks check-hazards \

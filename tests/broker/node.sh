@@ -125,7 +125,9 @@ END
 node_enter() {
     local -r shared=${TMPDIR:-/tmp}
     local namespace=(--mount)
-    [[ -n $BROKER_ROOT ]] && ! node_is_conda || exec "$@"
+    if [[ -z $BROKER_ROOT ]] || node_is_conda; then
+        exec "$@"
+    fi
     ((EUID == 0)) || namespace+=(--map-root-user)
     # shellcheck disable=SC2016 # for the shell in the namespace
     exec unshare "${namespace[@]}" sh -c 'root=$1 shared=$2; shift 2
