@@ -70,7 +70,7 @@ fills_the_disk() {
     (
         trap '' XFSZ
         ulimit -f 8
-        replay --expect 20
+        replay --expect 20 --no-copy
         printf '%s\n' "$err"
         exit "$status"
     ) >words
