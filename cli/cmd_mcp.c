@@ -130,9 +130,9 @@ static bool read_settings(const struct invocation *invocation,
         .writes = option_text(invocation, &writes_option) != NULL};
     if (!lq_str_equal(out->rate, "max") &&
         !lq_parse_rate(out->rate, &per_second)) {
-        return option_refuse(
-            invocation, &rate_option,
-            "messages in a time, such as 50/s or 30/m, or max");
+        (void)option_refuse(invocation, &rate_option,
+                            "messages in a time, such as 50/s or 30/m, or max");
+        return false;
     }
     return out->directory && check_files(invocation);
 }

@@ -3,10 +3,11 @@
 #include "base/text.h"
 #include "json/parse.h"
 
+#include <ctype.h>
 #include <string.h>
 
-#define NAME_MAX_BYTES 256 /* of an id, method or version: answers repeat it   \
-                            */
+/* Of an id, method or version, which answers repeat. */
+#define NAME_MAX_BYTES 256
 
 size_t mcp_line_add(struct mcp_line *line, const char *bytes, size_t length)
 {
@@ -107,7 +108,7 @@ static struct mcp_request read_message(const json_t *message)
 static bool is_blank(const struct mcp_line *line)
 {
     for (size_t i = 0; i < line->length; ++i) {
-        if (!memchr(" \t\r", line->bytes[i], 3)) {
+        if (!isspace((unsigned char)line->bytes[i])) {
             return false;
         }
     }
