@@ -5,8 +5,10 @@
 #include "json/parse.h"
 #include "json/value.h"
 
+#include <dirent.h>
 #include <string.h>
 
+#define RESCUE_PREFIX "lilyq-rescue-"
 #define ROW_TEXT_BYTES 512
 #define HEADER_TEXT_BYTES 8192
 
@@ -194,7 +196,8 @@ static void add_report(const struct tool_result *out)
     json_t *const counts = member(out, "letters");
     json_t *const count = json_object_get(counts, "chosen");
 
-    if (says(out, "ending", "dry")) {
+    if (says(out, "ending", "dry") &&
+        json_array_size(member(out, "errors")) == 0) {
         set(out, "status", json_string("preview"));
         copy(out, "count", count);
         offer(out, "Nothing was changed. If the user agrees", count);
@@ -254,6 +257,41 @@ static const char *failure_of(const struct tool_result *out,
                      lq_buffer_text(&child->messages.text));
 }
 
+/* A cancelled call or a killed server could not tell of the file that it left.
+ */
+static void add_rescue_files(const struct tool_result *out)
+{
+    const char *const path = out->call->settings->directory;
+    DIR *const directory = opendir(path);
+    const struct dirent *file = NULL;
+    size_t count = 0;
+
+    if (!directory) {
+        return;
+    }
+    while ((file = readdir(directory))) {
+        count +=
+            strncmp(file->d_name, RESCUE_PREFIX, strlen(RESCUE_PREFIX)) == 0;
+    }
+    (void)closedir(directory);
+    if (count > 0) {
+        set(out, "warning",
+            lq_json_string(lq_format(
+                out->call->arena,
+                "Tell the user: %s in '%s' may hold messages that a read could "
+                "not put back; see lilyq-dlq(1).",
+                lq_counted(out->call->arena, count, "rescue file"), path)));
+    }
+}
+
+/* A job that was stopped has succeeded so far, unless it has an error too. */
+static bool has_succeeded(const struct tool_result *out, int status)
+{
+    return out->document && (status == EXIT_DONE || status == EXIT_DRIFT ||
+                             (says(out, "stop", "stopped") &&
+                              json_array_size(member(out, "errors")) == 0));
+}
+
 json_t *mcp_result_error(const char *reason)
 {
     return json_pack("{so}", "error", lq_json_string(reason));
@@ -275,13 +313,12 @@ json_t *mcp_result(struct mcp_call *call, const struct mcp_child *child)
     } else if (out.document && !says(&out, "format", "lilyq-dlq-error")) {
         add_reading(&out);
     }
-    if (out.document &&
-        (child->status == EXIT_DONE || child->status == EXIT_DRIFT ||
-         says(&out, "stop", "stopped"))) {
+    if (has_succeeded(&out, child->status)) {
         add_notes(&out, lq_buffer_text(&child->messages.text));
     } else {
         set(&out, "error", lq_json_string(failure_of(&out, child)));
     }
+    add_rescue_files(&out);
     set(&out, "notice", json_string(notice));
     copy(&out, "untrusted", out.untrusted);
     return call->arena->failed ? NULL : json_incref(out.result);

@@ -102,6 +102,10 @@ is "$(find state -name 'replay-*')" '' 'a failed preview leaves nothing'
 refuses list_dead_letters "{\"$(repeat a 300000)\":1}" '[truncated]'
 ok 'a refusal too is under 100 KiB' test "$(wc -c <answers)" -lt 102400
 
+: >state/lilyq/lilyq-rescue-abcdef
+has "$(call list_dead_letters '{"queue":"q"}' | serve .result.structuredContent.warning)" \
+    '1 rescue file' 'a rescue file that an earlier call left is reported'
+
 for options in - '--password-file -' '--rate fast' '--url nonsense'; do
     # shellcheck disable=SC2086 # words
     run "$lilyq" mcp $options
