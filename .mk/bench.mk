@@ -8,7 +8,7 @@ BENCH_PROGRAMS := $(addprefix $(BUILD)/bench/,time_process phases sync take)
 
 bench: bench-plan ## measure planning and, where there is RabbitMQ, applying
 	$(MAKE) $(addprefix $(BUILD)/tests/broker/,carry letters)
-	tests/bench/migrate $(BUILD)
+	tests/bench/on-broker $(BUILD) migrate
 	tests/bench/replay $(BUILD) $(BENCH_BROKER_RUNS)
 	tests/bench/broker $(BUILD) $(BENCH_BROKER_RUNS)
 
@@ -22,7 +22,7 @@ bench-broker: ## measure applying, on BROKER_ROOT's RabbitMQ or Debian's
 	.mk/packages $(BENCH_BROKER_PACKAGES)
 	$(MAKE) -j$(JOBS) all $(BENCH_PROGRAMS) \
 		$(addprefix $(BUILD)/tests/broker/,carry letters)
-	tests/bench/migrate $(BUILD)
+	tests/bench/on-broker $(BUILD) migrate
 	tests/bench/replay $(BUILD) $(BENCH_BROKER_RUNS)
 	tests/bench/broker $(BUILD) $(BENCH_BROKER_RUNS)
 

@@ -1,4 +1,4 @@
-"""Compares each tool of `lilyq mcp` with the command that it runs; see tests/bench/mcp."""
+"""Compares each tool of `lilyq mcp` with the command that it runs; see on-broker."""
 
 import statistics
 import time
