@@ -79,7 +79,7 @@ static enum exit_code count(struct invocation *invocation,
     }
     lilyq_count_planned(invocation->run, &planned);
     if (planned.logical_queues == 0 && invocation->options.operand_count == 0 &&
-        target.connection.management_url &&
+        target.connection.read_management_url &&
         lilyq_set_option_number(invocation->run, LILYQ_OPTION_ALL_QUEUES, 1) !=
             LILYQ_OK) {
         return command_out_of_memory(invocation);

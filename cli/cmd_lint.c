@@ -56,9 +56,23 @@ static const struct option_row *const options[] = {
     &disk_option, &option_definitions, &option_policies, &option_no_policies,
     NULL};
 
+/* Whether the default file has no entries, but there is a vhost to check. */
+static bool has_only_broker(const struct invocation *invocation)
+{
+    struct lilyq_setting api;
+
+    return invocation->run && invocation->options.operand_count == 0 &&
+           !lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0) &&
+           !lilyq_has_queue_list(invocation->run) &&
+           lilyq_broker_setting(invocation->run, "management_url", &api) ==
+               LILYQ_OK &&
+           (api.text || option_text(invocation, &option_management_url));
+}
+
 static bool asks_broker(const struct invocation *invocation)
 {
-    return option_text(invocation, &option_management_url) ||
+    return has_only_broker(invocation) ||
+           option_text(invocation, &option_management_url) ||
            ((option_text(invocation, &all_option) ||
              (!input_is_given(invocation) &&
               connection_is_named(invocation))) &&
@@ -270,6 +284,11 @@ static enum exit_code run_command(struct invocation *invocation)
                : EXIT_INVALID;
     if (code == EXIT_DONE) {
         code = policy_options_settle(invocation, &policies, &wanted.policies);
+    }
+    if (code == EXIT_DONE && has_only_broker(invocation)) {
+        code = input_conclude(
+            invocation, lilyq_set_option_number(invocation->run,
+                                                LILYQ_OPTION_ALL_QUEUES, 1));
     }
     if (wanted.policies) {
         wanted.broker_version = wanted.policies->broker_version;

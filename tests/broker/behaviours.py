@@ -111,8 +111,8 @@ def is_compared(kind, key, first, second):
 
 def times_out(kind):
     """Return whether a consumer is ended by the queue's own timeout."""
-    policy({"consumer-timeout": 100})
-    declare(kind)
+    if not declare(kind, consumer_timeout=100):
+        return False
     publish()
     consumer = connection.channel()
     consumer.basic_consume(NAME, lambda *_: None)

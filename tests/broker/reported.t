@@ -19,7 +19,7 @@ new_vhost
 queue q 'queue_type = quorum' >lilyq.ini
 if ! at_least 3.10; then
     for way in '' "${management[1]}"; do
-        LILYQ_MANAGEMENT_URL=$way apply
+        apply ${way:+--management-url "$way"}
         has "$err" 'have no message TTL' 'a quorum plan is refused'
         is "$(grep -c 'needs 3.10 or later' "$err_file")" 1 'with one warning'
         is "$(api GET "definitions/$vhost" | jq -c '.queues + .exchanges')" '[]' \

@@ -14,7 +14,7 @@ entry() {
 # holds FILE...: the broker holds these files, with their policies.
 holds() {
     "$lilyq" plan -q -o definitions --policies --broker-version 4.0 "$@" |
-        jq '.rabbit_version = "4.0.5" | .parameters = []' >broker.json
+        jq '.rabbit_version = "4.2.5" | .parameters = []' >broker.json
 }
 
 edit() {

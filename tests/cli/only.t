@@ -49,7 +49,7 @@ like "$out" "^orders.paid
 hasnt "$out" created 'and without the others'
 has "$err" 'lilyq: not compared: 2 other entries' 'which it says'
 has "$err" "lilyq apply --only orders.paid" 'names the command for this entry'
-jq '.rabbitmq_version = "4.0.5" | .queues |= map(select(.name != "orders.created"))' \
+jq '.rabbitmq_version = "4.2.5" | .queues |= map(select(.name != "orders.created"))' \
     all.json >live.json
 run "$lilyq" diff --policies --definitions live.json --only orders.paid -o json
 exits 0 'others may differ'

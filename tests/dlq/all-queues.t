@@ -121,22 +121,24 @@ END
 api POST "definitions/$vhost" \
     "$(jq '{exchanges, queues, bindings} | del(.[][].vhost)' all.json)"
 publish shop.errors
-LILYQ_MANAGEMENT_URL=${management[1]} list -o json --fail-above 0
+list "${management[@]}" -o json --fail-above 0
 is "$status $(jq -r '[.queues[].name] | join(" ")' "$out_file")" \
     '3 payment-failed_error shop.errors почта(1)' 'without a file, the vhost is listed'
-LILYQ_MANAGEMENT_URL=${management[1]} run "$lilyq" lint --url "$url"
+LILYQ_MANAGEMENT_URL=${management[1]} LILYQ_URL=$url run "$lilyq" lint
 like "$status $err" '^0 .*all-queues' 'and linted'
 printf '[broker]\nurl = %s\nmanagement_url = %s\n' "$url" "${management[1]}" >lilyq.ini
 run "$lilyq" dlq list --fail-above 0
 exits 3 'so it is with a file that only names the broker'
+run "$lilyq" lint -o junit
+has "$out" 'name="shop.errors"' 'for lint too'
 
 { queue a && queue b; } >lilyq.ini
 apply
 publish b.dlq.v2
 for way in '' "${management[1]}"; do
-    LILYQ_MANAGEMENT_URL=$way list --fail-above 0 --only a
+    list ${way:+--management-url "$way"} --fail-above 0 --only a
     exits 0 "--only leaves out the messages of other entries${way:+, by the API}"
-    LILYQ_MANAGEMENT_URL=$way list --fail-above 0 --only b
+    list ${way:+--management-url "$way"} --fail-above 0 --only b
     exits 3 'and counts those of its own'
 done
 

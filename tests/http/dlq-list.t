@@ -44,11 +44,12 @@ cat >statistics-2 <<'JSON'
  "messages_unacknowledged":0,"message_bytes":0,"consumers":0}]}
 JSON
 cat >totals-1 <<'JSON'
-[{"name":"plain.dlq.v2","messages":4,"messages_ready":3,"messages_unacknowledged":1},
+{"page_count":1,"items":[
+ {"name":"plain.dlq.v2","messages":4,"messages_ready":3,"messages_unacknowledged":1},
  {"name":"limited.dlq.v2","messages":3,"messages_ready":3,"messages_unacknowledged":0},
  {"name":"unlimited.dlq.v2","messages":0,"messages_ready":0,"messages_unacknowledged":0},
  {"name":"foreign.dlq.v2","messages":0,"messages_ready":0,"messages_unacknowledged":0},
- {"name":"young.dlq.v2","messages":2,"messages_ready":2,"messages_unacknowledged":0}]
+ {"name":"young.dlq.v2","messages":2,"messages_ready":2,"messages_unacknowledged":0}]}
 JSON
 
 peer pages

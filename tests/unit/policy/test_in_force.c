@@ -185,7 +185,7 @@ static void knows_what_is_supported_by_version(void **state)
     } cases[] = {
         {"3.10.8", "max-in-memory-length=1", LQ_MATCH_YES, LQ_MATCH_YES},
         {"3.9.1", "max-in-memory-length=1", LQ_MATCH_YES, LQ_MATCH_YES},
-        {"3.12.0", "max-in-memory-length=1", LQ_MATCH_UNKNOWN, LQ_MATCH_YES},
+        {"3.12.0", "max-in-memory-length=1", LQ_MATCH_NO, LQ_MATCH_YES},
         {"4.0.5", "max-in-memory-length=1", LQ_MATCH_NO, LQ_MATCH_YES},
         {"4.2.0", "max-in-memory-length=1", LQ_MATCH_NO, LQ_MATCH_YES},
         {NULL, "max-in-memory-length=1", LQ_MATCH_UNKNOWN, LQ_MATCH_YES},
@@ -222,7 +222,7 @@ static void doubts_keys_that_may_not_be_supported(void **state)
     struct scene scene;
 
     open_scene(&scene, *state);
-    scene.live.version = "3.12.1";
+    scene.live.version = NULL;
     add_policy(&scene.live, "memory ^q", 2, "max-in-memory-length=1");
     assert_winner(&scene, "q", "- memory -");
     assert_winner(&scene, "r", "- - -");
