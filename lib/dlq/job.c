@@ -160,6 +160,20 @@ static enum lq_status admit_again(struct lq_dlq_job *job,
     return admit(job, &letter, queue, out);
 }
 
+/* Messages with one digest differ in origin if only their keys tell it. */
+static bool has_other_origin(struct lq_dlq_job *job,
+                             const struct lq_message *message)
+{
+    struct lq_letter letter;
+
+    if (!job->selection || !job->filters.from_queues) {
+        return false;
+    }
+    read_message(job, message, &letter);
+    return letter.origin.queue.length > 0 &&
+           !lq_select_takes(&job->select, &letter, &job->scratch);
+}
+
 /* Chooses the letters of the resumed run that are still there. */
 static enum lq_status choose_again(void *data, const struct lq_message *message,
                                    enum lq_choice *out)
@@ -172,6 +186,9 @@ static enum lq_status choose_again(void *data, const struct lq_message *message,
     bool admitted = false;
 
     *out = LQ_CHOICE_PASS;
+    if (has_other_origin(job, message)) {
+        return lq_arena_status(&job->scratch, LQ_OK);
+    }
     if (lq_digest(message, &job->scratch, digest) != LQ_OK) {
         return LQ_NOMEM;
     }
@@ -237,6 +254,13 @@ static enum lq_status read_choice(struct lq_dlq_job *job)
         job->run.id =
             job->selection ? job->selected.run.id : job->resume.past.run.id;
         job->report->run = job->run.id;
+    }
+    if (status == LQ_OK && job->selection) {
+        const struct lq_filters saved = {.from_queues =
+                                             job->filters.from_queues};
+
+        status = lq_select_read(&all, 0, diags, &job->select);
+        status = lq_worse(status, lq_select_add(&job->select, &saved, diags));
     }
     return status;
 }

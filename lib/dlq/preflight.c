@@ -155,7 +155,8 @@ static void check_bindings(struct lq_dlq_job *job,
     const struct lq_routing routing =
         lq_router_route(job->targets->graph->router, run->exchange,
                         LQ_EXACT_KEY(run->routing_key));
-    bool bound = routing.partial;
+    const bool known = lq_live_has(&job->session.live, LQ_LIVE_HAS_BINDINGS);
+    bool bound = !known;
 
     for (size_t i = 0; i < routing.count; ++i) {
         if (lq_str_equal(routing.items[i].queue->name, target->queue)) {
@@ -163,6 +164,13 @@ static void check_bindings(struct lq_dlq_job *job,
         } else if (routing.items[i].binding) {
             report_fan_out(job, &routing.items[i]);
         }
+    }
+    if (known && routing.partial && job->verb == LQ_VERB_REPLAY &&
+        !job->options.allow_fan_out) {
+        REFUSE(job, "--allow-fan-out",
+               "exchange '%s' may route the messages to other queues as well, "
+               "such as an exclusive one; '--allow-fan-out' permits that",
+               run->exchange);
     }
     if (!bound) {
         REFUSE(job, NULL,
@@ -414,6 +422,12 @@ enum lq_status lq_preflight(struct lq_dlq_job *job)
     if (count == 0 && job->targets &&
         job->targets->not_returned + job->refused > 0) {
         return refuse_unreturned(job);
+    }
+    if (job->verb == LQ_VERB_REPLAY && job->result->missing > 0 &&
+        job->result->missing == job->result->selected) {
+        return lq_session_refuse(&job->session,
+                                 "queue '%s' has none of the selected messages",
+                                 job->queue.name);
     }
     check_count(job, count);
     if (count == 0 || !job->targets) {

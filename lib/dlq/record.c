@@ -247,6 +247,9 @@ enum lq_status lq_record_begin(struct lq_dlq_job *job)
     if (job->selection && job->options.journal) {
         link_journal(job);
     }
+    if (job->source.copy && job->tasks.count > 0) {
+        lq_source_settle(&job->source, job->session.diags);
+    }
     job->report->journal = lq_job_shown(job, job->files.journal);
     job->report->audit = lq_job_shown(job, job->files.audit);
     status = add_messages(job);

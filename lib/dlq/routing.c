@@ -202,12 +202,14 @@ follow_route(const struct origin_search *search, struct lq_bytes exchange,
     return best;
 }
 
-/* A framework recorded a route. The latest failure put the message here. */
+/* Of a framework's failure and x-death's, the latest put the message here. */
 static void resolve_route(const struct origin_search *search)
 {
     struct lq_origin *const origin = search->origin;
+    const bool named = origin->candidates[1].length > 0;
     const struct lq_queue_node *const routed =
-        follow_route(search, origin->exchange, origin->routing_key);
+        named ? node_named(search, origin->candidates[1])
+              : follow_route(search, origin->exchange, origin->routing_key);
     const bool by_broker =
         origin->work.queue.length > 0 &&
         !lq_bytes_equal(name_of(routed), origin->work.queue) &&
@@ -220,7 +222,7 @@ static void resolve_route(const struct origin_search *search)
         lq_origin_use_death(origin, &origin->work);
     } else if (routed) {
         lq_origin_use_queue(origin, name_of(routed));
-    } else if (origin->exchange.length == 0) {
+    } else if (!named && origin->exchange.length == 0) {
         lq_origin_use_queue(origin, origin->routing_key);
     }
 }
@@ -286,7 +288,8 @@ static void use_topology(const struct origin_search *search)
 {
     struct lq_origin *const origin = search->origin;
 
-    if (origin->queue.length == 0 && origin->has_route) {
+    if (origin->queue.length == 0 &&
+        (origin->has_route || origin->candidates[1].length > 0)) {
         resolve_route(search);
     } else if (origin->queue.length == 0 || origin->from_death) {
         resolve_deaths(search);
@@ -311,7 +314,8 @@ void lq_routing_complete(const struct lq_queue_graph *graph, const char *dlq,
     const struct origin_search search = {
         graph, graph ? lq_graph_node(graph, dlq) : NULL, &letter->message,
         origin};
-    const bool unknown = origin->queue.length == 0;
+    const bool unknown =
+        origin->queue.length == 0 && origin->candidates[1].length == 0;
     size_t length = 0;
 
     if (unknown && !origin->has_route && has_lily_headers(letter) &&

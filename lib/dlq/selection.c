@@ -21,6 +21,7 @@ struct saved_option {
 
 static const struct saved_option saved_options[] = {
     {"to_queue", AT(to_queue), SAVED_TEXT, "--to-queue"},
+    {"from_queues", AT(filters.from_queues), SAVED_TEXT, "--from-queue"},
     {"origin_header", AT(origin_header), SAVED_TEXT, "--origin-header"},
     {"set_headers", AT(options.set_headers), SAVED_TEXT, "--set-header"},
     {"continue", AT(options.continues), SAVED_FLAG, "--continue"},

@@ -164,7 +164,6 @@ static bool is_next_gone(struct source_reading *reading, const char *digest)
         return false;
     }
     --reading->uncopied;
-    ++reading->letters;
     return true;
 }
 
@@ -286,18 +285,12 @@ static enum lq_status check_copy(const struct source_reading *reading,
     const char *const lacking =
         lq_counted(diags->arena, reading->uncopied, "replayed message");
 
-    if (reading->uncopied > 0 && reading->damaged) {
-        return lq_error(diags, &place,
-                        "the line is damaged, and the copy lacks %s; delete "
-                        "the line to restore the others",
-                        lacking);
-    }
-    if (reading->uncopied > 0 && reading->letters == 0) {
-        return lq_error(diags, &place, "the copy is empty or cut: it lacks %s",
-                        lacking);
-    }
     if (reading->uncopied > 0) {
-        lq_warning(diags, &place, "the copy lacks %s", lacking);
+        return lq_error(
+            diags, &place,
+            "the copy lacks %s; to restore all that it has, %sname it in place "
+            "of the journal",
+            lacking, reading->damaged ? "delete this damaged line and " : "");
     }
     if (reading->browse->chosen.count > 0) {
         lq_warning(
@@ -343,4 +336,26 @@ enum lq_status lq_source_take(
     lq_log_lines_close(&reading.lines);
     lq_arena_free(&reading.scratch);
     return status;
+}
+
+void lq_source_settle(const struct lq_source *source, struct lq_diags *diags)
+{
+    struct lq_diags ignored;
+    struct lq_past past;
+    struct lq_journal journal = {.log.file = -1};
+
+    lq_diags_init(&ignored, diags->arena);
+    /* read again: the replay may have gone on until this run got the lock */
+    if (lq_journal_read(source->path, &ignored, &past) != LQ_OK ||
+        lq_journal_resume(&journal, source->path, &past, &ignored) != LQ_OK ||
+        lq_journal_note(&journal, LQ_FATE_SETTLED, 0, journal.letters) !=
+            LQ_OK ||
+        lq_journal_sync(&journal) != LQ_OK) {
+        lq_warning(
+            diags, NULL,
+            "cannot write '%s': do not resume that replay, which would remove "
+            "the restored messages",
+            lq_printable(diags->arena, source->path, strlen(source->path)));
+    }
+    lq_journal_close(&journal);
 }

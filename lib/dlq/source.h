@@ -34,4 +34,10 @@ enum lq_status lq_source_take(
     enum lq_status (*wants)(void *data, const char *digest, bool *out),
     void *data) LQ_CHECK;
 
+/*
+ * Notes in a replay's journal that its messages are being restored, so that
+ * resuming it does not take them for its own leftovers. Warns if it cannot.
+ */
+void lq_source_settle(const struct lq_source *source, struct lq_diags *diags);
+
 #endif

@@ -387,8 +387,8 @@ static bool is_current(const struct lq_origin *origin, struct lq_bytes entry,
         /* A framework's headers stay on a message that is forwarded to another
            work queue. A rejection there is the later failure. */
         return lq_bytes_equal(origin->queue, work->queue) ||
-               (newest && work->rejected &&
-                (!origin->has_time || is_later(origin, entry)));
+               (newest && work->rejected && origin->has_time &&
+                is_later(origin, entry));
     }
     if (origin->has_route && origin->exchange.length == 0) {
         return work->rejected &&
@@ -398,6 +398,18 @@ static bool is_current(const struct lq_origin *origin, struct lq_bytes entry,
            (work->rejected &&
             lq_bytes_equal(origin->exchange, work->exchange) &&
             lq_bytes_equal(origin->routing_key, work->routing_key));
+}
+
+/* x-death has a rejection elsewhere, and no time tells which came last. */
+static void note_conflict(struct lq_origin *origin)
+{
+    if (origin->work.queue.length > 0 &&
+        (origin->queue.length == 0 ||
+         (origin->newest.rejected && !origin->has_time))) {
+        origin->candidates[0] = origin->work.queue;
+        origin->candidates[1] = origin->queue;
+        origin->queue = absent;
+    }
 }
 
 static void read_deaths(struct lq_bytes deaths, struct lq_origin *out)
@@ -417,8 +429,8 @@ static void read_deaths(struct lq_bytes deaths, struct lq_origin *out)
         if (!out->has_route) {
             set_route(out, out->work.exchange, out->work.routing_key);
         }
-    } else if (out->work.rejected && out->queue.length == 0) {
-        out->candidates[0] = out->work.queue;
+    } else if (out->work.rejected) {
+        note_conflict(out);
     }
     /* A message that was retried may since have expired in its work queue. */
     if (newest.type == LQ_FIELD_TABLE &&

@@ -51,6 +51,26 @@ def lets_the_latest_failure_decide(shop):
     assert origins(shop, "ship.dlq") == (["ship"] * 3 if shop.managed else [None, "ship", None])
 
 
+def weighs_a_framework_without_a_time(shop):
+    add_shipping(shop)
+    send(shop, "dlx", "ship", {"rascal": {"originalQueue": "ship"},
+                               "x-death": [death("billing", "rejected")]})
+    send(shop, "events", "paid", {"rascal": {"originalQueue": "billing"}})
+    shop.reject("ship")
+    shop.wait_for(2, "ship.dlq")
+    assert origins(shop, "ship.dlq") == ["ship" if shop.managed else None] * 2
+
+
+def selects_among_identical_messages_by_origin(shop):
+    for queue in "a", "b":
+        shop.declare(queue, dead_letter_exchange="dlx", dead_letter_routing_key=queue)
+        shop.channel.queue_bind("dead", "dlx", queue)
+        send(shop, "dlx", queue)
+    shop.run("dlq discard --dlq dead --from-queue b -n --save-selection saved", 3)
+    shop.run("dlq discard --dlq dead --selection saved")
+    assert [method.routing_key for method, _, _ in shop.take("dead")] == ["a"]
+
+
 def compares_the_times_of_failures(shop):
     for year in 2023, 2025:
         time = datetime.datetime(year, 1, 1, tzinfo=datetime.timezone.utc)
@@ -158,12 +178,26 @@ def reports_what_the_canary_saw(shop):
                 says="0 of 2 canary messages came back")
 
 
-def checks_the_bytes_of_a_restore_for_an_entry(shop):
+def apply_entry(shop):
     limits = "".join(f"retention.{role}_max_{unit} = 1000\n" for unit in ("messages", "bytes")
                      for role in ("main", "retry_bucket", "dead_letter"))
     (shop.directory / "lilyq.ini").write_text(
         "[queue:jobs]\nexchange_name = work\nrouting_key = jobs\nqueue_type = classic\n" + limits)
     shop.run("apply")
+
+
+def sees_an_exclusive_queue_on_the_route_of_an_entry(shop):
+    apply_entry(shop)
+    shop.put(1, "jobs.dlq.v2")
+    shop.channel.queue_declare("tap", exclusive=True)
+    shop.channel.queue_bind("tap", "work", "jobs")
+    shop.run("dlq replay jobs -n", 4, "'--allow-fan-out'")
+    shop.channel.queue_unbind("jobs", "work", "jobs")
+    shop.run("dlq replay jobs -n --allow-fan-out", 4, "it is not bound")
+
+
+def checks_the_bytes_of_a_restore_for_an_entry(shop):
+    apply_entry(shop)
     shop.channel.queue_delete("jobs.dlq.v2")
     shop.declare("jobs.dlq.v2", max_length_bytes=12)
     shop.channel.queue_bind("jobs.dlq.v2", "work.dlx.v2", "jobs")
@@ -177,6 +211,9 @@ def checks_the_bytes_of_a_restore_for_an_entry(shop):
 
 CASES = {
     lets_the_latest_failure_decide: BOTH,
+    weighs_a_framework_without_a_time: BOTH,
+    selects_among_identical_messages_by_origin: API,
+    sees_an_exclusive_queue_on_the_route_of_an_entry: API,
     compares_the_times_of_failures: AMQP,
     prefers_an_expiry_to_an_inherited_rejection: API,
     names_both_candidates_of_a_conflict: API,

@@ -64,6 +64,10 @@ def counts_what_is_present(shop):
     assert take_ids(shop, "mail") == "bca"
     shop.run(f"dlq restore --expect 3 {journal}")
     assert take_ids(shop, "dead") == "bca"
+    put_with_ids(shop, "d")
+    shop.replay("-n --to-queue mail --save-selection saved", 3)
+    shop.take("dead")
+    shop.replay("--selection saved", 4, "none of the selected messages")
 
 
 def continues_with_the_same_command(shop):
@@ -138,8 +142,9 @@ def restores_only_what_was_replayed(shop):
         assert any("waiting" in line for line in process.stderr)
         process.terminate()
         process.communicate()
-    shop.run("dlq restore -n --expect 1 j", 3)
+    shop.run("dlq restore --expect 1 j")
     copy = shop.replay("--resume j")["copy"]
+    assert take_ids(shop, "dead") == "a", "the restored message stays"
     assert len(shop.lines(copy)) == len("aabc")
     shop.run("dlq restore --expect 4 j")
     assert take_ids(shop, "dead") == "aabc"
