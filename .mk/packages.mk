@@ -18,7 +18,7 @@ DEB_LINT_PACKAGES := $(DEB_PACKAGES) lintian
 FUZZ_PACKAGES := $(BUILD_PACKAGES) clang libclang-rt-dev
 BENCH_PACKAGES := $(BUILD_PACKAGES) python3
 BENCH_BROKER_PACKAGES := $(BENCH_PACKAGES) rabbitmq-server curl jq openssl python3 \
-	python3-pika time
+	python3-jsonschema python3-pika time
 # Node.js from other sources includes npm, and conflicts with Debian's.
 FRAMEWORK_PACKAGES = $(DEMO_PACKAGES) jq python3-celery \
 	php-cli php-amqp php-symfony-amqp-messenger php-symfony-event-dispatcher \
