@@ -173,10 +173,9 @@ static enum lq_status check_copies(struct lq_session *session,
 static void check_marker(struct lq_session *session,
                          const struct lq_queue_info *queue)
 {
-    const char *const marker =
-        queue->cost.kind == LQ_COST_SPENT && queue->stats.ready > 0
-            ? lq_rescue_marker(session, queue)
-            : NULL;
+    const char *const marker = queue->cost.kind == LQ_COST_SPENT
+                                   ? lq_rescue_marker(session, queue)
+                                   : NULL;
 
     if (marker && access(marker, F_OK) == 0) {
         (void)lq_session_refuse(
@@ -184,6 +183,28 @@ static void check_marker(struct lq_session *session,
             "more reads of queue '%s' would delete a message that is too large "
             "to be republished; %s; if the message is gone, delete '%s'",
             queue->name, explain_limit(session, queue), marker);
+    }
+}
+
+static void check_rescue_file(struct lq_session *session,
+                              const struct lq_queue_info *queue)
+{
+    static const struct lq_message empty;
+    struct lq_rescue_file file = {.arena = session->diags->arena,
+                                  .queue = queue->name};
+
+    if (queue->cost.kind != LQ_COST_SPENT || queue->stats.ready == 0 ||
+        queue->rules.delivery_limit >= HIGH_LIMIT) {
+        return;
+    }
+    lq_rescue_file_add(&file, &empty);
+    lq_rescue_file_close(&file, false);
+    if (file.failed) {
+        (void)lq_session_refuse_unless(
+            session, ACCEPT_RISK,
+            "cannot write a rescue file for queue '%s' in '%s': set "
+            "LILYQ_RESCUE_DIR to a writable directory with room",
+            queue->name, lq_rescue_directory());
     }
 }
 
@@ -224,6 +245,7 @@ enum lq_status lq_dlq_open(struct lq_session *session,
     check_auto_delete(session, out);
     check_limit(session, out);
     check_marker(session, out);
+    check_rescue_file(session, out);
     status = check_copies(session, logical, out);
     return status == LQ_OK && session->refused > refused ? LQ_REFUSED : status;
 }

@@ -67,6 +67,7 @@ static void handle_delivery(struct lq_browse *browse,
                             const struct lq_delivery *delivery)
 {
     const int64_t count = lq_delivery_count(delivery);
+    const size_t copies_held = browse->rescue.copies_held;
     enum lq_choice choice = LQ_CHOICE_PASS;
 
     ++browse->looked;
@@ -76,7 +77,7 @@ static void handle_delivery(struct lq_browse *browse,
     }
     browse->failure =
         lq_worse(browse->failure, lq_rescue_note(&browse->rescue, delivery));
-    if (!wants_more(browse)) {
+    if (!wants_more(browse) || browse->rescue.copies_held > copies_held) {
         return;
     }
     browse->failure = browse->choose(browse->data, &delivery->message, &choice);
@@ -215,10 +216,17 @@ static enum lq_status read_batch(struct lq_browse *browse, size_t size,
     return status == LQ_OK ? unsubscribe(browse) : status;
 }
 
+/* The messages that were there at the start, and are not delivered yet. */
+static size_t unread(const struct lq_browse *browse)
+{
+    return browse->ready -
+           least(browse->ready, browse->looked - browse->rescue.copies_held);
+}
+
 /* More are wanted, or those read so far would be requeued behind others. */
 static bool must_continue(const struct lq_browse *browse)
 {
-    return browse->looked < browse->ready &&
+    return unread(browse) > 0 && !browse->rescue.spill_failed &&
            (wants_more(browse) ||
             (browse->queue->cost.returns_in_line && browse->last_redelivered));
 }
@@ -292,6 +300,19 @@ static enum lq_status confirm_empty(struct lq_browse *browse)
     browse->ready =
         (size_t)stats.ready + least(browse->looked, (size_t)stats.consumers);
     return status;
+}
+
+/* A consumer would delete an auto-delete queue. */
+static enum lq_status check_empty(struct lq_browse *browse)
+{
+    if (browse->queue->auto_delete == LQ_LIVE_NO) {
+        return confirm_empty(browse);
+    }
+    lq_warning(browse->session->diags, NULL,
+               "queue '%s' is empty or has no leader: for this user, only "
+               "'--management-url' can tell",
+               queue_shown(browse));
+    return LQ_OK;
 }
 
 static bool has_limit(const struct lq_queue_info *queue)
@@ -390,7 +411,7 @@ static enum lq_status read_batches(struct lq_browse *browse)
     while (status == LQ_OK && more && must_continue(browse)) {
         const uint64_t began = lq_now_millis();
 
-        size = batch_size(browse, size, browse->ready - browse->looked);
+        size = batch_size(browse, size, unread(browse));
         status = check_copies(browse);
         if (status == LQ_OK) {
             status = read_batch(browse, size, &more);
@@ -420,9 +441,9 @@ enum lq_status lq_browse_collect(struct lq_browse *browse)
                    "are left out",
                    queue_shown(browse));
     }
-    if (queue->rules.type == LQ_QUORUM && queue->auto_delete == LQ_LIVE_NO &&
-        !lq_stats_are_proven(&queue->stats) && wants_more(browse)) {
-        status = confirm_empty(browse);
+    if (queue->rules.type == LQ_QUORUM && !lq_stats_are_proven(&queue->stats) &&
+        wants_more(browse)) {
+        status = check_empty(browse);
     }
     if (status == LQ_OK) {
         status = read_batches(browse);
@@ -520,7 +541,8 @@ static enum lq_status hold_more(struct lq_browse *browse, size_t most)
 
     browse->failure = LQ_REFUSED;
     browse->rescue.behind = browse->follows;
-    while (status == LQ_OK && more && browse->looked < end) {
+    while (status == LQ_OK && more && browse->looked < end &&
+           !browse->rescue.spill_failed) {
         status = read_batch(
             browse, batch_size(browse, SIZE_MAX, end - browse->looked), &more);
     }
@@ -585,7 +607,7 @@ static enum lq_status count_overtakers(const struct lq_browse *browse,
 
     *out = 0;
     if (waiting > 0 && rescue->copies_held == 0 && !can_hold_copies(browse)) {
-        *out = browse->ready - least(browse->ready, browse->looked);
+        *out = unread(browse);
     } else if (waiting > 0) {
         status =
             lq_queue_stats_read(browse->session, browse->queue->name, &stats);
@@ -644,12 +666,14 @@ static enum lq_status observe(const struct lq_browse *browse,
         browse->session, browse->queue->name, &requeue->before);
     const uint64_t found = requeue->before.ready +
                            (browse->follower ? unsettled(browse->follower) : 0);
+    const uint64_t own = quorum ? browse->batches + requeue->followers : 0;
 
-    requeue->shared = requeue->before.consumers >
-                          (quorum ? browse->batches + requeue->followers : 0) ||
-                      (quorum && requeue->shared);
-    requeue->shrinking = found < expected;
-    requeue->arrived = requeue->shrinking ? 0 : found - expected;
+    requeue->joined =
+        requeue->before.consumers > own + browse->queue->stats.consumers;
+    requeue->shared =
+        requeue->before.consumers > own || (quorum && requeue->shared);
+    requeue->taken = found < expected ? expected - found : 0;
+    requeue->arrived = found < expected ? 0 : found - expected;
     return status;
 }
 
@@ -665,8 +689,7 @@ static enum lq_status send_requeue(struct lq_browse *browse)
     if (browse->rescue.copies_held > 0) {
         status = lq_order_restore(&browse->rescue, browse->until, &kept);
     }
-    browse->reordered |= !kept || (browse->rescue.copied == 0 &&
-                                   browse->halted && browse->ready > 1);
+    browse->reordered |= !kept;
     if (status == LQ_OK && !closes) {
         status = lq_consumer_put_back(browse->consumer, 0, true);
     }
@@ -746,6 +769,13 @@ static enum lq_status prepare_requeue(struct lq_browse *browse)
     return status;
 }
 
+/* Whether what was read goes behind messages that were requeued earlier. */
+static bool stopped_short(const struct lq_browse *browse)
+{
+    return (browse->halted || browse->rescue.spill_failed) &&
+           browse->last_redelivered && unread(browse) > 0;
+}
+
 static enum lq_status finish(struct lq_browse *browse)
 {
     const size_t looked = browse->looked;
@@ -759,7 +789,8 @@ static enum lq_status finish(struct lq_browse *browse)
     if (unsettled(browse) > 0) {
         report_cost(browse, unsettled(browse), end == LQ_REQUEUE_FORCED);
     }
-    if (browse->reordered) {
+    if (browse->reordered || stopped_short(browse) ||
+        (browse->rescue.copied > 0 && status != LQ_OK)) {
         lq_warning(browse->session->diags, NULL,
                    "the order of the messages in queue '%s' may have changed: "
                    "select them by id or digest, not by '--limit'",

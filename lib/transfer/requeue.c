@@ -13,6 +13,8 @@
 /* A TTL is short up to this, plus a multiple of the read's duration. */
 #define SHORT_TTL_MILLIS 120000
 #define SHORT_TTL_READS 10
+/* Others may take so many times more than they were seen to, and one more. */
+#define TAKEN_FACTOR 4
 
 /* The queue's TTL or the message's own, whichever is less; or LQ_UNLIMITED. */
 static uint64_t ttl_of(struct lq_rescue *rescue,
@@ -23,7 +25,7 @@ static uint64_t ttl_of(struct lq_rescue *rescue,
     struct lq_message message;
     uint64_t own = LQ_UNLIMITED;
 
-    if (lq_spill_read(&rescue->spill, item->at, &message) == LQ_OK &&
+    if (lq_rescue_read(rescue, item, &message) &&
         lq_properties_read(message.properties, &properties)) {
         const struct lq_bytes text =
             lq_property_text(&properties, LQ_EXPIRATION);
@@ -124,10 +126,17 @@ enum lq_requeue_end lq_requeue_judge(const struct lq_requeue *requeue,
     bool may_expire = false;
 
     rescue->missing = (size_t)(requeue->before.ready + requeue->held - ready);
-    if (requeue->shared || requeue->shrinking ||
-        rescue->missing > requeue->held || may_overflow(requeue, ready) ||
+    rescue->by_zero = ready == 0;
+    if (requeue->joined || rescue->missing > requeue->held ||
+        may_overflow(requeue, ready) ||
         count_expiring(rescue, short_ttl) >= rescue->missing) {
         return LQ_REQUEUE_SENT;
+    }
+    if (requeue->shared || requeue->taken > 0) {
+        return requeue->counted &&
+                       rescue->missing > TAKEN_FACTOR * requeue->taken + 1
+                   ? LQ_REQUEUE_UNSEEN
+                   : LQ_REQUEUE_SENT;
     }
     /* arrivals can make up for some of the messages that a limit deleted */
     fits_a_limit = find_suspects(rescue) < 2 * rescue->missing &&
@@ -173,9 +182,20 @@ static bool is_final(const struct lq_requeue *requeue,
     if (requeue->shared || requeue->rescue->queue->rules.type == LQ_CLASSIC) {
         return complete || steady_millis >= STEADY_MILLIS;
     }
-    return steady_millis >= (complete || requeue->forced || requeue->shrinking
+    return steady_millis >= (complete || requeue->forced || requeue->taken > 0
                                  ? STEADY_MILLIS
                                  : APPLY_MILLIS);
+}
+
+/* `*last` is the previous count that came from the leader. */
+static void note_taken(struct lq_requeue *requeue,
+                       const struct lq_queue_stats *stats, uint64_t *last)
+{
+    /* a client that polls takes the last message as it took the others */
+    if (lq_stats_are_proven(stats) || *last == 1) {
+        requeue->taken += stats->ready < *last ? *last - stats->ready : 0;
+        *last = stats->ready;
+    }
 }
 
 static enum lq_status await_final(struct lq_requeue *requeue,
@@ -183,6 +203,7 @@ static enum lq_status await_final(struct lq_requeue *requeue,
 {
     uint64_t changed_at = lq_now_millis();
     uint64_t most = requeue->before.ready;
+    uint64_t last = most;
     enum lq_status status = LQ_OK;
 
     do {
@@ -191,7 +212,7 @@ static enum lq_status await_final(struct lq_requeue *requeue,
             most = out->ready;
             changed_at = lq_now_millis();
         }
-        requeue->shrinking |= out->ready < most && lq_stats_are_proven(out);
+        note_taken(requeue, out, &last);
         requeue->was_empty |= !lq_stats_are_proven(out);
     } while (status == LQ_OK &&
              !is_final(requeue, out, lq_now_millis() - changed_at));
@@ -208,9 +229,8 @@ static enum lq_status watch_for_others(struct lq_requeue *requeue,
 
     while (status == LQ_OK && ready > 0 && lq_now_millis() < until) {
         status = recount(requeue, &stats);
-        requeue->shrinking |=
-            stats.ready < ready || !is_applied(requeue, &stats);
-        ready = stats.ready;
+        requeue->joined |= !is_applied(requeue, &stats);
+        note_taken(requeue, &stats, &ready);
     }
     return status;
 }
@@ -241,9 +261,10 @@ enum lq_status lq_requeue_await(struct lq_requeue *requeue,
     }
     if (stats.ready >= expected) {
         *end = judge_complete(requeue, stats.ready - expected);
-    } else if (requeue->shared || requeue->shrinking ||
-               queue->limits.delays_requeues) {
+    } else if (queue->limits.delays_requeues) {
         *end = LQ_REQUEUE_SENT;
+    } else if (requeue->shared || requeue->taken > 0) {
+        *end = lq_requeue_judge(requeue, stats.ready);
     } else if (is_applied(requeue, &stats)) {
         status = watch_for_others(requeue, stats.ready);
         *end = status == LQ_OK

@@ -12,10 +12,11 @@ struct lq_requeue {
     size_t followers;     /* consumers of this run that still hold messages */
     uint64_t held_millis; /* since the first delivery */
     uint64_t arrived;     /* messages that the queue gained meanwhile */
+    uint64_t taken;       /* other messages that it was seen to lose */
     bool counted;         /* as a delivery */
     bool forced; /* by a failure, which the broker may not have noticed yet */
     bool shared; /* the queue has consumers of other clients */
-    bool shrinking; /* it lost other messages during the read */
+    bool joined; /* one of them came during the read */
     bool was_empty; /* it reported neither messages nor consumers afterwards */
 };
 

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/sha256.h"
 #include "base/text.h"
+#include "letter/digest.h"
 #include "letter/properties.h"
 #include "model/names.h"
 #include "model/table.h"
@@ -61,36 +62,89 @@ void lq_rescue_init(struct lq_rescue *rescue, struct lq_session *session,
     lq_array_init(&rescue->items, sizeof(struct lq_rescue_item));
 }
 
-static bool read_item(struct lq_rescue *rescue,
-                      const struct lq_rescue_item *item, struct lq_message *out)
+bool lq_rescue_read(struct lq_rescue *rescue, const struct lq_rescue_item *item,
+                    struct lq_message *out)
 {
     lq_session_heartbeat(rescue->session);
+    if (item->kept) {
+        *out = *item->kept;
+        return true;
+    }
     return lq_spill_read(&rescue->spill, item->at, out) == LQ_OK;
 }
 
-/* Copies arrive after the originals, in the order of their publishing. */
+static bool is_copy_of(struct lq_rescue *rescue,
+                       const struct lq_rescue_item *original,
+                       const struct lq_message *message)
+{
+    const struct lq_republish how = {.user =
+                                         rescue->session->connection.username};
+    char digests[2][LQ_SHA256_TEXT];
+    struct lq_message copy;
+    struct lq_arena scratch;
+    bool same = false;
+
+    if (!lq_rescue_read(rescue, original, &copy) ||
+        !lq_bytes_equal(copy.body, message->body)) {
+        return false;
+    }
+    lq_arena_init(&scratch);
+    (void)lq_republish(&how, &copy, &scratch);
+    same = lq_digest(&copy, &scratch, digests[0]) == LQ_OK &&
+           lq_digest(message, &scratch, digests[1]) == LQ_OK &&
+           lq_str_equal(digests[0], digests[1]);
+    lq_arena_free(&scratch);
+    return same;
+}
+
+/*
+ * Copies arrive in the order of their publishing, and after the originals
+ * unless they have a higher priority. An unread original may equal a copy, but
+ * not that of a message which was dead-lettered past its limit.
+ */
 static int64_t position_of(struct lq_rescue *rescue,
                            const struct lq_delivery *delivery)
 {
     const size_t *const copies = rescue->copies.items;
     const int64_t index = (int64_t)rescue->items.count;
-    struct lq_message message;
 
     if (delivery->redelivered && rescue->behind) {
         return INT64_MIN + index;
     }
-    if (!delivery->redelivered && rescue->copies_held < rescue->copies.count &&
-        rescue->items.count >= rescue->originals) {
+    if (!delivery->redelivered && rescue->copies_held < rescue->copies.count) {
         const struct lq_rescue_item *const original =
             lq_rescue_item(rescue, copies[rescue->copies_held]);
 
-        if (read_item(rescue, original, &message) &&
-            lq_bytes_equal(message.body, delivery->message.body)) {
+        if ((rescue->items.count >= rescue->originals ||
+             original->count > rescue->queue->rules.delivery_limit) &&
+            is_copy_of(rescue, original, &delivery->message)) {
             ++rescue->copies_held;
             return original->position;
         }
     }
     return index;
+}
+
+/* LQ_IO: the disk is full, and the message is in memory, to be copied still. */
+static enum lq_status store(struct lq_rescue *rescue,
+                            const struct lq_message *message,
+                            struct lq_rescue_item *item)
+{
+    struct lq_arena *const arena = rescue->session->diags->arena;
+    const enum lq_status status =
+        rescue->spill_failed ? LQ_IO
+                             : lq_spill_add(&rescue->spill, message, &item->at);
+
+    if (status != LQ_IO) {
+        return status;
+    }
+    rescue->spill_failed = true;
+    item->kept = lq_alloc(arena, sizeof(*item->kept));
+    if (item->kept) {
+        *item->kept = *message;
+        lq_message_copy(item->kept, arena);
+    }
+    return lq_arena_status(arena, status);
 }
 
 enum lq_status lq_rescue_note(struct lq_rescue *rescue,
@@ -113,8 +167,8 @@ enum lq_status lq_rescue_note(struct lq_rescue *rescue,
     rescue->file.queue = rescue->queue->name;
     item.position = position_of(rescue, delivery);
     item.is_copy = rescue->copies_held > copies_held;
-    status = lq_spill_add(&rescue->spill, &delivery->message, &item.at);
-    slot = status == LQ_OK ? lq_array_push(&rescue->items, arena) : NULL;
+    status = store(rescue, &delivery->message, &item);
+    slot = status != LQ_NOMEM ? lq_array_push(&rescue->items, arena) : NULL;
     item.saved = is_near || !slot || rescue->scope == LQ_RESCUE_ALL;
     if (item.saved) {
         lq_rescue_file_add(&rescue->file, &delivery->message);
@@ -133,7 +187,7 @@ void lq_rescue_save(struct lq_rescue *rescue)
         struct lq_message message;
 
         if (!item->settled && !item->saved &&
-            read_item(rescue, item, &message)) {
+            lq_rescue_read(rescue, item, &message)) {
             lq_consumer_heartbeat(rescue->consumer);
             lq_rescue_file_add(&rescue->file, &message);
             item->saved = true;
@@ -230,11 +284,9 @@ static enum lq_status prepare(void *data, size_t index,
     struct lq_rescue *const rescue = run->rescue;
     const struct lq_republish how = {.user =
                                          rescue->session->connection.username};
-    const enum lq_status status =
-        lq_spill_read(&rescue->spill, run->items[index]->at, out);
 
-    if (status != LQ_OK) {
-        return status;
+    if (!lq_rescue_read(rescue, run->items[index], out)) {
+        return LQ_IO;
     }
     lq_message_copy(out, scratch);
     if (!run->as_delivered) {
@@ -260,7 +312,7 @@ static bool is_altered(struct lq_rescue *rescue,
     struct lq_message message;
     struct lq_field field;
 
-    if (!read_item(rescue, item, &message) ||
+    if (!lq_rescue_read(rescue, item, &message) ||
         !lq_properties_read(message.properties, &properties)) {
         return false;
     }
@@ -337,7 +389,7 @@ static bool can_copy(struct lq_rescue *rescue,
 {
     struct lq_message message;
 
-    return read_item(rescue, item, &message) &&
+    return lq_rescue_read(rescue, item, &message) &&
            message.body.length <= rescue->max_body &&
            lq_consumer_fits(rescue->session->consumer, &message);
 }
@@ -350,7 +402,8 @@ static void find_max_body(struct lq_rescue *rescue)
     for (size_t i = 0; i < rescue->items.count; ++i) {
         const struct lq_rescue_item *const item = lq_rescue_item(rescue, i);
 
-        if (needs_copy(rescue, item) && read_item(rescue, item, &message) &&
+        if (needs_copy(rescue, item) &&
+            lq_rescue_read(rescue, item, &message) &&
             message.body.length > largest) {
             largest = message.body.length;
         }
@@ -474,8 +527,7 @@ void lq_rescue_copy(struct lq_rescue *rescue)
     if (run.mover.count > 0) {
         try_routes(&run);
     }
-    rescue->doubtful +=
-        run.mover.stop == LILYQ_DLQ_FULL ? run.mover.counts.doubtful : 0;
+    rescue->doubtful += is_denied(&run) ? 0 : run.mover.counts.doubtful;
     rescue->uncopied = run.mover.count - run.mover.counts.confirmed;
     rescue->full = run.mover.stop == LILYQ_DLQ_FULL;
     rescue->reason = run.mover.reason;
@@ -509,7 +561,7 @@ static bool save_deleted(struct lq_rescue *rescue, enum lq_requeue_end end)
         struct lq_message message;
 
         if (is_deleted(rescue, item, end) &&
-            read_item(rescue, item, &message)) {
+            lq_rescue_read(rescue, item, &message)) {
             lq_rescue_file_add(&exact, &message);
         }
     }
@@ -562,6 +614,12 @@ static void report_deleted(struct lq_rescue *rescue, enum lq_requeue_end end)
             lq_counted(arena, file->count, "message"),
             exact ? ""
                   : ", which duplicates those that are still in the queue");
+        if (end == LQ_REQUEUE_SHORT && rescue->by_zero) {
+            lq_warning(
+                session->diags, NULL,
+                "a queue that has just lost its leader looks empty too: if a "
+                "node has failed, count the queue before you restore");
+        }
         session->remedy.rescue_file = file->path;
         session->remedy.rescue_count = file->count;
     }
@@ -642,6 +700,12 @@ enum lq_status lq_rescue_finish(struct lq_rescue *rescue,
                    "if they are, delete their copy '%s'",
                    shown(rescue, rescue->queue->name),
                    shown(rescue, rescue->file.path));
+    }
+    if (!failed && end == LQ_REQUEUE_UNSEEN && rescue->file.failed) {
+        lq_warning(rescue->session->diags, NULL,
+                   "not all messages of queue '%s' could be saved to a rescue "
+                   "file, nor seen back in the queue",
+                   shown(rescue, rescue->queue->name));
     }
     lq_rescue_file_close(&rescue->file, failed || unseen);
     lq_spill_free(&rescue->spill);

@@ -23,8 +23,9 @@
 /* A delivered message. */
 struct lq_rescue_item {
     uint64_t tag;
-    uint64_t at;   /* in the spill */
-    int64_t count; /* x-delivery-count */
+    uint64_t at;             /* in the spill */
+    struct lq_message *kept; /* instead, in the arena; or NULL */
+    int64_t count;           /* x-delivery-count */
     int64_t
         position; /* sorts by the queue's order; a copy has its original's */
     bool is_copy; /* of an earlier item */
@@ -55,10 +56,12 @@ struct lq_rescue {
     size_t deleted;        /* by the broker; set by lq_rescue_finish() */
     struct lq_array items; /* struct lq_rescue_item, by delivery tag */
     struct lq_spill spill;
+    bool spill_failed;  /* further messages take memory: stop reading */
     size_t copies_held; /* copies that were delivered in turn */
     /* For LQ_REQUEUE_SHORT: */
     size_t missing;       /* messages that did not come back */
     int64_t lowest_count; /* that one of them can have had */
+    bool by_zero; /* the count was 0, as that of a queue without a leader is */
     /* Private. */
     struct lq_array copies; /* size_t: the items that were copied, in order */
     bool due;               /* a message near the limit was delivered */
@@ -90,6 +93,10 @@ lq_rescue_item(const struct lq_rescue *rescue, size_t index)
 {
     return (struct lq_rescue_item *)rescue->items.items + index;
 }
+
+/* Reads its message, valid until the next call. False on failure. */
+bool lq_rescue_read(struct lq_rescue *rescue, const struct lq_rescue_item *item,
+                    struct lq_message *out);
 
 /* A queue's only binding, if it is known to lead nowhere else; or NULL. */
 const struct lq_live_binding *lq_rescue_route(const struct lq_session *session,

@@ -87,6 +87,33 @@ for limit in 1 3; do
     is "$status $(messages await "low$limit" 0)" '0 0' 'and a replay empties the queue'
 done
 
+# without_disk ARGUMENT...: shows a queue while no file can grow
+without_disk() {
+    err=$(
+        trap '' XFSZ
+        ulimit -f 0
+        "$lilyq" dlq show --url "$url" --management-url "$management" "$@" 2>&1
+    )
+}
+
+if at_least 4.3; then
+    api POST "exchanges/$vhost/amq.default/publish" '{"routing_key":"low3.in",
+        "payload":"90","payload_encoding":"string","properties":{"priority":9}}' >/dev/null
+    messages await low3.in 91 >/dev/null
+    messages reject low3.in 4
+    messages put low3 3
+    messages await low3 4 >/dev/null
+    is "$(read_often low3 2)" '0 [90,0,1,2]' 'a copy that overtakes is not shown as well'
+else
+    messages put low1 20 1000000
+    without_disk low1
+    has "$err" 'cannot write a rescue file' 'a read that counts needs its rescue file'
+    for _ in 1 2 3; do
+        without_disk low1 --spend-delivery
+    done
+    is "$(messages await low1 20)" 20 'but a full disk does not prevent copies'
+fi
+
 new_queue single quorum '"x-single-active-consumer":true,"x-delivery-limit":3'
 messages put single 5
 is "$(read_often single 5 --limit 2)" '0 [0,1]' 'a queue with a single active consumer is read'

@@ -9,6 +9,7 @@
 
 #define DAY_MILLIS 86400000
 #define NO_LOSS (-1)
+#define DOUBT (-2)
 
 static const int64_t counts[] = {5, 5, 3, 3, 0, 0};
 #define HELD (sizeof(counts) / sizeof(counts[0]))
@@ -17,7 +18,7 @@ static const int64_t counts[] = {5, 5, 3, 3, 0, 0};
 struct requeue_case {
     const char *name;
     uint64_t ready;
-    int64_t lowest_lost; /* count, or NO_LOSS */
+    int64_t lowest_lost; /* count, NO_LOSS or DOUBT */
     uint64_t ttl_millis; /* 0: none, like the next */
     uint64_t max_length;
     bool hidden;       /* its policies */
@@ -40,7 +41,7 @@ static int64_t judge(const struct requeue_case *given, struct lq_diags *diags)
     struct lq_session session = {.diags = diags};
     struct lq_requeue requeue = given->seen;
     struct lq_rescue rescue;
-    bool lost = false;
+    enum lq_requeue_end end = LQ_REQUEUE_SENT;
 
     lq_rescue_init(&rescue, &session, &queue, NULL);
     rescue.scope = LQ_RESCUE_UNSETTLED;
@@ -52,9 +53,12 @@ static int64_t judge(const struct requeue_case *given, struct lq_diags *diags)
     requeue.rescue = &rescue;
     requeue.held = HELD;
     requeue.counted = true;
-    lost = lq_requeue_judge(&requeue, given->ready) == LQ_REQUEUE_SHORT;
+    end = lq_requeue_judge(&requeue, given->ready);
     lq_spill_free(&rescue.spill);
-    return lost ? rescue.lowest_count : NO_LOSS;
+    if (end == LQ_REQUEUE_UNSEEN) {
+        return DOUBT;
+    }
+    return end == LQ_REQUEUE_SHORT ? rescue.lowest_count : NO_LOSS;
 }
 
 static void a_shortfall_is_a_loss_unless_it_has_another_cause(void **state)
@@ -69,8 +73,11 @@ static void a_shortfall_is_a_loss_unless_it_has_another_cause(void **state)
         {"a hidden length limit", 4, NO_LOSS, .hidden = true,
          .seen.arrived = 2},
         {"a count from another queue", 5, 5, .inherited = 9, .hidden = true},
-        {"a consumer", 0, NO_LOSS, .seen.shared = true},
-        {"a client that polls", 4, NO_LOSS, .seen.shrinking = true},
+        {"a consumer", 0, NO_LOSS, .seen.joined = true},
+        {"a slow consumer", 5, NO_LOSS, .seen.shared = true},
+        {"too many for a stuck consumer", 0, DOUBT, .seen.shared = true},
+        {"too many for one expiry", 0, DOUBT, .seen.taken = 1},
+        {"a client that polls", 4, NO_LOSS, .seen.taken = 1},
         {"a purge", 0, NO_LOSS, .seen.before.ready = 9},
         {"a short TTL", 0, NO_LOSS, .ttl_millis = 5000},
         {"one at the end of a long TTL", 5, NO_LOSS, .ttl_millis = DAY_MILLIS},
