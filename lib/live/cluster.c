@@ -10,6 +10,7 @@
 #define HTTP_BAD_REQUEST 400
 #define HTTP_NOT_FOUND 404
 #define HTTP_NOT_ACCEPTABLE 406
+#define HTTP_SERVER_ERROR 500
 
 /* The longest that a mere warning may hold a command up. */
 #define WARNING_MILLIS 10000
@@ -25,7 +26,8 @@ struct cluster_reader {
     const struct lq_cluster_query *query;
     struct lq_diags *diags;
     struct lq_cluster *cluster;
-    struct lq_map down; /* a set of node names */
+    struct lq_map down;    /* a set of node names */
+    struct lq_map mirrors; /* by queue: the JSON list of those that run now */
     bool has_classic;
 };
 
@@ -46,6 +48,9 @@ static enum lq_status read_nodes(struct cluster_reader *reader)
     enum lq_status status =
         lq_management_get(reader->management, NODES_PATH, &response);
 
+    if (status == LQ_OK && response.status >= HTTP_SERVER_ERROR) {
+        return lq_management_expect(reader->management, &response);
+    }
     if (status == LQ_OK && response.status == HTTP_OK) {
         status = lq_response_json(&response, reader->diags, &list);
     }
@@ -95,7 +100,7 @@ static void take_members(struct cluster_reader *reader, const json_t *queue,
                          struct lq_members *members)
 {
     const json_t *const nodes = json_object_get(queue, "members");
-    const json_t *const mirrors = json_object_get(queue, "slave_nodes");
+    json_t *const mirrors = json_object_get(queue, "slave_nodes");
 
     reader->has_classic |=
         lq_str_equal(lq_json_get_text(queue, "type", ""), "classic");
@@ -106,6 +111,8 @@ static void take_members(struct cluster_reader *reader, const json_t *queue,
             first_offline(reader, nodes, json_object_get(queue, "online"));
     } else if (json_is_array(mirrors)) {
         members->count = json_array_size(mirrors) + 1;
+        (void)lq_map_keep(&reader->mirrors, lq_json_get_text(queue, "name", ""),
+                          mirrors);
         /* until the statistics tell whether that node had a mirror */
         members->offline = reader->cluster->down;
     }
@@ -115,11 +122,14 @@ static void take_mirrors(struct cluster_reader *reader, const json_t *queue,
                          struct lq_members *members)
 {
     const json_t *const all = json_object_get(queue, "recoverable_slaves");
-    /* the list of nodes is current, and the statistics are not */
-    const json_t *const online = reader->cluster->nodes > 0
-                                     ? all
-                                     : json_object_get(queue, "slave_nodes");
+    const json_t *online =
+        reader->cluster->nodes > 0
+            ? all
+            : lq_map_get(&reader->mirrors, lq_json_get_text(queue, "name", ""));
 
+    if (!online) { /* before RabbitMQ 3.13 only the statistics tell, late */
+        online = json_object_get(queue, "slave_nodes");
+    }
     if (json_is_array(all)) {
         members->offline = first_offline(reader, all, online);
     }
@@ -205,6 +215,57 @@ static bool is_running(const char *raft_state)
     return false;
 }
 
+/* A member that has applied more than the leader's log holds, or NULL. */
+static const json_t *find_ahead(const json_t *states, const json_t *later)
+{
+    uint64_t last = UINT64_MAX;
+
+    for (size_t i = 0; i < json_array_size(later); ++i) {
+        const json_t *const member = json_array_get(later, i);
+        uint64_t index = 0;
+
+        if (lq_str_equal(lq_json_get_text(member, "Raft State", ""),
+                         "leader") &&
+            lq_json_as_count(json_object_get(member, "Last Log Index"),
+                             &index)) {
+            last = index;
+        }
+    }
+    for (size_t i = 0; i < json_array_size(states); ++i) {
+        const json_t *const member = json_array_get(states, i);
+        uint64_t applied = 0;
+
+        if (lq_json_as_count(json_object_get(member, "Last Applied"),
+                             &applied) &&
+            applied > last) {
+            return member;
+        }
+    }
+    return NULL;
+}
+
+/*
+ * A member of a deleted queue follows a new one of that name, but applies none
+ * of its log. `later` is a second reading, or NULL.
+ */
+static void take_states(const struct cluster_reader *reader,
+                        const json_t *states, const json_t *later,
+                        struct lq_members *members)
+{
+    const json_t *const stale = find_ahead(states, later);
+
+    for (size_t i = 0; i < json_array_size(states); ++i) {
+        const json_t *const member = json_array_get(states, i);
+        const char *const state = lq_json_get_text(member, "Raft State", "");
+
+        if (member == stale || !is_running(state)) {
+            members->offline =
+                shown(reader, lq_json_get_text(member, "Node Name", ""));
+            members->broken = member == stale || lq_str_equal(state, "noproc");
+        }
+    }
+}
+
 /*
  * From RabbitMQ 3.13 on, `online` has every member whose node runs. Earlier
  * versions lack this request, but list only members that run themselves.
@@ -215,25 +276,23 @@ static enum lq_status read_raft_states(struct cluster_reader *reader,
     struct lq_arena *const arena = reader->diags->arena;
     struct lq_members *const members =
         lq_map_get(&reader->cluster->queues, queue);
-    json_t *list = NULL;
+    const char *path = NULL;
+    json_t *states = NULL;
+    json_t *later = NULL;
     enum lq_status status = LQ_OK;
 
     if (!members || !members->quorum || members->offline) {
         return LQ_OK;
     }
-    status = get(reader,
-                 lq_format(arena, "queues/quorum/%s/%s/status",
-                           lq_url_encode(arena, reader->query->vhost),
-                           lq_url_encode(arena, queue)),
-                 true, &list);
-    for (size_t i = 0; i < json_array_size(list); ++i) {
-        const json_t *const member = json_array_get(list, i);
-
-        if (!is_running(lq_json_get_text(member, "Raft State", ""))) {
-            members->offline =
-                shown(reader, lq_json_get_text(member, "Node Name", ""));
-        }
+    path = lq_format(arena, "queues/quorum/%s/%s/status",
+                     lq_url_encode(arena, reader->query->vhost),
+                     lq_url_encode(arena, queue));
+    status = get(reader, path, true, &states);
+    /* members are asked in turn, and a busy queue moves on meanwhile */
+    if (status == LQ_OK && find_ahead(states, states)) {
+        status = get(reader, path, true, &later);
     }
+    take_states(reader, states, later, members);
     return status;
 }
 
@@ -258,6 +317,7 @@ enum lq_status lq_cluster_read(struct lq_management *management,
 
     *out = (struct lq_cluster){.nodes = 0};
     lq_map_init(&out->queues, diags->arena);
+    lq_map_init(&reader.mirrors, diags->arena);
     lq_map_init(&reader.down, diags->arena);
     status = read_nodes(&reader);
     if (status == LQ_OK && needs_queues(query, out)) {

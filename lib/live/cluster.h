@@ -13,6 +13,8 @@ struct lq_members {
     size_t count;        /* less than 2: not replicated, or missing */
     const char *offline; /* the node of one that does not run, or NULL */
     bool quorum;         /* it has members, not mirrors */
+    /* That node runs, but its member is absent or has a deleted queue's log. */
+    bool broken;
 };
 
 /* Names of nodes are printable. */

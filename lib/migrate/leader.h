@@ -35,7 +35,8 @@ enum lq_status lq_leader_restore(struct lq_session *session,
 
 /*
  * Deletes and declares again those of the replacement queues that were never
- * used. That ends any member of the former queue which missed its deletion.
+ * used. That ends a member of the former queue which missed its deletion, and
+ * whose log is too short to show that.
  */
 enum lq_status lq_leader_renew(struct lq_session *session,
                                const struct lq_queue *const *queues,

@@ -108,8 +108,11 @@ static enum lq_status verify(struct lq_session *session,
     const char *const names[] = {
         queue->name,
         lq_name_join(session->diags->arena, queue->name, LQ_TEMPORARY_SUFFIX)};
-    const struct lq_members_check check = {
-        .queues = names, .count = 2, .wait_millis = LQ_MEMBERS_WAIT_MILLIS};
+    const struct lq_members_check check = {.queues = names,
+                                           .count = 2,
+                                           .wait_millis =
+                                               LQ_MEMBERS_WAIT_MILLIS,
+                                           .repairs = true};
     struct lq_replaced *const *const items = back->replaced.items;
     enum lq_status status = LQ_OK;
 

@@ -95,20 +95,23 @@ static enum lq_status await_members(struct lq_session *session,
         queues[i] = deletions[i].depth->queue;
     }
     return lq_has_management(session->settings)
-               ? lq_members_require(
-                     session, &(struct lq_members_check){queues, count,
-                                                         LQ_MEMBERS_WAIT_MILLIS,
-                                                         *replicated})
+               ? lq_members_require(session,
+                                    &(struct lq_members_check){
+                                        .queues = queues,
+                                        .count = count,
+                                        .wait_millis = LQ_MEMBERS_WAIT_MILLIS,
+                                        .replicated = *replicated})
                : LQ_OK;
 }
 
 static enum lq_status check_members(struct lq_session *session,
-                                    const char *queue)
+                                    const char *queue, bool is_new)
 {
     return lq_members_require(
         session, &(struct lq_members_check){.queues = &queue,
                                             .count = 1,
-                                            .wait_millis = BUSY_MEMBER_MILLIS});
+                                            .wait_millis = BUSY_MEMBER_MILLIS,
+                                            .repairs = is_new});
 }
 
 /* Declares the replacement of a queue that was just deleted. */
@@ -125,7 +128,7 @@ static enum lq_status replace(struct lq_session *session,
         session, (struct lq_request){LQ_DECLARE_QUEUE, {.queue = queue}});
     deletion->replaced = status == LQ_OK;
     if (status == LQ_OK && deletion->unverified) {
-        status = check_members(session, queue->name);
+        status = check_members(session, queue->name, true);
         deletion->unverified = status != LQ_OK;
     }
     return status;
@@ -137,7 +140,8 @@ static enum lq_status run_deletion(struct lq_session *session,
                                    bool replicated)
 {
     const char *const queue = deletion->depth->queue;
-    enum lq_status status = replicated ? check_members(session, queue) : LQ_OK;
+    enum lq_status status =
+        replicated ? check_members(session, queue, false) : LQ_OK;
 
     if (status != LQ_OK) {
         return status;

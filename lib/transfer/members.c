@@ -1,8 +1,12 @@
 #include "transfer/members.h"
 
 #include "base/clock.h"
+#include "base/text.h"
+#include "broker/url.h"
+#include "json/dump.h"
 
 #define POLL_MILLIS 500
+#define HTTP_REDIRECTION 300
 
 /* Returns how many queues have an offline member, and the first of them. */
 static size_t count_degraded(const struct lq_cluster *cluster,
@@ -36,9 +40,12 @@ enum lq_status lq_members_judge(struct lq_session *session,
     }
     return lq_session_refuse(
         session,
-        "%s, and deleting or replacing such a queue can lose messages: start "
-        "or restart that node first",
-        lq_offline_text(cluster, queue, count, session->diags->arena));
+        "%s, and deleting or replacing such a queue can lose messages: %s",
+        lq_offline_text(cluster, queue, count, session->diags->arena),
+        lq_cluster_members(cluster, queue).broken
+            ? "the node runs, so replace that member with 'rabbitmq-queues "
+              "delete_member' and 'add_member'"
+            : "start that node first");
 }
 
 /* Reads into `scratch`, since a run makes many readings. */
@@ -62,25 +69,90 @@ static enum lq_status read_cluster(struct lq_session *session,
     return status;
 }
 
+/* Removes a member with its log, and adds a new one on the same node. */
+static enum lq_status replace_member(struct lq_session *session,
+                                     const char *queue, const char *node)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    const char *const path =
+        lq_format(arena, "queues/quorum/%s/%s/replicas",
+                  lq_url_encode(arena, session->connection.vhost),
+                  lq_url_encode(arena, queue));
+    const char *const body =
+        lq_json_print(json_pack("{s:s}", "node", node), JSON_COMPACT, arena);
+    struct lq_response response;
+    enum lq_status status = lq_management_delete_part(
+        session->management, lq_format(arena, "%s/delete", path), body,
+        &response);
+
+    if (status != LQ_OK || response.status >= HTTP_REDIRECTION) {
+        return status; /* the refusal that follows says what to do */
+    }
+    status = lq_management_post(
+        session->management, lq_format(arena, "%s/add", path), body, &response);
+    if (status == LQ_OK) {
+        status = lq_management_accept(session->management, &response);
+    }
+    if (status != LQ_OK) {
+        (void)lq_session_refuse(session,
+                                "queue '%s' has no member on node '%s': add "
+                                "one with 'rabbitmq-queues add_member'",
+                                queue, node);
+    }
+    return status;
+}
+
+struct members_wait {
+    const struct lq_members_check *check;
+    uint64_t until; /* of lq_now_millis() */
+    bool may_repair;
+    bool over;
+};
+
+/* Acts on one reading. */
+static enum lq_status advance(struct lq_session *session,
+                              const struct lq_cluster *cluster,
+                              struct members_wait *wait)
+{
+    const struct lq_members_check *const check = wait->check;
+    const struct lq_members first =
+        lq_cluster_members(cluster, check->queues[0]);
+    const char *queue = NULL;
+
+    if (count_degraded(cluster, check, &queue) > 0 &&
+        lq_now_millis() < wait->until) {
+        return lq_session_sleep(session, POLL_MILLIS);
+    }
+    if (wait->may_repair && first.broken) {
+        const enum lq_status status =
+            replace_member(session, check->queues[0], first.offline);
+
+        wait->may_repair = false;
+        wait->until = lq_now_millis() + check->wait_millis;
+        return status;
+    }
+    wait->over = true;
+    return lq_members_judge(session, cluster, check);
+}
+
 enum lq_status lq_members_require(struct lq_session *session,
                                   const struct lq_members_check *check)
 {
-    const uint64_t until = lq_now_millis() + check->wait_millis;
-    bool again = check->count > 0;
-    enum lq_status status = again ? lq_session_open_management(session) : LQ_OK;
+    struct members_wait wait = {.check = check,
+                                .until = lq_now_millis() + check->wait_millis,
+                                .may_repair = check->repairs,
+                                .over = check->count == 0};
+    enum lq_status status =
+        wait.over ? LQ_OK : lq_session_open_management(session);
 
-    while (status == LQ_OK && again) {
-        const char *queue = NULL;
+    while (status == LQ_OK && !wait.over) {
         struct lq_cluster cluster;
         struct lq_arena scratch;
 
         lq_arena_init(&scratch);
         status = read_cluster(session, check, &scratch, &cluster);
         if (status == LQ_OK) {
-            again = count_degraded(&cluster, check, &queue) > 0 &&
-                    lq_now_millis() < until;
-            status = again ? lq_session_sleep(session, POLL_MILLIS)
-                           : lq_members_judge(session, &cluster, check);
+            status = advance(session, &cluster, &wait);
         }
         lq_arena_free(&scratch);
     }

@@ -20,6 +20,11 @@ struct lq_members_check {
     size_t count;
     uint64_t wait_millis; /* 0: look once */
     bool *replicated;     /* result for each queue; may be NULL */
+    /*
+     * The first queue is a replacement that was never used: a broken member is
+     * replaced once, if the user is an administrator.
+     */
+    bool repairs;
 };
 
 /*

@@ -9,7 +9,8 @@ import traceback
 
 import broker
 import relay
-from cluster import VICTIM, on_node, signal_victim
+from cluster import VICTIM, follow_advice, on_node, signal_victim
+from cluster_trial import LOG_ENTRIES
 from fixture import entry, fixture
 
 NODE = broker.setting("NAME", VICTIM)
@@ -22,11 +23,17 @@ NUMBERS = list(range(30))
 # The start of a method frame's payload: class, method, a reserved field, the queue.
 UNBIND_JOBS = b"\x00\x32\x00\x32\x00\x00\x04jobs"
 DELETE_JOBS = b"\x00\x32\x00\x28\x00\x00\x04jobs"
+DECLARED_JOBS = b"\x00\x32\x00\x0b\x04jobs"  # declare-ok has no reserved field
 DECLARE_DLQ = b"\x00\x32\x00\x0a\x00\x00\x0bjobs.dlq.v2"
 
 
 def stop_node():
     on_node(VICTIM, "node_ctl stop_app")
+
+
+def stop_member(test):
+    on_node(VICTIM, 'node_ctl eval "$1"',
+            f"ok = ra:stop_server(quorum_queues, {{'{test.vhost.name}_jobs', node()}}).")
 
 
 @contextlib.contextmanager
@@ -50,6 +57,21 @@ class Before(relay.Link):
         super().forward(side, data)
 
 
+class StopsNewMember(relay.Link):
+    """Stops a member of the replacement before lilyq learns that it is declared."""
+
+    def __init__(self, test):
+        self.test = test
+        self.deleted = False
+
+    def forward(self, side, data):
+        self.deleted |= DELETE_JOBS in data
+        if self.deleted and DECLARED_JOBS in data:
+            self.deleted = False
+            stop_member(self.test)
+        super().forward(side, data)
+
+
 def before(request, *actions):
     return relay.Relay(broker.setting("PORT"), Before, request, list(actions))
 
@@ -63,8 +85,18 @@ def apply_mirrored(test, pattern):
     test.set_policy(pattern, MIRRORS)
     test.run(entry(), "apply")
     path = f"queues/{test.vhost.name}/jobs"
-    broker.wait_until(lambda: len(broker.api("GET", path).get("slave_nodes", ())) == 2,
+    broker.wait_until(lambda: len(broker.api("GET", path).get("recoverable_slaves") or ()) == 2,
                       "the queue has its mirrors")
+
+
+def refusal_without_monitoring(test, plan):
+    """Migrate as a user who cannot list the nodes."""
+    broker.api("PUT", "users/team", {"password": broker.setting("PASSWORD"), "tags": "management"})
+    broker.api("PUT", f"permissions/{test.vhost.name}/team",
+               dict.fromkeys(("configure", "write", "read"), ".*"))
+    url = f"amqp://team@{broker.HOST}:{broker.setting('PORT')}/{test.vhost.name}"
+    api = f"http://{broker.HOST}:{broker.setting('API_PORT')}"
+    return test.run(plan, "migrate", "--url", url, "--management-url", api, status=4).stderr
 
 
 def migrates_classic_or_mirrored_queues_to_quorum(test):
@@ -109,12 +141,13 @@ def deletes_no_replicated_queue_while_a_node_is_down(test):
         classic.run(entry(limit=2000), "migrate")
         if HAS_MIRRORS:
             assert OFFLINE in mirrored.run(entry(limit=2000), "migrate", status=4).stderr
+            assert OFFLINE in refusal_without_monitoring(mirrored, entry(limit=2000))
+        assert OFFLINE in refusal_without_monitoring(test, RAISED)
 
 
 def sees_a_stopped_member_on_a_running_node(test):
     test.run(QUORUM, "apply")
-    on_node(VICTIM, 'node_ctl eval "$1"',
-            f"ok = ra:stop_server(quorum_queues, {{'{test.vhost.name}_jobs', node()}}).")
+    stop_member(test)
     assert OFFLINE in test.run(RAISED, "migrate", status=4).stderr
 
 
@@ -136,6 +169,8 @@ def counts_the_messages_of_a_stalled_leader(test):
 def migrate_while_a_node_stops(test, request):
     """Return the result of the run, and the topology that it left."""
     test.run(QUORUM, "apply")
+    for _ in range(LOG_ENTRIES):
+        test.vhost.channel.queue_purge("jobs")
     test.fill(NUMBERS)
     with node_returns(), before(request, stop_node) as link:
         result = test.run(RAISED, "migrate", status=5, port=link.port)
@@ -145,8 +180,23 @@ def migrate_while_a_node_stops(test, request):
 
 def assert_resumes(test):
     test.run(RAISED, "migrate")
+    assert_migrated(test)
+
+
+def assert_migrated(test):
+    """Consume through the last node, whose member must deliver."""
     test.assert_in_service()
-    assert test.take() == NUMBERS
+    assert NODE in broker.api("GET", f"queues/{test.vhost.name}/jobs")["members"]
+    deliveries = test.vhost.connect(VICTIM).consume("jobs", inactivity_timeout=broker.PATIENCE)
+    assert [int(next(deliveries)[2]) for _ in NUMBERS] == NUMBERS
+
+
+def replaces_a_new_member_that_does_not_run(test):
+    test.run(QUORUM, "apply")
+    test.fill(NUMBERS)
+    with relay.Relay(broker.setting("PORT"), StopsNewMember, test) as link:
+        test.run(RAISED, "migrate", port=link.port)
+    assert_migrated(test)
 
 
 def rolls_back_when_a_node_stops_before_the_deletion(test):
@@ -161,6 +211,7 @@ def withholds_messages_when_a_member_misses_the_deletion(test):
     assert "may have missed the deletion of queue 'jobs'" in result.stderr, result
     assert ("shop", "jobs", "jobs.lilyq-migrate") in left.bindings, left
     assert ("shop", "jobs", "jobs") not in left.bindings, left
+    follow_advice(test.vhost, test.lilyq.run("migrate", "--dry-run"))
     assert_resumes(test)
 
 
@@ -172,6 +223,7 @@ CASES = (
     counts_the_messages_of_a_stalled_leader,
 )
 SLOW_CASES = (
+    replaces_a_new_member_that_does_not_run,
     rolls_back_when_a_node_stops_before_the_deletion,
     withholds_messages_when_a_member_misses_the_deletion,
 )

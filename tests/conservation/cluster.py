@@ -9,6 +9,7 @@ import contextlib
 import itertools
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import threading
@@ -64,6 +65,15 @@ def on_node(node, script, *arguments):
     subprocess.run(
         ["bash", "-c", f'. "$0" && node_use "$1" && shift && {script}', functions,
          broker.setting("DIR", node), *arguments], check=True, stdout=subprocess.DEVNULL)
+
+
+def follow_advice(vhost, result):
+    """Replace the member that a refusal says to replace; return whether it did say so."""
+    found = re.search("queue '([^']+)'.* on node '([^']+)'.*delete_member", result.stderr)
+    for command in ("delete_member", "add_member") if found else ():
+        on_node(1, 'node_env "$BROKER_DIR" rabbitmq-queues "$@"',
+                command, "-p", vhost.name, *found.groups())
+    return bool(found)
 
 
 def signal_victim(number):

@@ -5,7 +5,7 @@ import threading
 import time
 
 import broker
-from cluster import VICTIM, on_node
+from cluster import VICTIM, follow_advice, on_node
 from program import PARTLY
 from publishers import Publisher
 from trial import Trial
@@ -56,6 +56,9 @@ class ClusterTrial(Trial):
         self.killed = scenario.event == "restart" and cut_off and self.result.status == PARTLY
         if self.killed:
             self._resume()
+            for _ in site.new.queues:
+                if follow_advice(site.vhost, self.result):
+                    self._resume()
 
     def _collect(self, expected):
         self.census.collect(expected, patience=0)

@@ -258,6 +258,13 @@ enum lq_status lq_management_delete(struct lq_management *management,
     return submit(management, "DELETE", path, "", out);
 }
 
+enum lq_status lq_management_delete_part(struct lq_management *management,
+                                         const char *path, const char *body,
+                                         struct lq_response *out)
+{
+    return submit(management, "DELETE", path, body, out);
+}
+
 /* The host as a URL has it: an IPv6 address in brackets, its zone encoded. */
 static const char *url_host(const char *host, struct lq_arena *arena)
 {

@@ -115,6 +115,11 @@ enum lq_status lq_management_delete(struct lq_management *management,
                                     const char *path,
                                     struct lq_response *out) LQ_CHECK;
 
+/* The same for the part of it that a JSON document names. */
+enum lq_status lq_management_delete_part(struct lq_management *management,
+                                         const char *path, const char *body,
+                                         struct lq_response *out) LQ_CHECK;
+
 /*
  * LQ_OK for a response that accepts a document, with a status from 200 to 299;
  * otherwise as lq_management_expect().

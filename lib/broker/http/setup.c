@@ -237,7 +237,9 @@ static bool make_headers(struct lq_management *management)
     static const char accept[] = "Accept: application/json";
 
     return add_header(&management->headers, accept) &&
-           add_header(&management->put_headers, accept) &&
+           /* requests about replicas offer no JSON, and would get a 406 */
+           add_header(&management->put_headers,
+                      "Accept: application/json, */*;q=0.1") &&
            add_header(&management->put_headers,
                       "Content-Type: application/json") &&
            /* else it waits for permission to send a body */
