@@ -1,5 +1,6 @@
 #include "command.h"
 #include "connection.h"
+#include "definitions.h"
 #include "input.h"
 #include "output.h"
 #include "policy.h"
@@ -83,16 +84,12 @@ static bool is_consistent(const struct invocation *invocation)
 {
     static const struct option_pair pair = {&option_definitions,
                                             &option_management_url};
-    static const struct option_row *const vhost[] = {&option_vhost, NULL};
 
     if (asks_broker(invocation)) {
         return option_pairs_agree(invocation, &pair, 1);
     }
     return options_absent(invocation, connection_only_options,
-                          "needs '--management-url'") &&
-           (option_text(invocation, &option_definitions) ||
-            options_absent(invocation, vhost,
-                           "needs '--management-url' or '--definitions'"));
+                          "needs '--management-url'");
 }
 
 static enum exit_code check(struct invocation *invocation,
@@ -144,6 +141,10 @@ static enum exit_code check_all(struct invocation *invocation,
 {
     if (option_text(invocation, &option_definitions)) {
         return with_definitions(invocation, wanted, out);
+    }
+    if (definitions_file(invocation) &&
+        !option_text(invocation, &option_management_url)) {
+        return check(invocation, wanted, out);
     }
     return asks_broker(invocation) ? with_broker(invocation, wanted, out)
                                    : check(invocation, wanted, out);
@@ -209,8 +210,14 @@ static enum exit_code lint(struct invocation *invocation,
                            const struct lilyq_lint_options *wanted)
 {
     struct lilyq_findings findings;
-    enum exit_code code = check_all(invocation, wanted, &findings);
+    enum exit_code code = input_conclude(
+        invocation,
+        lilyq_set_option_text(invocation->run, LILYQ_OPTION_LINT_IGNORE,
+                              option_text(invocation, &ignore_option)));
 
+    if (code == EXIT_DONE) {
+        code = check_all(invocation, wanted, &findings);
+    }
     if (code == EXIT_DONE) {
         code = print_findings(invocation);
     }
@@ -256,18 +263,24 @@ static enum exit_code lint_all_queues(struct invocation *invocation,
                options_absent(invocation, policy_dlq_options, why)) {
         code = input_all_queues(invocation);
     }
-    if (code == EXIT_DONE) {
-        code = input_conclude(
-            invocation,
-            lilyq_set_option_text(invocation->run, LILYQ_OPTION_LINT_IGNORE,
-                                  option_text(invocation, &ignore_option)));
-    }
     return code == EXIT_DONE ? lint(invocation, wanted) : code;
+}
+
+/* Refuses the options that entries alone give no meaning. */
+static bool fits_entries(const struct invocation *invocation)
+{
+    static const struct option_row *const ignore[] = {&ignore_option, NULL};
+    static const struct option_row *const vhost[] = {&option_vhost, NULL};
+
+    return options_absent(invocation, ignore, "needs '--all-queues'") &&
+           (asks_broker(invocation) ||
+            option_text(invocation, &option_definitions) ||
+            options_absent(invocation, vhost,
+                           "needs '--management-url' or '--definitions'"));
 }
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    static const struct option_row *const ignore[] = {&ignore_option, NULL};
     struct lilyq_lint_options wanted = {0};
     struct lilyq_policy_options policies;
     enum exit_code code = EXIT_DONE;
@@ -279,9 +292,11 @@ static enum exit_code run_command(struct invocation *invocation)
     if (checks_all_queues(invocation)) {
         return lint_all_queues(invocation, &wanted);
     }
-    code = options_absent(invocation, ignore, "needs '--all-queues'")
-               ? input_plan(invocation)
-               : EXIT_INVALID;
+    code = input_plan(invocation);
+    if (code == EXIT_DONE && !definitions_file(invocation) &&
+        !fits_entries(invocation)) {
+        return EXIT_INVALID;
+    }
     if (code == EXIT_DONE) {
         code = policy_options_settle(invocation, &policies, &wanted.policies);
     }
@@ -317,7 +332,7 @@ const struct command cmd_lint = {
         "\n"
         "  ; lilyq:ignore LQ001 the queue is drained within seconds",
     .examples = "  lilyq lint --fail-on warning\n"
-                "  lilyq lint --all-queues --definitions rabbit.json\n",
+                "  lilyq lint definitions.json\n",
     .common = {"output", "fail-on", "all-queues", "management-url"},
     .heading = "Check",
     .operands = OPERAND_FILES,

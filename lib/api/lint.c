@@ -5,7 +5,9 @@
 #include "compare/compare.h"
 #include "compare/unfinished.h"
 #include "lint/vhost.h"
+#include "live/planned.h"
 #include "live/source.h"
+#include "model/names.h"
 #include "policy/conflict.h"
 #include "policy/pcre.h"
 #include "render/lint.h"
@@ -202,6 +204,48 @@ static enum lq_status check_vhost(struct lilyq *run, const struct lq_live *live,
     return status;
 }
 
+/* Of an exchange that a file only binds to, the type is not known. */
+static void forget_external(const struct lq_topology *plan,
+                            struct lq_live *live)
+{
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        const struct lq_exchange *const exchange = &plan->exchanges[i];
+        struct lq_live_exchange *const item =
+            lq_map_get(&live->exchange_index, exchange->name);
+
+        if (item && exchange->place && exchange->ownership == LQ_EXTERNAL &&
+            !lq_name_is_reserved(exchange->name)) {
+            item->type = "unknown";
+        }
+    }
+}
+
+/*
+ * The vhost that the input describes. An export also has a version and operator
+ * policies, which a plan leaves out.
+ */
+static enum lq_status read_input(struct lilyq *run, struct lq_live *out)
+{
+    const struct lq_json_source *const files = run->config.definitions.items;
+    const struct lilyq_definitions first = {files->file, files->text,
+                                            files->length, run->wanted->vhost};
+    const enum lq_status status = lq_live_of(run->wanted, &run->arena, out);
+    struct lq_diags ignored;
+    struct lq_live exported;
+
+    lq_diags_init(&ignored, &run->arena);
+    out->source = run->definitions_file;
+    forget_external(run->wanted, out);
+    if (lq_live_from_definitions(&first, &ignored, &exported) == LQ_OK) {
+        out->version = exported.version;
+        out->operator_policies = exported.operator_policies;
+        if (run->config.definitions.count == 1) {
+            out->parts &= exported.parts;
+        }
+    }
+    return lq_arena_status(&run->arena, status);
+}
+
 static enum lq_status lint_all_queues(struct lilyq *run,
                                       const struct lilyq_lint_options *options,
                                       const struct lilyq_hooks *hooks)
@@ -210,7 +254,8 @@ static enum lq_status lint_all_queues(struct lilyq *run,
     const struct lilyq_source *const source =
         options->source ? options->source : &no_source;
     struct lq_live *const live = lq_alloc(&run->arena, sizeof(*live));
-    struct lq_vhost_lint check = {.graph = NULL};
+    struct lq_vhost_lint check = {.input =
+                                      options->source ? NULL : run->wanted};
     enum lq_status status = lq_session_version(options->broker_version,
                                                &run->diags, &check.version);
 
@@ -219,8 +264,12 @@ static enum lq_status lint_all_queues(struct lilyq *run,
             lq_accepted_parse(lq_option_text(run, LILYQ_OPTION_LINT_IGNORE),
                               &run->diags, &check.accepted);
     }
+    if (!live) {
+        return LQ_NOMEM;
+    }
     if (status == LQ_OK) {
-        status = live ? read_live(run, source, hooks, live) : LQ_NOMEM;
+        status = check.input ? read_input(run, live)
+                             : read_live(run, source, hooks, live);
     }
     if (status != LQ_OK) {
         return status;
@@ -235,8 +284,29 @@ static enum lq_status lint_all_queues(struct lilyq *run,
         lq_warning(&run->diags, NULL, "%s has no queues to check in this vhost",
                    live->source);
     }
-    check.file = source->definitions ? live->source : NULL;
+    check.file = source->definitions || check.input ? live->source : NULL;
     return check_vhost(run, live, check);
+}
+
+/* Lints definitions files, and the entries that are given with them. */
+static enum lq_status lint_definitions(struct lilyq *run,
+                                       const struct lilyq_lint_options *options,
+                                       const struct lilyq_hooks *hooks)
+{
+    struct lq_lint_report entries;
+    enum lq_status status = LQ_OK;
+
+    if (options->source) {
+        return lq_error(&run->diags, NULL,
+                        "lint checks either a definitions file or a broker: "
+                        "leave out one of them");
+    }
+    status = lint_all_queues(run, options, hooks);
+    if (status != LQ_OK || run->topology->logical_count == 0) {
+        return status;
+    }
+    status = lint(run, options, hooks, &entries);
+    return status == LQ_OK ? lq_lint_merge(&entries, &run->lint) : status;
 }
 
 static struct lilyq_findings count_all(const struct lq_lint_report *report)
@@ -261,7 +331,9 @@ enum lilyq_status lilyq_lint(struct lilyq *run,
     *out = (struct lilyq_findings){0};
     run->linted = false;
     options = options ? options : &no_options;
-    if (lq_option_number(run, LILYQ_OPTION_ALL_QUEUES)) {
+    if (run->wanted) {
+        status = lint_definitions(run, options, hooks);
+    } else if (lq_option_number(run, LILYQ_OPTION_ALL_QUEUES)) {
         status = lint_all_queues(run, options, hooks);
     } else if (run->topology) {
         status = lint(run, options, hooks, &run->lint);

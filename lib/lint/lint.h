@@ -167,7 +167,8 @@ struct lq_lint_report {
                                  serious first; those of no entry come last */
     size_t counts[LQ_LINT_SEVERITY_COUNT]; /* of findings not ignored */
     size_t ignored;
-    bool has_source; /* a broker or its definitions were read */
+    bool has_entries; /* were checked besides `graph` */
+    bool has_source;  /* a broker or its definitions were read */
 };
 
 /*

@@ -87,13 +87,18 @@ static const char *find_acceptance(const struct lq_vhost_lint *lint,
 static void add_finding(struct lq_vhost_lint *lint, const char *queue,
                         enum lq_lint_code code, const char *text)
 {
+    const struct lq_place file = {.file = lint->file};
+    const struct lq_place *const place =
+        lint->places && queue ? lint->places[lq_graph_node(lint->graph, queue) -
+                                             lint->graph->nodes]
+                              : &file;
     struct lq_lint_finding *const finding =
-        lq_array_push(&lint->findings, lint->graph->arena);
+        place ? lq_array_push(&lint->findings, lint->graph->arena) : NULL;
 
     if (finding) {
         *finding = (struct lq_lint_finding){
             .code = code,
-            .place = {.file = lint->file},
+            .place = *place,
             .queue = queue,
             .field = LQ_FIELD_COUNT,
             .text = text,
@@ -174,6 +179,22 @@ static int compare_findings(const void *left, const void *right)
     return order ? order : (int)a->code - (int)b->code;
 }
 
+static void find_places(struct lq_vhost_lint *lint)
+{
+    const struct lq_queue_graph *const graph = lint->graph;
+
+    lint->places = lq_alloc_array(graph->arena, graph->count, sizeof(void *));
+    for (size_t i = 0; lint->places && i < lint->input->queue_count; ++i) {
+        const struct lq_queue *const queue = &lint->input->queues[i];
+        const struct lq_queue_node *const node =
+            lq_graph_node(graph, queue->name);
+
+        if (node && !queue->external && !queue->logical) {
+            lint->places[node - graph->nodes] = queue->place;
+        }
+    }
+}
+
 enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
                              struct lq_lint_report *out)
 {
@@ -186,6 +207,9 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
         lq_alloc_array(graph->arena, graph->count, sizeof(*lint->reported));
     if (!lint->reported) {
         return LQ_NOMEM;
+    }
+    if (lint->input) {
+        find_places(lint);
     }
     for (size_t i = 0; i < graph->count; ++i) {
         check_queue(lint, &graph->nodes[i]);
@@ -206,4 +230,38 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
                                    .findings = lint->findings};
     lq_lint_count(out);
     return lq_arena_status(graph->arena, LQ_OK);
+}
+
+/* Appends the findings that belong to an entry, or all others. */
+static void append(struct lq_lint_report *report,
+                   const struct lq_lint_report *from, bool of_entries)
+{
+    for (size_t i = 0; i < from->findings.count; ++i) {
+        const struct lq_lint_finding *const finding = lq_lint_at(from, i);
+        struct lq_lint_finding *const slot =
+            (finding->logical != NULL) == of_entries
+                ? lq_array_push(&report->findings, report->graph->arena)
+                : NULL;
+
+        if (slot) {
+            *slot = *finding;
+        }
+    }
+}
+
+enum lq_status lq_lint_merge(const struct lq_lint_report *entries,
+                             struct lq_lint_report *report)
+{
+    const struct lq_lint_report queues = *report;
+
+    *report = (struct lq_lint_report){.graph = queues.graph,
+                                      .version = queues.version,
+                                      .file = queues.file,
+                                      .has_entries = true};
+    lq_array_init(&report->findings, sizeof(struct lq_lint_finding));
+    append(report, entries, true);
+    append(report, &queues, false);
+    append(report, entries, false);
+    lq_lint_count(report);
+    return lq_arena_status(report->graph->arena, LQ_OK);
 }

@@ -26,14 +26,22 @@ struct lq_vhost_lint {
     struct lq_version version;
     const char *file;         /* of the definitions; NULL: from a broker */
     struct lq_array accepted; /* struct lq_accepted */
+    /* That the graph was made from, or NULL. Only queues that its definitions
+     * files define are reported. */
+    const struct lq_topology *input;
     /* Private to this folder. */
-    struct lq_array findings; /* struct lq_lint_finding */
-    uint64_t *reported;       /* for each queue, a bit for each code */
+    const struct lq_place **places; /* with `input`, for each queue; or NULL */
+    struct lq_array findings;       /* struct lq_lint_finding */
+    uint64_t *reported;             /* for each queue, a bit for each code */
 };
 
 /* Runs all checks, in the arena of the graph. LQ_OK or LQ_NOMEM. */
 enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
                              struct lq_lint_report *out) LQ_CHECK;
+
+/* Adds the findings on entries to a report on a graph. LQ_OK or LQ_NOMEM. */
+enum lq_status lq_lint_merge(const struct lq_lint_report *entries,
+                             struct lq_lint_report *report) LQ_CHECK;
 
 /* The rest is private to this folder. */
 

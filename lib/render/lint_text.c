@@ -329,7 +329,8 @@ static enum lq_status build(struct lint_cases *builder,
                             const struct lq_topology *topology)
 {
     const struct lq_queue_graph *const graph = builder->report->graph;
-    const size_t entries = graph ? 0 : topology->logical_count;
+    const size_t entries =
+        graph && !builder->report->has_entries ? 0 : topology->logical_count;
     const size_t queues = graph ? graph->count : 0;
     enum lq_status status = LQ_OK;
     size_t at = 0;

@@ -16,7 +16,7 @@ compare() {
 }
 
 new_vhost
-queue q 'queue_type = quorum' >lilyq.ini
+queue q 'queue_type = quorum' 'retry_attempts = 1' >lilyq.ini
 if ! at_least 3.10; then
     for way in '' "${management[1]}"; do
         apply ${way:+--management-url "$way"}

@@ -214,6 +214,19 @@ exits 3 'accepting a finding of another queue hides nothing'
 has "$out" "LQ032 'LQ048:other' is ignored" 'and is reported'
 lint --ignore LQ999 --ignore LQ048:
 like "$status $out$err" "^2 .*'LQ999'.*'LQ048:'" 'all bad values are refused'
+run "$lilyq" lint rabbit.json --vhost / -o json
+is "$status $(jq -c '[.findings[] | .code, .queue]' "$out_file")" \
+    "3 $(jq -c '[.findings[] | .code, .queue]' first.json)" 'the file may be the input'
+run "$lilyq" lint rabbit.json --ignore LQ040,LQ048
+like "$status $out" '^0 rabbit.json:[0-9]+' 'findings then have lines, and can be accepted'
+"$lilyq" init | sed 's/^retry_attempts.*/&\nqueue_type = quorum/' >quorum.ini
+run "$lilyq" lint rabbit.json quorum.ini -o junit
+like "$out" 'LQ016:.*LQ048:' 'entries beside it are checked too'
+run "$lilyq" lint quorum.ini
+like "$(wc -l <"$out_file") $out" "^3 .*'policies = yes'" "init's file as quorum gets one advice"
+echo 'policies = yes' >>quorum.ini
+run "$lilyq" lint quorum.ini --fail-on warning
+is "$status $(wc -l <"$out_file")" '0 1' 'which works'
 lint --only work
 exits 2 'so are options for entries'
 run "$lilyq" lint --definitions rabbit.json
