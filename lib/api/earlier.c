@@ -124,13 +124,25 @@ static enum lq_status read_plan(struct lilyq *run,
                                 const struct lq_document *document,
                                 const struct lq_topology **out)
 {
+    const bool is_json = lq_looks_like_json(document->text, document->length);
+    const bool is_definitions =
+        is_json && lq_looks_like_definitions(document->text, document->length);
     struct lq_document entries = *document;
     enum lq_status status = LQ_OK;
     bool known = false;
 
     *out = NULL;
-    if (lq_looks_like_json(document->text, document->length) &&
-        !lq_looks_like_definitions(document->text, document->length)) {
+    /* with entries alone, '--definitions' is the likely intent */
+    if (is_definitions && !run->wanted) {
+        const struct lq_place place = {
+            .file = lq_printable(&run->arena, document->name,
+                                 strlen(document->name))};
+
+        return lq_error(
+            &run->diags, &place,
+            "document is a broker's definitions, not queue entries or a plan");
+    }
+    if (is_json && !is_definitions) {
         entries.input = LILYQ_INPUT_JSON;
         status = read_saved(document, run, &known, out);
         if (known || status == LQ_NOMEM) {

@@ -1,11 +1,18 @@
 #include "apply/apply.h"
 
+#include "apply/defined_policies.h"
 #include "broker/url.h"
+#include "model/arguments.h"
 #include "policy/pcre.h"
 #include "policy/retained.h"
 
+#include <string.h>
+
 /* Added to a policy's index to number its temporary copy. */
 #define HANDOVER_INDEX 100000
+
+/* No broker knows this key, so a policy with it is validated but never set. */
+#define BARRIER_KEY "lilyq-validate-only"
 
 static enum lq_status find_policies(struct lq_policy_job *job,
                                     const struct lq_policy_wants *wants,
@@ -228,11 +235,67 @@ static bool is_stopped(const struct lq_policy_job *job)
     return job->hooks->stop && job->hooks->stop(job->hooks->data);
 }
 
+/* Fails a defined policy if the broker's refusal quotes one of its keys. */
+static enum lq_status validate(struct lq_policy_job *job, size_t index,
+                               struct lq_management *management,
+                               struct lq_diags *errors)
+{
+    struct lq_arena *const arena = job->diags->arena;
+    const struct lq_policy *const policy = &job->defined[index];
+    json_t *const keys =
+        lq_json_with(lq_arguments_json(policy->keys, policy->key_count),
+                     BARRIER_KEY, json_true());
+    const char *const body =
+        lq_json_print(lq_json_with(lq_policy_json(policy), "definition", keys),
+                      JSON_COMPACT, arena);
+    const char *const path = path_of(job, policy->name);
+    struct lq_response response;
+    json_t *answer = NULL;
+    const enum lq_status status =
+        arena->failed ? LQ_NOMEM
+                      : lq_management_put(management, path, body, &response);
+
+    if (status != LQ_OK) {
+        fail(job, index, errors, false);
+        return status;
+    }
+    lq_arena_note(arena, lq_response_json(&response, errors, &answer));
+    for (size_t i = 0; i < policy->key_count && !arena->failed; ++i) {
+        const char *const key = policy->keys[i].key;
+
+        if (strstr(lq_json_get_text(answer, "reason", ""),
+                   lq_format(arena, "\"%s\"", key))) {
+            lq_policy_job_refuse(
+                job, index,
+                lq_format(arena, "the broker does not know the key '%s'", key),
+                "correct it, or enable its plugin");
+        }
+    }
+    return lq_arena_status(arena, LQ_OK);
+}
+
+/* Only RabbitMQ has a version here; another product might set the policy. */
+static enum lq_status validate_all(struct lq_policy_job *job,
+                                   struct lq_management *management,
+                                   struct lq_diags *errors)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0;
+         job->version && i < job->defined_count && status == LQ_OK; ++i) {
+        if (job->steps[i].need != LQ_POLICY_KEEP &&
+            lq_has_unknown_key(&job->defined[i])) {
+            status = validate(job, i, management, errors);
+        }
+    }
+    return status == LQ_OK && job->conflict ? LQ_REFUSED : status;
+}
+
 static enum lq_status set_all(struct lq_policy_job *job,
                               struct lq_management *management,
                               struct lq_diags *errors)
 {
-    enum lq_status status = LQ_OK;
+    enum lq_status status = validate_all(job, management, errors);
 
     for (size_t i = 0; i < job->policies->count && status == LQ_OK; ++i) {
         if (job->steps[i].need == LQ_POLICY_KEEP) {

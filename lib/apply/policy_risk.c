@@ -175,9 +175,55 @@ static void add_risk(struct risk_search *search, const char *key,
     }
 }
 
-static bool dead_letters(const struct lq_queue_facts *facts)
+/* Where a queue sends its dead letters. */
+struct dead_letter_route {
+    const char *exchange; /* NULL: it drops them */
+    const char *key;      /* NULL: that of each message */
+};
+
+static struct dead_letter_route route_of(const struct lq_queue_facts *facts)
 {
-    return lq_setting_of(facts, "x-dead-letter-exchange").text != NULL;
+    return (struct dead_letter_route){
+        lq_setting_of(facts, "x-dead-letter-exchange").text,
+        lq_setting_of(facts, "x-dead-letter-routing-key").text};
+}
+
+static bool is_same(const char *a, const char *b)
+{
+    return a && b ? lq_str_equal(a, b) : a == b;
+}
+
+static bool takes_all(const char *type, const char *binding_key,
+                      const char *key)
+{
+    if (is_same(type, "topic")) {
+        return is_same(binding_key, "#") || is_same(binding_key, key);
+    }
+    return is_same(type, "fanout") ||
+           (is_same(type, "direct") && is_same(binding_key, key));
+}
+
+/* Whether a route plainly reaches a queue now: policies precede declarations.
+ */
+static bool reaches_queue(const struct lq_live *live,
+                          struct dead_letter_route route)
+{
+    const struct lq_live_exchange *const exchange =
+        route.exchange ? lq_live_exchange(live, route.exchange) : NULL;
+
+    if (is_same(route.exchange, "")) {
+        return route.key && lq_live_queue(live, route.key);
+    }
+    for (size_t i = 0; exchange && i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const binding =
+            lq_live_binding_at(live, i);
+
+        if (!binding->to_exchange && is_same(binding->source, route.exchange) &&
+            takes_all(exchange->type, binding->routing_key, route.key)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void compare_queue(struct risk_search *search,
@@ -186,7 +232,11 @@ static void compare_queue(struct risk_search *search,
 {
     const struct lq_queue_limits old = lq_limits_of(before);
     const struct lq_queue_limits new = lq_limits_of(after);
-    const bool loses_target = dead_letters(before) && !dead_letters(after);
+    const struct dead_letter_route from = route_of(before);
+    const struct dead_letter_route to = route_of(after);
+    const bool rerouted =
+        from.exchange &&
+        !(is_same(from.exchange, to.exchange) && is_same(from.key, to.key));
 
     if (new.ttl_millis < old.ttl_millis) {
         add_risk(search, "message-ttl", LQ_RISK_MESSAGES, 0);
@@ -194,8 +244,16 @@ static void compare_queue(struct risk_search *search,
     if (new.expires_millis < old.expires_millis) {
         add_risk(search, "expires", LQ_RISK_MESSAGES, 0);
     }
-    if (loses_target && new.ttl_millis != LQ_UNLIMITED) {
-        add_risk(search, "dead-letter-exchange", LQ_RISK_MESSAGES, 0);
+    /* even without a TTL of the queue, each message may have its own */
+    if (rerouted && !reaches_queue(search->live, to)) {
+        add_risk(search,
+                 is_same(from.exchange, to.exchange) ? "dead-letter-routing-key"
+                                                     : "dead-letter-exchange",
+                 LQ_RISK_MESSAGES, 0);
+    }
+    if (new.deliveries < old.deliveries &&
+        !(to.exchange && lq_live_exchange(search->live, to.exchange))) {
+        add_risk(search, "delivery-limit", LQ_RISK_MESSAGES, 0);
     }
     if (new.drops_head &&new.messages <
         (old.drops_head ? old.messages : LQ_UNLIMITED)) {
@@ -205,7 +263,7 @@ static void compare_queue(struct risk_search *search,
         (old.drops_head ? old.bytes : LQ_UNLIMITED)) {
         add_risk(search, "max-length-bytes", LQ_RISK_BYTES, new.bytes);
     }
-    if (old.at_least_once && (!new.at_least_once || loses_target)) {
+    if (old.at_least_once && !new.at_least_once) {
         add_risk(search, "dead-letter-strategy", LQ_RISK_HELD, 0);
     }
 }

@@ -190,6 +190,16 @@ static const struct value_rule *find_rule(const char *key,
     return NULL;
 }
 
+bool lq_has_unknown_key(const struct lq_policy *policy)
+{
+    for (size_t i = 0; i < policy->key_count; ++i) {
+        if (!find_rule(policy->keys[i].key, LQ_OF_POLICY)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint64_t lq_max_age_seconds(const char *text)
 {
     static const char units[] = "smhDMY";

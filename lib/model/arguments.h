@@ -39,4 +39,7 @@ const char *lq_argument_fault(const struct lq_argument *argument,
 /* The value of a max-age such as "7D"; 0 if it is not valid. */
 uint64_t lq_max_age_seconds(const char *text);
 
+/* Whether a policy has a key without a rule here, such as a plugin's. */
+bool lq_has_unknown_key(const struct lq_policy *policy);
+
 #endif
