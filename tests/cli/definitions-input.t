@@ -1,0 +1,99 @@
+#!/bin/bash
+#
+# A definitions file in place of entries, without a broker.
+
+# shellcheck source=tests/lib/tap.sh
+. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+
+cat >d.json <<'END'
+{"users": [{"name": "app", "password": "hunter2"}],
+ "exchanges": [{"name": "in", "vhost": "shop", "type": "topic"},
+               {"name": "dead", "vhost": "shop", "type": "fanout"}],
+ "queues": [{"name": "a", "vhost": "shop", "arguments": {"x-dead-letter-exchange": "dead"}}],
+ "bindings": [{"source": "in", "vhost": "shop", "destination": "a", "routing_key": "a.#"},
+              {"source": "dead", "vhost": "shop", "destination": "b", "arguments": {"k": 1e3}}],
+ "policies": [{"name": "p", "vhost": "shop", "pattern": "^a", "definition": {"max-length": 5}}]}
+END
+
+run "$lilyq" plan -o tree d.json
+is "$out" 'exchange in (topic)
+  -> queue a: a.#
+exchange dead (fanout)
+  -> queue b: {"k":1e3}
+queue a
+  -> exchange dead: (dead letters)
+queue b (external)
+policy p (all): ^a' 'the tree has every object'
+is "$err" "d.json:6: warning: queue 'b' is bound, but not defined: it must exist on the broker
+d.json: warning: not managed by lilyq: users" 'a loose end and users are warnings'
+has "$("$lilyq" plan -q -o dot d.json 2>&1)" '"exchange in" -> "queue a" [label="a.#"' 'dot draws it'
+has "$("$lilyq" plan -q -o mermaid d.json 2>&1)" 'q0 -.->|"rejected"| x1' 'mermaid draws it'
+
+cat >bad.json <<'END'
+{"queues": [{"name": "a"}, {"name": "a", "durable": true},
+            {"name": "a", "durable": false},
+            {"name": "b",
+             "arguments": {"x-message-ttl": "5"}},
+            {"name": "c", "durable": "yes"},
+            {"name": "d", "arguments": {"k": [null]}},
+            {"name": "e", "auto-delete": true}],
+ "policies": [{"name": "p", "pattern": "(", "definition": {"expires": 1}}],
+ "bindings": {}}
+END
+run "$lilyq" plan bad.json
+is "$status $out$err" "2 bad.json:2: queue 'a' is also defined at bad.json:1, with another 'durable'
+bad.json:4: queue 'b': 'x-message-ttl' must be an integer, not \"5\"
+bad.json:5: queues[4].durable: must be true or false, not 'yes'
+bad.json:6: queue 'd': 'k' must not be null
+bad.json:7: warning: queue 'e': 'auto-delete' is ignored; did you mean 'auto_delete'?
+bad.json:8: policy 'p': 'pattern' must be a regular expression
+bad.json:9: 'bindings' must be an array
+lilyq: 6 problems in 1 file, nothing done" 'all problems come in one run, with lines'
+run "$lilyq" plan - < <(sed 's/"password":/"password"/' d.json)
+has "$err" "<stdin>:1:39: ':' expected" 'a syntax error has its place'
+hasnt "$err" hunter2 'and quotes no password'
+
+jq '.queues += [{name: "z", vhost: "other"}]' d.json >two.json
+run "$lilyq" plan two.json
+like "$status $err" "^2 .*several vhosts, 'shop', 'other'" 'one of several vhosts must be named'
+run "$lilyq" plan -o tree --vhost other two.json
+is "$out" 'queue z' 'which leaves its objects'
+has "$err" "skipped: 'shop'" 'and names the rest'
+run "$lilyq" plan --vhost / two.json
+like "$status $err" "^2 .*defines nothing for vhost '/'" 'a vhost without objects is an error'
+
+jq '.queues += [{name: "b"}, {name: "neighbour"}]' d.json |
+    "$lilyq" plan -o definitions - >export.json 2>/dev/null
+sed -i 's/"k": *1[^}]*/"k": 1000.0/' export.json
+run "$lilyq" diff --definitions export.json d.json
+is "$status $out" '0 ' "a neighbour's queue and the spelling of a number are no drift"
+run "$lilyq" diff --definitions export.json --owns-vhost d.json
+like "$status $out" "^3 .*- queue 'neighbour': not in the file" '--owns-vhost counts the queue'
+sed 's/a\.#/b.#/; s/: "dead"}/: "in"}/' d.json >new.json
+for format in text json junit github; do
+    for source in --definitions=export.json --against=d.json; do
+        run "$lilyq" diff -o "$format" "$source" new.json
+        like "$status $out" '^3 .*x-dead-letter-exchange.*b\.#.*a\.#' "$format $source has all drift"
+        unlike "$out$err" 'migrate|prune|hunter2' 'and neither wrong advice nor a password'
+    done
+done
+has "$out" 'file=new.json,line=4' 'annotations have the line of the object'
+
+"$lilyq" init >entries.ini
+"$lilyq" plan entries.ini d.json >plan.json 2>/dev/null
+run "$lilyq" diff --against plan.json entries.ini d.json
+is "$status $out" '0 ' 'a saved plan keeps entries and definitions'
+reserve_port
+run "$lilyq" apply --url "amqp://$closed" plan.json entries.ini new.json
+exits 4 'apply refuses definitions that changed since'
+"$lilyq" plan -o definitions entries.ini | jq '.exchanges[0].type = "topic"' >clash.json
+run "$lilyq" plan entries.ini clash.json
+like "$status $err" "^2 .*also defined at entries.ini:[0-9]+, with another 'type'.*1 problem" \
+    'a file may repeat the objects of entries, but not contradict them'
+for command in migrate prune; do
+    run "$lilyq" "$command" --dry-run --url "amqp://$closed" entries.ini d.json
+    is "$status $err" "2 lilyq: d.json is a definitions file, but '$command' needs queue entries;\
+ plan, apply, diff and lint take it" "$command refuses in one line"
+done
+
+done_testing
