@@ -38,6 +38,7 @@ struct risk_search {
     size_t match_count;
     size_t first_risk;
     size_t state;
+    bool dropped_head; /* the overflow may be drop-head just before `state` */
 };
 
 /* A stream ignores a policy that has a key of other queue types. */
@@ -234,6 +235,8 @@ static void compare_queue(struct risk_search *search,
     const struct lq_queue_limits new = lq_limits_of(after);
     const struct dead_letter_route from = route_of(before);
     const struct dead_letter_route to = route_of(after);
+    /* a classic queue applies a new limit before a new overflow */
+    const bool drops = new.drops_head || (!new.quorum && search->dropped_head);
     const bool rerouted =
         from.exchange &&
         !(is_same(from.exchange, to.exchange) && is_same(from.key, to.key));
@@ -255,12 +258,11 @@ static void compare_queue(struct risk_search *search,
         !(to.exchange && lq_live_exchange(search->live, to.exchange))) {
         add_risk(search, "delivery-limit", LQ_RISK_MESSAGES, 0);
     }
-    if (new.drops_head &&new.messages <
-        (old.drops_head ? old.messages : LQ_UNLIMITED)) {
+    if (drops &&
+        new.messages < (old.drops_head ? old.messages : LQ_UNLIMITED)) {
         add_risk(search, "max-length", LQ_RISK_MESSAGES, new.messages);
     }
-    if (new.drops_head &&new.bytes <
-        (old.drops_head ? old.bytes : LQ_UNLIMITED)) {
+    if (drops && new.bytes < (old.drops_head ? old.bytes : LQ_UNLIMITED)) {
         add_risk(search, "max-length-bytes", LQ_RISK_BYTES, new.bytes);
     }
     if (old.at_least_once && !new.at_least_once) {
@@ -306,6 +308,21 @@ static void compare(struct risk_search *search, const struct policy_span *old,
     }
 }
 
+static bool may_drop_head(const struct risk_search *search, size_t number)
+{
+    const struct policy_state state = state_of(search, number);
+    struct lq_queue_facts facts = search->facts;
+
+    for (size_t i = 0; i < search->match_count; ++i) {
+        facts.in_force.policy.policy = search->matches[i].policy;
+        if (may_win(&search->matches[i], state) &&
+            lq_limits_of(&facts).drops_head) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Compares whatever may be in force now with whatever may be in a state. */
 static void check_state(struct risk_search *search, size_t number)
 {
@@ -313,6 +330,7 @@ static void check_state(struct risk_search *search, size_t number)
     const struct policy_state then = state_of(search, number);
 
     search->state = number;
+    search->dropped_head = may_drop_head(search, number - 1);
     for (size_t i = 0; i < search->match_count; ++i) {
         const struct policy_span *const old = &search->matches[i];
 

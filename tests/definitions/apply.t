@@ -97,14 +97,20 @@ rule=$(policy a-rule 'full|idle' 0 '"max-length": 1')
 write "$rule | $(policy exception full 1 '"max-length": 5, "max-length-bytes": 1000')"
 apply d.json "${managed[@]}"
 exits 0 'limits that the messages fit in are set'
-changed="$rule | $(policy exception full 1 '"max-length": 1, overflow: "reject-publish"')"
+tight=$(policy exception full 1 '"max-length": 1, overflow: "reject-publish"')
+# a classic queue would apply the limit while it still drops heads
+refused 4 "'max-length' would" "$tight" "${managed[@]}" --policies
+changed=$(policy exception full 1 'overflow: "reject-publish"')
 refused 4 "change it with '--policies'" "$changed" "${managed[@]}"
 run "$lilyq" diff --url "$url" "${managed[@]}" d.json
 has "$err" '--policies d.json' 'diff advises the same'
 apply d.json --no-policies
 exits 0 '--no-policies applies the rest'
 apply d.json "${managed[@]}" --policies
-exits 0 '--policies changes it, as rejecting publishes drops nothing'
+exits 0 '--policies changes it'
+write "$tight"
+apply d.json "${managed[@]}" --policies
+exits 0 'a queue that rejects publishes takes any limit'
 refused 4 "would drop messages from queue 'full'" "$(policy exception none 1 '"max-length": 5')" \
     "${managed[@]}" --policies
 
