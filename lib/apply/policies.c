@@ -5,6 +5,7 @@
 #include "model/arguments.h"
 #include "policy/pcre.h"
 #include "policy/retained.h"
+#include "json/parse.h"
 
 #include <string.h>
 
@@ -259,7 +260,7 @@ static enum lq_status validate(struct lq_policy_job *job, size_t index,
         fail(job, index, errors, false);
         return status;
     }
-    lq_arena_note(arena, lq_response_json(&response, errors, &answer));
+    answer = lq_json_try(response.body, response.length, 0, arena);
     for (size_t i = 0; i < policy->key_count && !arena->failed; ++i) {
         const char *const key = policy->keys[i].key;
 

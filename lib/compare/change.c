@@ -121,8 +121,14 @@ static enum lq_status add_differences(const struct change *change)
     for (size_t i = 0; i < found.findings.count && status == LQ_OK; ++i) {
         const struct lq_finding *const finding = lq_diff_at(&found, i);
 
+        /* an entry's exchange can only differ from what it finds on the broker
+         */
+        const bool as_found =
+            finding->code == LQ_EXCHANGE_PROPERTY_DIFFERENT && !finding->place;
+
         if (!was_external(change, finding)) {
-            add(change, *finding, code_of(finding->code));
+            add(change, *finding,
+                as_found ? finding->code : code_of(finding->code));
         }
     }
     return status;
