@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "broker/amqp/amqp.h"
 #include "live/source.h"
+#include "no_requests.h"
 
 /* What the broker will do; set by each test. */
 static struct {

@@ -5,6 +5,7 @@
  */
 #include "../api/api_fixture.h"
 
+#include "../api/no_requests.h"
 #include "../broker/same_broker.h"
 #include "../limit.h"
 #include "broker/amqp/amqp.h"

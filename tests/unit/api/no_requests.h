@@ -1,0 +1,44 @@
+/*
+ * Replaces the further requests of lilyq_apply() in a test that replaces the
+ * broker. tests/definitions and tests/cluster run them on real ones.
+ */
+#ifndef TESTS_UNIT_API_NO_REQUESTS_H
+#define TESTS_UNIT_API_NO_REQUESTS_H
+
+#include "api/policy_guard.h"
+#include "live/cluster.h"
+#include "live/defaults.h"
+
+enum lq_status lq_policy_guard(struct lq_policy_job *job,
+                               const struct lq_live *live,
+                               const struct lilyq_connection *connection)
+{
+    (void)job;
+    (void)live;
+    (void)connection;
+    return LQ_OK;
+}
+
+enum lq_status lq_live_ask_types(const struct lq_management_settings *settings,
+                                 const struct lq_topology *plan,
+                                 struct lq_diags *diags, struct lq_live *live)
+{
+    (void)settings;
+    (void)plan;
+    (void)diags;
+    (void)live;
+    return LQ_OK;
+}
+
+enum lq_status lq_cluster_warn(const struct lq_management_settings *settings,
+                               const struct lq_topology *plan,
+                               const char *vhost, struct lq_diags *diags)
+{
+    (void)settings;
+    (void)plan;
+    (void)vhost;
+    (void)diags;
+    return LQ_OK;
+}
+
+#endif
