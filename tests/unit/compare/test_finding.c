@@ -81,6 +81,18 @@ static const char *const code_names[CODE_COUNT] = {
     "own-policy-unverified",
     "own-policy-created",
     "own-policy-changed",
+    "exchange-property-changed",
+    "exchange-argument-changed",
+    "binding-extra",
+    "policy-missing",
+    "policy-different",
+    "policy-created",
+    "policy-changed",
+    "policy-orphaned",
+    "exchange-undefined",
+    "queue-undefined",
+    "binding-undefined",
+    "policy-undefined",
 };
 
 static void keeps_the_names_that_programs_rely_on(void **state)
@@ -110,13 +122,14 @@ static void changes_nothing_in_place_that_exists(void **state)
     for (int i = 0; i < CODE_COUNT; ++i) {
         const enum lq_finding_code code = (enum lq_finding_code)i;
 
-        assert_int_equal(lq_finding_in_place(code),
-                         lq_finding_kind(code) == LILYQ_MISSING ||
-                             lq_finding_kind(code) == LILYQ_SHADOWED ||
-                             code == LQ_OWNER_ENTERS ||
-                             code == LQ_OWNER_LEAVES ||
-                             code == LQ_OWN_POLICY_DIFFERENT ||
-                             code == LQ_OWN_POLICY_CHANGED);
+        assert_int_equal(
+            lq_finding_in_place(code),
+            lq_finding_kind(code) == LILYQ_MISSING ||
+                lq_finding_kind(code) == LILYQ_SHADOWED ||
+                code == LQ_OWNER_ENTERS || code == LQ_OWNER_LEAVES ||
+                code == LQ_OWN_POLICY_DIFFERENT ||
+                code == LQ_POLICY_DIFFERENT || code == LQ_POLICY_CHANGED ||
+                code == LQ_OWN_POLICY_CHANGED);
     }
 }
 
@@ -177,7 +190,10 @@ static void knows_what_mends_all_that_apply_does(void **state)
 
         if (lq_finding_remedy(queue.code) == LQ_REMEDY_APPLY) {
             assert_int_equal(lq_finding_mender(&queue), LILYQ_MENDS_APPLY);
-            assert_int_equal(lq_finding_mender(&policy), LILYQ_MENDS_POLICIES);
+            assert_int_equal(lq_finding_mender(&policy),
+                             i == LQ_POLICY_MISSING || i == LQ_POLICY_CREATED
+                                 ? LILYQ_MENDS_APPLY
+                                 : LILYQ_MENDS_POLICIES);
         }
     }
 }
