@@ -17,8 +17,8 @@ static const char *const advice[LQ_LINT_CODE_COUNT] = {
          "that "
          "dead-letters to the default exchange with the queue's name as key"),
     [LQ_LINT_DELIVERY_LIMIT_DLQ] =
-        "set delivery-limit to -1 (65535 before RabbitMQ 4.1.4) for the "
-        "dead-letter queue with a policy",
+        ("set delivery-limit to -1 (65535 before RabbitMQ 4.1.4) for the "
+         "dead-letter queue with a policy"),
     [LQ_LINT_IGNORE_UNUSED] = "remove the option, or correct the queue name",
     [LQ_LINT_POLICY_DELETES] =
         "remove expires from the policy, or keep the policy off this queue",
