@@ -36,7 +36,7 @@ PLAIN_UNITS := $(BUILD)/tests/unit/explain/test_simulation
 PLAIN_SCRIPTS := $(addprefix tests/,cli/vectors.t cli/large-input.t cli/schema.t \
 	cli/usage.t cli/explain.t cli/drawing.t http/secrets.t)
 BROKER_SCRIPTS := $(wildcard tests/broker/*.t tests/dlq/*.t tests/migrate/*.t tests/rehearse/*.t)
-BROKER_SCRIPTS += $(wildcard tests/mcp/*.t tests/release/*.t)
+BROKER_SCRIPTS += $(wildcard tests/definitions/*.t tests/mcp/*.t tests/release/*.t)
 # It starts a broker of its own, whose timers it changes.
 CONSERVATION_SCRIPT := tests/conservation/conservation.t
 BROKER_SCRIPTS += $(CONSERVATION_SCRIPT)
@@ -72,7 +72,7 @@ SAN_TESTS := $(filter-out $(PLAIN_SCRIPTS),$(CLI_SCRIPTS) $(HTTP_SCRIPTS)) \
 # The plain tests of `make check`, longest first. They take every command through
 # a real broker.
 QUICK_PLAIN := $(patsubst %,tests/%.t,rehearse/rehearse dlq/replay dlq/discard dlq/named \
-	dlq/origins dlq/repeat \
+	definitions/oracle dlq/origins dlq/repeat \
 	migrate/migrate migrate/prune mcp/tools broker/amqp-diff broker/own-policies \
 	release/files release/interface dlq/list dlq/show dlq/export broker/apply broker/lint \
 	broker/import broker/migrator broker/toml release/abi cli/usage build/layers build/library \
@@ -85,7 +85,8 @@ SLOW_SAN := $(patsubst %,tests/cli/%.t,alerts lint completion completion-names c
 QUICK_SAN := $(filter-out $(SLOW_SAN),$(SAN_TESTS))
 # The scripts whose results depend most on the broker's version, and a cluster.
 VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard dlq/origins \
-	migrate/migrate mcp/tools broker/apply cluster/members broker/one-target)
+	dlq/incident definitions/oracle migrate/migrate mcp/tools broker/apply \
+	cluster/members broker/one-target)
 
 .PHONY: check check-brokers check-conservation check-faults check-frameworks check-hazards \
 	check-more check-san check-valgrind check-versions coverage plain-build san-build units
