@@ -227,6 +227,28 @@ static bool reaches_queue(const struct lq_live *live,
     return false;
 }
 
+static void compare_limits(struct risk_search *search,
+                           const struct lq_queue_limits *old,
+                           const struct lq_queue_limits *new)
+{
+    if (new->ttl_millis < old->ttl_millis) {
+        add_risk(search, "message-ttl", LQ_RISK_MESSAGES, 0);
+    }
+    if (new->expires_millis < old->expires_millis) {
+        add_risk(search, "expires", LQ_RISK_MESSAGES, 0);
+    }
+    /* a classic queue applies a new limit before a new overflow */
+    if (!new->drops_head && (new->quorum || !search->dropped_head)) {
+        return;
+    }
+    if (new->messages < (old->drops_head ? old->messages : LQ_UNLIMITED)) {
+        add_risk(search, "max-length", LQ_RISK_MESSAGES, new->messages);
+    }
+    if (new->bytes < (old->drops_head ? old->bytes : LQ_UNLIMITED)) {
+        add_risk(search, "max-length-bytes", LQ_RISK_BYTES, new->bytes);
+    }
+}
+
 static void compare_queue(struct risk_search *search,
                           const struct lq_queue_facts *before,
                           const struct lq_queue_facts *after)
@@ -235,18 +257,11 @@ static void compare_queue(struct risk_search *search,
     const struct lq_queue_limits new = lq_limits_of(after);
     const struct dead_letter_route from = route_of(before);
     const struct dead_letter_route to = route_of(after);
-    /* a classic queue applies a new limit before a new overflow */
-    const bool drops = new.drops_head || (!new.quorum && search->dropped_head);
     const bool rerouted =
         from.exchange &&
         !(is_same(from.exchange, to.exchange) && is_same(from.key, to.key));
 
-    if (new.ttl_millis < old.ttl_millis) {
-        add_risk(search, "message-ttl", LQ_RISK_MESSAGES, 0);
-    }
-    if (new.expires_millis < old.expires_millis) {
-        add_risk(search, "expires", LQ_RISK_MESSAGES, 0);
-    }
+    compare_limits(search, &old, &new);
     /* even without a TTL of the queue, each message may have its own */
     if (rerouted && !reaches_queue(search->live, to)) {
         add_risk(search,
@@ -257,13 +272,6 @@ static void compare_queue(struct risk_search *search,
     if (new.deliveries < old.deliveries &&
         !(to.exchange && lq_live_exchange(search->live, to.exchange))) {
         add_risk(search, "delivery-limit", LQ_RISK_MESSAGES, 0);
-    }
-    if (drops &&
-        new.messages < (old.drops_head ? old.messages : LQ_UNLIMITED)) {
-        add_risk(search, "max-length", LQ_RISK_MESSAGES, new.messages);
-    }
-    if (drops && new.bytes < (old.drops_head ? old.bytes : LQ_UNLIMITED)) {
-        add_risk(search, "max-length-bytes", LQ_RISK_BYTES, new.bytes);
     }
     if (old.at_least_once && !new.at_least_once) {
         add_risk(search, "dead-letter-strategy", LQ_RISK_HELD, 0);

@@ -135,6 +135,15 @@ apply plan.json lilyq.ini d.json "${managed[@]}" --policies
 exits 0 'entries and definitions are applied together, from a saved plan'
 run "$lilyq" diff --url "$url" "${managed[@]}" --policies --owns-vhost lilyq.ini d.json
 is "$status $out" '0 ' 'and are in sync'
+for command in plan apply diff; do
+    words=(--url "$url" "${managed[@]}")
+    [[ $command != plan ]] || words=()
+    write ".bindings[1].arguments = {$command: 1}"
+    run "$lilyq" "$command" -o json "${words[@]}" lilyq.ini d.json
+    cp "$out_file" report.json
+    ok "the JSON of $command follows its schema" /usr/bin/python3 -m jsonschema -i report.json \
+        "$root/man/lilyq-$command.schema.json"
+done
 node_ctl -q export_definitions - >ctl.json
 run "$lilyq" diff --vhost "$vhost" --fail-on missing,different,unverified --definitions ctl.json
 exits 0 'an export by rabbitmqctl verifies exchanges'

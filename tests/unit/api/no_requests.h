@@ -1,11 +1,12 @@
 /*
- * Replaces the further requests of lilyq_apply() in a test that replaces the
+ * Replaces the further requests of apply and diff in a test that replaces the
  * broker. tests/definitions and tests/cluster run them on real ones.
  */
 #ifndef TESTS_UNIT_API_NO_REQUESTS_H
 #define TESTS_UNIT_API_NO_REQUESTS_H
 
 #include "api/policy_guard.h"
+#include "broker/check.h"
 #include "live/cluster.h"
 #include "live/defaults.h"
 
@@ -37,6 +38,18 @@ enum lq_status lq_cluster_warn(const struct lq_management_settings *settings,
     (void)settings;
     (void)plan;
     (void)vhost;
+    (void)diags;
+    return LQ_OK;
+}
+
+enum lq_status lq_check_broker(const struct lq_route *route,
+                               const struct lq_management_settings *management,
+                               const struct lilyq_hooks *hooks,
+                               struct lq_diags *diags)
+{
+    (void)route;
+    (void)management;
+    (void)hooks;
     (void)diags;
     return LQ_OK;
 }

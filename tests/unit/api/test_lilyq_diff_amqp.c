@@ -6,6 +6,7 @@
 
 #include "../limit.h"
 #include "broker/amqp/amqp.h"
+#include "no_requests.h"
 #include "transfer/depth.h"
 
 /* What the broker does; set by each test. */
