@@ -11,7 +11,9 @@ from shop import AMQP, API, BOTH, ROOT, run_cases
 
 
 def death(queue, reason, exchange="events", key="order.1"):
-    return {"queue": queue, "reason": reason, "exchange": exchange, "routing-keys": [key]}
+    """Return an x-death entry. RabbitMQ 3.13 drops one that lacks its count or time."""
+    return {"queue": queue, "reason": reason, "exchange": exchange, "routing-keys": [key],
+            "count": 1, "time": datetime.datetime(2024, 1, 1, tzinfo=datetime.timezone.utc)}
 
 
 def spring(exchange, key):
