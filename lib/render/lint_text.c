@@ -44,22 +44,22 @@ struct lint_printer {
     const struct lilyq_lint_style *style;
     size_t counts[LQ_LINT_CODE_COUNT]; /* of what is not ignored */
     bool told[LQ_LINT_CODE_COUNT];
-    struct lq_map groups; /* struct queue_group by its text */
+    struct lq_map groups; /* struct finding_group by its text */
 };
 
 #define NAMED_MAX 5
 
 /* The queues that have the same finding. */
-struct queue_group {
+struct finding_group {
     const char *names[NAMED_MAX]; /* of the first ones */
     size_t count;
 };
 
 /* Finds or adds the group of a finding; NULL if it is about no queue. */
-static struct queue_group *group_of(struct lint_printer *printer,
-                                    const struct lq_lint_finding *finding)
+static struct finding_group *group_of(struct lint_printer *printer,
+                                      const struct lq_lint_finding *finding)
 {
-    struct queue_group *group = NULL;
+    struct finding_group *group = NULL;
 
     if (!finding->queue || finding->reason) {
         return NULL;
@@ -75,7 +75,7 @@ static struct queue_group *group_of(struct lint_printer *printer,
 }
 
 static void print_group(struct lint_printer *printer,
-                        const struct queue_group *group)
+                        const struct finding_group *group)
 {
     struct lq_arena *const arena = printer->arena;
     const char *text = "the same applies to";
@@ -198,7 +198,7 @@ static void count(struct lint_printer *printer)
     for (size_t i = 0; i < printer->report->findings.count; ++i) {
         const struct lq_lint_finding *const finding =
             lq_lint_at(printer->report, i);
-        struct queue_group *const group = group_of(printer, finding);
+        struct finding_group *const group = group_of(printer, finding);
 
         printer->counts[finding->code] += !finding->reason;
         if (group && group->count++ < NAMED_MAX) {
@@ -220,7 +220,7 @@ enum lq_status lq_lint_text_render(const struct lq_lint_report *report,
     lq_writer_init(&printer.writer, sink);
     for (size_t i = 0; i < report->findings.count; ++i) {
         const struct lq_lint_finding *const finding = lq_lint_at(report, i);
-        const struct queue_group *const group = group_of(&printer, finding);
+        const struct finding_group *const group = group_of(&printer, finding);
         const struct lq_arena_mark mark = lq_arena_mark(arena);
 
         if (finding->reason || is_only_named(&printer, finding->code) ||
