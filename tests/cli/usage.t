@@ -170,9 +170,11 @@ usage 'quiet and verbose cannot be used together' \
     "'--quiet' and '--verbose' cannot be used together" plan -q -v
 usage 'also before the command' \
     "'--quiet' and '--verbose' cannot be used together" -q plan -v
+# A definitions file would allow some of these options.
+"$lilyq" init -q >entries.ini
 usage 'a virtual host is for what declares a topology' \
     "'--vhost' needs '--output' definitions, kubernetes or terraform" \
-    plan -o tree --vhost /
+    plan -o tree --vhost / entries.ini
 usage 'a cluster is for Kubernetes' "'--cluster' needs '--output kubernetes'" \
     plan -o terraform --cluster a
 usage 'Kubernetes needs a cluster' \
@@ -185,10 +187,10 @@ usage 'definitions replace a broker' \
     "'--definitions' and '--management-url' cannot be used together" \
     lint --management-url http://h --definitions x
 usage 'lint checks a broker through its management API' \
-    "'--url' needs '--management-url'" lint --url amqp://h
+    "'--url' needs '--management-url'" lint --url amqp://h entries.ini
 usage 'nothing has a virtual host without a broker' \
     "'--vhost' needs '--management-url' or '--definitions'" \
-    lint --vhost /
+    lint --vhost / entries.ini
 usage 'findings have three severities' \
     "'--fail-on' must be error, warning or note, not 'never'" \
     lint --fail-on never
