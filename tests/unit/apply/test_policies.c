@@ -333,6 +333,7 @@ static void leaves_a_policy_alone_that_is_as_wanted(void **state)
 
     (void)state;
     script.second = true;
+    script.version = "4.2.5"; /* where its delivery-limit is -1 */
     assert_int_equal(lilyq_apply(run, &managed, &with_policies, NULL, &report),
                      LILYQ_OK);
     assert_int_equal(report.policies.created, 1);
