@@ -119,6 +119,9 @@ END
         >"$dir/plugins"
     echo '[].' >"$dir/advanced.config"
     : >"$dir/environment"
+    # The broker asks a name server for the name of ::1 unless it finds one here.
+    printf '%s\n' '{host, {0,0,0,0,0,0,0,1}, ["ip6-localhost"]}.' \
+        '{lookup, [file, native]}.' >"$dir/inetrc"
 }
 
 # Runs a program in BROKER_ROOT, if there is one, as this very process.
@@ -145,7 +148,7 @@ node_env() {
     shift
     ! node_is_conda || path=$(node_home):$BROKER_ROOT/bin
     node_enter env -i PATH="$path:/usr/sbin:/usr/bin:/sbin:/bin" HOME="$dir" \
-        LC_ALL=C.UTF-8 \
+        LC_ALL=C.UTF-8 ERL_INETRC="$dir/inetrc" \
         ERL_EPMD_PORT="$BROKER_EPMD_PORT" ERL_EPMD_ADDRESS=127.0.0.1 \
         RABBITMQ_NODENAME="$BROKER_NAME" \
         RABBITMQ_MNESIA_BASE="$dir/mnesia" \
