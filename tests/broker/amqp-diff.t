@@ -88,6 +88,9 @@ is "$err" '' '--quiet is quiet'
 
 : >empty.ini
 diff_amqp empty.ini
+exits 2 'a file without entries compares nothing'
+echo '{"queues": []}' >empty.json
+diff_amqp empty.json
 exits 0 'an empty plan is no drift'
 has "$err" 'in sync where verified' 'where verified'
 

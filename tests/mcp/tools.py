@@ -117,7 +117,7 @@ def gives_the_reason_of_a_refusal(shop):
     put(shop, 1)
     shop.restrict(write="^$")
     with Server(shop) as server:
-        assert "handle" not in server.call("retry", "write", queue="dead")
+        assert "handle" not in server.call("retry", "no permission", queue="dead")
     shop.declare("log", queue_type="stream")
     document = validate(json.loads(shop.run("dlq show --dlq log -o json", 4)), "error")
     assert document["refused"] and "stream" in document["errors"][0]
