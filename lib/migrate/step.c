@@ -31,8 +31,8 @@ const char *lq_step_precondition(const struct lq_step *step)
         [LQ_STEP_UNBIND] = "the other queue has the same binding",
         [LQ_STEP_MOVE] = "the source has no consumer",
         [LQ_STEP_DRAIN] = "the queue is not bound again",
-        [LQ_STEP_DELETE_QUEUE] = "the queue is empty, with no consumer, new "
-                                 "binding or offline member",
+        [LQ_STEP_DELETE_QUEUE] = ("the queue is empty, with no consumer, new "
+                                  "binding or offline member"),
         [LQ_STEP_DELETE_EXCHANGE] = "the exchange has no new binding",
         [LQ_STEP_SET_POLICY] = "no other policy conflicts"};
 
