@@ -107,7 +107,7 @@ static bool make_directory(const struct invocation *invocation,
         }
     }
     if (good && access(lq_format(arena, "%s/.", path), W_OK) == 0 &&
-        setenv("LILYQ_RESCUE_DIR", path, 1) == 0) {
+        setenv(RESCUE_VARIABLE, path, 1) == 0) {
         return true;
     }
     report_error(&invocation->reporter, "cannot use the directory '%s': %s",

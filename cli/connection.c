@@ -972,6 +972,11 @@ static enum exit_code find(struct invocation *invocation, bool only_looks,
 enum exit_code connection_find(struct invocation *invocation,
                                struct target *out)
 {
+    /* Every command that reads messages connects this way. */
+    if (lilyq_set_option_text(invocation->run, LILYQ_OPTION_RESCUE_DIRECTORY,
+                              getenv(RESCUE_VARIABLE)) != LILYQ_OK) {
+        return command_out_of_memory(invocation);
+    }
     return find(invocation, false, out);
 }
 

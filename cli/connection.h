@@ -4,6 +4,9 @@
 #include "command.h"
 #include "lilyq.h"
 
+/* Names the directory of rescue files. */
+#define RESCUE_VARIABLE "LILYQ_RESCUE_DIR"
+
 /* Options of commands that connect; other commands too have the other two. */
 extern const struct option_row *const connection_options[];
 extern const struct option_row option_vhost;

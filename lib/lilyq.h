@@ -139,6 +139,8 @@ enum lilyq_option {
     LILYQ_OPTION_DIGESTS,
     /* the bytes of each body that lilyq_render_letters() shows at most */
     LILYQ_OPTION_MAX_BODY,
+    /* text: where rescue files are written; default: the working directory */
+    LILYQ_OPTION_RESCUE_DIRECTORY,
 };
 
 /*

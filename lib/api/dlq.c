@@ -147,6 +147,8 @@ static enum lq_status scan_all(const struct listing *listing, bool *declined)
         .session = {.settings = listing->connection,
                     .hooks = listing->hooks,
                     .diags = &run->diags,
+                    .rescue_directory =
+                        lq_option_text(run, LILYQ_OPTION_RESCUE_DIRECTORY),
                     .spend_delivery = listing->options->spend_delivery},
         .limit = listing->options->scan,
     };

@@ -93,6 +93,8 @@ static enum lq_status act(struct lilyq *run,
     job->data = run;
     job->session.settings = connection;
     job->session.diags = &run->diags;
+    job->session.rescue_directory =
+        lq_option_text(run, LILYQ_OPTION_RESCUE_DIRECTORY);
     job->session.spend_delivery = job->options.spend_delivery;
     if (!job->session.hooks) {
         job->session.hooks = &no_hooks;

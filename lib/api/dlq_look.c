@@ -37,6 +37,8 @@ static enum lq_status begin(struct lilyq *run,
     }
     look->limit = options->letters.limit;
     look->bodiless = options->without_bodies;
+    look->session.rescue_directory =
+        lq_option_text(run, LILYQ_OPTION_RESCUE_DIRECTORY);
     look->session.spend_delivery = options->spend_delivery;
     look->session.diags = &run->diags;
     return status;

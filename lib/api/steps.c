@@ -32,6 +32,8 @@ static enum lq_status open_session(struct lq_steps_job *job)
     session->settings = job->connection;
     session->hooks = job->hooks;
     session->diags = &job->run->diags;
+    session->rescue_directory =
+        lq_option_text(job->run, LILYQ_OPTION_RESCUE_DIRECTORY);
     session->figures = true;
     status = lq_session_open(session);
     if (status == LQ_OK && job->run->chosen->logical_count > 0) {

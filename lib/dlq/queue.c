@@ -190,7 +190,8 @@ static void check_rescue_file(struct lq_session *session,
                               const struct lq_queue_info *queue)
 {
     static const struct lq_message empty;
-    struct lq_rescue_file file = {.arena = session->diags->arena,
+    struct lq_rescue_file file = {.directory = session->rescue_directory,
+                                  .arena = session->diags->arena,
                                   .queue = queue->name};
 
     if (queue->cost.kind != LQ_COST_SPENT || queue->stats.ready == 0 ||
@@ -204,7 +205,7 @@ static void check_rescue_file(struct lq_session *session,
             session, ACCEPT_RISK,
             "cannot write a rescue file for queue '%s' in '%s': set "
             "LILYQ_RESCUE_DIR to a writable directory with room",
-            queue->name, lq_rescue_directory());
+            queue->name, lq_rescue_directory(file.directory));
     }
 }
 

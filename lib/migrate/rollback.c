@@ -191,6 +191,8 @@ void lq_roll_back(struct lq_rollback *rollback)
     struct lilyq_hooks hooks = *rollback->failed->hooks;
     struct lq_session session = {.settings = &settings,
                                  .hooks = &hooks,
+                                 .rescue_directory =
+                                     rollback->failed->rescue_directory,
                                  .diags = rollback->failed->diags};
     enum lq_status status = LQ_OK;
 

@@ -56,6 +56,7 @@ void lq_rescue_init(struct lq_rescue *rescue, struct lq_session *session,
                                  .queue = queue,
                                  .consumer = consumer,
                                  .max_body = UINT64_MAX,
+                                 .file.directory = session->rescue_directory,
                                  .file.arena = session->diags->arena,
                                  .spill.diags = session->diags};
     lq_array_init(&rescue->copies, sizeof(size_t));
@@ -553,7 +554,8 @@ static bool is_deleted(const struct lq_rescue *rescue,
 /* Replaces the file by one with the deleted messages only, if it can. */
 static bool save_deleted(struct lq_rescue *rescue, enum lq_requeue_end end)
 {
-    struct lq_rescue_file exact = {.arena = rescue->file.arena,
+    struct lq_rescue_file exact = {.directory = rescue->file.directory,
+                                   .arena = rescue->file.arena,
                                    .queue = rescue->queue->name};
 
     for (size_t i = 0; i < rescue->items.count; ++i) {
@@ -635,8 +637,8 @@ const char *lq_rescue_marker(const struct lq_session *session,
     char digest[LQ_SHA256_TEXT];
 
     lq_sha256(&key, 1, digest);
-    return lq_format(arena, "%s/lilyq-at-limit-%.16s", lq_rescue_directory(),
-                     digest);
+    return lq_format(arena, "%s/lilyq-at-limit-%.16s",
+                     lq_rescue_directory(session->rescue_directory), digest);
 }
 
 static void leave_marker(const struct lq_rescue *rescue)

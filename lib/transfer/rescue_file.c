@@ -20,16 +20,14 @@ static void create_in(struct lq_rescue_file *file, const char *directory)
     }
 }
 
-const char *lq_rescue_directory(void)
+const char *lq_rescue_directory(const char *named)
 {
-    const char *const named = getenv("LILYQ_RESCUE_DIR");
-
     return named && *named ? named : ".";
 }
 
 static void create(struct lq_rescue_file *file)
 {
-    create_in(file, lq_rescue_directory());
+    create_in(file, lq_rescue_directory(file->directory));
     if (!file->stream) {
         create_in(file, "/tmp");
     }

@@ -11,6 +11,7 @@ struct lq_rescue_file {
     /* Set by the caller, who zeroes the rest. */
     struct lq_arena *arena;
     const char *queue;
+    const char *directory; /* as lq_rescue_directory() takes it */
     /* Results. */
     const char *path; /* NULL until a message is added */
     size_t count;     /* messages written */
@@ -18,8 +19,8 @@ struct lq_rescue_file {
     FILE *stream;     /* private */
 };
 
-/* Returns $LILYQ_RESCUE_DIR, or else ".". */
-const char *lq_rescue_directory(void);
+/* Returns the named directory, or "." for NULL or "". */
+const char *lq_rescue_directory(const char *named);
 
 /*
  * Appends a message. The first creates the file, with mode 0600, in

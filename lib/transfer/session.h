@@ -26,6 +26,7 @@ struct lq_session {
     const struct lilyq_connection *settings;
     const struct lilyq_hooks *hooks;
     struct lq_diags *diags;
+    const char *rescue_directory; /* NULL: the working directory */
     bool spend_delivery; /* a read may count towards a delivery limit */
     bool figures;        /* `live` gets message and consumer counts */
     /* Set by lq_session_open(). */
