@@ -59,6 +59,7 @@ is "$(files stage/usr)" "./bin/lilyq
 ./share/lilyq/lilyq-apply.schema.json
 ./share/lilyq/lilyq-diff.schema.json
 ./share/lilyq/lilyq-dlq-audit.schema.json
+./share/lilyq/lilyq-dlq-error.schema.json
 ./share/lilyq/lilyq-dlq-groups.schema.json
 ./share/lilyq/lilyq-dlq-letter.schema.json
 ./share/lilyq/lilyq-dlq-list.schema.json
