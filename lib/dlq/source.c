@@ -289,7 +289,7 @@ static enum lq_status check_copy(const struct source_reading *reading,
         return lq_error(
             diags, &place,
             "the copy lacks %s; to restore all that it has, %sname it in place "
-            "of the journal",
+            "of the journal, and do not resume that replay afterwards",
             lacking, reading->damaged ? "delete this damaged line and " : "");
     }
     if (reading->browse->chosen.count > 0) {

@@ -541,8 +541,9 @@ static enum lq_status hold_more(struct lq_browse *browse, size_t most)
 
     browse->failure = LQ_REFUSED;
     browse->rescue.behind = browse->follows;
+    /* without a disk, memory is spent only to make room for copies */
     while (status == LQ_OK && more && browse->looked < end &&
-           !browse->rescue.spill_failed) {
+           (!browse->rescue.spill_failed || browse->rescue.full)) {
         status = read_batch(
             browse, batch_size(browse, SIZE_MAX, end - browse->looked), &more);
     }

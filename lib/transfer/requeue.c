@@ -127,6 +127,12 @@ enum lq_requeue_end lq_requeue_judge(const struct lq_requeue *requeue,
 
     rescue->missing = (size_t)(requeue->before.ready + requeue->held - ready);
     rescue->by_zero = ready == 0;
+    /* unread messages are gone too: a purge, or the 0 of a slow leader */
+    if (rescue->by_zero && requeue->before.ready > 0 && requeue->counted &&
+        !requeue->joined && !requeue->shared && requeue->taken == 0 &&
+        count_expiring(rescue, short_ttl) == 0) {
+        return LQ_REQUEUE_UNSEEN;
+    }
     if (requeue->joined || rescue->missing > requeue->held ||
         may_overflow(requeue, ready) ||
         count_expiring(rescue, short_ttl) >= rescue->missing) {

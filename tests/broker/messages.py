@@ -5,7 +5,7 @@
     put QUEUE COUNT [SIZE [HEADER_SIZE]]  publishes messages numbered from 0
     reject QUEUE TIMES                    requeues the first one so many times
     dead-letter QUEUE                     rejects all
-    poison QUEUE COUNT STEP               dead-letters that many new ones, every
+    poison QUEUE COUNT STEP [SIZE]        dead-letters that many new ones, every
                                           STEPth by exceeding a delivery limit
     consume QUEUE COUNT                   prints a line, then takes that many
     hold QUEUE                            keeps one unacknowledged until killed
@@ -57,8 +57,8 @@ def dead_letter(channel, queue):
         channel.basic_reject(channel.basic_get(queue)[0].delivery_tag, requeue=False)
 
 
-def poison(channel, queue, count, step):
-    put(channel.connection.channel(), queue, count)
+def poison(channel, queue, count, step, *sizes):
+    put(channel.connection.channel(), queue, count, *sizes)
     while ready(channel, queue) > 0 or count > 0:
         method, _, body = channel.basic_get(queue)
         if method:

@@ -104,6 +104,13 @@ if at_least 4.3; then
     messages put low3 3
     messages await low3 4 >/dev/null
     is "$(read_often low3 2)" '0 [90,0,1,2]' 'a copy that overtakes is not shown as well'
+
+    new_queue full quorum '"x-delivery-limit":1,"x-max-length":5,"x-overflow":"reject-publish"'
+    with_source full
+    messages poison full.in 300 1 300000
+    messages await full 300 >/dev/null
+    without_disk full --limit 0
+    is "$(messages await full 300)" 300 'a full disk and a full queue lose nothing'
 else
     messages put low1 20 1000000
     without_disk low1
