@@ -53,6 +53,8 @@ static bool same_argument(const char *key, const json_t *value,
         return false;
     }
     switch (argument->type) {
+    case LQ_JSON: /* of definitions only */
+        break;
     case LQ_LONGSTR:
         return json_is_string(value) &&
                strcmp(json_string_value(value), argument->text) == 0;
