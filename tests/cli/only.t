@@ -9,6 +9,7 @@
     printf 'retention.%s = 1000\n' {main,retry_bucket,dead_letter}_max_{messages,bytes}
     echo 'queue_type = quorum'
     for queue in orders.created orders.paid 'odd, name'; do
+        [[ $queue != *,* ]] || echo '# lilyq:ignore LQ044 the comma is part of the name'
         printf '[queue:%s]\nexchange_name = orders\nrouting_key = %s\n' "$queue" "$queue"
     done
 } >lilyq.ini

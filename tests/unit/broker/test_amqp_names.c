@@ -77,7 +77,9 @@ static void assert_hangs_up(struct amqp_fixture *fixture, const char *name,
 static void explains_why_an_old_broker_hangs_up(void **state)
 {
     assert_hangs_up(*state, "größe",
-                    "the broker closed the connection: INTERNAL_ERROR (541)");
+                    "the broker closed the connection: INTERNAL_ERROR (541); "
+                    "the broker's log has the cause, which may be a refusal "
+                    "that quotes a name beyond Latin-1");
     assert_hangs_up(
         *state, "za\xc5\xbc",
         "the broker closed the connection: INTERNAL_ERROR (541); RabbitMQ 3.12 "
