@@ -77,7 +77,7 @@ unset LILYQ_URL RABBITMQ_URL AMQP_URL
 broker 'url = amqp://127.0.0.1:4/four' "management_url = http://$closed" \
     '[broker:staging]' 'url = amqp://127.0.0.1:5' 'vhost = five' '[broker:qa]' 'vhost = six'
 target 'takes the URL of the environment' \
-    "broker.ini:$(sed -n '$!{/:5/=}' broker.ini): [broker:staging] 'url': 127.0.0.1:5 vhost 'five' as guest" \
+    "broker.ini:$(sed -n '/:5$/=' broker.ini): [broker:staging] 'url': 127.0.0.1:5 vhost 'five' as guest" \
     --env staging broker.ini
 has "$err" "$(in_broker management_url) does not apply: the environment has a URL of its own" \
     'and not the management API of another broker'
