@@ -333,6 +333,12 @@ static enum exit_code check_variable(const struct search *search,
     return EXIT_INVALID;
 }
 
+/* Whether a setting is from [broker], and not from an environment. */
+static bool is_shared(const struct lilyq_setting *setting)
+{
+    return setting->place && strstr(setting->place, ": [broker] '");
+}
+
 /* Finds the application's variable, and refuses one that contradicts. */
 static enum exit_code find_application(struct search *search)
 {
@@ -344,6 +350,10 @@ static enum exit_code find_application(struct search *search)
 
         if (url && environment_place(search)) {
             code = check_variable(search, *name);
+            search->sources.match = MATCH_BROKER;
+        } else if (url && search->file_management.place &&
+                   !is_shared(&search->file_management)) {
+            /* only its API names the environment's broker: the check decides */
             search->sources.match = MATCH_BROKER;
         }
         if (url && !search->application) {
@@ -412,12 +422,6 @@ static void compare_with_section(struct search *search, const char *url)
     }
 }
 
-/* Whether a setting is from [broker], and not from an environment. */
-static bool is_shared(const struct lilyq_setting *setting)
-{
-    return setting->place && strstr(setting->place, ": [broker] '");
-}
-
 /* Whether two sections have the URLs, or one only passes the variable on. */
 static bool are_apart(const struct lilyq_setting *url,
                       const struct lilyq_setting *management)
@@ -425,6 +429,36 @@ static bool are_apart(const struct lilyq_setting *url,
     return is_shared(url) != is_shared(management) ||
            (management->kind == LILYQ_SETTING_VARIABLE &&
             lq_str_equal(management->text, MANAGEMENT_VARIABLE));
+}
+
+/*
+ * Refuses a 'vhost' of [broker] that would replace the one in an environment's
+ * own URL. '/' is what a URL has for want of another.
+ */
+static enum exit_code check_shared_vhost(const struct search *search)
+{
+    struct invocation *const invocation = search->invocation;
+    struct lilyq_connection own = {.username = "", .password = ""};
+    struct lilyq_target target;
+    const char *shared = NULL;
+
+    if (search->choice.vhost == SOURCE_SECTION &&
+        is_shared(&search->file_vhost) && !is_shared(&search->file_url)) {
+        shared = peek(search, NULL, &search->file_vhost);
+        own.url = peek(search, NULL, &search->file_url);
+    }
+    if (!shared || !own.url || !address_find(invocation->arena, own, &target) ||
+        !*target.vhost || lq_str_equal(target.vhost, "/") ||
+        lq_str_equal(target.vhost, shared)) {
+        return EXIT_DONE;
+    }
+    report_error(
+        &invocation->reporter,
+        "%s names vhost '%s', but %s is '%s': give the environment a 'vhost' "
+        "of its own",
+        search->file_url.place, words_shown(invocation->arena, target.vhost),
+        search->file_vhost.place, words_shown(invocation->arena, shared));
+    return EXIT_INVALID;
 }
 
 static enum exit_code choose(struct search *search)
@@ -440,7 +474,7 @@ static enum exit_code choose(struct search *search)
     search->sources.section_is_split =
         are_apart(&search->file_url, &search->file_management);
     search->choice = target_choose(&search->sources);
-    return EXIT_DONE;
+    return check_shared_vhost(search);
 }
 
 static void take_own_url(struct search *search, const char *source)
@@ -885,6 +919,16 @@ static void warn_no_vhost(const struct search *search,
     }
 }
 
+/* Those of a definitions file are set without '--policies' too. */
+static bool sets_policies(struct invocation *invocation)
+{
+    int64_t defined = 0;
+
+    (void)lilyq_get_info_number(invocation->run,
+                                LILYQ_INFO_DEFINED_POLICY_COUNT, &defined);
+    return defined > 0 || policy_is_wanted(invocation);
+}
+
 static enum target_use use_of(const struct search *search)
 {
     const struct command *const command = search->invocation->command;
@@ -893,8 +937,7 @@ static enum target_use use_of(const struct search *search)
         return USE_READ;
     }
     if (command == &cmd_apply) {
-        return policy_is_wanted(search->invocation) ? USE_POLICIES
-                                                    : USE_DECLARE;
+        return sets_policies(search->invocation) ? USE_POLICIES : USE_DECLARE;
     }
     return command == &cmd_rehearse ? USE_SCRATCH : USE_SESSION;
 }
@@ -1072,7 +1115,10 @@ static enum exit_code find_named_vhost(struct search *search, bool *assumed,
     search->choice = target_choose(&search->sources);
     if (search->choice.vhost == SOURCE_SECTION &&
         is_available(search, &search->file_vhost, assumed)) {
-        code = secret_resolve(search->invocation, &search->file_vhost, out);
+        code = check_shared_vhost(search);
+        if (code == EXIT_DONE) {
+            code = secret_resolve(search->invocation, &search->file_vhost, out);
+        }
         if (code == EXIT_DONE) {
             note_vhost(search, *out, search->file_vhost.place);
         }

@@ -193,6 +193,8 @@ enum lilyq_info {
     LILYQ_INFO_RESCUE_FILE,
     /* number: the messages in that file */
     LILYQ_INFO_RESCUE_COUNT,
+    /* number: the policies that lilyq_plan() took from definitions files */
+    LILYQ_INFO_DEFINED_POLICY_COUNT,
 };
 
 /*

@@ -81,6 +81,11 @@ static const char *definitions_vhost(const struct lilyq *run)
     return run->wanted ? run->wanted->vhost : NULL;
 }
 
+static int64_t defined_policy_count(const struct lilyq *run)
+{
+    return run->wanted ? (int64_t)run->wanted->policy_count : -1;
+}
+
 static const char *entry_files(const struct lilyq *run)
 {
     return lq_buffer_text(&run->config.entry_files);
@@ -119,6 +124,7 @@ static const struct info_getter getters[] = {
     [LILYQ_INFO_COPY] = {.text = copy},
     [LILYQ_INFO_DONE_BEFORE_COUNT] = {.number = done_before_count},
     [LILYQ_INFO_NO_CONSUMER_COUNT] = {.number = no_consumer_count},
+    [LILYQ_INFO_DEFINED_POLICY_COUNT] = {.number = defined_policy_count},
 };
 
 static struct info_getter find_getter(enum lilyq_info info)

@@ -70,7 +70,18 @@ environment "amqp://$BROKER_USER@127.0.0.1:$peer_port/$vhost"
 ends '0 lilyq: in sync' 'also behind a TCP proxy' "$own" diff
 ends '0 .*set 1 policy' 'and for the policies of another user' "$login@$own" "${policy[@]}"
 
+printf '%s\n' '[broker:staging]' "management_url = http://$other" | cat entries.ini - >lilyq.ini
+RABBITMQ_URL=$url run "$lilyq" diff --env staging
+like "$status $err" '^1 .*not the same broker' "an environment that is only an API keeps it"
+sed -i "s/$other/$own/" lilyq.ini
+RABBITMQ_URL=$url run "$lilyq" diff --env staging
+like "$status $err" "^0 .*in sync.*$own" "and uses it for the application's broker"
+
 reserve_port
+echo '{"policies": [{"name": "p", "pattern": "^none", "definition": {"expires": 1}}]}' >policy.json
+LILYQ_URL=amqp://$BROKER_USER@$closed/$vhost LILYQ_MANAGEMENT_URL=http://$other \
+    run "$lilyq" apply policy.json
+like "$status $err" '^1 .*cannot verify' 'the policies of a definitions file need the same proof'
 environment "amqp://$BROKER_USER@$closed/$vhost"
 for command in diff 'lint --all-queues' 'dlq list' rehearse 'rehearse --definitions boot/topology.json' "${policy[*]}"; do
     read -ra words <<<"$command"

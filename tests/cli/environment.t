@@ -58,6 +58,20 @@ run "$lilyq" plan -o definitions --env staging entries.ini broker.ini
 is "$(jq -r '.queues[0].vhost' "$out_file")" shop "a plan is for the environment's vhost"
 unset RABBITMQ_URL
 
+printf '%s\n' '[broker]' 'vhost = live' '[broker:staging]' 'url = amqp://u@localhost:5/shop' \
+    '[broker:root]' 'url = amqp://u@localhost:5/%2F' >shared.ini
+for command in apply diff 'plan -o definitions'; do
+    read -ra words <<<"$command"
+    run "$lilyq" "${words[@]}" --env staging entries.ini shared.ini
+    like "$status $err" "^2 .*names vhost 'shop', but .* is 'live'" \
+        "$command lets no shared vhost replace that of the environment's URL"
+done
+apply --env root shared.ini
+chooses "localhost:5 vhost 'live'" 'unless that is the default one'
+sed -i '/shop$/a vhost = shop' shared.ini
+apply --env staging shared.ini
+chooses "localhost:5 vhost 'shop'" 'a vhost of its own settles it'
+
 apply --url 'amqp://u@localhost:4/v?heartbeat=30,amqp://u@localhost:5/v?heartbeat=30'
 chooses "localhost:4, localhost:5 vhost 'v'" 'URLs may have parameters'
 is "$(grep ignored "$err_file")" "lilyq: --url: broker URL parameter 'heartbeat' is ignored" \
