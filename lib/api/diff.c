@@ -148,6 +148,7 @@ struct comparison {
     struct lilyq *run;
     const struct lilyq_hooks *hooks;
     const struct lilyq_policy_options *policies; /* to compare; NULL: none */
+    unsigned parts; /* that the source shows: enum lq_live_part */
     struct lq_diff_document drift;
 };
 
@@ -161,6 +162,7 @@ static enum lq_status compare(struct comparison *job,
     job->drift.lacks_policies = !job->policies &&
                                 lq_live_has(live, LQ_LIVE_HAS_POLICIES) &&
                                 lq_has_quorum_dlq(job->run->topology);
+    job->parts = live->parts;
     job->drift.source = live->source;
     job->drift.vhost = live->vhost;
     job->drift.version = live->version;
@@ -262,6 +264,42 @@ static enum lq_status compare_source(struct comparison *job,
     return lq_has_management(source->connection)
                ? compare_management(job, source->connection)
                : compare_amqp(job->run, source, job->hooks, &job->drift);
+}
+
+/* The kinds of objects that a plan declares: enum lq_live_part. */
+static unsigned parts_of(const struct lq_topology *plan)
+{
+    unsigned parts = (plan->binding_count > 0 ? LQ_LIVE_HAS_BINDINGS : 0U) |
+                     (plan->policy_count > 0 ? LQ_LIVE_HAS_POLICIES : 0U);
+
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        parts |= plan->exchanges[i].ownership != LQ_EXTERNAL
+                     ? LQ_LIVE_HAS_EXCHANGES
+                     : 0U;
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        parts |= plan->queues[i].external ? 0U : LQ_LIVE_HAS_QUEUES;
+    }
+    return parts;
+}
+
+/* Refuses a source that shows nothing of what definitions files define. */
+static enum lq_status check_compared(const struct comparison *job)
+{
+    const struct lq_diff_document *const drift = &job->drift;
+    const unsigned shown = drift->kind == LILYQ_SOURCE_AMQP
+                               ? LQ_LIVE_HAS_EXCHANGES | LQ_LIVE_HAS_QUEUES
+                               : job->parts;
+
+    if (lq_has_v2_part(drift->plan) || drift->diff.counts[LILYQ_MISSING] > 0 ||
+        (parts_of(drift->plan) & shown) != 0) {
+        return LQ_OK;
+    }
+    return lq_error(&job->run->diags, NULL,
+                    "%s shows no object of the kinds that the definitions "
+                    "have: compare with the "
+                    "management API ('--management-url')",
+                    drift->kind == LILYQ_SOURCE_AMQP ? "AMQP" : drift->source);
 }
 
 static void summarise(const struct lilyq *run, struct lq_arena *arena,
@@ -402,6 +440,9 @@ enum lilyq_status lilyq_diff(struct lilyq *run,
                   .has_policies = source->policies != NULL}};
     enum lq_status status = compare_source(&job, source);
 
+    if (status == LQ_OK && job.drift.plan->entries && !source->earlier) {
+        status = check_compared(&job);
+    }
     if (status == LQ_OK && source->definitions) {
         lq_diff_excuse_rounding(&job.drift.diff);
     }

@@ -285,6 +285,45 @@ static void check_object(const struct object_check *check)
     }
 }
 
+/* Those of envsubst and of template engines. */
+static bool is_template(const char *text)
+{
+    return strstr(text, "${") || strstr(text, "{{");
+}
+
+static bool has_template(const struct lq_object *object)
+{
+    const struct lq_binding *const binding = &object->as.binding;
+
+    switch (object->kind) {
+    case LQ_OBJECT_EXCHANGE:
+        return is_template(object->as.exchange.name);
+    case LQ_OBJECT_QUEUE:
+        return is_template(object->as.queue.name);
+    case LQ_OBJECT_POLICY:
+        return is_template(object->as.policy.name) ||
+               is_template(object->as.policy.pattern);
+    case LQ_OBJECT_BINDING:
+        break;
+    }
+    return is_template(binding->source) || is_template(binding->destination) ||
+           is_template(binding->routing_key);
+}
+
+/* One warning is enough: a step that expands the whole file was skipped. */
+static void check_templates(const struct lq_object *object,
+                            struct lq_diags *diags)
+{
+    while (object && !has_template(object)) {
+        object = object->next;
+    }
+    if (object) {
+        lq_warning(diags, &object->place,
+                   "%s: a template or variable is not replaced",
+                   lq_object_label(object, diags->arena));
+    }
+}
+
 void lq_objects_check(const struct lq_objects *objects, struct lq_diags *diags)
 {
     struct object_check check = {
@@ -298,4 +337,5 @@ void lq_objects_check(const struct lq_objects *objects, struct lq_diags *diags)
         check_object(&check);
     }
     lq_pcre_close(pcre);
+    check_templates(objects->first, diags);
 }

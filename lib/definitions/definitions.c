@@ -88,10 +88,14 @@ static void keep_wanted(struct lq_objects *objects, const char *vhost,
 }
 
 static void report_nothing(const struct lq_place *place, const char *vhost,
-                           const struct vhost_list *others,
+                           const struct vhost_list *others, bool skip_policies,
                            struct lq_diags *diags)
 {
-    if (others->count == 0) {
+    if (others->count == 0 && skip_policies) {
+        lq_error(diags, place,
+                 "defines no exchange, queue or binding, and '--no-policies' "
+                 "skips its policies");
+    } else if (others->count == 0) {
         lq_error(diags, place, "defines no exchange, queue, binding or policy");
     } else {
         lq_error(diags, place,
@@ -125,7 +129,7 @@ static bool choose_vhost(const struct lq_definitions_input *input,
         lq_warning(diags, &place, "only vhost '%s' is covered; skipped: %s",
                    *out, others.text);
     } else if (!objects->first && !input->earlier && !objects->incomplete) {
-        report_nothing(&place, *out, &others, diags);
+        report_nothing(&place, *out, &others, input->skip_policies, diags);
     }
     return !*out || lq_vhost_check(*out, diags) == LQ_OK;
 }

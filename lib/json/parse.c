@@ -108,12 +108,25 @@ static const char *find_token(const struct json_parser *parser, size_t position)
     return parser->end;
 }
 
+/* Whether a token closes an array or object right after a comma. */
+static bool closes_after_comma(const struct json_parser *parser, const char *at)
+{
+    if (at == parser->end || (*at != ']' && *at != '}')) {
+        return false;
+    }
+    while (at > parser->start && lq_span_kind(at[-1]) == LQ_SPAN_BLANK) {
+        --at;
+    }
+    return at > parser->start && at[-1] == ',';
+}
+
 /* jansson's own quotation is dropped: it could show a part of a password. */
 static enum lq_status report_syntax(const struct json_parser *parser,
                                     json_error_t *error, size_t length)
 {
     char *const near = strstr(error->text, " near ");
     size_t position = (size_t)error->position;
+    const char *token = NULL;
 
     if (json_error_code(error) == json_error_invalid_utf8) {
         return report(parser, find_invalid_utf8(parser->start, parser->end),
@@ -127,7 +140,12 @@ static enum lq_status report_syntax(const struct json_parser *parser,
     if (lq_str_equal(error->text, "premature end of input")) {
         position = length; /* show where the unfinished string begins */
     }
-    return report_near(parser, find_token(parser, position), error->text);
+    token = find_token(parser, position);
+    return closes_after_comma(parser, token)
+               ? report(parser, token,
+                        lq_format(parser->diags->arena,
+                                  "JSON allows no comma before '%c'", *token))
+               : report_near(parser, token, error->text);
 }
 
 /* Finds the end of the value, and what loading it will take. */

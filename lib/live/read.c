@@ -251,9 +251,9 @@ struct lq_live_reader *lq_live_open(struct lq_live *live,
         .seen = live->parts,
         .finds_vhost = is_all && !live->vhost,
     };
-    /* RabbitMQ 4.1 repeats a key when it lists queues */
+    /* definitions hold passwords; RabbitMQ 4.1 repeats a key in queues */
     reader->json = lq_json_stream_open(
-        file, LQ_JSON_EXACT | (is_all ? 0 : LQ_JSON_DUPLICATES),
+        file, LQ_JSON_EXACT | (is_all ? LQ_JSON_SECRET : LQ_JSON_DUPLICATES),
         (struct lq_json_handler){take_object, reader}, diags);
     return reader->json ? reader : NULL;
 }

@@ -52,6 +52,28 @@ lilyq: 6 problems in 1 file, nothing done" 'all problems come in one run, with l
 run "$lilyq" plan - < <(sed 's/"password":/"password"/' d.json)
 has "$err" "<stdin>:1:39: ':' expected" 'a syntax error has its place'
 hasnt "$err" hunter2 'and quotes no password'
+sed 's/"password":/"password"/' d.json >broken.json
+for command in import 'lint --all-queues' 'diff d.json'; do
+    read -ra words <<<"$command"
+    run "$lilyq" "${words[@]}" --definitions broken.json
+    like "$status $err" "^2 .*broken.json:1:39: ':' expected" "$command names it in an export too"
+    hasnt "$err" hunter2 'without the password'
+done
+run "$lilyq" plan - < <(sed 's/1e3}}]/1e3}},\n]/' d.json)
+has "$err" "<stdin>:7:1: JSON allows no comma before ']'" 'a comma too many is named'
+# shellcheck disable=SC2016 # it is meant for envsubst
+run "$lilyq" plan - < <(sed 's/"a"/"${QUEUE}"/' d.json)
+like "$status $err" "^0 <stdin>:4: warning: queue '..QUEUE.': a template or variable is not replaced" \
+    'a template that was not expanded is a warning'
+
+jq '{policies}' d.json >policies.json
+jq 'del(.policies, .bindings)' d.json >objects.json
+run "$lilyq" diff --definitions objects.json policies.json
+like "$status $out$err" '^2 lilyq: objects.json shows no object' 'a diff must compare something'
+run "$lilyq" diff --definitions policies.json policies.json
+exits 0 'which policies alone can be'
+run "$lilyq" diff --definitions objects.json --no-policies policies.json
+has "$err" "'--no-policies' skips its policies" 'unless they are skipped'
 
 jq '.queues += [{name: "z", vhost: "other"}]' d.json >two.json
 run "$lilyq" plan two.json

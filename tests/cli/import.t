@@ -396,7 +396,7 @@ refuses 'a vhost without queues' "none.json: vhost '/' has no queues" --definiti
 refuses 'a vhost that is not there' "orders.json: document must have the virtual host 'shop', but is about others, such as '/': choose one with '--vhost'" \
     --definitions orders.json --vhost shop
 head -c 1000 orders.json >cut.json
-refuses 'a truncated export' "cut.json:11:126: premature end of input near '\"x-max-leng'" --definitions cut.json
+refuses 'a truncated export' "cut.json:11:126: premature end of input" --definitions cut.json
 jq 'del(.bindings)' orders.json >part.json
 refuses 'an export without bindings' "part.json: definitions must have 'bindings' to import from them" \
     --definitions part.json

@@ -14,7 +14,7 @@ static void places_syntax_errors_at_the_token(void **state)
         {"{1: 2}", "f.json:1:2: string or '}' expected near '1'\n"},
         {"{18446744073709551616: 2}",
          "f.json:1:2: string or '}' expected near '18446744073709551616'\n"},
-        {"{\"a\": 1,}", "f.json:1:9: string or '}' expected near '}'\n"},
+        {"{\"a\": 1,}", "f.json:1:9: JSON allows no comma before '}'\n"},
         {"{\"a\" 1}", "f.json:1:6: ':' expected near '1'\n"},
         {"{\"a\": 1]", "f.json:1:8: '}' expected near ']'\n"},
         {"{\"\xc3\xa9\": \xc3\xa9}", "f.json:1:8: invalid token near "

@@ -147,7 +147,7 @@ static void refuses_what_is_no_json(void **state)
 {
     static const struct row rows[] = {
         {"[1 2]", "doc:1:4: ']' expected near '2'"},
-        {"{\"a\": 1,\n }", "doc:2:2: string or '}' expected near '}'"},
+        {"{\"a\": 1,\n }", "doc:2:2: JSON allows no comma before '}'"},
         {"<html>", "doc:1:1: invalid token near '<html>'"},
         {"[] []", "doc:1:4: end of document expected near '['"},
         {"[0.5,1e400 x]", "doc:1:12: ']' expected near 'x'"},
