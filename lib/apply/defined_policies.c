@@ -22,13 +22,12 @@ void lq_policy_job_refuse(struct lq_policy_job *job, size_t index,
     job->conflict = true;
 }
 
-/* What the broker holds once the policies of the files are set. */
-static struct lq_live with_defined(const struct lq_live *live,
-                                   const struct lq_topology *plan,
-                                   struct lq_arena *arena)
+struct lq_live lq_live_with_policies(const struct lq_live *live,
+                                     const struct lq_policy *list, size_t count,
+                                     struct lq_arena *arena)
 {
-    const struct lq_topology policies = {.policies = plan->policies,
-                                         .policy_count = plan->policy_count};
+    const struct lq_topology policies = {.policies = list,
+                                         .policy_count = count};
     struct lq_live_policy *const *const items = live->policies.items;
     struct lq_live defined;
     struct lq_live future = *live;
@@ -168,7 +167,8 @@ enum lq_status lq_policy_job_compare_defined(
     const struct lq_policy_wants *wants, const struct lq_live *live)
 {
     struct lq_arena *const arena = job->diags->arena;
-    const struct lq_live future = with_defined(live, plan, arena);
+    const struct lq_live future =
+        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
     const struct lq_map index = lq_policy_index(live, arena);
     enum lq_status status = lq_policy_job_compare(
         job, lq_has_v2_part(plan) ? wants : NULL, &future);

@@ -1,6 +1,8 @@
 #include "apply/policy_risk.h"
 
+#include "apply/defined_policies.h"
 #include "base/text.h"
+#include "graph/graph.h"
 #include "live/planned.h"
 #include "model/arguments.h"
 #include "policy/pcre.h"
@@ -27,6 +29,11 @@ struct risk_search {
     struct lq_arena *arena;
     struct lq_matcher matcher;
     struct lq_policies present;
+    /* Policies precede declarations: both have the objects that exist now. */
+    struct lq_queue_graph now;
+    struct lq_queue_graph then; /* once all policies are set */
+    size_t rerouting_state;     /* the first in which an exchange has lost its
+                                   alternate exchange; or NEVER */
     struct policy_span *spans;
     size_t span_count;
     struct lq_array *risks;
@@ -194,37 +201,50 @@ static bool is_same(const char *a, const char *b)
     return a && b ? lq_str_equal(a, b) : a == b;
 }
 
-static bool takes_all(const char *type, const char *binding_key,
-                      const char *key)
+static struct lq_routing follow(const struct risk_search *search,
+                                struct dead_letter_route route)
 {
-    if (is_same(type, "topic")) {
-        return is_same(binding_key, "#") || is_same(binding_key, key);
-    }
-    return is_same(type, "fanout") ||
-           (is_same(type, "direct") && is_same(binding_key, key));
+    return route.exchange ? lq_router_route(search->then.router, route.exchange,
+                                            route.key ? LQ_EXACT_KEY(route.key)
+                                                      : LQ_ANY_KEY)
+                          : (struct lq_routing){.routed = LQ_MATCH_NO};
 }
 
-/* Whether a route plainly reaches a queue now: policies precede declarations.
- */
-static bool reaches_queue(const struct lq_live *live,
-                          struct dead_letter_route route)
+/* The most dead letters that a queue can keep, or make their sender hold. */
+static uint64_t room_in(const struct risk_search *search,
+                        const struct lq_live_queue *target, bool at_least_once)
 {
-    const struct lq_live_exchange *const exchange =
-        route.exchange ? lq_live_exchange(live, route.exchange) : NULL;
+    const struct lq_queue_limits limits =
+        lq_limits_of(&lq_graph_node(&search->then, target->name)->facts);
 
-    if (is_same(route.exchange, "")) {
-        return route.key && lq_live_queue(live, route.key);
-    }
-    for (size_t i = 0; exchange && i < live->bindings.count; ++i) {
-        const struct lq_live_binding *const binding =
-            lq_live_binding_at(live, i);
+    return at_least_once && !limits.drops_head ? LQ_UNLIMITED : limits.messages;
+}
 
-        if (!binding->to_exchange && is_same(binding->source, route.exchange) &&
-            takes_all(exchange->type, binding->routing_key, route.key)) {
-            return true;
+/*
+ * How many waiting messages a new dead-letter route is sure to keep. Even
+ * without a TTL of the queue, each message may have its own.
+ */
+static uint64_t kept_by(const struct risk_search *search,
+                        struct dead_letter_route route,
+                        const struct lq_queue_limits *limits)
+{
+    const struct lq_routing routing = follow(search, route);
+    const bool all_expire = limits->ttl_millis != LQ_UNLIMITED;
+    uint64_t most = 0;
+
+    for (size_t i = 0; routing.routed == LQ_MATCH_YES && i < routing.count;
+         ++i) {
+        const struct lq_live_queue *const target = routing.items[i].queue;
+        const uint64_t room =
+            all_expire ? room_in(search, target, limits->at_least_once)
+                       : LQ_UNLIMITED;
+
+        /* the broker drops a message that expires into its own queue */
+        if (target != search->queue && room > most) {
+            most = room;
         }
     }
-    return false;
+    return most;
 }
 
 static void compare_limits(struct risk_search *search,
@@ -260,17 +280,17 @@ static void compare_queue(struct risk_search *search,
     const bool rerouted =
         from.exchange &&
         !(is_same(from.exchange, to.exchange) && is_same(from.key, to.key));
+    const uint64_t kept = rerouted ? kept_by(search, to, &new) : LQ_UNLIMITED;
 
     compare_limits(search, &old, &new);
-    /* even without a TTL of the queue, each message may have its own */
-    if (rerouted && !reaches_queue(search->live, to)) {
+    if (kept != LQ_UNLIMITED) {
         add_risk(search,
                  is_same(from.exchange, to.exchange) ? "dead-letter-routing-key"
                                                      : "dead-letter-exchange",
-                 LQ_RISK_MESSAGES, 0);
+                 LQ_RISK_MESSAGES, kept);
     }
     if (new.deliveries < old.deliveries &&
-        !(to.exchange && lq_live_exchange(search->live, to.exchange))) {
+        follow(search, to).routed == LQ_MATCH_NO) {
         add_risk(search, "delivery-limit", LQ_RISK_MESSAGES, 0);
     }
     if (old.at_least_once && !new.at_least_once) {
@@ -353,6 +373,91 @@ static void check_state(struct risk_search *search, size_t number)
     }
 }
 
+static const char *alternate_of(const struct lq_live_exchange *exchange,
+                                const struct lq_live_policy *policy)
+{
+    const struct lq_queue_facts facts = {.arguments = &exchange->arguments,
+                                         .in_force.policy.policy = policy};
+
+    return lq_setting_of(&facts, "alternate-exchange").text;
+}
+
+static const struct lq_live_policy *
+policy_of(const struct lq_live_exchange *exchange,
+          const struct lq_policies *policies, struct lq_arena *arena)
+{
+    struct lq_in_force found = {0};
+
+    lq_arena_note(arena, lq_policies_find(policies, LQ_TARGET_EXCHANGE,
+                                          exchange->name, &found));
+    return found.policy.policy;
+}
+
+/* The state in which a policy of that name is set; NEVER for none. */
+static size_t state_of_policy(const struct risk_search *search,
+                              const struct lq_live_policy *policy)
+{
+    for (size_t i = search->live->policies.count;
+         policy && i < search->span_count; ++i) {
+        if (lq_str_equal(search->spans[i].policy->name, policy->name)) {
+            return search->spans[i].from;
+        }
+    }
+    return NEVER;
+}
+
+static size_t find_rerouting_state(const struct risk_search *search)
+{
+    const struct lq_live_exchange *const *const exchanges =
+        search->live->exchanges.items;
+    struct lq_policies future;
+    size_t state = NEVER;
+
+    lq_arena_note(search->arena,
+                  lq_policies_init(&future, search->then.live, &search->matcher,
+                                   search->arena));
+    for (size_t i = 0; i < search->live->exchanges.count && state == NEVER &&
+                       !search->arena->failed;
+         ++i) {
+        const struct lq_live_policy *const old =
+            policy_of(exchanges[i], &search->present, search->arena);
+        const struct lq_live_policy *const new =
+            policy_of(exchanges[i], &future, search->arena);
+        const char *const alternate = alternate_of(exchanges[i], old);
+
+        if (alternate && !is_same(alternate, alternate_of(exchanges[i], new))) {
+            state = state_of_policy(search, new);
+            state = state == NEVER ? state_of_policy(search, old) : state;
+        }
+    }
+    return state;
+}
+
+static size_t count_edges(const struct lq_queue_node *node)
+{
+    size_t count = 0;
+
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        ++count;
+    }
+    return count;
+}
+
+/* Dead letters may reach their queue only through an alternate exchange. */
+static void check_alternate(struct risk_search *search)
+{
+    const struct lq_queue_node *const old =
+        lq_graph_node(&search->now, search->queue->name);
+    const struct lq_queue_node *const new =
+        lq_graph_node(&search->then, search->queue->name);
+
+    if (new->routed != LQ_MATCH_YES && count_edges(new) < count_edges(old)) {
+        search->state = search->rerouting_state;
+        add_risk(search, "alternate-exchange", LQ_RISK_MESSAGES, 0);
+    }
+}
+
 static void check_queue(struct risk_search *search,
                         const struct lq_live_queue *queue)
 {
@@ -372,6 +477,27 @@ static void check_queue(struct risk_search *search,
         if (span->from > 0 || span->until != NEVER) {
             check_state(search, span->from > 0 ? span->from : span->until);
         }
+    }
+    if (search->rerouting_state != NEVER) {
+        check_alternate(search);
+    }
+}
+
+static void check_queues(struct risk_search *search,
+                         const struct lq_live *future)
+{
+    const struct lq_live *const live = search->live;
+    struct lq_arena *const arena = search->arena;
+
+    lq_arena_note(arena, lq_queue_graph_build(future, &search->matcher, arena,
+                                              &search->then));
+    search->rerouting_state = find_rerouting_state(search);
+    if (search->rerouting_state != NEVER) {
+        lq_arena_note(arena, lq_queue_graph_build(live, &search->matcher, arena,
+                                                  &search->now));
+    }
+    for (size_t i = 0; i < live->queues.count && !arena->failed; ++i) {
+        check_queue(search, lq_live_queue_at(live, i));
     }
 }
 
@@ -396,10 +522,11 @@ enum lq_status lq_policy_risks(const struct lq_policy_job *job,
     lq_arena_note(
         arena, lq_policies_init(&search.present, live, &search.matcher, arena));
     add_spans(&search, job);
-    for (size_t i = 0; i < live->queues.count && !arena->failed &&
-                       search.span_count > live->policies.count;
-         ++i) {
-        check_queue(&search, lq_live_queue_at(live, i));
+    if (!arena->failed && search.span_count > live->policies.count) {
+        const struct lq_live future = lq_live_with_policies(
+            live, job->defined, job->defined_count, arena);
+
+        check_queues(&search, &future);
     }
     lq_pcre_close(pcre);
     return lq_arena_status(arena, LQ_OK);

@@ -19,7 +19,7 @@ rooms=(
     'dlq: transfer letter compare graph policy live broker model json base'
     'compare: policy live broker model json base'
     'import: compare graph policy live broker plan config model json base'
-    'apply: compare policy live broker model json base'
+    'apply: compare graph policy live broker model json base'
     'migrate: apply transfer letter compare graph policy live broker model json base'
     'rehearse: apply transfer letter compare policy live broker plan model json base'
     'lint: compare graph policy live broker model json base'

@@ -104,6 +104,9 @@ changed=$(policy exception full 1 'overflow: "reject-publish"')
 refused 4 "change it with '--policies'" "$changed" "${managed[@]}"
 run "$lilyq" diff --url "$url" "${managed[@]}" d.json
 has "$err" '--policies d.json' 'diff advises the same'
+jq '{policies}' d.json >policies.json
+run "$lilyq" diff --url "$url" policies.json
+like "$status $err" '^2 .*AMQP shows no object' 'policies alone are never in sync over AMQP'
 apply d.json --no-policies
 exits 0 '--no-policies applies the rest'
 apply d.json "${managed[@]}" --policies
@@ -122,8 +125,33 @@ for target in idle other; do
 done
 refused 4 "'dead-letter-routing-key' would" "$(policy p full 3 "$route: \"no\"")" "${managed[@]}"
 refused 4 "'dead-letter-exchange' would" "$(policy p full 3 '"max-length": 9')" "${managed[@]}"
+refused 4 "'dead-letter-routing-key' would" "$(policy p full 3 "$route: \"full\"")" "${managed[@]}"
 is "$(pika 'print(channel.queue_declare("full", passive=True).method.message_count)')" 5 \
     'every message is still there'
+
+new_vhost
+mv base.json first.json
+jq -n '{exchanges: [{name: "dead", type: "direct"}, {name: "rest", type: "fanout"},
+                    {name: "nowhere", type: "fanout"}, {name: "topics", type: "topic"}],
+        queues: [{name: "expiring", arguments: {"x-message-ttl": 86400000}},
+                 {name: "limited", arguments: {"x-queue-type": "quorum",
+                                               "x-dead-letter-exchange": "nowhere"}},
+                 {name: "dlq"}, {name: "small", arguments: {"x-max-length": 1}}],
+        bindings: [{source: "rest", destination: "dlq"},
+                   {source: "topics", destination: "dlq", routing_key: "dead.*"}]}' |
+    jq "$(policy alternate dead 0 '"alternate-exchange": "rest"') |
+        $(policy route expiring 0 '"dead-letter-exchange": "dead"')" >base.json
+apply base.json "${managed[@]}"
+pika 'for queue in ["expiring", "limited"] * 2:
+    channel.basic_publish("", queue, "")'
+refused 4 "policy 'p': the change of 'alternate-exchange' would" \
+    "$(policy p dead 1 '"max-length": 9')" "${managed[@]}"
+refused 4 "from queue 'expiring'" "$(policy p expiring 1 "$route: \"small\"")" "${managed[@]}"
+refused 4 "'delivery-limit' would" "$(policy p limited 1 '"delivery-limit": 1')" "${managed[@]}"
+write "$(policy p expiring 1 '"dead-letter-exchange": "topics", "dead-letter-routing-key": "dead.a"')"
+apply d.json "${managed[@]}"
+exits 0 'a route through a wildcard is accepted'
+mv first.json base.json
 
 new_vhost
 queue work 'queue_type = quorum' 'retry_attempts = 1' >lilyq.ini
