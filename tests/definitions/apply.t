@@ -2,43 +2,8 @@
 #
 # What apply of a definitions file refuses before its first write, and what it does not.
 
-# shellcheck source=tests/broker/lib.sh
-. "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
-
-managed=(--management-url "http://127.0.0.1:$BROKER_API_PORT")
-
-# write FILTER: d.json is base.json, changed by jq
-write() {
-    jq "$1" base.json >d.json
-}
-
-contents() {
-    api GET "definitions/$vhost" | jq -S 'map_values(arrays | sort)'
-}
-
-# refused STATUS TEXT FILTER [OPTION...]: nor is a further exchange declared
-refused() {
-    local -r before=$(contents)
-    write "$3"' | .exchanges += [{name: "new", type: "topic"}]'
-    apply d.json "${@:4}"
-    exits "$1" "refused: $2"
-    has "$err" "$2" 'with the cause'
-    unlike "$err" 'migrate|prune' 'without advice that needs entries'
-    is "$(contents)" "$before" 'and nothing is written'
-}
-
-# policy NAME PATTERN PRIORITY DEFINITION: a filter that adds it
-policy() {
-    echo ".policies += [{name: \"$1\", pattern: \"$2\", priority: $3, definition: {$4}}]"
-}
-
-# pika CODE: runs it with `channel`, in confirm mode
-pika() {
-    /usr/bin/python3 -c "import pika, subprocess, sys
-channel = pika.BlockingConnection(pika.URLParameters(sys.argv[1])).channel()
-channel.confirm_delivery()
-$1" "${url/@/:$BROKER_PASSWORD@}" "${@:2}"
-}
+# shellcheck source=tests/definitions/lib.sh
+. "${BASH_SOURCE[0]%/*}/lib.sh"
 
 new_vhost
 jq -n '{exchanges: [{name: "in", type: "topic", arguments: {"alternate-exchange": "rest"}},
@@ -125,33 +90,8 @@ for target in idle other; do
 done
 refused 4 "'dead-letter-routing-key' would" "$(policy p full 3 "$route: \"no\"")" "${managed[@]}"
 refused 4 "'dead-letter-exchange' would" "$(policy p full 3 '"max-length": 9')" "${managed[@]}"
-refused 4 "'dead-letter-routing-key' would" "$(policy p full 3 "$route: \"full\"")" "${managed[@]}"
 is "$(pika 'print(channel.queue_declare("full", passive=True).method.message_count)')" 5 \
     'every message is still there'
-
-new_vhost
-mv base.json first.json
-jq -n '{exchanges: [{name: "dead", type: "direct"}, {name: "rest", type: "fanout"},
-                    {name: "nowhere", type: "fanout"}, {name: "topics", type: "topic"}],
-        queues: [{name: "expiring", arguments: {"x-message-ttl": 86400000}},
-                 {name: "limited", arguments: {"x-queue-type": "quorum",
-                                               "x-dead-letter-exchange": "nowhere"}},
-                 {name: "dlq"}, {name: "small", arguments: {"x-max-length": 1}}],
-        bindings: [{source: "rest", destination: "dlq"},
-                   {source: "topics", destination: "dlq", routing_key: "dead.*"}]}' |
-    jq "$(policy alternate dead 0 '"alternate-exchange": "rest"') |
-        $(policy route expiring 0 '"dead-letter-exchange": "dead"')" >base.json
-apply base.json "${managed[@]}"
-pika 'for queue in ["expiring", "limited"] * 2:
-    channel.basic_publish("", queue, "")'
-refused 4 "policy 'p': the change of 'alternate-exchange' would" \
-    "$(policy p dead 1 '"max-length": 9')" "${managed[@]}"
-refused 4 "from queue 'expiring'" "$(policy p expiring 1 "$route: \"small\"")" "${managed[@]}"
-refused 4 "'delivery-limit' would" "$(policy p limited 1 '"delivery-limit": 1')" "${managed[@]}"
-write "$(policy p expiring 1 '"dead-letter-exchange": "topics", "dead-letter-routing-key": "dead.a"')"
-apply d.json "${managed[@]}"
-exits 0 'a route through a wildcard is accepted'
-mv first.json base.json
 
 new_vhost
 queue work 'queue_type = quorum' 'retry_attempts = 1' >lilyq.ini

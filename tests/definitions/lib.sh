@@ -1,0 +1,42 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2034 # the scripts use what is set here
+#
+# For the scripts that apply changed copies of base.json.
+
+# shellcheck source=tests/broker/lib.sh
+. "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
+
+managed=(--management-url "http://127.0.0.1:$BROKER_API_PORT")
+
+# write FILTER: d.json is base.json, changed by jq
+write() {
+    jq "$1" base.json >d.json
+}
+
+contents() {
+    api GET "definitions/$vhost" | jq -S 'map_values(arrays | sort)'
+}
+
+# refused STATUS TEXT FILTER [OPTION...]: nor is a further exchange declared
+refused() {
+    local -r before=$(contents)
+    write "$3"' | .exchanges += [{name: "new", type: "topic"}]'
+    apply d.json "${@:4}"
+    exits "$1" "refused: $2"
+    has "$err" "$2" 'with the cause'
+    unlike "$err" 'migrate|prune' 'without advice that needs entries'
+    is "$(contents)" "$before" 'and nothing is written'
+}
+
+# policy NAME PATTERN PRIORITY DEFINITION: a filter that adds it
+policy() {
+    echo ".policies += [{name: \"$1\", pattern: \"$2\", priority: $3, definition: {$4}}]"
+}
+
+# pika CODE: runs it with `channel`, in confirm mode
+pika() {
+    /usr/bin/python3 -c "import pika, subprocess, sys
+channel = pika.BlockingConnection(pika.URLParameters(sys.argv[1])).channel()
+channel.confirm_delivery()
+$1" "${url/@/:$BROKER_PASSWORD@}" "${@:2}"
+}
