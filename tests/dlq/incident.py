@@ -56,8 +56,10 @@ def fail_orders(shop, exchange, queue, dead):
             "x-lily-content-kind": "json"} if exchange else None))
         shop.reject(queue)
     shop.wait_for(COUNT, dead)
-    broker.wait_until(lambda: "messages" in broker.api(
-        "GET", f"queues/{shop.vhost.name}/{dead}?disable_stats=true&enable_queue_totals=true"),
+    # RabbitMQ 3.10 gives totals only in the list of queues.
+    totals = f"queues/{shop.vhost.name}?disable_stats=true&enable_queue_totals=true"
+    broker.wait_until(
+        lambda: any(row["name"] == dead and "messages" in row for row in broker.api("GET", totals)),
         "the new queue has statistics")
 
 
