@@ -11,6 +11,7 @@
 #include <stdarg.h>
 #include <stdbool.h>
 #include <string.h>
+#include <strings.h>
 
 /* Which section the lines belong to. */
 enum section {
@@ -364,6 +365,30 @@ static const char *why_misplaced(const struct document *document,
                                                      : NULL;
 }
 
+/* Whether the line may hold a password, which no message must quote. */
+static bool may_be_secret(const struct document *document)
+{
+    const struct lq_line *const line = &document->line;
+
+    for (size_t i = 0; i + strlen("pass") <= line->length; ++i) {
+        if (line->text[i] == '@' ||
+            strncasecmp(line->text + i, "pass", strlen("pass")) == 0) {
+            return true;
+        }
+    }
+    return document->section == BROKER;
+}
+
+/* A key to quote. Where the '=' is missing, it includes part of the value. */
+static const char *quotable(const struct document *document, const char *name)
+{
+    const size_t word = strcspn(name, " \t");
+
+    return name[word] && may_be_secret(document)
+               ? lq_format(document->diags->arena, "%.*s ...", (int)word, name)
+               : name;
+}
+
 static void report_unknown(struct document *document, const char *name)
 {
     char buffer[LQ_SPELLING_SIZE];
@@ -384,7 +409,8 @@ static void report_unknown(struct document *document, const char *name)
     if (meant) {
         report(document, "unknown key '%s'; did you mean '%s'?", name, meant);
     } else {
-        report(document, "unknown key '%s'; lilyq.ini(5) lists them", name);
+        report(document, "unknown key '%s'; lilyq.ini(5) lists them",
+               quotable(document, name));
     }
 }
 
@@ -403,7 +429,7 @@ static void take_key(struct document *document, const char *name,
         report(document,
                "'%s' must be below a section header: [broker], [defaults] or "
                "[queue:NAME]",
-               name);
+               quotable(document, name));
     } else if (document->section != BROKER && is_inbox(name)) {
         ignore(document, name);
     } else if ((key = find_key(document, name))) {
@@ -570,6 +596,8 @@ static void take_pair(struct document *document)
     document->heard = false;
     if (ini_parse_stream(give_line, document, hear, document) == -2) {
         lq_arena_note(arena, LQ_NOMEM);
+    } else if (!document->heard && may_be_secret(document)) {
+        take_unreadable(document, "line must be 'KEY = VALUE'");
     } else if (!document->heard) {
         take_unreadable(
             document, lq_format(arena, "line must be 'KEY = VALUE', not '%.*s'",

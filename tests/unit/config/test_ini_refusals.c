@@ -85,6 +85,26 @@ static void leaves_a_queue_named_twice_to_the_planner(void **state)
     assert_int_equal(entry_count(fixture), 2);
 }
 
+static void quotes_no_password_of_a_malformed_line(void **state)
+{
+    static const struct refusal rows[] = {
+        {"[broker]\npassword s3cret\n",
+         "f.ini:2: [broker] line must be 'KEY = VALUE'\n"},
+        {"[broker]\ns3cret\n",
+         "f.ini:2: [broker] line must be 'KEY = VALUE'\n"},
+        {"[defaults]\nPassword s3cret\n",
+         "f.ini:2: [defaults] line must be 'KEY = VALUE'\n"},
+        {"[broker]\npassword s3cretword==\n",
+         "f.ini:2: [broker] unknown key 'password ...'; lilyq.ini(5) lists "
+         "them\n"},
+        {"password s3:cret\n",
+         "f.ini:1: 'password ...' must be below a section header: [broker], "
+         "[defaults] or [queue:NAME]\n"},
+    };
+
+    ASSERT_REFUSED(*state, "f.ini", rows);
+}
+
 static void refuses_lines_that_are_no_keys(void **state)
 {
     static const struct refusal rows[] = {
@@ -341,6 +361,7 @@ int main(void)
         TEST(refuses_a_second_broker_section),
         TEST(refuses_what_comes_twice),
         TEST(leaves_a_queue_named_twice_to_the_planner),
+        TEST(quotes_no_password_of_a_malformed_line),
         TEST(refuses_lines_that_are_no_keys),
         TEST(refuses_keys_outside_a_section),
         TEST(refuses_keys_without_a_value),
