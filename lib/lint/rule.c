@@ -340,8 +340,8 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
     [LQ_LINT_UNKNOWN] =
         ROW("LQ056", "outcome-unknown", NOTE, BROKER,
             "the topology alone does not show what happens to dead letters",
-            "check this queue by hand; a dead-letter routing key makes the "
-            "route independent of the key of the message"),
+            "check this queue by hand; where the route depends on the key of "
+            "the message, set a dead-letter routing key"),
     [LQ_LINT_DLQ_UNFED] =
         ROW("LQ057", "dead-letter-queue-unfed", WARNING, BROKER,
             "a dead-letter queue is bound to a dead-letter exchange that no "
