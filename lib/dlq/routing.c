@@ -19,7 +19,18 @@ struct lq_short_text lq_short_text_of(struct lq_bytes bytes)
     return out;
 }
 
-enum lq_status lq_routing_open(const struct lq_session *session,
+static bool reaches_only(const void *graph, const struct lq_message *message,
+                         const char *queue)
+{
+    const struct lq_short_text exchange = lq_short_text_of(message->exchange);
+    const struct lq_short_text key = lq_short_text_of(message->routing_key);
+
+    return strlen(exchange.text) == message->exchange.length &&
+           strlen(key.text) == message->routing_key.length &&
+           lq_routing_reaches_only(graph, exchange.text, key.text, queue);
+}
+
+enum lq_status lq_routing_open(struct lq_session *session,
                                const struct lq_queue_graph **out)
 {
     struct lq_arena *const arena = session->diags->arena;
@@ -40,6 +51,8 @@ enum lq_status lq_routing_open(const struct lq_session *session,
     }
     lq_pcre_close(pcre);
     *out = status == LQ_OK ? graph : NULL;
+    session->routes = *out;
+    session->reaches_only = reaches_only;
     return status;
 }
 
@@ -202,6 +215,27 @@ follow_route(const struct origin_search *search, struct lq_bytes exchange,
     return best;
 }
 
+/*
+ * Whether the message may be a copy of transfer/rescue.h that has lost
+ * the route by which it came from that queue.
+ */
+static bool may_be_copy_from(const struct origin_search *search,
+                             const struct lq_queue_node *node)
+{
+    const char *const type = search->dlq->type;
+    const bool by_name = search->message->exchange.length == 0 &&
+                         !(type && lq_str_equal(type, "classic")) &&
+                         search->origin->newest.rejected;
+
+    for (const struct lq_queue_edge *edge = node && by_name ? node->out : NULL;
+         edge; edge = edge->next_out) {
+        if (edge->to == search->dlq) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Of a framework's failure and x-death's, the latest put the message here. */
 static void resolve_route(const struct origin_search *search)
 {
@@ -210,12 +244,14 @@ static void resolve_route(const struct origin_search *search)
     const struct lq_queue_node *const routed =
         named ? node_named(search, origin->candidates[1])
               : follow_route(search, origin->exchange, origin->routing_key);
-    const bool by_broker =
-        origin->work.queue.length > 0 &&
-        !lq_bytes_equal(name_of(routed), origin->work.queue) &&
-        came_from(search, node_named(search, origin->newest.queue));
+    const struct lq_queue_node *const last =
+        node_named(search, origin->newest.queue);
+    const bool differs = origin->work.queue.length > 0 &&
+                         !lq_bytes_equal(name_of(routed), origin->work.queue);
+    const bool by_broker = differs && came_from(search, last);
 
-    if (by_broker && came_from(search, routed)) {
+    if (by_broker ? came_from(search, routed)
+                  : differs && routed && may_be_copy_from(search, last)) {
         origin->candidates[0] = origin->work.queue;
         origin->candidates[1] = name_of(routed);
     } else if (by_broker) {

@@ -6,8 +6,11 @@
 #include "letter/letter.h"
 #include "transfer/session.h"
 
-/* `*out` is NULL for a session without the API. LQ_OK or LQ_NOMEM. */
-enum lq_status lq_routing_open(const struct lq_session *session,
+/*
+ * Also gives the session its `routes`. `*out` is NULL for a session without the
+ * API. LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_routing_open(struct lq_session *session,
                                const struct lq_queue_graph **out) LQ_CHECK;
 
 /* Whether a route is known to reach that queue alone. `graph` may be NULL. */

@@ -2,6 +2,8 @@
 
 #include "base/map.h"
 #include "base/text.h"
+#include "dlq/queue.h"
+#include "dlq/routing.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -70,8 +72,14 @@ static enum lq_status note(const struct lq_letter *letter, struct lq_map *known,
 
 enum lq_status lq_scan_run(struct lq_look *look, struct lq_scan *out)
 {
+    const struct lq_queue_graph *graph = NULL;
     struct lq_map known;
-    enum lq_status status = lq_look_at(look);
+    /* copies keep their route, from which a replay may need the origin */
+    const enum lq_status routed =
+        look->session.routes || lq_dlq_has_entry(look->logical)
+            ? LQ_OK
+            : lq_routing_open(&look->session, &graph);
+    enum lq_status status = routed == LQ_OK ? lq_look_at(look) : routed;
 
     if (status == LQ_OK) {
         status = lq_session_unlock(&look->session);

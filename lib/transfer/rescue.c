@@ -1,6 +1,7 @@
 #include "transfer/rescue.h"
 
 #include "base/clock.h"
+#include "base/map.h"
 #include "base/sha256.h"
 #include "base/text.h"
 #include "letter/digest.h"
@@ -25,6 +26,7 @@ struct rescue_run {
     const struct lq_live_binding *route; /* NULL: the default exchange */
     bool as_delivered; /* instead: each message's own exchange and key */
     bool keeps_key;    /* `route` takes each message's own key */
+    bool keeps_routes; /* those of deliveries that lead to the queue alone */
 };
 
 static const char *shown(const struct lq_rescue *rescue, const char *text)
@@ -278,6 +280,24 @@ const struct lq_live_binding *lq_rescue_route(const struct lq_session *session,
                : NULL;
 }
 
+/* Gives a message the exchange and the key of its copy. */
+static void route_copy(const struct rescue_run *run, struct lq_message *message)
+{
+    const struct lq_session *const session = run->rescue->session;
+    const char *const queue = run->rescue->queue->name;
+
+    if (run->as_delivered ||
+        (run->keeps_routes &&
+         session->reaches_only(session->routes, message, queue))) {
+        return;
+    }
+    message->exchange = lq_bytes_of(run->route ? run->route->source : "");
+    if (!(run->route && run->keeps_key)) {
+        message->routing_key =
+            lq_bytes_of(run->route ? run->route->routing_key : queue);
+    }
+}
+
 static enum lq_status prepare(void *data, size_t index,
                               struct lq_arena *scratch, struct lq_message *out)
 {
@@ -290,13 +310,7 @@ static enum lq_status prepare(void *data, size_t index,
         return LQ_IO;
     }
     lq_message_copy(out, scratch);
-    if (!run->as_delivered) {
-        out->exchange = lq_bytes_of(run->route ? run->route->source : "");
-    }
-    if (!run->as_delivered && !(run->route && run->keeps_key)) {
-        out->routing_key = lq_bytes_of(run->route ? run->route->routing_key
-                                                  : rescue->queue->name);
-    }
+    route_copy(run, out);
     if (!scratch->failed) {
         (void)lq_republish(&how, out, scratch);
     }
@@ -416,27 +430,98 @@ static void find_max_body(struct lq_rescue *rescue)
     }
 }
 
+static bool is_denied(const struct rescue_run *run)
+{
+    return run->mover.counts.confirmed == 0 && run->mover.reason &&
+           strstr(run->mover.reason, "ACCESS_REFUSED");
+}
+
 static void publish_copies(struct rescue_run *run)
 {
     struct lq_rescue *const rescue = run->rescue;
     struct lq_diags *const diags = rescue->session->diags;
+    struct lq_mover_counts *const counts = &run->mover.counts;
     struct lq_connection connection = rescue->session->connection;
     enum lq_status status = LQ_OK;
 
     connection.stop = NULL;
     status = lq_publisher_open(&connection, diags, &run->mover.publisher);
+    *counts = (struct lq_mover_counts){.published = 0};
+    run->mover.stop = LILYQ_DLQ_NO_STOP;
+    run->mover.reason = NULL;
     if (status == LQ_OK) {
         status = lq_mover_run(&run->mover);
     }
+    rescue->doubtful +=
+        is_denied(run) ? 0
+                       : counts->doubtful + counts->confirmed - counts->acked;
     lq_publisher_close(run->mover.publisher);
     run->mover.publisher = NULL;
     lq_arena_note(diags->arena, status);
 }
 
-static bool is_denied(const struct rescue_run *run)
+/* Lists the messages that are still to be copied, and returns their number. */
+static size_t list_copies(struct rescue_run *run)
 {
-    return run->mover.counts.confirmed == 0 && run->mover.reason &&
-           strstr(run->mover.reason, "ACCESS_REFUSED");
+    struct lq_rescue *const rescue = run->rescue;
+
+    run->mover.count = 0;
+    for (size_t i = 0; run->items && i < rescue->items.count; ++i) {
+        if (needs_copy(rescue, lq_rescue_item(rescue, i)) &&
+            can_copy(rescue, lq_rescue_item(rescue, i))) {
+            run->items[run->mover.count++] = lq_rescue_item(rescue, i);
+        }
+    }
+    return run->mover.count;
+}
+
+/*
+ * Shortens the list so that only its first message uses an exchange that is not
+ * in `used`, and adds that. A denial then leaves no other copy in doubt.
+ */
+static void cut_at_new_exchange(struct rescue_run *run, struct lq_map *used)
+{
+    char name[UINT8_MAX + 1];
+    struct lq_message message;
+
+    for (size_t i = 0; i < run->mover.count &&
+                       lq_rescue_read(run->rescue, run->items[i], &message);
+         ++i) {
+        route_copy(run, &message);
+        (void)snprintf(name, sizeof(name), "%.*s", (int)message.exchange.length,
+                       message.exchange.length > 0
+                           ? (const char *)message.exchange.at
+                           : "");
+        if (i == 0) {
+            (void)lq_map_keep(used, lq_strdup(used->arena, name), used);
+        } else if (!lq_map_get(used, name)) {
+            run->mover.count = i;
+        }
+    }
+}
+
+/*
+ * The exchange and key with which a message arrived may be all that tells its
+ * origin. Returns whether some are left, which another route may take.
+ */
+static bool try_own_routes(struct rescue_run *run)
+{
+    struct lq_map used;
+    bool left = true;
+
+    lq_map_init(&used, run->mover.arena);
+    run->keeps_routes = true;
+    do {
+        cut_at_new_exchange(run, &used);
+        publish_copies(run);
+        if (run->mover.counts.acked < run->mover.count) {
+            left = is_denied(run) || run->mover.stop == LILYQ_DLQ_UNROUTED;
+            break;
+        }
+        left = list_copies(run) > 0;
+    } while (left);
+    run->keeps_routes = false;
+    return left && list_copies(run) > 0;
 }
 
 /*
@@ -452,6 +537,9 @@ static void try_routes(struct rescue_run *run)
                        : lq_rescue_route(rescue->session, rescue->queue->name);
     run->keeps_key = !fixed && run->route &&
                      takes_any_key(&rescue->session->live, run->route);
+    if (!fixed && rescue->session->routes && !try_own_routes(run)) {
+        return;
+    }
     publish_copies(run);
     if (!fixed && is_denied(run)) {
         run->as_delivered = !run->route;
@@ -517,19 +605,15 @@ void lq_rescue_copy(struct lq_rescue *rescue)
             .hooks = &no_hooks,
             .arena = arena,
             .pace = {.window = WINDOW, .flight = WINDOW, .until = LQ_NEVER}}};
+    const size_t copied = rescue->copied;
+    size_t due = 0;
 
     find_max_body(rescue);
-    for (size_t i = 0; run.items && i < rescue->items.count; ++i) {
-        if (needs_copy(rescue, lq_rescue_item(rescue, i)) &&
-            can_copy(rescue, lq_rescue_item(rescue, i))) {
-            run.items[run.mover.count++] = lq_rescue_item(rescue, i);
-        }
-    }
-    if (run.mover.count > 0) {
+    due = list_copies(&run);
+    if (due > 0) {
         try_routes(&run);
     }
-    rescue->doubtful += is_denied(&run) ? 0 : run.mover.counts.doubtful;
-    rescue->uncopied = run.mover.count - run.mover.counts.confirmed;
+    rescue->uncopied = due - (rescue->copied - copied);
     rescue->full = run.mover.stop == LILYQ_DLQ_FULL;
     rescue->reason = run.mover.reason;
 }

@@ -69,7 +69,7 @@ struct lq_rescue {
     size_t altered;         /* copies that lack a property of their original */
     uint64_t max_body;  /* that the broker accepts, as far as it was asked */
     const char *reason; /* the broker's, for `uncopied`; or NULL */
-    size_t doubtful;    /* copies that were neither confirmed nor rejected */
+    size_t doubtful;    /* copies that may exist beside their originals */
     bool as_delivered;  /* copies went to the exchanges of their deliveries */
     struct lq_rescue_file file;
     bool incomplete; /* the file has messages that `items` lacks */

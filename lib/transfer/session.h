@@ -47,6 +47,11 @@ struct lq_session {
     size_t refused;               /* errors added by lq_session_refuse() */
     size_t liftable;              /* those of them that `remedy.options` lift */
     struct lq_run_remedy remedy;
+    /* Set by a caller who can follow the routes of `live`; else NULL. */
+    const void *routes;
+    /* Whether a message's exchange and key lead to that queue alone. */
+    bool (*reaches_only)(const void *routes, const struct lq_message *message,
+                         const char *queue);
 };
 
 /*

@@ -98,6 +98,53 @@ def names_both_candidates_of_a_conflict(shop):
     assert [method.routing_key for method, _, _ in shop.take("ship")] == ["ship"]
 
 
+def fail_into_a_quorum_queue(shop):
+    """Before RabbitMQ 4.3, the second read of `worn` replaces its messages by copies."""
+    add_shipping(shop)
+    shop.declare("worn", queue_type="quorum", delivery_limit=2)
+    shop.channel.queue_unbind("ship.dlq", "dlx", "ship")
+    for key in "ship", "other":
+        shop.channel.queue_bind("worn", "dlx", key)
+    send(shop, "events", "paid", spring("", "billing"))
+    shop.reject("ship")
+    shop.wait_for(1, "worn")
+    send(shop, "dlx", "ship")
+
+
+def copies_keep_their_origin(shop):
+    fail_into_a_quorum_queue(shop)
+    send(shop, "", "worn", {"NServiceBus.FailedQ": "mail"})
+    shop.wait_for(3, "worn")
+    for _ in range(2):
+        shop.run("dlq show --dlq worn")
+    report = shop.replay("--dlq worn -n", 3)
+    assert {each["queue"]: each["messages"] for each in report["destinations"]} == {
+        "ship": 2, "mail": 1}
+
+
+def copies_take_another_route_where_theirs_is_denied(shop):
+    shop.declare("worn", queue_type="quorum", delivery_limit=1)
+    for key in "a", "b":
+        shop.channel.queue_bind("worn", "dlx", key)
+    routes = [("", "worn"), ("dlx", "a")] * 20
+    for exchange, key in routes:
+        send(shop, exchange, key)
+    shop.restrict(write="^amq.default$")
+    for _ in range(2):
+        shop.run("dlq show --dlq worn --limit 0")
+    assert len(shop.take("worn")) == len(routes)
+
+
+def a_copy_without_its_route_goes_to_no_other_service(shop):
+    fail_into_a_quorum_queue(shop)
+    shop.channel.queue_bind("ship.dlq", "dlx", "ship")
+    for _ in range(2):
+        shop.run("dlq show --dlq worn")
+    first = json.loads(shop.run("dlq show --dlq worn -o json"))["letters"][0]
+    assert first["origin"]["queue"] == ("ship" if first["message"]["exchange"] else None)
+    assert shop.counts("worn", "ship.dlq") == [2, 0]
+
+
 def uses_the_topology(shop):
     add_shipping(shop)
     shop.declare("track")
@@ -219,6 +266,9 @@ CASES = {
     compares_the_times_of_failures: AMQP,
     prefers_an_expiry_to_an_inherited_rejection: API,
     names_both_candidates_of_a_conflict: API,
+    copies_keep_their_origin: API,
+    copies_take_another_route_where_theirs_is_denied: API,
+    a_copy_without_its_route_goes_to_no_other_service: API,
     uses_the_topology: API,
     takes_the_origin_from_any_header: AMQP,
     keeps_the_key_for_a_second_failure: BOTH,
