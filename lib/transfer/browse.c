@@ -598,8 +598,7 @@ static enum lq_status copy_endangered(struct lq_browse *browse)
 }
 
 /* `*out`: how many more to hold, so that no copy is behind a later message. */
-static enum lq_status count_overtakers(const struct lq_browse *browse,
-                                       size_t *out)
+static enum lq_status count_overtakers(struct lq_browse *browse, size_t *out)
 {
     const struct lq_rescue *const rescue = &browse->rescue;
     const size_t waiting = rescue->copied - rescue->copies_held;
@@ -609,6 +608,7 @@ static enum lq_status count_overtakers(const struct lq_browse *browse,
     *out = 0;
     if (waiting > 0 && rescue->copies_held == 0 && !can_hold_copies(browse)) {
         *out = unread(browse);
+        browse->reordered |= rescue->mixed;
     } else if (waiting > 0) {
         status =
             lq_queue_stats_read(browse->session, browse->queue->name, &stats);
@@ -636,7 +636,7 @@ static enum lq_status protect(struct lq_browse *browse)
         }
         status = hold_more(browse, more);
     }
-    browse->reordered = more > 0;
+    browse->reordered |= more > 0;
     return status;
 }
 

@@ -38,13 +38,17 @@ bool lq_order_needs_copies(const struct lq_rescue *rescue)
 
         last = !item->settled && item->position > last ? item->position : last;
     }
-    for (size_t i = rescue->copies_held; i < rescue->copies.count; ++i) {
-        const int64_t position = lq_rescue_item(rescue, copies[i])->position;
+    for (size_t i = 0; i < rescue->copies.count; ++i) {
+        const struct lq_rescue_item *const item =
+            lq_rescue_item(rescue, copies[i]);
 
-        if (position < last) {
+        if (item->copy_held) {
+            continue;
+        }
+        if (item->position < last || rescue->mixed) {
             return true;
         }
-        last = position;
+        last = item->position;
     }
     return false;
 }

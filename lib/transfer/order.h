@@ -10,7 +10,10 @@
 
 #include "transfer/rescue.h"
 
-/* Whether an unsettled message belongs behind a copy that is not held. */
+/*
+ * Whether an unsettled message belongs behind a copy that is not held, or the
+ * queue may sort such copies by priority.
+ */
 bool lq_order_needs_copies(const struct lq_rescue *rescue);
 
 /*

@@ -100,30 +100,59 @@ static bool is_copy_of(struct lq_rescue *rescue,
     return same;
 }
 
+static uint16_t priority_of(const struct lq_message *message)
+{
+    struct lq_properties properties;
+
+    return lq_properties_read(message->properties, &properties) &&
+                   properties.parts[LQ_PRIORITY].length > 0
+               ? properties.parts[LQ_PRIORITY].at[0]
+               : LQ_NO_PRIORITY;
+}
+
+/* The first item of that priority whose copy is not held yet, or NULL. */
+static struct lq_rescue_item *awaited(struct lq_rescue *rescue,
+                                      uint16_t priority)
+{
+    const size_t *const copies = rescue->copies.items;
+
+    for (size_t *const at = &rescue->next_copy[priority];
+         *at < rescue->copies.count; ++*at) {
+        struct lq_rescue_item *const item = lq_rescue_item(rescue, copies[*at]);
+
+        if (item->priority == priority && !item->copy_held) {
+            return item;
+        }
+    }
+    return NULL;
+}
+
 /*
- * Copies arrive in the order of their publishing, and after the originals
- * unless they have a higher priority. An unread original may equal a copy, but
+ * Copies of one priority arrive in the order of their publishing, and after the
+ * originals unless priorities differ. An unread original may equal a copy, but
  * not that of a message which was dead-lettered past its limit.
  */
 static int64_t position_of(struct lq_rescue *rescue,
-                           const struct lq_delivery *delivery)
+                           const struct lq_delivery *delivery,
+                           uint16_t priority)
 {
-    const size_t *const copies = rescue->copies.items;
     const int64_t index = (int64_t)rescue->items.count;
+    struct lq_rescue_item *const original =
+        delivery->redelivered ? NULL : awaited(rescue, priority);
+    /* where one delivery is too many, a copy is better copied again */
+    const bool may_overtake =
+        rescue->mixed && !lq_is_near_limit(&rescue->queue->rules, 0);
 
     if (delivery->redelivered && rescue->behind) {
         return INT64_MIN + index;
     }
-    if (!delivery->redelivered && rescue->copies_held < rescue->copies.count) {
-        const struct lq_rescue_item *const original =
-            lq_rescue_item(rescue, copies[rescue->copies_held]);
-
-        if ((rescue->items.count >= rescue->originals ||
-             original->count > rescue->queue->rules.delivery_limit) &&
-            is_copy_of(rescue, original, &delivery->message)) {
-            ++rescue->copies_held;
-            return original->position;
-        }
+    if (original &&
+        (rescue->items.count >= rescue->originals || may_overtake ||
+         original->count > rescue->queue->rules.delivery_limit) &&
+        is_copy_of(rescue, original, &delivery->message)) {
+        original->copy_held = true;
+        ++rescue->copies_held;
+        return original->position;
     }
     return index;
 }
@@ -168,7 +197,10 @@ enum lq_status lq_rescue_note(struct lq_rescue *rescue,
     rescue->all_due |=
         is_near && item.count <= rescue->queue->rules.delivery_limit;
     rescue->file.queue = rescue->queue->name;
-    item.position = position_of(rescue, delivery);
+    item.priority = priority_of(&delivery->message);
+    rescue->mixed |= rescue->items.count > 0 &&
+                     lq_rescue_item(rescue, 0)->priority != item.priority;
+    item.position = position_of(rescue, delivery, item.priority);
     item.is_copy = rescue->copies_held > copies_held;
     status = store(rescue, &delivery->message, &item);
     slot = status != LQ_NOMEM ? lq_array_push(&rescue->items, arena) : NULL;

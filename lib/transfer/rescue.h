@@ -20,6 +20,8 @@
 #include "transfer/rescue_file.h"
 #include "transfer/spill.h"
 
+#define LQ_NO_PRIORITY (UINT8_MAX + 1)
+
 /* A delivered message. */
 struct lq_rescue_item {
     uint64_t tag;
@@ -28,9 +30,11 @@ struct lq_rescue_item {
     int64_t count;           /* x-delivery-count */
     int64_t
         position; /* sorts by the queue's order; a copy has its original's */
-    bool is_copy; /* of an earlier item */
-    bool settled; /* acknowledged */
-    bool saved;   /* offered to the file */
+    uint16_t priority; /* or LQ_NO_PRIORITY */
+    bool is_copy;      /* of an earlier item */
+    bool copy_held;    /* its copy is a later item */
+    bool settled;      /* acknowledged */
+    bool saved;        /* offered to the file */
 };
 
 /* Which messages are kept. Those near the limit are saved on arrival. */
@@ -64,9 +68,11 @@ struct lq_rescue {
     bool by_zero; /* the count was 0, as that of a queue without a leader is */
     /* Private. */
     struct lq_array copies; /* size_t: the items that were copied, in order */
-    bool due;               /* a message near the limit was delivered */
-    bool all_due;           /* and not past it: reads have raised its count */
-    size_t altered;         /* copies that lack a property of their original */
+    size_t next_copy[LQ_NO_PRIORITY + 1]; /* among them, by priority */
+    bool mixed;                           /* the items differ in priority */
+    bool due;           /* a message near the limit was delivered */
+    bool all_due;       /* and not past it: reads have raised its count */
+    size_t altered;     /* copies that lack a property of their original */
     uint64_t max_body;  /* that the broker accepts, as far as it was asked */
     const char *reason; /* the broker's, for `uncopied`; or NULL */
     size_t doubtful;    /* copies that may exist beside their originals */

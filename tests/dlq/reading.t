@@ -87,6 +87,18 @@ for limit in 1 3; do
     is "$status $(messages await "low$limit" 0)" '0 0' 'and a replay empties the queue'
 done
 
+for limit in 1 3; do
+    new_queue "ranked$limit" quorum "\"x-delivery-limit\":$limit"
+    for number in {0..11}; do
+        api POST "exchanges/$vhost/amq.default/publish" "{\"routing_key\":\"ranked$limit\",
+            \"payload\":\"$number\",\"payload_encoding\":\"string\",
+            \"properties\":{\"priority\":$((number % 3 ? 0 : 9))}}" >/dev/null
+    done
+    messages await "ranked$limit" 12 >/dev/null
+done
+like "$(read_often ranked3 6 --limit 6)" '^0 \[[0-9,]+\]$' 'nor do priorities shift a selection'
+is "$(read_often ranked1 3 --limit 6 | cut -d ' ' -f 1 | uniq)" 0 'or use up a limit of 1'
+
 # without_disk ARGUMENT...: shows a queue while no file can grow
 without_disk() {
     err=$(
