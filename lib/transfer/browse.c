@@ -530,6 +530,19 @@ static size_t unsettled(const struct lq_browse *browse)
     return delivered - browse->acked - browse->rescue.copied;
 }
 
+/* A follower ends last, so its line has the cost of both. */
+static void report_once(const struct lq_browse *browse, bool forced)
+{
+    const size_t held = unsettled(browse) + browse->unreported;
+
+    forced = forced && unsettled(browse) > 0;
+    if (browse->follower && !forced) {
+        browse->follower->unreported = held;
+    } else if (held > 0) {
+        report_cost(browse, held, forced);
+    }
+}
+
 /* Holds more ready messages, none of which is wanted; SIZE_MAX: all. */
 static enum lq_status hold_more(struct lq_browse *browse, size_t most)
 {
@@ -787,9 +800,7 @@ static enum lq_status finish(struct lq_browse *browse)
         (unsettled(browse) > 0 || browse->rescue.items.count > 0)) {
         status = requeue_held(browse, &end);
     }
-    if (unsettled(browse) > 0) {
-        report_cost(browse, unsettled(browse), end == LQ_REQUEUE_FORCED);
-    }
+    report_once(browse, end == LQ_REQUEUE_FORCED);
     if (browse->reordered || stopped_short(browse) ||
         (browse->rescue.copied > 0 && status != LQ_OK)) {
         lq_warning(browse->session->diags, NULL,

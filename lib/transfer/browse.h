@@ -49,11 +49,12 @@ struct lq_browse {
     uint64_t acked_to;      /* all tags up to it are acknowledged */
     size_t acked;
     size_t ack_frames;
-    size_t batches; /* each is a consumer of its own */
-    uint64_t began; /* lq_now_millis() */
-    bool halted;    /* the first message showed that reading on is a risk */
-    bool reordered; /* the order could not be kept */
-    bool follows;   /* by lq_browse_follow() */
+    size_t batches;    /* each is a consumer of its own */
+    uint64_t began;    /* lq_now_millis() */
+    bool halted;       /* the first message showed that reading on is a risk */
+    bool reordered;    /* the order could not be kept */
+    bool follows;      /* by lq_browse_follow() */
+    size_t unreported; /* requeued by the browse that adopted this one */
     struct lq_browse *follower; /* of lq_browse_adopt(), or NULL */
 };
 

@@ -70,6 +70,9 @@ messages put plain 60
 dlq show -m plain
 dlq replay -m --dlq plain --to-queue target --allow-no-consumer --limit 2 --expect 2 --rate 20/s
 is "$(messages take plain 58)" "$(seq -s ' ' 2 59)" 'also when a replay watches the queue'
+if at_least 4.0 && ! at_least 4.3; then
+    is "$(grep -c 'counts as a delivery' <<<"$err")" 1 'which states the cost once'
+fi
 
 for limit in 1 3; do
     new_queue "low$limit" quorum "\"x-delivery-limit\":$limit"
