@@ -784,9 +784,8 @@ static enum lq_status decide(struct lq_dlq_job *job)
         return status;
     }
     if (job->options.dry_run) {
-        status = job->save_selection ? lq_selection_save(job) : LQ_OK;
-        report->ending = status == LQ_OK ? LILYQ_DLQ_DRY : report->ending;
-        return status;
+        report->ending = LILYQ_DLQ_DRY;
+        return LQ_OK;
     }
     if (report->chosen == 0) {
         status =
@@ -833,18 +832,33 @@ static void begin(struct lq_dlq_job *job)
     *job->report = begin_report(job);
 }
 
+/* Follows the requeue, which may replace messages by copies. */
+static enum lq_status save_selection(struct lq_dlq_job *job)
+{
+    const enum lq_status status =
+        job->save_selection && job->report->ending == LILYQ_DLQ_DRY
+            ? lq_selection_save(job)
+            : LQ_OK;
+
+    if (status != LQ_OK) {
+        job->report->ending = LILYQ_DLQ_UNTOUCHED;
+    }
+    return status;
+}
+
 /* Puts back what is left, and closes everything. */
 static enum lq_status end(struct lq_dlq_job *job)
 {
     const enum lq_status closed = lq_ledger_close(job->tasks.ledger);
     const enum lq_status released =
         job->browse.session ? lq_browse_requeue(&job->browse) : LQ_OK;
+    const enum lq_status saved = save_selection(job);
 
     lq_browse_close(&job->browse);
     lq_session_close(&job->session);
     lq_arena_free(&job->scratch);
     job->report->millis = lq_now_millis() - job->began;
-    return closed == LQ_OK ? released : closed;
+    return closed == LQ_OK ? lq_worse(released, saved) : closed;
 }
 
 enum lq_status lq_dlq_job_run(struct lq_dlq_job *job)

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "dlq/record.h"
+#include "transfer/republish.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -124,6 +125,13 @@ static enum lq_status add_message(struct lq_dlq_job *job, size_t index,
     struct lq_brief brief;
     enum lq_status status = lq_record_read(job, index, &letter);
 
+    /* a copy that lacks a property of its original has another digest */
+    if (status == LQ_OK && lq_browse_is_replaced(&job->browse, index)) {
+        const struct lq_republish how = {.user = job->how.user};
+
+        (void)lq_republish(&how, &letter.message, &job->scratch);
+        status = lq_arena_status(&job->scratch, LQ_OK);
+    }
     if (status == LQ_OK) {
         status = lq_brief_of(&letter, &job->scratch, &brief);
     }

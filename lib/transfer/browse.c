@@ -854,6 +854,14 @@ enum lq_status lq_browse_requeue(struct lq_browse *browse)
     return status;
 }
 
+bool lq_browse_is_replaced(const struct lq_browse *browse, size_t index)
+{
+    const struct lq_rescue_item *const item =
+        lq_rescue_find(&browse->rescue, held_at(browse, index)->tag);
+
+    return item && item->settled;
+}
+
 void lq_browse_close(struct lq_browse *browse)
 {
     lq_spill_free(&browse->spill);

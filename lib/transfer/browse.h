@@ -93,6 +93,12 @@ enum lq_status lq_browse_ack(struct lq_browse *browse, size_t first,
  */
 enum lq_status lq_browse_requeue(struct lq_browse *browse) LQ_CHECK;
 
+/*
+ * Whether lq_browse_requeue() has replaced a chosen message by a copy. The
+ * caller must have acknowledged none.
+ */
+bool lq_browse_is_replaced(const struct lq_browse *browse, size_t index);
+
 /* Frees the copies. */
 void lq_browse_close(struct lq_browse *browse);
 

@@ -238,13 +238,18 @@ static int by_tag(const void *key, const void *element)
     return (tag > item->tag) - (tag < item->tag);
 }
 
+struct lq_rescue_item *lq_rescue_find(const struct lq_rescue *rescue,
+                                      uint64_t tag)
+{
+    return rescue->items.count == 0
+               ? NULL
+               : bsearch(&tag, rescue->items.items, rescue->items.count,
+                         sizeof(struct lq_rescue_item), by_tag);
+}
+
 void lq_rescue_forget(struct lq_rescue *rescue, uint64_t tag)
 {
-    struct lq_rescue_item *const item =
-        rescue->items.count == 0
-            ? NULL
-            : bsearch(&tag, rescue->items.items, rescue->items.count,
-                      sizeof(*item), by_tag);
+    struct lq_rescue_item *const item = lq_rescue_find(rescue, tag);
 
     if (item) {
         item->settled = true;
@@ -598,7 +603,8 @@ static void report_copies(const struct lq_rescue *rescue)
     if (rescue->altered > 0) {
         lq_warning(diags, NULL,
                    "%zu of them lost another user's id or fields of AMQP 1.0, "
-                   "or had the header CC renamed",
+                   "or had the header CC renamed; earlier journals and "
+                   "selections may not find these",
                    rescue->altered);
     }
     if (rescue->as_delivered) {

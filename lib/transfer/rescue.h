@@ -124,6 +124,10 @@ void lq_rescue_init(struct lq_rescue *rescue, struct lq_session *session,
 enum lq_status lq_rescue_note(struct lq_rescue *rescue,
                               const struct lq_delivery *delivery) LQ_CHECK;
 
+/* Returns the item of a delivery tag, or NULL. */
+struct lq_rescue_item *lq_rescue_find(const struct lq_rescue *rescue,
+                                      uint64_t tag);
+
 /* Forgets a message that the caller has acknowledged. */
 void lq_rescue_forget(struct lq_rescue *rescue, uint64_t tag);
 

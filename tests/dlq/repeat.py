@@ -6,7 +6,7 @@ import sys
 import pika
 
 import broker
-from shop import AMQP, BOTH, run_cases, validate
+from shop import AMQP, API, BOTH, run_cases, validate
 
 DISCARD = "dlq discard --dlq dead"
 REPLAY = "dlq replay --dlq dead --allow-no-consumer"
@@ -85,6 +85,15 @@ def continues_with_the_same_command(shop):
         put_with_ids(shop, "ae")
         shop.replay("--selection saved --expect 5")
         assert (take_ids(shop, "mail"), take_ids(shop, "dead")) == ("abcde", "ae")
+
+
+def selects_the_copies_of_its_dry_run(shop):
+    """Before RabbitMQ 4.3, the dry run replaces the message by one without the user id."""
+    shop.declare("worn", queue_type="quorum", delivery_limit=1)
+    shop.channel.basic_publish("", "worn", "body", pika.BasicProperties(user_id=shop.user))
+    shop.restrict()
+    shop.run("dlq discard --dlq worn -n --save-selection saved", 3)
+    shop.run("dlq discard --dlq worn --selection saved --expect 1", says="discarded 1 message")
 
 
 def rejects_a_selection_for_something_else(shop):
@@ -166,6 +175,7 @@ CASES = {
     replays_with_the_saved_options: BOTH,
     counts_what_is_present: AMQP,
     continues_with_the_same_command: AMQP,
+    selects_the_copies_of_its_dry_run: API,
     rejects_a_selection_for_something_else: AMQP,
     restores_a_replay_from_its_copy: AMQP,
     restores_only_what_was_replayed: AMQP,
