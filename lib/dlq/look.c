@@ -77,14 +77,14 @@ static enum lq_status choose(void *data, const struct lq_message *message,
 }
 
 /* Whoever wants to change something meanwhile is told of the lock. */
-static enum lq_status lock(struct lq_session *session, const char *queue)
+static enum lq_status lock(struct lq_session *session, const char *queue,
+                           bool *busy)
 {
     const struct lilyq_hooks *const hooks = session->hooks;
-    bool busy = false;
     const enum lq_status status =
-        lq_session_try_lock(session, queue, "somebody who looks", &busy);
+        lq_session_try_lock(session, queue, "somebody who looks", busy);
 
-    if (busy && hooks->notice) {
+    if (*busy && hooks->notice) {
         hooks->notice(
             hooks->data,
             lq_format(session->diags->arena,
@@ -125,7 +125,7 @@ enum lq_status lq_look_at(struct lq_look *look)
                                       .first = look->limit};
     status = lq_dlq_open(session, look->logical, &look->queue);
     if (status == LQ_OK) {
-        status = lock(session, look->queue.name);
+        status = lock(session, look->queue.name, &look->browse.busy);
     }
     if (status == LQ_OK) {
         status = look_into(look);

@@ -790,6 +790,13 @@ static bool stopped_short(const struct lq_browse *browse)
            browse->last_redelivered && unread(browse) > 0;
 }
 
+/* Whether it may go ahead of the messages that another run holds. */
+static bool overtakes(const struct lq_browse *browse)
+{
+    return browse->busy && browse->queue->cost.returns_in_line &&
+           unsettled(browse) > 0;
+}
+
 static enum lq_status finish(struct lq_browse *browse)
 {
     const size_t looked = browse->looked;
@@ -801,7 +808,7 @@ static enum lq_status finish(struct lq_browse *browse)
         status = requeue_held(browse, &end);
     }
     report_once(browse, end == LQ_REQUEUE_FORCED);
-    if (browse->reordered || stopped_short(browse) ||
+    if (browse->reordered || stopped_short(browse) || overtakes(browse) ||
         (browse->rescue.copied > 0 && status != LQ_OK)) {
         lq_warning(browse->session->diags, NULL,
                    "the order of the messages in queue '%s' may have changed: "

@@ -31,6 +31,7 @@ struct lq_browse {
     void *data;
     bool bodiless;  /* keep the lengths of bodies only */
     bool read_only; /* refuse once failed reads have nearly used up the limit */
+    bool busy;      /* another run has the lock, and may hold messages */
     size_t first;   /* first prefetch, if that may be enough; 0: a default */
     /* Results. */
     struct lq_spill spill;

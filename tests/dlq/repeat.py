@@ -96,6 +96,13 @@ def selects_the_copies_of_its_dry_run(shop):
     shop.run("dlq discard --dlq worn --selection saved --expect 1", says="discarded 1 message")
 
 
+def warns_of_a_read_beside_another_run(shop):
+    shop.declare("shared", queue_type="quorum")
+    shop.put(2, "shared")
+    shop.channel.queue_declare("lilyq.lock.shared", exclusive=True)
+    shop.run("dlq show --dlq shared --spend-delivery", says="may have changed")
+
+
 def rejects_a_selection_for_something_else(shop):
     put_with_ids(shop, "ab")
     shop.run(f"{DISCARD} --save-selection saved", 2, "needs '--dry-run'")
@@ -176,6 +183,7 @@ CASES = {
     counts_what_is_present: AMQP,
     continues_with_the_same_command: AMQP,
     selects_the_copies_of_its_dry_run: API,
+    warns_of_a_read_beside_another_run: AMQP,
     rejects_a_selection_for_something_else: AMQP,
     restores_a_replay_from_its_copy: AMQP,
     restores_only_what_was_replayed: AMQP,
