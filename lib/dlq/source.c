@@ -301,6 +301,24 @@ static enum lq_status check_copy(const struct source_reading *reading,
     return LQ_OK;
 }
 
+/* A discard that was cut short may not have deleted its last messages. */
+static void warn_of_doubts(const struct lq_source *source,
+                           struct lq_diags *diags)
+{
+    size_t doubtful = 0;
+
+    for (size_t i = 0; i < source->past.letters.count; ++i) {
+        doubtful += is_gone(source, i) &&
+                    lq_past_letter(&source->past, i)->fate != LQ_FATE_CONFIRMED;
+    }
+    if (doubtful > 0) {
+        lq_warning(diags, NULL,
+                   "the discard left %s in doubt: restoring makes duplicates "
+                   "of those that are still in the queue",
+                   lq_counted(diags->arena, doubtful, "message"));
+    }
+}
+
 enum lq_status lq_source_take(
     const struct lq_source *source, struct lq_browse *browse,
     enum lq_status (*wants)(void *data, const char *digest, bool *out),
@@ -332,6 +350,8 @@ enum lq_status lq_source_take(
     }
     if (status == LQ_OK && source->copy) {
         status = check_copy(&reading, browse->session->diags);
+    } else if (status == LQ_OK && source->is_journal) {
+        warn_of_doubts(source, browse->session->diags);
     }
     lq_log_lines_close(&reading.lines);
     lq_arena_free(&reading.scratch);

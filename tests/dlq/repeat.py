@@ -166,6 +166,16 @@ def restores_only_what_was_replayed(shop):
     assert take_ids(shop, "dead") == "aabc"
 
 
+def warns_of_restoring_a_killed_discard(shop):
+    put_with_ids(shop, "abc")
+    shop.run(f"{DISCARD} --expect 3 --window 2 --journal j")
+    journal = shop.directory / "j"
+    *lines, last = journal.read_text().splitlines(keepends=True)
+    assert json.loads(last)["fate"] == "confirmed"
+    journal.write_text("".join(lines))
+    shop.run("dlq restore --expect 3 j", says="left 1 message in doubt")
+
+
 def moves_nothing_without_room_for_the_copy(shop):
     shop.channel.basic_publish("", "dead", "large" * 100000)
     small_files = ["bash", "-c", 'trap "" XFSZ; ulimit -f 64; exec "$@"', "-"]
@@ -187,6 +197,7 @@ CASES = {
     rejects_a_selection_for_something_else: AMQP,
     restores_a_replay_from_its_copy: AMQP,
     restores_only_what_was_replayed: AMQP,
+    warns_of_restoring_a_killed_discard: AMQP,
     moves_nothing_without_room_for_the_copy: AMQP,
 }
 
