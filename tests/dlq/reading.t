@@ -123,6 +123,9 @@ if at_least 4.3; then
     new_queue full quorum '"x-delivery-limit":1,"x-max-length":5,"x-overflow":"reject-publish"'
     with_source full
     messages poison full.in 300 1 300000
+    # the count that ends `poison` may miss its last requeue
+    api POST "queues/$vhost/full.in/get" \
+        '{"count":1,"ackmode":"reject_requeue_false","encoding":"auto"}' >/dev/null
     messages await full 300 >/dev/null
     without_disk full --limit 0
     is "$(messages await full 300)" 300 'a full disk and a full queue lose nothing'
