@@ -19,7 +19,8 @@
 #define MEMBERS_QUERY                                                          \
     "disable_stats=true&columns=name,type,members,online,slave_nodes"
 /* Only the statistics remember a mirror whose node is down. */
-#define MIRRORS_QUERY "columns=name,slave_nodes,recoverable_slaves"
+#define MIRRORS_QUERY                                                          \
+    "columns=name,slave_nodes,recoverable_slaves,effective_policy_definition"
 
 struct cluster_reader {
     struct lq_management *management;
@@ -58,10 +59,11 @@ static enum lq_status read_nodes(struct cluster_reader *reader)
     for (size_t i = 0; i < cluster->nodes; ++i) {
         const json_t *const node = json_array_get(list, i);
         const char *const name = lq_json_get_text(node, "name", "");
+        const bool stopped = json_is_false(json_object_get(node, "running"));
 
-        if (json_is_false(json_object_get(node, "running")) ||
-            json_is_true(json_object_get(node, "being_drained"))) {
+        if (stopped || json_is_true(json_object_get(node, "being_drained"))) {
             cluster->down = shown(reader, name);
+            cluster->drained = stopped ? cluster->drained : cluster->down;
             (void)lq_map_keep(&reader->down, name, reader);
         } else {
             ++cluster->running;
@@ -104,11 +106,13 @@ static void take_members(struct cluster_reader *reader, const json_t *queue,
 
     reader->has_classic |=
         lq_str_equal(lq_json_get_text(queue, "type", ""), "classic");
-    if (json_array_size(nodes) > 1) {
-        members->quorum = true;
+    if (json_array_size(nodes) > 0) {
+        members->quorum = json_array_size(nodes) > 1;
         members->count = json_array_size(nodes);
         members->offline =
             first_offline(reader, nodes, json_object_get(queue, "online"));
+        members->stopped = members->offline && reader->cluster->nodes > 0 &&
+                           !reader->cluster->down;
     } else if (json_is_array(mirrors)) {
         members->count = json_array_size(mirrors) + 1;
         (void)lq_map_keep(&reader->mirrors, lq_json_get_text(queue, "name", ""),
@@ -116,6 +120,28 @@ static void take_members(struct cluster_reader *reader, const json_t *queue,
         /* until the statistics tell whether that node had a mirror */
         members->offline = reader->cluster->down;
     }
+}
+
+/*
+ * A node that is down and on which a queue's policy wants a mirror, or NULL.
+ * The broker does not list the node of a former leader among the mirrors.
+ */
+static const char *find_wanted_node(const struct cluster_reader *reader,
+                                    const json_t *queue)
+{
+    const json_t *const policy =
+        json_object_get(queue, "effective_policy_definition");
+    const json_t *const parameter = json_object_get(policy, "ha-params");
+    const char *const mode = lq_json_get_text(policy, "ha-mode", "");
+    uint64_t copies = 0;
+
+    if (lq_str_equal(mode, "nodes")) {
+        return first_offline(reader, parameter, parameter);
+    }
+    return lq_str_equal(mode, "all") || (lq_json_as_count(parameter, &copies) &&
+                                         copies > reader->cluster->running)
+               ? reader->cluster->down
+               : NULL;
 }
 
 static void take_mirrors(struct cluster_reader *reader, const json_t *queue,
@@ -131,7 +157,9 @@ static void take_mirrors(struct cluster_reader *reader, const json_t *queue,
         online = json_object_get(queue, "slave_nodes");
     }
     if (json_is_array(all)) {
-        members->offline = first_offline(reader, all, online);
+        const char *const mirror = first_offline(reader, all, online);
+
+        members->offline = mirror ? mirror : find_wanted_node(reader, queue);
     }
     if (json_array_size(all) >= members->count) {
         members->count = json_array_size(all) + 1;
@@ -150,7 +178,8 @@ static void visit_queue(struct cluster_reader *reader, const json_t *queue,
     if (members) {
         (void)lq_map_keep(&reader->cluster->queues, name, members);
         take(reader, queue, members);
-        if (members->offline) {
+        /* a queue's only member can fail on a node that runs */
+        if (members->offline && members->count > 1) {
             reader->cluster->offline = members->offline;
         }
     }
@@ -349,6 +378,17 @@ const char *lq_cluster_lacks(const struct lq_cluster *cluster)
         return cluster->offline;
     }
     return cluster->running < LQ_DEFAULT_MEMBERS ? cluster->down : NULL;
+}
+
+const char *lq_node_advice(const struct lq_cluster *cluster, const char *node)
+{
+    if (cluster->nodes == 0) {
+        return "start that node first, or end its maintenance mode";
+    }
+    return cluster->drained && lq_str_equal(cluster->drained, node)
+               ? "end that node's maintenance mode first, with "
+                 "'rabbitmq-upgrade revive'"
+               : "start that node first";
 }
 
 const char *lq_offline_text(const struct lq_cluster *cluster, const char *queue,

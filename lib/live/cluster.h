@@ -15,14 +15,18 @@ struct lq_members {
     bool quorum;         /* it has members, not mirrors */
     /* That node runs, but its member is absent or has a deleted queue's log. */
     bool broken;
+    /* All nodes run, but that member does not; the cause is unknown. */
+    bool stopped;
 };
 
 /* Names of nodes are printable. */
 struct lq_cluster {
-    size_t nodes;         /* 0: unknown; the user lacks the monitoring tag */
-    size_t running;       /* of those, and not in maintenance mode */
-    const char *down;     /* one that is not, or NULL */
-    const char *offline;  /* of an offline member of any queue, or NULL */
+    size_t nodes;        /* 0: unknown; the user lacks the monitoring tag */
+    size_t running;      /* of those, and not in maintenance mode */
+    const char *down;    /* one that is not, or NULL */
+    const char *drained; /* one that runs in maintenance mode, or NULL */
+    const char
+        *offline; /* of an offline member of a replicated queue, or NULL */
     struct lq_map queues; /* struct lq_members by name */
 };
 
@@ -53,6 +57,9 @@ struct lq_members lq_cluster_members(const struct lq_cluster *cluster,
 
 /* A node that is down and would be a member of a new quorum queue, or NULL. */
 const char *lq_cluster_lacks(const struct lq_cluster *cluster);
+
+/* How to bring an offline node back, such as "start that node first". */
+const char *lq_node_advice(const struct lq_cluster *cluster, const char *node);
 
 /* "queue 'a' and 2 more have an offline member, on node 'n'", of `count`. */
 const char *lq_offline_text(const struct lq_cluster *cluster, const char *queue,

@@ -22,8 +22,9 @@ static enum lq_status check_new_queues(struct lq_session *session,
             return lq_session_refuse(
                 session,
                 "node '%s' is offline, so new quorum queues such as '%s' would "
-                "lack a member: start that node first",
-                node, lq_step_at(steps, i)->name);
+                "lack a member: %s",
+                node, lq_step_at(steps, i)->name,
+                lq_node_advice(cluster, node));
         }
     }
     return LQ_OK;

@@ -137,20 +137,23 @@ static enum lq_status make(struct lq_scratch *scratch)
 }
 
 /* Queues that lack a member could not be deleted afterwards. */
-static enum lq_status check_nodes(const struct lq_scratch *scratch)
+static enum lq_status check_nodes(struct lq_scratch *scratch)
 {
     static const struct lq_cluster_query nodes;
     struct lq_cluster cluster;
     const enum lq_status status =
         lq_cluster_read(scratch->management, &nodes, scratch->diags, &cluster);
 
-    if (status != LQ_OK || !lq_cluster_lacks(&cluster)) {
+    scratch->down = cluster.down;
+    scratch->running = cluster.running;
+    if (status != LQ_OK || !scratch->has_quorum ||
+        !lq_cluster_lacks(&cluster)) {
         return status;
     }
     (void)lq_error(scratch->diags, NULL,
                    "node '%s' is offline, so the rehearsal's quorum queues "
-                   "could not be deleted safely: start that node first",
-                   cluster.down);
+                   "could not be deleted safely: %s",
+                   cluster.down, lq_node_advice(&cluster, cluster.down));
     return LQ_REFUSED;
 }
 
@@ -160,7 +163,7 @@ enum lq_status lq_scratch_make(struct lq_scratch *scratch)
         scratch->settings, scratch->diags, &scratch->management);
 
     scratch->path = lq_url_encode(scratch->diags->arena, scratch->name);
-    if (status == LQ_OK && scratch->has_quorum) {
+    if (status == LQ_OK) {
         status = check_nodes(scratch);
     }
     if (status != LQ_OK) {
@@ -234,6 +237,15 @@ static void empty(struct farewell *farewell)
     }
 }
 
+/* A node that has been down from the start never had a member. */
+static bool has_lost_member(const struct lq_scratch *scratch,
+                            const struct lq_cluster *cluster)
+{
+    return cluster->offline &&
+           !(scratch->down && lq_str_equal(scratch->down, cluster->offline) &&
+             cluster->running >= scratch->running);
+}
+
 /* Connects, and refuses while a queue has an offline member. */
 static void begin_cleanup(struct farewell *farewell)
 {
@@ -249,7 +261,8 @@ static void begin_cleanup(struct farewell *farewell)
         farewell->status = lq_cluster_read(farewell->management, &query,
                                            farewell->diags, &cluster);
     }
-    if (farewell->status == LQ_OK && cluster.offline) {
+    if (farewell->status == LQ_OK &&
+        has_lost_member(farewell->scratch, &cluster)) {
         (void)lq_error(farewell->diags, NULL,
                        "its queues have an offline member, on node '%s'; "
                        "delete them once that node runs",

@@ -22,6 +22,8 @@ struct lq_scratch {
     bool has_quorum;  /* quorum queues will be declared in it */
     struct lq_management *management;
     const char *path; /* of its name, percent-encoded */
+    const char *down; /* as in struct lq_cluster, at the start */
+    size_t running;   /* the same */
     bool used;        /* perhaps: it is to be deleted, or emptied */
 };
 

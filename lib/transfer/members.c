@@ -7,6 +7,9 @@
 
 #define POLL_MILLIS 500
 #define HTTP_REDIRECTION 300
+#define REPLACE_MEMBER                                                         \
+    "replace that member with 'rabbitmq-queues delete_member' and "            \
+    "'add_member'"
 
 /* Returns how many queues have an offline member, and the first of them. */
 static size_t count_degraded(const struct lq_cluster *cluster,
@@ -22,6 +25,18 @@ static size_t count_degraded(const struct lq_cluster *cluster,
         }
     }
     return count;
+}
+
+/* Maintenance mode stops members too, and not every API or user sees it. */
+static const char *advice(const struct lq_cluster *cluster,
+                          struct lq_members members)
+{
+    if (!members.broken && !members.stopped) {
+        return lq_node_advice(cluster, members.offline);
+    }
+    return members.broken && cluster->nodes > 0
+               ? "the node runs, so " REPLACE_MEMBER
+               : "unless the node is in maintenance mode, " REPLACE_MEMBER;
 }
 
 enum lq_status lq_members_judge(struct lq_session *session,
@@ -42,10 +57,7 @@ enum lq_status lq_members_judge(struct lq_session *session,
         session,
         "%s, and deleting or replacing such a queue can lose messages: %s",
         lq_offline_text(cluster, queue, count, session->diags->arena),
-        lq_cluster_members(cluster, queue).broken
-            ? "the node runs, so replace that member with 'rabbitmq-queues "
-              "delete_member' and 'add_member'"
-            : "start that node first");
+        advice(cluster, lq_cluster_members(cluster, queue)));
 }
 
 /* Reads into `scratch`, since a run makes many readings. */

@@ -15,13 +15,14 @@ from fixture import entry, fixture
 
 NODE = broker.setting("NAME", VICTIM)
 OFFLINE = f"offline member, on node '{NODE}'"
+REVIVE = "'rabbitmq-upgrade revive'"
 QUORUM = entry(queue_type="quorum")
 RAISED = entry(queue_type="quorum", limit=2000)
 MIRRORS = {"ha-mode": "all", "ha-sync-mode": "automatic"}
 HAS_MIRRORS = broker.version() < (4, 0)
 NUMBERS = list(range(30))
 # The start of a method frame's payload: class, method, a reserved field, the queue.
-UNBIND_JOBS = b"\x00\x32\x00\x32\x00\x00\x04jobs"
+UNBIND_JOBS = b"\x00\x32\x00\x32\x00\x00\x04jobs\x04shop\x04jobs"  # not the permission check
 DELETE_JOBS = b"\x00\x32\x00\x28\x00\x00\x04jobs"
 DECLARED_JOBS = b"\x00\x32\x00\x0b\x04jobs"  # declare-ok has no reserved field
 DECLARE_DLQ = b"\x00\x32\x00\x0a\x00\x00\x0bjobs.dlq.v2"
@@ -81,12 +82,16 @@ def replica_risks(test, plan):
     return {risk["code"] for risk in steps["risks"] if "replicas" in risk["code"]}
 
 
+def await_mirrors(test, count):
+    path = f"queues/{test.vhost.name}/jobs"
+    broker.wait_until(lambda: len(broker.api("GET", path).get("recoverable_slaves") or ()) == count,
+                      "the statistics show the queue's mirrors")
+
+
 def apply_mirrored(test, pattern):
     test.set_policy(pattern, MIRRORS)
     test.run(entry(), "apply")
-    path = f"queues/{test.vhost.name}/jobs"
-    broker.wait_until(lambda: len(broker.api("GET", path).get("recoverable_slaves") or ()) == 2,
-                      "the queue has its mirrors")
+    await_mirrors(test, 2)
 
 
 def refusal_without_monitoring(test, plan):
@@ -145,6 +150,45 @@ def deletes_no_replicated_queue_while_a_node_is_down(test):
         assert OFFLINE in refusal_without_monitoring(test, RAISED)
 
 
+def sees_that_a_sole_member_or_a_former_leader_is_offline(test):
+    with fixture() as mirrored, fixture() as elsewhere, node_returns():
+        test.vhost.connect(VICTIM).queue_declare("jobs", durable=True, arguments={
+            "x-queue-type": "quorum", "x-quorum-initial-group-size": 1})
+        if HAS_MIRRORS:
+            mirrored.lilyq.node = VICTIM
+            apply_mirrored(mirrored, "^jobs")
+            mirrored.lilyq.node = 1
+            elsewhere.set_policy("^jobs", {
+                "ha-mode": "nodes", "ha-params": [broker.setting("NAME", node) for node in (1, 2)]})
+            elsewhere.run(entry(), "apply")
+        stop_node()
+        assert OFFLINE in test.run(entry(), "migrate", status=4).stderr
+        assert OFFLINE in refusal_without_monitoring(test, entry())
+        if HAS_MIRRORS:
+            await_mirrors(mirrored, 1)
+            assert OFFLINE in mirrored.run(entry(limit=2000), "migrate", status=4).stderr
+            mirrored.run(entry(), "rehearse")
+            assert not [each for each in broker.api("GET", "vhosts?columns=name")
+                        if each["name"].startswith("lilyq-rehearse")]
+            await_mirrors(elsewhere, 1)
+            elsewhere.run(entry(limit=2000), "migrate", "--dry-run", status=3)
+
+
+def says_how_to_end_maintenance_mode(test):
+    test.run(QUORUM, "apply")
+    on_node(VICTIM, 'node_env "$BROKER_DIR" rabbitmq-upgrade drain')
+    try:
+        assert "maintenance mode" in refusal_without_monitoring(test, RAISED)
+        said = test.run(RAISED, "migrate", status=4).stderr
+        assert OFFLINE in said and "maintenance mode" in said, said
+        if broker.version() >= (3, 13):
+            assert REVIVE in said and REVIVE in test.run(QUORUM, "rehearse", status=1).stderr
+    finally:
+        on_node(VICTIM, 'node_env "$BROKER_DIR" rabbitmq-upgrade revive')
+    broker.wait_until(lambda: test.lilyq.run("migrate", "--dry-run").status == 3,
+                      "the advice has worked")
+
+
 def sees_a_stopped_member_on_a_running_node(test):
     test.run(QUORUM, "apply")
     stop_member(test)
@@ -195,13 +239,17 @@ def replaces_a_new_member_that_does_not_run(test):
     test.run(QUORUM, "apply")
     test.fill(NUMBERS)
     with relay.Relay(broker.setting("PORT"), StopsNewMember, test) as link:
-        test.run(RAISED, "migrate", port=link.port)
+        if broker.version() >= (3, 13):
+            test.run(RAISED, "migrate", port=link.port)
+        else:
+            assert follow_advice(test.vhost, test.run(RAISED, "migrate", status=5, port=link.port))
+            test.run(RAISED, "migrate")
     assert_migrated(test)
 
 
 def rolls_back_when_a_node_stops_before_the_deletion(test):
     result, left = migrate_while_a_node_stops(test, UNBIND_JOBS)
-    assert "every queue is in service" in result.last_line, result
+    assert "30 messages moved; every queue is in service" in result.last_line, result
     assert left.queues["jobs"]["x-max-length"] == 1000 and "jobs.lilyq-migrate" in left.queues
     assert_resumes(test)
 
@@ -223,6 +271,8 @@ CASES = (
     counts_the_messages_of_a_stalled_leader,
 )
 SLOW_CASES = (
+    sees_that_a_sole_member_or_a_former_leader_is_offline,
+    says_how_to_end_maintenance_mode,
     replaces_a_new_member_that_does_not_run,
     rolls_back_when_a_node_stops_before_the_deletion,
     withholds_messages_when_a_member_misses_the_deletion,
