@@ -113,20 +113,26 @@ static size_t count_extras(const struct lq_diff *extras)
 
 /* A refusal leaves an earlier run's messages where they are. */
 static void warn_if_unfinished(const struct lq_migration *migration,
-                               struct lq_diags *diags)
+                               bool members_online, struct lq_diags *diags)
 {
     struct lq_replaced *const *const items = migration->replaced.items;
+    bool unfinished = false;
+    bool can_revert = false;
 
     for (size_t i = 0; i < migration->replaced.count; ++i) {
-        if (items[i]->live[LQ_TEMPORARY] && items[i]->why) {
-            lq_warning(
-                diags, NULL,
-                "an earlier migration is unfinished, and messages may be in "
-                "queues named '*%s': 'lilyq migrate' with the former file "
-                "moves them back",
-                LQ_TEMPORARY_SUFFIX);
-            return;
+        if (items[i]->live[LQ_TEMPORARY]) {
+            unfinished = true;
+            can_revert |= members_online && items[i]->why;
         }
+    }
+    if (unfinished) {
+        lq_warning(
+            diags, NULL,
+            "an earlier migration is unfinished, and messages may be in "
+            "queues named '*" LQ_TEMPORARY_SUFFIX "'%s",
+            can_revert
+                ? ": 'lilyq migrate' with the former file moves them back"
+                : "");
     }
 }
 
@@ -148,6 +154,7 @@ static enum lq_status check(struct lq_steps_job *job)
     struct lq_diags *const diags = &job->run->diags;
     const size_t errors = diags->error_count;
     struct lq_flows flows;
+    bool members_online = false;
     enum lq_status status =
         lq_flows_find(&own->input, &own->migration, diags->arena, &flows);
 
@@ -155,6 +162,7 @@ static enum lq_status check(struct lq_steps_job *job)
     if (status == LQ_OK) {
         status = lq_replicas_check(&job->session, &own->migration.steps,
                                    &own->cluster);
+        members_online = status == LQ_OK;
     }
     if (status == LQ_OK) {
         status = lq_preflight_broker(&job->session, &own->migration);
@@ -173,7 +181,7 @@ static enum lq_status check(struct lq_steps_job *job)
         note_amqp10(&flows, &own->amqp10);
     }
     if (diags->error_count > errors) {
-        warn_if_unfinished(&own->migration, diags);
+        warn_if_unfinished(&own->migration, members_online, diags);
     }
     return status;
 }

@@ -219,6 +219,8 @@ def migrate_while_a_node_stops(test, request):
     with node_returns(), before(request, stop_node) as link:
         result = test.run(RAISED, "migrate", status=5, port=link.port)
         assert OFFLINE in result.stderr, result
+        again = test.run(RAISED, "migrate", status=4).stderr
+        assert "is unfinished" in again and "former file" not in again, again
         return result, test.vhost.topology()
 
 
