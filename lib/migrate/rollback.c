@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "broker/amqp/amqp.h"
 #include "migrate/execute.h"
 #include "migrate/leader.h"
 #include "transfer/members.h"
@@ -9,20 +10,72 @@
 /* The broker notices a broken connection within three heartbeats of 10 s. */
 #define STALE_LOCK_MILLIS 35000
 #define LOCK_POLL_MILLIS 250
+#define LOCK_ANSWER_MILLIS 10000
 
-/* The failed run's own connection may still hold the lock. */
+static bool send_heartbeat(void *data, size_t answered)
+{
+    (void)answered;
+    lq_session_heartbeat(data);
+    return false;
+}
+
+/*
+ * Whether a lock is on a node that is down. With Khepri, such a lock stays
+ * until the node returns, and a passive declare waits a minute for it.
+ */
+static bool is_orphaned(struct lq_session *session, const char *queue)
+{
+    const struct lq_queue lock = {
+        .name = lq_name_join(session->diags->arena, LQ_LOCK_PREFIX, queue)};
+    const struct lq_request request = {LQ_CHECK_QUEUE, {.queue = &lock}};
+    struct lq_answer answer = {.kind = LQ_UNSENT};
+    struct lq_connection link = session->connection;
+    struct lq_broker *broker = NULL;
+    struct lq_arena scratch;
+    struct lq_diags unheard;
+    bool silent = false;
+
+    lq_arena_init(&scratch);
+    lq_diags_init(&unheard, &scratch);
+    link.answer_timeout_millis = LOCK_ANSWER_MILLIS;
+    link.heartbeat_seconds = 0;
+    if (lq_amqp_open(&link, &unheard, &broker) == LQ_OK) {
+        const uint64_t until = lq_now_millis() + LOCK_ANSWER_MILLIS;
+
+        silent = broker->run(broker, &(struct lq_batch){.requests = &request,
+                                                        .count = 1,
+                                                        .answers = &answer,
+                                                        .tick = send_heartbeat,
+                                                        .data = session}) ==
+                     LQ_LOST &&
+                 lq_now_millis() >= until;
+    }
+    lq_amqp_close(broker);
+    lq_arena_free(&scratch);
+    return silent;
+}
+
+/*
+ * The failed run's own connection may still hold the lock. Once `*orphaned` is
+ * set, its locks keep other runs out instead of new ones.
+ */
 static enum lq_status lock_again(struct lq_session *session, const char *queue,
-                                 const char *holder)
+                                 const char *holder, bool *orphaned)
 {
     const uint64_t until = lq_now_millis() + STALE_LOCK_MILLIS;
-    bool busy = true;
+    bool busy = false;
     enum lq_status status = LQ_OK;
 
     session->lock = NULL;
+    status = lq_session_try_lock(session, queue, holder, &busy);
+    if (busy && (*orphaned || is_orphaned(session, queue))) {
+        *orphaned = true;
+        return LQ_OK;
+    }
     while (status == LQ_OK && busy && lq_now_millis() < until) {
-        status = lq_session_try_lock(session, queue, holder, &busy);
-        if (status == LQ_OK && busy) {
-            status = lq_session_sleep(session, LOCK_POLL_MILLIS);
+        status = lq_session_sleep(session, LOCK_POLL_MILLIS);
+        if (status == LQ_OK) {
+            status = lq_session_try_lock(session, queue, holder, &busy);
         }
     }
     return status == LQ_OK && !session->lock
@@ -36,13 +89,14 @@ static enum lq_status claim_entries(const struct lq_rollback *rollback,
 {
     const struct lq_array *const list = &rollback->migration->entries;
     const struct lq_logical *const *const entries = list->items;
+    bool orphaned = false;
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
         chosen[entries[i] - rollback->plan->logicals] = true;
         if (rollback->lock_holder) {
             status = lock_again(session, entries[i]->dead_letter_queue,
-                                rollback->lock_holder);
+                                rollback->lock_holder, &orphaned);
         }
     }
     return status;
@@ -174,35 +228,31 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
                        : LQ_REFUSED;
         if (verified != LQ_OK) {
             leave_out(session, rollback->unverified->name, &back.steps);
+        } else {
+            rollback->unverified = NULL;
         }
     }
     if (status == LQ_OK) {
         status = lq_worse(lq_execute(&execution), verified);
     }
     rollback->in_service = execution.in_service && verified == LQ_OK;
-    rollback->moved = execution.moved;
-    rollback->duplicates = execution.duplicates;
+    rollback->moved += execution.moved;
+    rollback->duplicates += execution.duplicates;
     return status;
 }
 
-void lq_roll_back(struct lq_rollback *rollback)
+/* Returns whether it had connected, and then lost the connection. */
+static bool attempt(struct lq_rollback *rollback,
+                    const struct lilyq_hooks *hooks)
 {
     struct lilyq_connection settings = *rollback->failed->settings;
-    struct lilyq_hooks hooks = *rollback->failed->hooks;
     struct lq_session session = {.settings = &settings,
-                                 .hooks = &hooks,
+                                 .hooks = hooks,
                                  .rescue_directory =
                                      rollback->failed->rescue_directory,
                                  .diags = rollback->failed->diags};
-    enum lq_status status = LQ_OK;
+    enum lq_status status = lq_session_open(&session);
 
-    hooks.stop = NULL;
-    hooks.progress = NULL;
-    if (hooks.notice) {
-        hooks.notice(hooks.data, "cannot finish; rolling back");
-    }
-    lq_session_close(rollback->failed);
-    status = lq_session_open(&session);
     if (status != LQ_OK && status != LQ_NOMEM && !session.surveyed) {
         lq_session_close(&session);
         settings.management_url = NULL;
@@ -216,4 +266,21 @@ void lq_roll_back(struct lq_rollback *rollback)
     lq_session_close(&session);
     lq_arena_note(session.diags->arena, status);
     rollback->complete = status == LQ_OK && session.surveyed;
+    return status == LQ_LOST && session.address;
+}
+
+void lq_roll_back(struct lq_rollback *rollback)
+{
+    struct lilyq_hooks hooks = *rollback->failed->hooks;
+
+    hooks.stop = NULL;
+    hooks.progress = NULL;
+    if (hooks.notice) {
+        hooks.notice(hooks.data, "cannot finish; rolling back");
+    }
+    lq_session_close(rollback->failed);
+    /* a node that shuts down ends its API first, and still takes connections */
+    if (attempt(rollback, &hooks) && !rollback->in_service) {
+        (void)attempt(rollback, &hooks);
+    }
 }

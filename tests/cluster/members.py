@@ -32,6 +32,15 @@ def stop_node():
     on_node(VICTIM, "node_ctl stop_app")
 
 
+def kill_node():
+    on_node(VICTIM, 'node_stop "$BROKER_DIR"')
+
+
+def boot_node():
+    on_node(VICTIM, '{ [[ -e $BROKER_DIR/server ]] || node_boot "$BROKER_DIR"; } && '
+            'node_await "$BROKER_DIR"')
+
+
 def stop_member(test):
     on_node(VICTIM, 'node_ctl eval "$1"',
             f"ok = ra:stop_server(quorum_queues, {{'{test.vhost.name}_jobs', node()}}).")
@@ -73,8 +82,8 @@ class StopsNewMember(relay.Link):
         super().forward(side, data)
 
 
-def before(request, *actions):
-    return relay.Relay(broker.setting("PORT"), Before, request, list(actions))
+def before(request, *actions, node=1):
+    return relay.Relay(broker.setting("PORT", node), Before, request, list(actions))
 
 
 def replica_risks(test, plan):
@@ -256,6 +265,22 @@ def rolls_back_when_a_node_stops_before_the_deletion(test):
     assert_resumes(test)
 
 
+def rolls_back_through_another_node_when_its_own_is_killed(test):
+    test.run(QUORUM, "apply")
+    test.fill(NUMBERS)
+    with before(UNBIND_JOBS, kill_node, node=VICTIM) as link:
+        link.handle_error = lambda *_: None  # it cannot reach the killed node
+        urls = ",".join(f"amqp://{broker.setting('USER')}@{broker.HOST}:{port}/{test.vhost.name}"
+                        for port in (link.port, broker.setting("PORT")))
+        api = f"http://{broker.HOST}:{broker.setting('API_PORT')}"
+        try:
+            result = test.run(RAISED, "migrate", "--url", urls, "--management-url", api, status=5)
+        finally:
+            boot_node()
+    assert "every queue is in service" in result.last_line, result
+    assert test.take() == NUMBERS
+
+
 def withholds_messages_when_a_member_misses_the_deletion(test):
     result, left = migrate_while_a_node_stops(test, DELETE_JOBS)
     assert "may have missed the deletion of queue 'jobs'" in result.stderr, result
@@ -278,6 +303,7 @@ SLOW_CASES = (
     replaces_a_new_member_that_does_not_run,
     rolls_back_when_a_node_stops_before_the_deletion,
     withholds_messages_when_a_member_misses_the_deletion,
+    rolls_back_through_another_node_when_its_own_is_killed,
 )
 
 

@@ -32,12 +32,16 @@ def publish(channel, number, exchange="shop", key="jobs"):
 class CuttableLink(relay.Link):
     """A connection of the Relay below."""
 
-    def __init__(self, cut):
+    def __init__(self, cut, break_at):
         self.cut = cut
+        self.break_at = break_at
         self.linger = 0  # seconds until the broker learns that the client is gone
 
     def forward(self, side, data):
         if self.cut.is_set():
+            raise ConnectionAbortedError
+        if side == relay.CLIENT and self.break_at and self.break_at[0] in data:
+            self.break_at.pop(0)
             raise ConnectionAbortedError
         super().forward(side, data)
 
@@ -51,7 +55,8 @@ class Relay(relay.Relay):
 
     def __init__(self, setting):
         self.cut = threading.Event()
-        super().__init__(broker.setting(setting), CuttableLink, self.cut)
+        self.break_at = []  # requests, each of which in turn ends its connection
+        super().__init__(broker.setting(setting), CuttableLink, self.cut, self.break_at)
 
     def drop_clients(self):
         """Close the present connections, at first on the clients' side only."""

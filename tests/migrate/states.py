@@ -165,6 +165,20 @@ def rolls_back_once_its_broken_connection_frees_the_lock(test):
     assert_rolls_back(test, relay.drop_clients, relay.port)
 
 
+def rolls_back_again_when_the_rollback_loses_its_connection(test):
+    requests = [b"\x00\x32\x00\x28\x00\x00\x04jobs", b"\x00\x32\x00\x14\x00\x00\x04jobs"]
+    test.run(entry(), "apply")
+    test.fill(range(10))
+    # The migration ends at queue.delete, and its rollback at queue.bind.
+    with Relay("PORT") as link:
+        link.break_at.extend(requests)
+        result = test.run(entry(limit=2000), "migrate", status=5, port=link.port)
+        assert not link.break_at
+    assert result.last_line.endswith("every queue is in service"), result
+    test.assert_in_service()
+    assert test.take() == list(range(10))
+
+
 def counts_what_a_new_ttl_expires(test):
     test.run(entry(dlq_limit=5), "apply")
     test.fill(range(6))
@@ -356,6 +370,7 @@ CASES = [
     (rolls_back_when_interrupted, "SIGTERM"),
     (rolls_back_when_interrupted, "SIGHUP"),
     (rolls_back_once_its_broken_connection_frees_the_lock,),
+    (rolls_back_again_when_the_rollback_loses_its_connection,),
     (rolls_back_without_the_management_api,),
     (keeps_the_route_of_a_delivery,),
     (sets_policies_and_protects_temporary_queues,),
