@@ -236,6 +236,35 @@ static void check_queue(const struct checker *checker,
     check_new_policies(checker, item);
 }
 
+/* A queue whose replacement the broker refuses must not be deleted. */
+static void check_quorum_ttl(const struct checker *checker)
+{
+    const struct lq_steps *const steps = &checker->migration->steps;
+    const struct lq_version broker =
+        lq_version_of(checker->about->live->version);
+
+    if (lq_broker_may(broker, LQ_DOES_QUORUM_MESSAGE_TTL)) {
+        return;
+    }
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_queue *const queue = lq_step_at(steps, i)->queue;
+        struct lq_queue_limits limits = {.quorum = false};
+
+        if (queue && !lq_is_temporary(queue->name)) {
+            limits = lq_limits_of_planned(queue, NULL, checker->diags->arena);
+        }
+        if (limits.quorum && limits.ttl_millis != LQ_UNLIMITED) {
+            (void)lq_error(
+                checker->diags, NULL,
+                "queue '%s': quorum queues of RabbitMQ %u.%u have no message "
+                "TTL: upgrade the broker, or use classic queues",
+                shown(checker, lq_step_at(steps, i)->name), broker.major,
+                broker.minor);
+            return;
+        }
+    }
+}
+
 /* Policies that are not shown may be harmless. */
 static void warn_if_unseen(const struct checker *checker,
                            enum lq_live_part part, const char *what)
@@ -260,6 +289,7 @@ void lq_migration_check(const struct lq_migration_input *about,
     check_findings(&checker, &migration->diff);
     check_findings(&checker, &migration->extras);
     check_bindings(&checker);
+    check_quorum_ttl(&checker);
     for (size_t i = 0; i < migration->replaced.count; ++i) {
         check_queue(&checker, items[i]);
     }

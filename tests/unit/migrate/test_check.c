@@ -95,6 +95,20 @@ static void refuses_to_replace_an_exchange(void **state)
                    "them, delete it and run 'lilyq apply'");
 }
 
+static void refuses_quorum_buckets_on_a_broker_without_their_ttl(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state);
+    scene.live.version = "3.10.0";
+    assert_int_equal(check(&scene), LQ_OK);
+    scene.live.version = "3.9.13";
+    assert_refused(&scene,
+                   "queue 'q.retry.v2.1000ms': quorum queues of RabbitMQ 3.9 "
+                   "have no message TTL: upgrade the broker, or use classic "
+                   "queues");
+}
+
 static void refuses_to_lose_a_binding(void **state)
 {
     struct scene scene;
@@ -275,6 +289,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(lets_a_migration_begin),
         TEST(refuses_to_replace_an_exchange),
+        TEST(refuses_quorum_buckets_on_a_broker_without_their_ttl),
         TEST(refuses_to_lose_a_binding),
         TEST(refuses_queues_that_cannot_be_emptied),
         TEST(refuses_more_than_the_plan_has_room_for),
