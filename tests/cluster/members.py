@@ -286,7 +286,12 @@ def withholds_messages_when_a_member_misses_the_deletion(test):
     assert "may have missed the deletion of queue 'jobs'" in result.stderr, result
     assert ("shop", "jobs", "jobs.lilyq-migrate") in left.bindings, left
     assert ("shop", "jobs", "jobs") not in left.bindings, left
-    follow_advice(test.vhost, test.lilyq.run("migrate", "--dry-run"))
+    if broker.version() >= (3, 13):
+        follow_advice(test.vhost, test.lilyq.run("migrate", "--dry-run"))
+    else:  # nothing shows the old member, and the manual says to replace it
+        for command in "delete_member", "add_member":
+            on_node(1, 'node_env "$BROKER_DIR" rabbitmq-queues "$@"',
+                    command, "-p", test.vhost.name, "jobs", NODE)
     assert_resumes(test)
 
 
