@@ -76,6 +76,16 @@ for pattern in '^q$' '^q(.*ms)?$' '^q(\\.retry\\.v2\\.1000ms|\\.dlq\\.v2)?$'; do
         "the pattern $pattern is drift"
 done
 
+# --- odd arguments ----------------------------------------------------------------
+
+holds ours.ini
+edit '.queues += [.queues[0] | .name = "theirs" | .arguments = {"a\u0000b": 1}]'
+compare ours.ini
+exits 0 "a NUL in the key of a neighbour's argument is no obstacle"
+edit '.queues[0].arguments["x-max-length\u0000"] = 1000'
+compare ours.ini
+exits 3 'and in a planned queue, such a key is not the planned one'
+
 # --- large integers ---------------------------------------------------------------
 
 while read -r planned exported code; do
