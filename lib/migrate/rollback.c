@@ -248,6 +248,7 @@ static bool attempt(struct lq_rollback *rollback,
     struct lilyq_connection settings = *rollback->failed->settings;
     struct lq_session session = {.settings = &settings,
                                  .hooks = hooks,
+                                 .no_exclusive = true,
                                  .rescue_directory =
                                      rollback->failed->rescue_directory,
                                  .diags = rollback->failed->diags};

@@ -16,7 +16,9 @@
 #include <stdlib.h>
 
 #define WINDOW 256
+#define ROUTE_TEXT (2 * UINT8_MAX + 32)
 #define SMALL_BYTES 4096 /* assumed within max_message_size */
+#define TOPICS_MAX 16    /* that are tried in turn, by a connection each */
 
 /* The copies under way. */
 struct rescue_run {
@@ -467,10 +469,39 @@ static void find_max_body(struct lq_rescue *rescue)
     }
 }
 
+static const char *text_of(struct lq_bytes bytes)
+{
+    return bytes.length > 0 ? (const char *)bytes.at : "";
+}
+
 static bool is_denied(const struct rescue_run *run)
 {
-    return run->mover.counts.confirmed == 0 && run->mover.reason &&
-           strstr(run->mover.reason, "ACCESS_REFUSED");
+    return run->mover.reason && strstr(run->mover.reason, "ACCESS_REFUSED");
+}
+
+/* Names a route as the broker does when a topic permission denies it. */
+static void name_topic(const struct lq_message *message, char out[ROUTE_TEXT])
+{
+    (void)snprintf(out, ROUTE_TEXT, "topic '%.*s' in exchange '%.*s'",
+                   (int)message->routing_key.length,
+                   text_of(message->routing_key), (int)message->exchange.length,
+                   text_of(message->exchange));
+}
+
+/* A denial of a later copy loses the confirms of those before it. */
+static bool is_first_denied(const struct rescue_run *run)
+{
+    const char *const reason = is_denied(run) ? run->mover.reason : NULL;
+    char topic[ROUTE_TEXT];
+    struct lq_message message;
+
+    if (!reason || run->mover.counts.confirmed > 0 ||
+        !lq_rescue_read(run->rescue, run->items[0], &message)) {
+        return false;
+    }
+    route_copy(run, &message);
+    name_topic(&message, topic);
+    return !strstr(reason, "access to topic '") || strstr(reason, topic);
 }
 
 static void publish_copies(struct rescue_run *run)
@@ -490,8 +521,9 @@ static void publish_copies(struct rescue_run *run)
         status = lq_mover_run(&run->mover);
     }
     rescue->doubtful +=
-        is_denied(run) ? 0
-                       : counts->doubtful + counts->confirmed - counts->acked;
+        is_first_denied(run)
+            ? 0
+            : counts->doubtful + counts->confirmed - counts->acked;
     lq_publisher_close(run->mover.publisher);
     run->mover.publisher = NULL;
     lq_arena_note(diags->arena, status);
@@ -512,23 +544,37 @@ static size_t list_copies(struct rescue_run *run)
     return run->mover.count;
 }
 
-/*
- * Shortens the list so that only its first message uses an exchange that is not
- * in `used`, and adds that. A denial then leaves no other copy in doubt.
- */
-static void cut_at_new_exchange(struct rescue_run *run, struct lq_map *used)
+/* Names what a copy needs permission for: its exchange, or a topic of that. */
+static void name_resource(const struct rescue_run *run,
+                          const struct lq_message *message, bool by_topic,
+                          char out[ROUTE_TEXT])
 {
-    char name[UINT8_MAX + 1];
+    const struct lq_live_exchange *exchange = NULL;
+
+    (void)snprintf(out, ROUTE_TEXT, "%.*s", (int)message->exchange.length,
+                   text_of(message->exchange));
+    exchange = lq_live_exchange(&run->rescue->session->live, out);
+    if (by_topic && exchange && exchange->type &&
+        lq_str_equal(exchange->type, "topic")) {
+        name_topic(message, out);
+    }
+}
+
+/*
+ * Shortens the list so that only its first message needs a permission that is
+ * not in `used`, and adds that. A denial then leaves no other copy in doubt.
+ */
+static void cut_at_new_resource(struct rescue_run *run, struct lq_map *used,
+                                bool by_topic)
+{
+    char name[ROUTE_TEXT];
     struct lq_message message;
 
     for (size_t i = 0; i < run->mover.count &&
                        lq_rescue_read(run->rescue, run->items[i], &message);
          ++i) {
         route_copy(run, &message);
-        (void)snprintf(name, sizeof(name), "%.*s", (int)message.exchange.length,
-                       message.exchange.length > 0
-                           ? (const char *)message.exchange.at
-                           : "");
+        name_resource(run, &message, by_topic, name);
         if (i == 0) {
             (void)lq_map_keep(used, lq_strdup(used->arena, name), used);
         } else if (!lq_map_get(used, name)) {
@@ -544,12 +590,13 @@ static void cut_at_new_exchange(struct rescue_run *run, struct lq_map *used)
 static bool try_own_routes(struct rescue_run *run)
 {
     struct lq_map used;
+    size_t rounds = 0;
     bool left = true;
 
     lq_map_init(&used, run->mover.arena);
     run->keeps_routes = true;
     do {
-        cut_at_new_exchange(run, &used);
+        cut_at_new_resource(run, &used, rounds++ < TOPICS_MAX);
         publish_copies(run);
         if (run->mover.counts.acked < run->mover.count) {
             left = is_denied(run) || run->mover.stop == LILYQ_DLQ_UNROUTED;
@@ -578,7 +625,7 @@ static void try_routes(struct rescue_run *run)
         return;
     }
     publish_copies(run);
-    if (!fixed && is_denied(run)) {
+    if (!fixed && is_denied(run) && list_copies(run) > 0) {
         run->as_delivered = !run->route;
         run->route = NULL;
         publish_copies(run);

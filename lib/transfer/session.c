@@ -131,7 +131,8 @@ static bool should_stop(void *data)
 static enum lq_status survey(struct lq_session *session)
 {
     const struct lq_live_wants wants = {.policies = true,
-                                        .figures = session->figures};
+                                        .figures = session->figures,
+                                        .exclusive = !session->no_exclusive};
     struct lq_management_settings *const management =
         &session->management_settings;
     const struct lq_live_source source = {&session->route, management, &wants,

@@ -29,6 +29,7 @@ struct lq_session {
     const char *rescue_directory; /* NULL: the working directory */
     bool spend_delivery; /* a read may count towards a delivery limit */
     bool figures;        /* `live` gets message and consumer counts */
+    bool no_exclusive; /* `live` may lack exclusive queues and their bindings */
     /* Set by lq_session_open(). */
     struct lq_route route;
     struct lq_connection connection; /* to open consumers and publishers */

@@ -145,6 +145,45 @@ def a_copy_without_its_route_goes_to_no_other_service(shop):
     assert shop.counts("worn", "ship.dlq") == [2, 0]
 
 
+def copies_reach_no_exclusive_queue(shop):
+    """Up to RabbitMQ 4.0, definitions leave out the bindings of such a queue."""
+    shop.declare("worn", queue_type="quorum", delivery_limit=1)
+    for key in "a", "b":
+        shop.channel.queue_bind("worn", "dlx", key)
+    send(shop, "dlx", "a")
+    shop.channel.queue_declare("tap", exclusive=True)
+    shop.channel.queue_bind("tap", "dlx", "a")
+    for command, status in ("show", 0), ("discard -n", 3):
+        shop.run(f"dlq {command} --dlq worn", status)
+        assert shop.counts("worn", "tap") == [1, 0], command
+
+
+def deny_the_last_topic(shop, keys):
+    shop.declare("worn", queue_type="quorum", delivery_limit=1)
+    shop.channel.exchange_declare("failed", "topic")
+    for key in "a.#", "b":
+        shop.channel.queue_bind("worn", "failed", key)
+    for key in *keys, "b":
+        send(shop, "failed", key)
+    shop.restrict()
+    broker.api("PUT", f"topic-permissions/{shop.vhost.name}/{shop.user}",
+               {"exchange": "failed", "write": "^a", "read": ".*"})
+
+
+def copies_take_another_route_where_their_topic_is_denied(shop):
+    deny_the_last_topic(shop, ["a"] * 20)
+    messages = shop.start("dlq show --dlq worn --limit 0").communicate()[1]
+    assert "duplicated" not in messages, messages
+    assert len(shop.take("worn")) == 21
+
+
+def warns_of_duplicates_when_one_of_many_topics_is_denied(shop):
+    deny_the_last_topic(shop, [f"a.{number}" for number in range(40)])
+    messages = shop.start("dlq show --dlq worn --limit 0").communicate()[1]
+    count = len(shop.take("worn"))
+    assert count == 41 or (count > 41 and "duplicated" in messages), (count, messages)
+
+
 def uses_the_topology(shop):
     add_shipping(shop)
     shop.declare("track")
@@ -269,6 +308,9 @@ CASES = {
     copies_keep_their_origin: API,
     copies_take_another_route_where_theirs_is_denied: API,
     a_copy_without_its_route_goes_to_no_other_service: API,
+    copies_reach_no_exclusive_queue: API,
+    copies_take_another_route_where_their_topic_is_denied: API,
+    warns_of_duplicates_when_one_of_many_topics_is_denied: API,
     uses_the_topology: API,
     takes_the_origin_from_any_header: AMQP,
     keeps_the_key_for_a_second_failure: BOTH,
