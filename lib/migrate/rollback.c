@@ -25,8 +25,7 @@ static bool send_heartbeat(void *data, size_t answered)
  */
 static bool is_orphaned(struct lq_session *session, const char *queue)
 {
-    const struct lq_queue lock = {
-        .name = lq_name_join(session->diags->arena, LQ_LOCK_PREFIX, queue)};
+    const struct lq_queue lock = {.name = lq_session_lock_name(session, queue)};
     const struct lq_request request = {LQ_CHECK_QUEUE, {.queue = &lock}};
     struct lq_answer answer = {.kind = LQ_UNSENT};
     struct lq_connection link = session->connection;

@@ -232,8 +232,8 @@ enum lq_status lq_session_open_management(struct lq_session *session)
                            : status;
 }
 
-static const char *lock_name(const struct lq_session *session,
-                             const char *queue)
+const char *lq_session_lock_name(const struct lq_session *session,
+                                 const char *queue)
 {
     const struct lq_bytes name = lq_bytes_of(queue);
     char digest[LQ_SHA256_TEXT];
@@ -279,7 +279,7 @@ static enum lq_status take_lock(struct lq_session *session, const char *name,
 enum lq_status lq_session_lock(struct lq_session *session, const char *queue,
                                const char *holder)
 {
-    const char *const name = lock_name(session, queue);
+    const char *const name = lq_session_lock_name(session, queue);
     const uint64_t until = lq_now_millis() + LOCK_MILLIS;
     struct lq_answer answer;
     enum lq_status status = take_lock(session, name, holder, &answer);
@@ -307,8 +307,8 @@ enum lq_status lq_session_try_lock(struct lq_session *session,
                                    bool *busy)
 {
     struct lq_answer answer;
-    const enum lq_status status =
-        take_lock(session, lock_name(session, queue), holder, &answer);
+    const enum lq_status status = take_lock(
+        session, lq_session_lock_name(session, queue), holder, &answer);
 
     *busy = status == LQ_OK && answer.code == RESOURCE_LOCKED;
     return status;

@@ -74,6 +74,11 @@ enum lq_status lq_session_open_management(struct lq_session *session) LQ_CHECK;
 enum lq_status lq_session_lock(struct lq_session *session, const char *queue,
                                const char *holder) LQ_CHECK;
 
+/* The name of the exclusive queue that locks `queue`, in the session's arena.
+ */
+const char *lq_session_lock_name(const struct lq_session *session,
+                                 const char *queue);
+
 /* Takes the lock if possible; `*busy` tells whether another run has it. */
 enum lq_status lq_session_try_lock(struct lq_session *session,
                                    const char *queue, const char *holder,
