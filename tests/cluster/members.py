@@ -188,10 +188,11 @@ def says_how_to_end_maintenance_mode(test):
     on_node(VICTIM, 'node_env "$BROKER_DIR" rabbitmq-upgrade drain')
     try:
         assert "maintenance mode" in refusal_without_monitoring(test, RAISED)
+        if broker.version() >= (3, 13):
+            assert REVIVE in test.run(QUORUM, "rehearse", status=1).stderr
         said = test.run(RAISED, "migrate", status=4).stderr
         assert OFFLINE in said and "maintenance mode" in said, said
-        if broker.version() >= (3, 13):
-            assert REVIVE in said and REVIVE in test.run(QUORUM, "rehearse", status=1).stderr
+        assert REVIVE in said or broker.version() < (3, 13), said
     finally:
         on_node(VICTIM, 'node_env "$BROKER_DIR" rabbitmq-upgrade revive')
     broker.wait_until(lambda: test.lilyq.run("migrate", "--dry-run").status == 3,
