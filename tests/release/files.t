@@ -35,7 +35,7 @@ resume() {
     exits 0 "$2.jsonl is resumed"
 }
 
-for name in a433360 44a0f29 432fd86; do
+for name in a433360 44a0f29 432fd86 59e909c8; do
     stored=$releases/$name
     run "$lilyq" plan "$stored/init.ini"
     exits 0 "$name: the file from 'init' is planned"
@@ -54,6 +54,10 @@ if [[ ${TOML-} != no ]]; then
     ok '432fd86: lily.toml gives the same definitions' \
         has_all_of "$releases/432fd86/toml-definitions.json" "$out_file"
 fi
+
+must plan "$releases/59e909c8/definitions.json"
+ok '59e909c8: definitions give the same plan' \
+    has_all_of "$releases/59e909c8/definitions-plan.json" "$out_file"
 
 check_exports() {
     run "$lilyq" dlq verify -o json
@@ -84,7 +88,7 @@ check_journals() {
 
     refill replay-interrupted.queue.jsonl
     resume replay replay-interrupted --allow-no-consumer orders
-    is "$(events orders),$(events orders.dlq.v2)" '3 4 5 5,' \
+    is "$(events orders),$(events orders.dlq.v2)" "$unreplayed," \
         'and the remaining messages are replayed'
 
     # The third message was in doubt, so it may be there twice.
@@ -126,35 +130,76 @@ check_steps() {
     done
 }
 
-for name in 44a0f29 432fd86; do
+check_named_queues() {
+    refill replay-named-interrupted.queue.jsonl
+    resume replay replay-named-interrupted --allow-no-consumer --dlq orders.dlq.v2 --to-queue orders
+    is "$(events orders),$(events orders.dlq.v2)" "$unreplayed," \
+        'and the remaining messages of a named queue are replayed'
+
+    refill
+    run "$lilyq" dlq restore --expect 1 --queue orders rescue.jsonl
+    exits 0 'the rescue file is restored'
+    export_queue
+    is "$(digests now.jsonl)" "$(digests rescue.jsonl)" 'with the same digest'
+}
+
+check_migration() {
+    release_vhost
+    api POST "definitions/$vhost" @migration.definitions.json
+    must dlq restore --expect 6 --dlq orders.dlq.v2.lilyq-migrate migration.queue.jsonl
+    run "$lilyq" migrate migrate.ini
+    exits 0 'the killed migration is finished'
+    is "$(events orders.dlq.v2)" '1 2 3 4 5' \
+        'with all events in order; identical copies of one return once, as after any kill'
+    hasnt "$(api GET "definitions/$vhost")" lilyq-migrate 'and no temporary queue is left'
+}
+
+check_copy() {
+    refill
+    run "$lilyq" dlq restore --expect 6 replay.jsonl
+    exits 0 'a replay is restored from its copy'
+    export_queue
+    ok 'with every property, header, body and digest' has_all_of export.jsonl now.jsonl
+}
+
+check_selections() {
+    local verb tool left
+    # A selection names the broker's port, which is another in each run.
+    sed -i "1s/127\.0\.0\.1:[0-9]*/127.0.0.1:$BROKER_PORT/" ./*.selection state/*/selection
+    for verb in discard:discard replay:retry; do
+        tool=${verb#*:} verb=${verb%:*}
+        left='1 2,3 4 5 5'
+        [[ $verb == replay ]] || left=${left#1 2}
+        refill export.jsonl
+        run "$lilyq" dlq "$verb" --selection "$verb.selection" orders
+        exits 0 "the selection to $verb is accepted"
+        is "$(events orders),$(events orders.dlq.v2)" "$left" 'and takes its two messages'
+
+        refill export.jsonl
+        is "$(tool "${tool}_dead_letters" "$(jq -c '{handle, expectedCount: .count}' \
+            "$tool.preview.json")" | jq -r '.error // .status')" 'done' "the handle to $tool is accepted"
+        is "$(events orders),$(events orders.dlq.v2)" "$left" 'and takes its two messages'
+    done
+    refill stopped.queue.jsonl
+    run "$lilyq" dlq discard --selection stopped.selection --audit stopped.audit.jsonl orders
+    exits 0 'the stopped selection continues'
+    is "$(events orders.dlq.v2)" '' 'with the remaining messages'
+}
+
+for name in 44a0f29 432fd86 59e909c8; do
     diag "the files of $name"
     cp -r "$releases/$name" "$tmp" && cd "$tmp/$name" || exit
+    unreplayed='3 4 5 5' # the events that the interrupted replays had not confirmed
+    [[ $name != 59e909c8 ]] || unreplayed='4 5 5'
     release_vhost
     must apply
     check_exports
+    [[ $name != 59e909c8 ]] || check_copy
     check_journals
     check_steps
+    [[ $name != 59e909c8 ]] || check_selections
+    [[ $name == 44a0f29 ]] || check_named_queues
+    [[ $name == 44a0f29 ]] || check_migration
 done
-
-# Only 432fd86 has stored files of the remaining kinds.
-refill replay-named-interrupted.queue.jsonl
-resume replay replay-named-interrupted --allow-no-consumer --dlq orders.dlq.v2 --to-queue orders
-is "$(events orders),$(events orders.dlq.v2)" '3 4 5 5,' \
-    'and the remaining messages of a named queue are replayed'
-
-refill
-run "$lilyq" dlq restore --expect 1 --queue orders rescue.jsonl
-exits 0 'the rescue file is restored'
-export_queue
-is "$(digests now.jsonl)" "$(digests rescue.jsonl)" 'with the same digest'
-
-release_vhost
-api POST "definitions/$vhost" @migration.definitions.json
-must dlq restore --expect 6 --dlq orders.dlq.v2.lilyq-migrate migration.queue.jsonl
-run "$lilyq" migrate migrate.ini
-exits 0 'the killed migration is finished'
-is "$(events orders.dlq.v2)" '1 2 3 4 5' \
-    'with all events in order; identical copies of one return once, as after any kill'
-hasnt "$(api GET "definitions/$vhost")" lilyq-migrate 'and no temporary queue is left'
 
 done_testing

@@ -3,6 +3,7 @@
     interface.py flags PROGRAM       commands, flags and choices, from its help
     interface.py keys PROGRAM        keys of the configuration
     interface.py schemas DIRECTORY   fields, types and values of JSON Schemas
+    interface.py tools FILE          MCP tools and their arguments, from a tools/list result
     interface.py fields FILE...      fields and types of JSON documents
 """
 
@@ -94,6 +95,16 @@ def schemas(directory):
         yield from schema_facts(root, root, path.name.split(".")[0].removeprefix("lilyq-"))
 
 
+def tools(path):
+    for tool in json.loads(pathlib.Path(path).read_bytes())["tools"]:
+        schema = tool["inputSchema"]
+        yield from schema_facts(schema, schema, tool["name"])
+        yield f"{tool['name']} requires {schema.get('required', [])}"
+        for name, argument in schema["properties"].items():
+            for limit in {"minimum", "maximum", "maxItems"} & set(argument):
+                yield f"{tool['name']}.{name} {limit} {argument[limit]}"
+
+
 def value_facts(value, path):
     yield path
     if value is not None:
@@ -112,5 +123,6 @@ def fields(*paths):
 
 
 if __name__ == "__main__":
-    listing = {"flags": flags, "keys": keys, "schemas": schemas, "fields": fields}[sys.argv[1]]
+    listing = {"flags": flags, "keys": keys, "schemas": schemas, "tools": tools,
+               "fields": fields}[sys.argv[1]]
     print(*sorted(set(listing(*sys.argv[2:]))), sep="\n")

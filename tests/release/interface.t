@@ -1,7 +1,7 @@
 #!/bin/bash
 #
-# Released commands, flags, keys, exit codes and JSON fields remain. To store
-# the lists of a release, given its built source tree:
+# Released commands, flags, keys, exit codes, JSON fields and MCP tools remain. To
+# store the lists of a release, given its built source tree:
 #
 #     RECORD=RELEASE BUILD=TREE/build tests/release/interface.t
 
@@ -20,6 +20,17 @@ observe() {
     [[ $out != '{'* ]] || cp "$out_file" "outputs/$1.json"
 }
 
+# observe_tool NAME TOOL ARGUMENTS: notes the result. Its null members are no part of the
+# interface: a client reads a missing one in the same way.
+observe_tool() {
+    LILYQ_MANAGEMENT_URL=${management#*=} tool "${@:2}" | jq 'del(.. | nulls)' >"outputs/$1.json"
+}
+
+# Prints the arguments that act on the preview of this name.
+handle_of() {
+    jq -c '{handle, expectedCount: .count}' "outputs/$1.json"
+}
+
 # Prints the command lines of stdin that lilyq refuses.
 refused() {
     local words
@@ -33,7 +44,7 @@ compact() {
     awk 'NR > 1 && $1 != last { print last } { last = $0 } END { print last }' "$1"
 }
 
-cp "$releases"/44a0f29/{*.ini,export.jsonl} .
+cp "$releases"/44a0f29/{*.ini,export.jsonl} "$releases/59e909c8/definitions.json" .
 mkdir outputs
 echo '[queue:incomplete]' >invalid.ini
 
@@ -69,12 +80,34 @@ observe show-named dlq show -o json --dlq orders.dlq.v2 "$management"
 observe show-grouped dlq show -o json --group-by reason orders
 observe replay-named dlq replay -n -o json --dlq orders.dlq.v2 --to-queue orders \
     --allow-no-consumer "$management"
+observe save-selection dlq discard -n -o json --limit 1 --save-selection chosen orders
+observe selection dlq discard -o json --selection chosen orders
+observe_tool mcp-queues list_dead_letters '{}'
+observe_tool mcp-messages list_dead_letters '{"queue":"orders.dlq.v2"}'
+observe_tool mcp-groups list_dead_letters '{"queue":"orders.dlq.v2","groupBy":"reason"}'
+observe_tool mcp-inspect inspect_dead_letter \
+    "$(jq -c '{queue: "orders.dlq.v2", digest: .untrusted.messages[0].digest}' outputs/mcp-messages.json)"
+observe_tool mcp-refusal list_dead_letters '{"queue":"missing"}'
+for verb in discard retry; do
+    observe_tool mcp-$verb-preview ${verb}_dead_letters '{"queue":"orders.dlq.v2","limit":1}'
+    observe_tool mcp-$verb ${verb}_dead_letters "$(handle_of mcp-$verb-preview)"
+done
+LILYQ_MANAGEMENT_URL=${management#*=} refill export.jsonl
 observe wrong-count dlq discard --expect 5 orders
 observe replay dlq replay -o json --expect 6 --allow-no-consumer orders
 observe verify dlq verify -o json
 queue other | cat - migrate.ini >partly.ini
 observe partly apply --no-preflight partly.ini
 
+release_vhost
+observe defined-plan plan definitions.json
+observe defined-lint lint -o json --fail-on note definitions.json
+observe defined-missing diff -o json definitions.json
+observe defined-apply apply -o json definitions.json
+observe defined-no-drift diff -o json definitions.json
+
+mcp tools/list '{}' >tools.json
+list tools tools.json >tools.txt
 list keys "$lilyq" >keys.txt
 list fields outputs/*.json >fields.txt
 
@@ -91,14 +124,16 @@ if [[ -n ${RECORD:-} ]]; then
 fi
 
 list schemas "$root/man" >schemas.txt
-for name in a433360 44a0f29 432fd86; do
+for name in a433360 44a0f29 432fd86 59e909c8; do
     is "$(refused 2>&1 <"$releases/$name/flags.txt")" '' \
         "$name: every command, flag and choice is accepted"
-    for kind in keys exits fields schemas; do
-        is "$(grep -vxFf $kind.txt "$releases/$name/$kind.txt" 2>&1)" '' \
-            "$name: everything in $kind.txt still holds"
+    for stored in "$releases/$name"/{keys,exits,fields,schemas}.txt; do
+        is "$(grep -vxFf "${stored##*/}" "$stored" 2>&1)" '' \
+            "$name: everything in ${stored##*/} still holds"
     done
 done
+is "$(grep -vxFf tools.txt "$releases/59e909c8/tools.txt" 2>&1)" '' \
+    '59e909c8: every MCP tool takes the arguments that it took'
 
 for line in 'gone' 'dlq gone' 'plan --gone' 'plan --output gone'; do
     isnt "$(refused <<<"$line")" '' "the loss of '$line' would be detected"

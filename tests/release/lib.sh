@@ -32,3 +32,20 @@ refill() {
     [[ ! -s ${1:-} ]] || must dlq restore --expect "$(wc -l <"$1")" \
         --journal "$(mktemp -d -p "$tap_scratch")/refill.jsonl" "$1"
 }
+
+# mcp METHOD PARAMS: prints the result of one request to a server whose state is in ./state.
+mcp() {
+    local answer
+    coproc server { "$lilyq" mcp --allow-writes --state-dir state --call-timeout "$patience"; }
+    local -r pid=$! requests=${server[1]}
+    echo "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"$1\",\"params\":$2}" >&"$requests"
+    read -r answer <&"${server[0]}"
+    exec {requests}>&-
+    wait "$pid"
+    jq .result <<<"$answer"
+}
+
+# tool NAME ARGUMENTS: prints what an MCP tool returns.
+tool() {
+    mcp tools/call "{\"name\":\"$1\",\"arguments\":$2}" | jq .structuredContent
+}

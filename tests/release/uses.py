@@ -42,7 +42,7 @@ def constants(header):
 
 def main(path, *flags):
     with open(path, encoding="utf-8") as file:
-        header = " ".join(file.read().split())
+        header = " ".join(re.sub(r"/\*.*?\*/", "", file.read(), flags=re.S).split())
     print("#include <lilyq.h>", *calls(header), *members(header), sep="\n")
     for name, value in constants(header):
         size = f"{name} == ({value}) ? 1 : -1" if "--values" in flags else f"{name} + 1"
