@@ -10,6 +10,8 @@
 /* RabbitMQ 4.3 gives up on a queue whose node is down after 60 s. */
 #define LQ_ANSWER_TIMEOUT_MILLIS 90000
 
+struct lq_binding;
+
 /* How to reach a broker. Strings are borrowed; NULL means the default. */
 struct lq_connection {
     const char *host;  /* a name or address; NULL: localhost */
@@ -44,6 +46,11 @@ struct lq_connection {
      */
     bool (*stop)(void *data);
     void *stop_data;
+    /*
+     * With one, a connection is open only once its node knows all that the
+     * cluster does: see amqp/barrier.h. May be NULL.
+     */
+    const struct lq_binding *barrier;
 };
 
 /* Whether a name can be a virtual host's: at most 255 bytes of UTF-8. */

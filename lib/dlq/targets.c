@@ -497,6 +497,7 @@ static enum lq_status declare(struct lq_session *session,
         status = lq_access_request(
             session, (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}},
             &answer);
+        lq_session_note_bind(session, &binding);
     }
     return status == LQ_OK && answer.kind != LQ_DONE
                ? lq_session_refuse(

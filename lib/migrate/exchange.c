@@ -58,11 +58,15 @@ enum lq_status lq_transfer_exchange_bind(struct lq_transfer_exchange *exchange,
                                 {.exchange = &exchange->exchange}});
     }
     (void)lq_map_keep(&exchange->keys, key, exchange);
-    return status == LQ_OK
-               ? send_request(
-                     exchange->session,
-                     (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}})
-               : status;
+    if (status == LQ_OK) {
+        status = send_request(
+            exchange->session,
+            (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}});
+    }
+    if (status == LQ_OK) {
+        lq_session_note_bind(exchange->session, &binding);
+    }
+    return status;
 }
 
 enum lq_status lq_transfer_exchange_rebind(struct lq_session *session,

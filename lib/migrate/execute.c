@@ -86,12 +86,26 @@ static enum lq_status await_members(const struct lq_stage *stage)
     return queues ? lq_members_require(session, &check) : LQ_NOMEM;
 }
 
+/* Lets the nodes of both of the session's connections learn of new queues. */
+static enum lq_status catch_up(struct lq_session *session)
+{
+    const struct lq_binding *const barrier = session->connection.barrier;
+    const enum lq_status status = lq_session_catch_up(session);
+
+    return status == LQ_OK && barrier
+               ? lq_consumer_catch_up(session->consumer, barrier)
+               : status;
+}
+
 /* Nothing leads to a new queue before it would survive a broker crash. */
 static enum lq_status declare_queues(const struct lq_stage *stage)
 {
     struct lq_session *const session = stage->execution->session;
     enum lq_status status = send_requests(stage);
 
+    if (status == LQ_OK) {
+        status = catch_up(session);
+    }
     if (status == LQ_OK && has_quorum_queue(stage)) {
         status = lq_leader_settle(session);
         status = status == LQ_OK ? await_members(stage) : status;
@@ -355,10 +369,30 @@ static bool is_in_service(const struct lq_execution *execution)
     return true;
 }
 
+/* The user may unbind what a step binds or unbinds. */
+static void choose_barrier(const struct lq_execution *execution)
+{
+    struct lq_session *const session = execution->session;
+
+    for (size_t i = 0;
+         i < execution->steps->items.count && !session->connection.barrier;
+         ++i) {
+        const struct lq_binding *const binding =
+            lq_step_at(execution->steps, i)->binding;
+
+        if (binding) {
+            lq_session_set_barrier(session, binding->source,
+                                   binding->destination);
+        }
+    }
+}
+
 enum lq_status lq_execute(struct lq_execution *execution)
 {
-    enum lq_status status = track_queues(execution);
+    enum lq_status status = LQ_OK;
 
+    choose_barrier(execution);
+    status = track_queues(execution);
     report_progress(execution);
     for (size_t next = 0; next < execution->steps->items.count;) {
         const struct lq_stage stage = stage_at(execution, next);

@@ -157,8 +157,12 @@ static enum lq_status run_deletion(struct lq_session *session,
         return status;
     }
     deletion->deleted = true;
+    if (deletion->depth->classic) {
+        status = lq_session_catch_up(session);
+    }
     *deletion->depth = lq_depth_of(queue);
-    return deletion->replacement ? replace(session, deletion) : LQ_OK;
+    return status == LQ_OK && deletion->replacement ? replace(session, deletion)
+                                                    : status;
 }
 
 enum lq_status lq_delete_queues(struct lq_session *session,

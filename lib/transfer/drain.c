@@ -248,9 +248,17 @@ static enum lq_status check_progress(struct drain_round *round)
 /* After a failure of the source, the confirms in flight are still collected. */
 static void feed(struct drain_round *round)
 {
+    const struct lq_session *const session = round->session;
+    const size_t binds = session->binds;
+
     round->failure = check_progress(round);
     if (round->failure == LQ_OK) {
         round->failure = fetch(round);
+    }
+    if (round->failure == LQ_OK && session->binds > binds &&
+        session->connection.barrier) {
+        round->failure = lq_publisher_catch_up(round->mover.publisher,
+                                               session->connection.barrier);
     }
     if (round->failure != LQ_OK) {
         lq_mover_stop(&round->mover, LILYQ_DLQ_STOPPED, NULL);

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/sha256.h"
 #include "base/text.h"
+#include "broker/amqp/barrier.h"
 #include "broker/identity.h"
 #include "live/source.h"
 #include "model/names.h"
@@ -230,6 +231,36 @@ enum lq_status lq_session_open_management(struct lq_session *session)
     return status == LQ_OK ? lq_management_open(settings, session->diags,
                                                 &session->management)
                            : status;
+}
+
+void lq_session_set_barrier(struct lq_session *session, const char *exchange,
+                            const char *queue)
+{
+    session->connection.barrier =
+        lq_barrier_new(exchange, queue, session->diags->arena);
+}
+
+void lq_session_note_bind(struct lq_session *session,
+                          const struct lq_binding *binding)
+{
+    lq_session_set_barrier(session, binding->source, binding->destination);
+    ++session->binds;
+}
+
+static bool tick_heartbeat(void *data, size_t answered)
+{
+    (void)answered;
+    return send_heartbeat(data);
+}
+
+enum lq_status lq_session_catch_up(struct lq_session *session)
+{
+    const struct lq_binding *const barrier = session->connection.barrier;
+
+    return barrier ? lq_barrier_run(session->control, barrier,
+                                    (struct lq_batch){.tick = tick_heartbeat,
+                                                      .data = session})
+                   : LQ_OK;
 }
 
 const char *lq_session_lock_name(const struct lq_session *session,

@@ -45,6 +45,7 @@ struct lq_session {
     struct lq_management *management;
     struct lq_consumer *follower; /* a second one that idles; borrowed */
     const char *lock;             /* the lock queue declared last, or NULL */
+    size_t binds;                 /* calls of lq_session_note_bind() */
     size_t refused;               /* errors added by lq_session_refuse() */
     size_t liftable;              /* those of them that `remedy.options` lift */
     struct lq_run_remedy remedy;
@@ -66,6 +67,25 @@ void lq_session_close(struct lq_session *session);
 
 /* Opens `management` unless it is open. The settings must name an API. */
 enum lq_status lq_session_open_management(struct lq_session *session) LQ_CHECK;
+
+/*
+ * From now on, new connections wait until their node knows what the run has
+ * changed. The user must be allowed to bind `queue` to `exchange`; both names
+ * are borrowed. See broker/amqp/barrier.h.
+ */
+void lq_session_set_barrier(struct lq_session *session, const char *exchange,
+                            const char *queue);
+
+/* The same after such a bind, which open publishers must wait for too. */
+void lq_session_note_bind(struct lq_session *session,
+                          const struct lq_binding *binding);
+
+/*
+ * Waits until the node of `control` knows all changes. It may not know its own:
+ * a classic queue records its declaration and deletion on the node that it is
+ * on. Does nothing without a barrier.
+ */
+enum lq_status lq_session_catch_up(struct lq_session *session) LQ_CHECK;
 
 /*
  * Locks a queue against other runs; `holder` tells them who has the lock.

@@ -48,6 +48,9 @@ enum lq_status lq_carrier_open(struct lq_carrier *carrier,
         lq_amqp_open_carrier(connection, diags, &carrier->link);
 
     carrier->output.wrote = lq_now_millis();
+    /* a barrier has used the same channel */
+    carrier->channel_open =
+        status == LQ_OK && carrier->link->channels[0].state == LQ_CHANNEL_OPEN;
     return status;
 }
 

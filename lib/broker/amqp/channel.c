@@ -119,11 +119,7 @@ static int send_exchange_bind(struct lq_link *link, amqp_channel_t channel,
 static int send_unbind(struct lq_link *link, amqp_channel_t channel,
                        const struct lq_binding *binding)
 {
-    amqp_queue_unbind_t method = {
-        .queue = bytes_of(binding->destination),
-        .exchange = bytes_of(binding->source),
-        .routing_key = bytes_of(binding->routing_key),
-    };
+    amqp_queue_unbind_t method = lq_unbind_method(binding);
 
     return amqp_send_method(link->state, channel, AMQP_QUEUE_UNBIND_METHOD,
                             &method);

@@ -1,6 +1,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
+#include "broker/amqp/barrier.h"
 #include "broker/amqp/link.h"
 
 #include <errno.h>
@@ -17,6 +18,8 @@
 #define PROBE_MILLIS 1000
 #define GOODBYE_MILLIS 2000
 #define REOPEN_MILLIS 200 /* until a broker has forgotten what was closed */
+#define BARRIER_ATTEMPTS 3
+#define BARRIER_MILLIS 5000 /* of each attempt but the last */
 
 /* Awaits a connection under way; its errno, or 0 once it is made. */
 static int await_connection(int fd)
@@ -249,12 +252,76 @@ static enum lq_status open_link(const struct lq_connection *connection,
     return LQ_OK;
 }
 
+static bool is_stopped(void *data, size_t answered)
+{
+    const struct lq_connection *const connection = data;
+
+    (void)answered;
+    return connection->stop && connection->stop(connection->stop_data);
+}
+
+/* `*silent`: the node has not answered within `millis`. */
+static enum lq_status catch_up(struct lq_link *link, unsigned millis,
+                               bool *silent)
+{
+    struct lq_connection *const connection = &link->connection;
+    const unsigned answer_millis = connection->answer_timeout_millis;
+    const uint64_t until = lq_now_millis() + millis;
+    enum lq_status status = LQ_OK;
+
+    connection->answer_timeout_millis = millis;
+    status = lq_barrier_run(
+        &link->broker, connection->barrier,
+        (struct lq_batch){.tick = is_stopped, .data = connection});
+    connection->answer_timeout_millis = answer_millis;
+    *silent = status == LQ_LOST && lq_now_millis() >= until &&
+              !is_stopped(connection, 0);
+    return status;
+}
+
+/*
+ * A node that is cut off takes clients, but passes no barrier. A load balancer
+ * may give the next connection to another.
+ */
+static enum lq_status open_current(const struct lq_connection *connection,
+                                   struct lq_diags *diags,
+                                   enum link_purpose purpose,
+                                   struct lq_link **out)
+{
+    const struct lq_diags before = *diags;
+
+    for (unsigned attempt = 1;; ++attempt) {
+        const bool is_last = attempt == BARRIER_ATTEMPTS;
+        enum lq_status status = open_link(connection, diags, purpose, out);
+        unsigned millis = BARRIER_MILLIS;
+        bool silent = false;
+
+        if (status != LQ_OK || !connection->barrier) {
+            return status;
+        }
+        millis = is_last ? (*out)->connection.connect_timeout_millis : millis;
+        status = catch_up(*out, millis, &silent);
+        if (status != LQ_OK) {
+            lq_amqp_close(&(*out)->broker);
+        }
+        if (!silent) {
+            return status;
+        }
+        lq_diags_rewind(diags, &before);
+        if (is_last) {
+            return lq_amqp_late(*out, "logged in, but no write was answered",
+                                millis,
+                                ": the node may be cut off from its cluster");
+        }
+    }
+}
+
 enum lq_status lq_amqp_open(const struct lq_connection *connection,
                             struct lq_diags *diags, struct lq_broker **out)
 {
     struct lq_link *link = NULL;
     const enum lq_status status =
-        open_link(connection, diags, LINK_REQUESTS, &link);
+        open_current(connection, diags, LINK_REQUESTS, &link);
 
     if (status == LQ_OK) {
         *out = &link->broker;
@@ -266,7 +333,7 @@ enum lq_status lq_amqp_open_carrier(const struct lq_connection *connection,
                                     struct lq_diags *diags,
                                     struct lq_link **out)
 {
-    return open_link(connection, diags, LINK_MESSAGES, out);
+    return open_current(connection, diags, LINK_MESSAGES, out);
 }
 
 /* Waits for the answer to the goodbye, past whatever else is on its way. */

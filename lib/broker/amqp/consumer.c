@@ -29,7 +29,7 @@ enum lq_status lq_consumer_open(const struct lq_connection *connection,
         consumer->tag = "";
         status = lq_carrier_open(&consumer->carrier, connection, diags);
     }
-    if (status == LQ_OK) {
+    if (status == LQ_OK && !consumer->carrier.channel_open) {
         status = lq_carrier_open_channel(&consumer->carrier);
     }
     if (status == LQ_OK) {
@@ -133,6 +133,19 @@ enum lq_status lq_consumer_unlock(struct lq_consumer *consumer,
                                     .method = &method,
                                     .reply = AMQP_QUEUE_DELETE_OK_METHOD},
                answer);
+}
+
+enum lq_status lq_consumer_catch_up(struct lq_consumer *consumer,
+                                    const struct lq_binding *barrier)
+{
+    amqp_queue_unbind_t method = lq_unbind_method(barrier);
+    struct lq_answer answer;
+
+    return ask(consumer, barrier->destination,
+               (struct lq_question){.id = AMQP_QUEUE_UNBIND_METHOD,
+                                    .method = &method,
+                                    .reply = AMQP_QUEUE_UNBIND_OK_METHOD},
+               &answer);
 }
 
 static enum lq_status limit(struct lq_consumer *consumer, const char *queue,

@@ -69,6 +69,10 @@ enum lq_status lq_consumer_unlock(struct lq_consumer *consumer,
                                   const char *name,
                                   struct lq_answer *answer) LQ_CHECK;
 
+/* As lq_barrier_run(), for a consumer that holds no message. */
+enum lq_status lq_consumer_catch_up(struct lq_consumer *consumer,
+                                    const struct lq_binding *barrier) LQ_CHECK;
+
 /*
  * Starts to consume a queue. No more than `prefetch` messages, 1 to
  * LQ_PREFETCH_MAX (else LQ_INVALID), are delivered and not settled at any time,

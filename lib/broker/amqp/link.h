@@ -78,7 +78,7 @@ struct lq_link {
     bool only_greets;         /* it does not log in */
     bool is_rabbitmq;
     const char *unspeakable; /* what the peer may be unable to name, or NULL */
-    bool carries;            /* messages; not for lq_amqp_run() */
+    bool carries;            /* messages; once open, not for lq_amqp_run() */
     uint64_t heartbeat_millis; /* as agreed; 0: none */
     bool open;                 /* logged in, and not lost since */
     bool blocked;              /* the peer sent connection.blocked */
@@ -116,6 +116,11 @@ enum lq_status lq_amqp_open_carrier(const struct lq_connection *connection,
  * had one too many. As lq_amqp_open().
  */
 enum lq_status lq_amqp_reopen(struct lq_link *link) LQ_CHECK;
+
+/* barrier.c */
+
+/* The method borrows the binding's strings. */
+amqp_queue_unbind_t lq_unbind_method(const struct lq_binding *binding);
 
 /* login.c */
 

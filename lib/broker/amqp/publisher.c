@@ -238,6 +238,21 @@ enum lq_status lq_publisher_send(struct lq_publisher *publisher,
     return status;
 }
 
+enum lq_status lq_publisher_catch_up(struct lq_publisher *publisher,
+                                     const struct lq_binding *barrier)
+{
+    struct lq_carrier *const carrier = &publisher->carrier;
+    amqp_queue_unbind_t method = lq_unbind_method(barrier);
+
+    if (!carrier->link->open) {
+        return LQ_LOST;
+    }
+    /* a channel serves its methods in order */
+    return carrier->channel_open
+               ? lq_carrier_put(carrier, AMQP_QUEUE_UNBIND_METHOD, &method)
+               : LQ_OK;
+}
+
 static bool is_same(struct lq_print a, struct lq_print b, bool properties)
 {
     return a.content == b.content &&
@@ -376,6 +391,9 @@ static enum lq_status take(struct lq_publisher *publisher,
 
     switch (in->kind) {
     case LQ_CARRIED_METHOD:
+        if (in->method.id == AMQP_QUEUE_UNBIND_OK_METHOD) {
+            return LQ_OK; /* of a barrier */
+        }
         if (in->method.id == AMQP_BASIC_ACK_METHOD) {
             return take_settlement(publisher, ack->delivery_tag, ack->multiple,
                                    CONFIRMED);

@@ -44,6 +44,14 @@ enum lq_status lq_publisher_send(struct lq_publisher *publisher,
                                  const struct lq_message *messages,
                                  size_t count, size_t *taken) LQ_CHECK;
 
+/*
+ * Has the node route later messages only once it has passed a barrier: see
+ * barrier.h. Does not wait; a denial closes the channel. LQ_OK, LQ_LOST or
+ * LQ_NOMEM.
+ */
+enum lq_status lq_publisher_catch_up(struct lq_publisher *publisher,
+                                     const struct lq_binding *barrier) LQ_CHECK;
+
 /* How many messages were taken and have no outcome yet. */
 size_t lq_publisher_in_flight(const struct lq_publisher *publisher);
 

@@ -1,0 +1,40 @@
+#include "broker/amqp/barrier.h"
+
+#include "broker/amqp/link.h"
+
+/* A migration proves before its first step that the user may unbind this. */
+#define UNUSED_KEY "lilyq.permission-check"
+
+const struct lq_binding *lq_barrier_new(const char *exchange, const char *queue,
+                                        struct lq_arena *arena)
+{
+    struct lq_binding *const barrier = lq_alloc(arena, sizeof(*barrier));
+
+    if (barrier) {
+        *barrier = (struct lq_binding){.source = exchange,
+                                       .destination = queue,
+                                       .routing_key = UNUSED_KEY};
+    }
+    return barrier;
+}
+
+enum lq_status lq_barrier_run(struct lq_broker *broker,
+                              const struct lq_binding *barrier,
+                              struct lq_batch waiting)
+{
+    const struct lq_request request = {LQ_UNBIND_QUEUE, {.binding = barrier}};
+    struct lq_answer answer = {.kind = LQ_UNSENT};
+
+    waiting.requests = &request;
+    waiting.count = 1;
+    waiting.answers = &answer;
+    return broker->run(broker, &waiting);
+}
+
+amqp_queue_unbind_t lq_unbind_method(const struct lq_binding *binding)
+{
+    return (amqp_queue_unbind_t){
+        .queue = amqp_cstring_bytes(binding->destination),
+        .exchange = amqp_cstring_bytes(binding->source),
+        .routing_key = amqp_cstring_bytes(binding->routing_key)};
+}
