@@ -2,7 +2,10 @@
 
 #include "base/clock.h"
 #include "base/map.h"
+#include "broker/amqp/barrier.h"
 #include "compare/answer.h"
+
+#define NOT_FOUND 404
 
 static bool is_missing(const struct lq_outcome *outcome,
                        enum lq_ownership ownership)
@@ -140,11 +143,75 @@ static void settle(struct lq_job *job, const struct step *step)
     }
 }
 
+/* Waits until the node knows all changes. The user may make that binding. */
+static enum lq_status catch_up(struct lq_job *job,
+                               const struct lq_binding *binding)
+{
+    const struct lq_binding *const barrier = lq_barrier_new(
+        binding->source, binding->destination, job->stages.diags->arena);
+    struct lq_stages stages = job->stages;
+    struct lq_answer answer;
+    enum lq_status status = LQ_NOMEM;
+
+    if (barrier) {
+        stages.hooks.progress = NULL;
+        lq_stages_add(
+            &stages, (struct lq_request){LQ_UNBIND_QUEUE, {.binding = barrier}},
+            &answer);
+        status = lq_stages_run(&stages, false);
+        job->stages.stopped = stages.stopped;
+    }
+    return status;
+}
+
+/* A binding of a queue that the broker has not found; NULL: none. */
+static const struct lq_binding *find_not_found(const struct steps *steps)
+{
+    for (size_t i = 0; i < steps->count; ++i) {
+        const struct step *const step = &steps->items[i];
+
+        if (step->request.kind == LQ_BIND_QUEUE &&
+            !step->request.of.binding->to_exchange &&
+            step->answer.code == NOT_FOUND) {
+            return step->request.of.binding;
+        }
+    }
+    return NULL;
+}
+
+/*
+ * A classic queue that the broker has placed on another node is declared there,
+ * and this node may learn of it after declare-ok.
+ */
+static enum lq_status bind_again(struct lq_job *job, struct steps *steps,
+                                 const struct lq_binding *not_found)
+{
+    const enum lq_status status = catch_up(job, not_found);
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    for (size_t i = 0; i < steps->count; ++i) {
+        struct step *const step = &steps->items[i];
+
+        if (step->answer.kind != LQ_DONE) {
+            lq_stages_add(&job->stages, step->request, &step->answer);
+            --job->stages.finished;
+        }
+    }
+    return lq_stages_run(&job->stages, true);
+}
+
 /* Runs the stage, and notes every outcome. */
 static enum lq_status run(struct lq_job *job, struct steps *steps)
 {
-    const enum lq_status status = lq_stages_run(&job->stages, true);
+    enum lq_status status = lq_stages_run(&job->stages, true);
+    const struct lq_binding *const not_found =
+        status == LQ_OK || status == LQ_REFUSED ? find_not_found(steps) : NULL;
 
+    if (not_found && !job->stages.stopped) {
+        status = bind_again(job, steps, not_found);
+    }
     for (size_t i = 0; i < steps->count; ++i) {
         settle(job, &steps->items[i]);
     }
@@ -172,6 +239,20 @@ static enum lq_status declare_exchanges(struct lq_job *job, struct steps *steps)
         }
     }
     return run(job, steps);
+}
+
+/* A queue declared through a node that lacks a new policy never gets it. */
+static enum lq_status await_policies(struct lq_job *job)
+{
+    for (size_t i = 0; job->options->before && i < job->plan->binding_count;
+         ++i) {
+        const struct lq_binding *const binding = &job->plan->bindings[i];
+
+        if (is_binding_missing(job, i) && !binding->to_exchange) {
+            return catch_up(job, binding);
+        }
+    }
+    return LQ_OK;
 }
 
 static enum lq_status declare_queues(struct lq_job *job, struct steps *steps)
@@ -239,6 +320,9 @@ enum lq_status lq_job_declare(struct lq_job *job)
     }
     if (status == LQ_OK) {
         status = declare_exchanges(job, &steps);
+    }
+    if (status == LQ_OK) {
+        status = await_policies(job);
     }
     if (status == LQ_OK) {
         status = declare_queues(job, &steps);

@@ -264,11 +264,19 @@ static enum lq_status delete_exchanges(const struct lq_stage *stage)
     return status == LQ_OK ? send_requests(stage) : status;
 }
 
+/* A queue declared through a node that lacks a new policy never gets it. */
+static enum lq_status set_policies(const struct lq_execution *execution)
+{
+    const enum lq_status status = lq_policy_job_set(execution->policies);
+
+    return status == LQ_OK ? lq_session_catch_up(execution->session) : status;
+}
+
 static enum lq_status run_stage(const struct lq_stage *stage)
 {
     switch (stage->steps->kind) {
     case LQ_STEP_SET_POLICY:
-        return lq_policy_job_set(stage->execution->policies);
+        return set_policies(stage->execution);
     case LQ_STEP_DECLARE_EXCHANGE:
         return send_requests(stage);
     case LQ_STEP_DECLARE_QUEUE:

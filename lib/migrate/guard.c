@@ -1,7 +1,11 @@
 #include "migrate/stage.h"
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "live/source.h"
+
+#define LAG_MILLIS 5000 /* for the node of the API to learn of an unbind */
+#define POLL_MILLIS 250
 
 /* Sets, in memory of one check. */
 struct guard {
@@ -126,6 +130,40 @@ static enum lq_status read_live(const struct guard *guard, struct lq_live *out)
     return status;
 }
 
+static bool shows_unbound(const struct guard *guard, const struct lq_live *live)
+{
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const binding =
+            lq_live_binding_at(live, i);
+
+        if (is_guarded(guard, binding) &&
+            lq_map_get(&guard->unbound, id_of(guard, binding))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Reads until what the run has unbound is gone, or lag no longer explains it.
+ */
+static enum lq_status read_current(const struct guard *guard,
+                                   struct lq_live *out)
+{
+    const uint64_t until = lq_now_millis() + LAG_MILLIS;
+    const struct lq_arena_mark mark = lq_arena_mark(guard->arena);
+    enum lq_status status = read_live(guard, out);
+
+    while (status == LQ_OK && shows_unbound(guard, out) &&
+           lq_now_millis() < until) {
+        lq_arena_release(guard->arena, &mark);
+        status = lq_session_sleep(guard->session, POLL_MILLIS);
+        if (status == LQ_OK) {
+            status = read_live(guard, out);
+        }
+    }
+    return status;
+}
+
 enum lq_status lq_guard_bindings(const struct lq_stage *stage)
 {
     struct lq_arena scratch;
@@ -136,7 +174,7 @@ enum lq_status lq_guard_bindings(const struct lq_stage *stage)
 
     lq_arena_init(&scratch);
     build_sets(&guard, stage);
-    status = read_live(&guard, &live);
+    status = read_current(&guard, &live);
     for (size_t i = 0; status == LQ_OK && i < live.bindings.count; ++i) {
         const struct lq_live_binding *const binding =
             lq_live_binding_at(&live, i);

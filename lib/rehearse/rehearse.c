@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
+#include "broker/amqp/barrier.h"
 #include "broker/route.h"
 #include "compare/compare.h"
 #include "rehearse/play.h"
@@ -92,6 +93,7 @@ static void strike(const struct lq_rehearsal *rehearsal,
     lq_arena_init(&arena);
     lq_diags_init(&unheard, &arena);
     again.stop = NULL;
+    again.barrier = NULL;
     again.deadline = lq_now_millis() + STRIKE_MILLIS;
     answers = lq_alloc_array(&arena, set->queue_count, sizeof(*answers));
     status = lq_stages_reserve(&stages, set->queue_count);
@@ -141,6 +143,8 @@ static enum lq_status perform(struct lq_rehearsal *rehearsal,
     }
     lq_amqp_close(broker);
     if (status == LQ_OK) {
+        /* the user may do anything in the scratch virtual host */
+        carrying.barrier = lq_barrier_new("amq.direct", "lilyq", diags->arena);
         status = lq_play(&play);
     }
     if (rehearsal->broker && lq_scratch_is_online(scratch)) {
