@@ -1,6 +1,7 @@
 #include "config/load.h"
 
 #include "base/ascii.h"
+#include "base/excerpt.h"
 #include "base/map.h"
 #include "base/text.h"
 #include "config/ini_lines.h"
@@ -11,7 +12,6 @@
 #include <stdarg.h>
 #include <stdbool.h>
 #include <string.h>
-#include <strings.h>
 
 /* Which section the lines belong to. */
 enum section {
@@ -223,20 +223,22 @@ static void begin_queue(struct document *document, const struct lq_slice *name)
 static void begin_unknown(struct document *document,
                           const struct lq_header *header)
 {
-    const int length = (int)header->title.length;
-    const char *const title = header->title.text;
-    const char *const meant = lq_header_suggest(header, document->diags->arena);
+    struct lq_arena *const arena = document->diags->arena;
+    const struct lq_slice whole = header->title;
+    const char *const title = lq_excerpt(arena, whole.text, whole.length);
+    const char *const meant = lq_may_hold_secret(whole.text, whole.length)
+                                  ? NULL
+                                  : lq_header_suggest(header, arena);
 
     document->section = SKIPPED;
     if (!meant) {
         report(document,
-               "unknown section '%.*s'; it must be 'broker', 'broker:NAME', "
+               "unknown section '%s'; it must be 'broker', 'broker:NAME', "
                "'defaults' or 'queue:NAME'",
-               length, title);
+               title);
         return;
     }
-    report(document, "unknown section '%.*s'; did you mean '%s'?", length,
-           title, meant);
+    report(document, "unknown section '%s'; did you mean '%s'?", title, meant);
     if (lq_str_equal(meant, "defaults") && !document->defaults_line) {
         begin_defaults(document);
     }
@@ -246,14 +248,16 @@ static void begin_unknown(struct document *document,
 static void check_brackets(struct document *document,
                            const struct lq_header *header)
 {
+    struct lq_arena *const arena = document->diags->arena;
+
     document->section = OUTSIDE; /* the error belongs to no section */
     if (!header->closed) {
-        report(document, "section header '%.*s' must end in ']'",
-               (int)document->line.length, document->line.text);
+        report(document, "section header '%s' must end in ']'",
+               lq_excerpt(arena, document->line.text, document->line.length));
     } else if (header->junk.length > 0) {
         report(document,
-               "section header must end in ']' or a comment, not '%.*s'",
-               (int)header->junk.length, header->junk.text);
+               "section header must end in ']' or a comment, not '%s'",
+               lq_excerpt(arena, header->junk.text, header->junk.length));
     }
 }
 
@@ -265,6 +269,11 @@ static void take_header(struct document *document)
     lq_map_init(&document->ignored, document->diags->arena);
     lq_header_read(&document->line, &header);
     check_brackets(document, &header);
+    /* later messages would quote all of the line as the section's name */
+    if (!header.closed &&
+        lq_may_hold_secret(header.title.text, header.title.length)) {
+        header.kind = LQ_HEADER_UNKNOWN;
+    }
     switch (header.kind) {
     case LQ_HEADER_BROKER:
         begin_broker(document, &header);
@@ -365,28 +374,22 @@ static const char *why_misplaced(const struct document *document,
                                                      : NULL;
 }
 
-/* Whether the line may hold a password, which no message must quote. */
-static bool may_be_secret(const struct document *document)
-{
-    const struct lq_line *const line = &document->line;
-
-    for (size_t i = 0; i + strlen("pass") <= line->length; ++i) {
-        if (line->text[i] == '@' ||
-            strncasecmp(line->text + i, "pass", strlen("pass")) == 0) {
-            return true;
-        }
-    }
-    return document->section == BROKER;
-}
-
 /* A key to quote. Where the '=' is missing, it includes part of the value. */
-static const char *quotable(const struct document *document, const char *name)
+static const char *quotable(struct document *document, const char *name)
 {
+    struct lq_arena *const arena = document->diags->arena;
+    const struct lq_line *const line = &document->line;
     const size_t word = strcspn(name, " \t");
 
-    return name[word] && may_be_secret(document)
-               ? lq_format(document->diags->arena, "%.*s ...", (int)word, name)
-               : name;
+    if (line->text[line->length - 1] == '=' && !name[word] &&
+        !current_entry(document)) {
+        return "..."; /* it may be Base64 */
+    }
+    return name[word] && !memchr(name, '@', word) &&
+                   (!current_entry(document) ||
+                    lq_may_hold_secret(line->text, line->length))
+               ? lq_format(arena, "%.*s ...", (int)word, name)
+               : lq_excerpt(arena, name, strlen(name));
 }
 
 static void report_unknown(struct document *document, const char *name)
@@ -596,7 +599,10 @@ static void take_pair(struct document *document)
     document->heard = false;
     if (ini_parse_stream(give_line, document, hear, document) == -2) {
         lq_arena_note(arena, LQ_NOMEM);
-    } else if (!document->heard && may_be_secret(document)) {
+    } else if (!document->heard &&
+               (!current_entry(document) ||
+                lq_may_hold_secret(line->text, line->length))) {
+        /* outside an entry, it may be a password by itself */
         take_unreadable(document, "line must be 'KEY = VALUE'");
     } else if (!document->heard) {
         take_unreadable(

@@ -1,5 +1,6 @@
 #include "config/load.h"
 
+#include "base/excerpt.h"
 #include "base/text.h"
 #include "config/consumer.h"
 #include "config/value.h"
@@ -436,7 +437,9 @@ void lq_json_load(struct lq_config *config, const char *file, const char *text,
 {
     struct queue_list list = {diags, file, json_array(), 0};
     struct lq_json_stream *const stream = lq_json_stream_open(
-        file, LQ_JSON_EXACT | LQ_JSON_BINARY,
+        file,
+        LQ_JSON_EXACT | LQ_JSON_BINARY |
+            (lq_may_hold_secret(text, length) ? LQ_JSON_SECRET : 0),
         (struct lq_json_handler){collect_queue, &list}, diags);
     json_t *document = NULL;
 

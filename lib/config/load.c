@@ -97,16 +97,28 @@ static bool is_json(const struct lq_document *document)
     return lq_ascii_has_suffix(document->name, ".json");
 }
 
-bool lq_looks_like_json(const char *text, size_t length)
+/* The first byte that is neither a byte order mark nor in `skipped`; or 0. */
+static char first_byte(const char *text, size_t length, const char *skipped)
 {
     static const char mark[] = "\xef\xbb\xbf";
     const char *const end = text + length;
 
     text += length >= 3 && memcmp(text, mark, 3) == 0 ? 3 : 0;
-    while (text < end && *text && strchr(" \t\v\f\r\n", *text)) {
+    while (text < end && *text && strchr(skipped, *text)) {
         ++text;
     }
-    return text < end && *text == '{';
+    return (char)(text < end ? *text : '\0');
+}
+
+bool lq_looks_like_json(const char *text, size_t length)
+{
+    return first_byte(text, length, " \t\v\f\r\n") == '{';
+}
+
+/* As 'jq --slurp' writes it. No section's name begins with a brace. */
+static bool is_list_of_objects(const struct lq_document *document)
+{
+    return first_byte(document->text, document->length, "[ \t\v\f\r\n") == '{';
 }
 
 static bool begins(const struct lq_line *line, const char *mark)
@@ -195,6 +207,10 @@ static void load(struct lq_config *config, const char *file,
         lq_error(diags, &place,
                  "looks like JSON, but is read as INI; use '-i json' or a name "
                  "that ends in .json");
+    } else if (is_list_of_objects(document)) {
+        lq_error(diags, &place,
+                 "looks like a JSON array, but must be one object: take it "
+                 "out, for example with \"jq '.[0]'\"");
     } else {
         load_sections(config, file, document, diags);
     }

@@ -1,6 +1,7 @@
 #include "config/value.h"
 
 #include "base/ascii.h"
+#include "base/excerpt.h"
 #include "base/quantity.h"
 #include "base/text.h"
 #include "config/spelling.h"
@@ -255,7 +256,7 @@ void lq_value_copy(const struct lq_key *key, const void *from, void *to)
 const char *lq_value_found(const struct lq_value *value, bool wrong_type,
                            struct lq_arena *arena)
 {
-    const char *const shown = lq_printable(arena, value->text, value->length);
+    const char *const shown = lq_excerpt(arena, value->text, value->length);
 
     switch (value->kind) {
     case LQ_VALUE_NUMBER:

@@ -2,6 +2,7 @@
 
 #include "definitions/object.h"
 
+#include "base/excerpt.h"
 #include "base/text.h"
 #include "broker/broker.h"
 #include "model/arguments.h"
@@ -141,7 +142,7 @@ static size_t check_argument(const struct object_check *check,
     if (fault) {
         fail(check, argument->key,
              lq_format(check->arena, "must be %s, not %s%.80s%s", fault, quote,
-                       text, quote));
+                       lq_excerpt(check->arena, text, bytes), quote));
     } else if (argument->type != LQ_JSON || strchr(text, '\xc0')) {
         check_nul(check, argument->key, text);
     } else if (bytes <= TABLE_MAX_BYTES) {

@@ -1,5 +1,6 @@
 #include "json/check.h"
 
+#include "base/excerpt.h"
 #include "base/text.h"
 #include "json/dump.h"
 
@@ -23,8 +24,9 @@ const char *lq_json_describe(const json_t *value, struct lq_arena *arena)
     if (json_is_array(value) || json_is_object(value)) {
         return container_name(json_typeof(value));
     }
-    return text ? lq_format(arena, "'%s'", printable(text, arena))
-                : lq_json_canonical(value, arena);
+    return text
+               ? lq_format(arena, "'%s'", lq_excerpt(arena, text, strlen(text)))
+               : lq_json_canonical(value, arena);
 }
 
 /* Returns the steps from one value to another, as ".a[3]", or NULL. */

@@ -63,7 +63,7 @@ run "$lilyq" plan bad.ini
 exits 2 'half a million of them are no success'
 is "$(wc -l <<<"$err")" 102 'and no flood of messages'
 is "$(sed -n 100p <<<"$err")" \
-    "bad.ini:100: line must be 'KEY = VALUE', not 'no key'" \
+    "bad.ini:100: line must be 'KEY = VALUE'" \
     'the first hundred are shown'
 is "$(tail -n 2 <<<"$err")" "lilyq: … and 499900 more problems
 lilyq: 500000 problems in 1 file, nothing done" 'the rest is counted'

@@ -117,8 +117,9 @@ static void refuses_lines_that_are_no_keys(void **state)
          "f.ini:2: [defaults] line must have a key before the '='\n"},
         {"[defaults]\n: true\n",
          "f.ini:2: [defaults] line must have a key before the '='\n"},
-        {"\x1b[31m\n", "f.ini:1: line must be 'KEY = VALUE', not "
-                       "'\\x1b[31m'\n"},
+        {"[defaults]\n\x1b[31m\n",
+         "f.ini:2: [defaults] line must be 'KEY = VALUE', not "
+         "'\\x1b[31m'\n"},
     };
 
     ASSERT_REFUSED(*state, "f.ini", rows);
