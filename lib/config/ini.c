@@ -654,6 +654,12 @@ static void complete(const struct document *document)
         lq_fill_inherit(&entries[i], &document->defaults);
         lq_fill_require(&entries[i], document->diags);
     }
+    if (count == document->first_entry && document->defaults.given &&
+        !document->stopped) {
+        lq_warning(document->diags, &document->defaults.place,
+                   "[defaults] has no effect: it applies only to the queues of "
+                   "its own file, and this file has none");
+    }
 }
 
 void lq_ini_load(struct lq_config *config, const char *file, const char *text,
