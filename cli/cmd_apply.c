@@ -162,6 +162,24 @@ static void report_unverified(const struct invocation *invocation,
     }
 }
 
+/* AMQP does not tell whether a binding is new, so apply declares them all. */
+static void report_bindings_only(const struct invocation *invocation,
+                                 const struct lilyq_report *report,
+                                 enum lilyq_apply_mode mode, const char *target)
+{
+    struct lq_arena *const arena = invocation->arena;
+    const char *const done =
+        mode == LILYQ_DRY_RUN
+            ? "would declare any missing binding"
+            : lq_format(
+                  arena, "declared %s, new or not",
+                  words_count(arena, report->bindings.ensured, "binding"));
+
+    report_note(&invocation->reporter, "%s: %s, %s in place on %s", done,
+                words_count(arena, in_place(&report->exchanges), "exchange"),
+                words_count(arena, in_place(&report->queues), "queue"), target);
+}
+
 static void report_success(const struct invocation *invocation,
                            const struct lilyq_report *report,
                            enum lilyq_apply_mode mode, const char *target)
@@ -171,6 +189,10 @@ static void report_success(const struct invocation *invocation,
     if (all_fresh(report) > 0) {
         report_note(reporter, "%s on %s", achieved(invocation, report, mode),
                     target);
+    } else if (report->bindings.ensured > 0 ||
+               (mode == LILYQ_DRY_RUN && report->bindings.unverified > 0 &&
+                !report->management)) {
+        report_bindings_only(invocation, report, mode, target);
     } else {
         report_note(reporter, "nothing to do: %s%s in place on %s",
                     counted(invocation->arena, report, in_place),
@@ -185,9 +207,9 @@ static void report_success(const struct invocation *invocation,
 static const char *obstacles(struct lq_arena *arena,
                              const struct lilyq_report *report)
 {
-    const size_t conflicts = report->exchanges.conflicts +
-                             report->queues.conflicts +
-                             report->policies.conflicts;
+    const size_t conflicts =
+        report->exchanges.conflicts + report->queues.conflicts +
+        report->bindings.conflicts + report->policies.conflicts;
     const size_t failed = report->exchanges.failed + report->queues.failed;
 
     return words_count(arena, conflicts + failed,

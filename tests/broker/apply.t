@@ -25,7 +25,7 @@ apply -o json lilyq.ini
 exits 0 'applies a second time'
 definitions second.json
 same second.json first.json 'which changes nothing'
-has "$err" 'nothing to do' 'and says so'
+has "$err" ', new or not: ' 'and says so'
 is "$(jq -c '[.summary[].created] | add' <<<"$out")" 0 \
     'the report counts nothing as created'
 is "$(jq -r '.ending' <<<"$out")" applied 'and says how the run ended'
@@ -108,7 +108,7 @@ definitions got.json
 same got.json want.json 'and they are there as planned'
 apply kinds.ini
 exits 0 'applies them a second time'
-has "$err" 'nothing to do' 'with nothing to do'
+has "$err" ', new or not: ' 'with nothing to do'
 
 # --- a definitions file is as good as an apply -------------------------------
 
@@ -118,7 +118,7 @@ ok 'the broker imports the planned definitions' \
     api POST "definitions/$vhost" "$(<definitions.json)"
 apply lilyq.ini
 exits 0 'apply agrees with imported definitions'
-has "$err" 'nothing to do' 'and has nothing to do'
+has "$err" ', new or not: ' 'and has nothing to do'
 
 # --- nothing planned ----------------------------------------------------------
 

@@ -27,7 +27,7 @@ imports_equal() {
     same imported.json applied.json "$name: leaves the same as an apply"
     apply -o json "$config"
     exits 0 "$name: can be applied"
-    has "$err" 'nothing to do' "$name: leaves nothing to do"
+    has "$err" ', new or not: ' "$name: leaves nothing to do"
     valid "$name: is reported as the schema says"
 }
 

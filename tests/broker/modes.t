@@ -42,7 +42,7 @@ apply --dry-run lilyq.ini
 exits 0 'a dry run with nothing to do: 0'
 definitions after.json
 same after.json before.json 'it changes nothing'
-has "$err" 'nothing to do' 'and says that there is nothing to do'
+has "$err" 'would declare any missing binding: ' 'and says that only bindings may be left'
 has "$err" 'AMQP cannot verify 9 bindings' 'and what it cannot see'
 
 api DELETE "bindings/$vhost/e/orders/q/orders.paid/orders.paid"

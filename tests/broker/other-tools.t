@@ -59,7 +59,7 @@ for format in kubernetes terraform; do
     exits 0 "there is no drift after $format"
     apply lilyq.ini
     exits 0 "lilyq and consumers can declare it after $format"
-    has "$err" 'nothing to do' "which changes nothing after $format"
+    has "$err" ', new or not: ' "which changes nothing after $format"
 done
 
 no_password_shown

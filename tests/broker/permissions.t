@@ -98,7 +98,7 @@ exits 0 'a deployer declares all'
 has "$err" 'created 5 exchanges, 6 queues, 6 bindings' 'and it was not there'
 apply_as_user
 exits 0 'a deployer declares it again'
-has "$err" 'nothing to do' 'and it is as it was'
+has "$err" ', new or not: ' 'and it is as it was'
 refuses 'a deployer gets no dead letters' fetch orders.created.dlq.v2
 refuses 'a deployer reads nothing external' fetch theirs
 # A broker takes line feeds out of the names that clients send; its engine is asked.

@@ -31,7 +31,7 @@ are_in_force() {
 stays_equivalent() {
     apply "$input"
     exits 0 "$1: can be applied"
-    has "$err" 'nothing to do' "$1: leaves nothing to do"
+    has "$err" ', new or not: ' "$1: leaves nothing to do"
 }
 
 # --- commands ---------------------------------------------------------------------

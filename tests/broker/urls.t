@@ -24,7 +24,7 @@ is "$err" "lilyq: created 3 exchanges, 4 queues, 4 bindings on $at $whom" \
 apply_to "$down" --url "$url" lilyq.ini
 exits 0 'the second broker is used when the first is not there'
 is "$err" "lilyq: warning: broker $closed (vhost '$vhost', user '$BROKER_USER'): cannot connect: Connection refused
-lilyq: nothing to do: 3 exchanges, 4 queues, 4 bindings in place on $at $whom" \
+lilyq: declared 4 bindings, new or not: 3 exchanges, 4 queues in place on $at $whom" \
     'a warning says what is wrong with the first, the summary which one was used'
 apply_to "$down,$url" -o json lilyq.ini
 is "$(jq -r '.broker, .vhost' <<<"$out")" "$at"$'\n'"$vhost" \

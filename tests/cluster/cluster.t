@@ -61,7 +61,7 @@ is "$(api GET "queues/$vhost" | jq -c 'map(.members | length) | unique')" '[3]' 
     'every quorum queue has a member on each node'
 apply_to "$(node_url 2)" quorum.ini
 exits 0 'applies again by another node'
-has "$err" "nothing to do: 3 exchanges, 120 queues, 120 bindings in place on $(address 2)" \
+has "$err" "120 bindings, new or not: 3 exchanges, 120 queues in place on $(address 2)" \
     'which has nothing to do'
 
 new_vhost
@@ -91,7 +91,7 @@ for ((i = 0; i < 100; i++)); do
 done
 apply_to "$(node_url 3)" quorum.ini
 exits 0 'applies by the node that came back'
-has "$err" 'nothing to do' 'which has nothing to do'
+has "$err" ', new or not: ' 'which has nothing to do'
 
 # --- the node is lost that apply talks to ----------------------------------------------
 

@@ -14,7 +14,7 @@ jq -n '{exchanges: [{name: "in", type: "topic", arguments: {"alternate-exchange"
 apply base.json
 exits 0 'AMQP is enough for ordinary objects'
 apply base.json
-has "$err" 'nothing to do' 'and for repeating'
+has "$err" ', new or not: ' 'and for repeating'
 has "$err" "AMQP cannot compare 'owner'" 'which names what it cannot check'
 write "(.[][]).vhost = \"$vhost\""
 run "$lilyq" diff --url "${url%/*}" "${managed[@]}" d.json
