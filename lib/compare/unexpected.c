@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "compare/former.h"
 #include "live/planned.h"
+#include "live/system.h"
 #include "model/names.h"
 
 #include <stdlib.h>
@@ -334,7 +335,7 @@ static void check_binding(const struct extras *extras,
     const bool named = is_named_in_plan(extras, binding);
     struct lq_finding about = {.logical = NULL};
 
-    if (*binding->source == '\0' || lq_name_is_road(binding->source) ||
+    if (lq_is_system_binding(extras->live, binding) ||
         (binding->arguments.count == 0 && named) ||
         (!binding->to_exchange && stood_in_for(extras, binding->destination))) {
         return;
@@ -372,7 +373,7 @@ static void check_exchange(const struct extras *extras,
     };
 
     if (!lq_own_is(exchange, LQ_OWN_PLANNED) &&
-        !lq_name_is_reserved(exchange->name) &&
+        !lq_is_system_exchange(extras->live, exchange->name) &&
         lq_live_exchange(extras->live, exchange->name)) {
         lq_diff_add(extras->diff, &finding, extras->arena);
     }

@@ -1,0 +1,59 @@
+#include "live/system.h"
+
+#include "base/text.h"
+#include "model/names.h"
+
+#include <string.h>
+
+/*
+ * Federation marks its objects with this argument. Their names count too, since
+ * an export may have a binding without the internal exchange at its end.
+ */
+#define PURPOSE_ARGUMENT "x-internal-purpose"
+#define FEDERATION_PREFIX "federation: "
+
+static bool has_prefix(const char *name, const char *prefix)
+{
+    return strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+/* A system exchange that applications do not bind. */
+static bool is_private_exchange(const struct lq_live *live, const char *name)
+{
+    const struct lq_live_exchange *const exchange =
+        lq_live_exchange(live, name);
+
+    return !*name || lq_name_is_road(name) ||
+           has_prefix(name, FEDERATION_PREFIX) ||
+           (exchange &&
+            lq_live_argument(&exchange->arguments, PURPOSE_ARGUMENT));
+}
+
+bool lq_is_system_exchange(const struct lq_live *live, const char *name)
+{
+    return lq_name_is_reserved(name) || is_private_exchange(live, name);
+}
+
+bool lq_is_system_queue(const struct lq_live *live, const char *name)
+{
+    static const char *const prefixes[] = {LQ_LOCK_PREFIX, FEDERATION_PREFIX,
+                                           "mqtt-subscription-", "mqtt-will-",
+                                           "stomp-subscription-"};
+
+    for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); ++i) {
+        if (has_prefix(name, prefixes[i])) {
+            return true;
+        }
+    }
+    return lq_str_equal(name, "aliveness-test") ||
+           lq_live_text(lq_live_queue(live, name), PURPOSE_ARGUMENT);
+}
+
+bool lq_is_system_binding(const struct lq_live *live,
+                          const struct lq_live_binding *binding)
+{
+    return is_private_exchange(live, binding->source) ||
+           (binding->to_exchange
+                ? is_private_exchange(live, binding->destination)
+                : lq_is_system_queue(live, binding->destination));
+}
