@@ -236,7 +236,7 @@ static enum lq_status read_input(struct lilyq *run, struct lq_live *out)
     lq_diags_init(&ignored, &run->arena);
     out->source = run->definitions_file;
     forget_external(run->wanted, out);
-    if (lq_live_from_definitions(&first, &ignored, &exported) == LQ_OK) {
+    if (lq_live_from_any_export(&first, &ignored, &exported) == LQ_OK) {
         out->version = exported.version;
         out->operator_policies = exported.operator_policies;
         if (run->config.definitions.count == 1) {

@@ -119,7 +119,8 @@ struct lq_live {
     const char *source; /* where this was learnt: "http://host:15672" or a
                            file's name, printable; NULL: from no broker */
     const char *vhost;
-    const char *version;            /* of the broker, e.g. "3.10.8", or NULL */
+    const char *origin;  /* the vhost that the export of one names, or NULL */
+    const char *version; /* of the broker, e.g. "3.10.8", or NULL */
     const char *default_queue_type; /* of the virtual host, or NULL */
     unsigned parts;                 /* enum lq_live_part */
     uint64_t messages;              /* LQ_LIVE_HAS_SUMS: in all queues */

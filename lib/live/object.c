@@ -451,3 +451,10 @@ const char *lq_read_default_type(const json_t *object, struct lq_arena *arena)
     return type && !lq_str_equal(type, "undefined") ? lq_strdup(arena, type)
                                                     : NULL;
 }
+
+const char *lq_read_vhost_type(const json_t *vhost, struct lq_arena *arena)
+{
+    const char *const type = lq_read_default_type(vhost, arena);
+
+    return type ? type : "classic";
+}

@@ -25,6 +25,9 @@ void lq_read_policy(struct lq_intake *intake, const json_t *object,
 /* A copy of "default_queue_type" of an object or of its "metadata", or NULL. */
 const char *lq_read_default_type(const json_t *object, struct lq_arena *arena);
 
+/* The same for an element of a list of vhosts; without one, "classic". */
+const char *lq_read_vhost_type(const json_t *vhost, struct lq_arena *arena);
+
 /* Each reads one object, and adds it to `live`. */
 void lq_take_exchange(struct lq_intake *intake, const json_t *object);
 void lq_take_queue(struct lq_intake *intake, const json_t *object);

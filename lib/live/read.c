@@ -12,6 +12,7 @@ struct lq_live_reader {
     struct lq_json_stream *json;
     unsigned seen;     /* parts that `live` had before */
     bool has_ours;     /* there is an object of our virtual host */
+    bool names_ours;   /* that says so */
     bool lists_ours;   /* and an entry for the virtual host itself */
     bool lists_any;    /* there is an entry for some virtual host */
     bool finds_vhost;  /* ours is the first one */
@@ -58,7 +59,7 @@ static void take_vhost(struct lq_live_reader *reader, const json_t *object)
     if (name && is_ours(reader, name)) {
         reader->lists_ours = true;
         reader->intake.live->default_queue_type =
-            lq_read_default_type(object, reader->intake.live->arena);
+            lq_read_vhost_type(object, reader->intake.live->arena);
     }
 }
 
@@ -118,6 +119,7 @@ static enum lq_status take_object(void *data,
 
         if (lq_check_ok(check) && (!vhost || is_ours(reader, vhost))) {
             reader->has_ours = true;
+            reader->names_ours |= lq_json_optional(object, "vhost") != NULL;
             if (part->take) {
                 part->take(&reader->intake, object);
             } else {
@@ -195,10 +197,18 @@ static void end_list(struct lq_live_reader *reader, const struct part *part)
     }
 }
 
-/* The virtual host of definitions that name none. */
-static const char *origin_of(const json_t *document)
+/*
+ * The virtual host that the export of a single one names, or NULL. Before 4.1,
+ * only its policies and parameters do.
+ */
+static const char *origin_of(const struct lq_live_reader *reader,
+                             const json_t *document)
 {
-    return lq_json_get_text(document, "original_vhost_name", "/");
+    const bool by_policies = !reader->names_ours && !reader->lists_any &&
+                             lq_json_optional(document, "rabbit_version");
+
+    return lq_json_get_text(document, "original_vhost_name",
+                            by_policies ? reader->other : NULL);
 }
 
 static void end_definitions(struct lq_live_reader *reader,
@@ -210,7 +220,10 @@ static void end_definitions(struct lq_live_reader *reader,
     const bool listed = reader->lists_any;
 
     expect_definitions(reader, document);
-    live->vhost = live->vhost ? live->vhost : origin_of(document);
+    live->origin = origin_of(reader, document);
+    if (!live->vhost) {
+        live->vhost = live->origin ? live->origin : "/";
+    }
     if (!live->default_queue_type) {
         live->default_queue_type = lq_read_default_type(document, live->arena);
     }

@@ -100,8 +100,8 @@ static enum lq_status read_file(struct lq_live *live, const char *path,
 }
 
 enum lq_status
-lq_live_from_definitions(const struct lilyq_definitions *definitions,
-                         struct lq_diags *diags, struct lq_live *out)
+lq_live_from_any_export(const struct lilyq_definitions *definitions,
+                        struct lq_diags *diags, struct lq_live *out)
 {
     const char *const name = definitions->name;
     enum lq_status status = LQ_OK;
@@ -115,7 +115,29 @@ lq_live_from_definitions(const struct lilyq_definitions *definitions,
         const struct lq_json_source source = {out->source, definitions->text,
                                               definitions->length};
 
-        return lq_live_read(out, LQ_DOCUMENT_DEFINITIONS, &source, diags);
+        status = lq_live_read(out, LQ_DOCUMENT_DEFINITIONS, &source, diags);
+    } else if (status == LQ_OK) {
+        status = read_file(out, name, diags);
     }
-    return status == LQ_OK ? read_file(out, name, diags) : status;
+    out->vhost = out->origin ? out->origin : out->vhost;
+    return status;
+}
+
+enum lq_status
+lq_live_from_definitions(const struct lilyq_definitions *definitions,
+                         struct lq_diags *diags, struct lq_live *out)
+{
+    const char *const wanted = definitions->vhost;
+    const enum lq_status status =
+        lq_live_from_any_export(definitions, diags, out);
+    const struct lq_place place = {.file = out->source};
+
+    if (status != LQ_OK || !wanted || lq_str_equal(wanted, out->vhost)) {
+        return status;
+    }
+    return lq_error(diags, &place,
+                    "is the export of virtual host '%s', not of '%s': export "
+                    "that one, or choose with '--vhost'",
+                    lq_printable(diags->arena, out->vhost, strlen(out->vhost)),
+                    lq_printable(diags->arena, wanted, strlen(wanted)));
 }

@@ -72,9 +72,17 @@ lq_live_from_connection(const struct lilyq_connection *connection,
                         const struct lilyq_hooks *hooks, struct lq_diags *diags,
                         struct lq_live *out) LQ_CHECK;
 
-/* Reads a definitions file. LQ_OK, LQ_INVALID, LQ_IO or LQ_NOMEM. */
+/*
+ * Reads a definitions file. LQ_OK, LQ_IO, LQ_NOMEM, or LQ_INVALID, also for the
+ * export of another virtual host.
+ */
 enum lq_status
 lq_live_from_definitions(const struct lilyq_definitions *definitions,
                          struct lq_diags *diags, struct lq_live *out) LQ_CHECK;
+
+/* The same, but the export of a single virtual host is read whichever it is. */
+enum lq_status
+lq_live_from_any_export(const struct lilyq_definitions *definitions,
+                        struct lq_diags *diags, struct lq_live *out) LQ_CHECK;
 
 #endif
