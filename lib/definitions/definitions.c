@@ -155,7 +155,12 @@ enum lq_status lq_definitions_plan(const struct lq_definitions_input *input,
     *plan = entries ? *entries : no_entries;
     plan->entries = entries ? entries : &no_entries;
     plan->skips_policies = input->skip_policies;
+    plan->portable =
+        !input->vhost && list_vhosts(&objects, NULL, diags->arena).count == 0;
     chosen = choose_vhost(input, &objects, diags, &plan->vhost);
+    if (chosen) {
+        lq_objects_set_types(&objects, diags, plan);
+    }
     /* the change from a former version may well be to correct it */
     if (!input->earlier) {
         lq_objects_check(&objects, diags);

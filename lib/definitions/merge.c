@@ -17,6 +17,7 @@ struct object_list {
 
 struct object_merge {
     struct object_list lists[LQ_OBJECT_KINDS];
+    struct lq_map weights; /* struct lq_place, by lq_binding_ends_id() */
     struct lq_diags *diags;
     struct lq_arena *arena;
     bool incomplete; /* as in struct lq_objects */
@@ -151,10 +152,10 @@ static void add_exchange(struct object_merge *merge,
     if (earlier && earlier->ownership == LQ_EXTERNAL) {
         *earlier = *exchange;
     } else if (earlier) {
-        report_duplicate(merge, object,
-                         exchange_difference(earlier, exchange, merge->arena),
-                         earlier->logical ? &earlier->logical->entry->place
-                                          : earlier->place);
+        report_duplicate(
+            merge, object, exchange_difference(earlier, exchange, merge->arena),
+            LQ_FROM_ENTRY(earlier) ? &earlier->logical->entry->place
+                                   : earlier->place);
     }
 }
 
@@ -168,10 +169,10 @@ static void add_queue(struct object_merge *merge,
     if (earlier && lq_queue_owner(earlier) == LQ_EXTERNAL) {
         *earlier = *queue;
     } else if (earlier) {
-        report_duplicate(merge, object,
-                         queue_difference(earlier, queue, merge->arena),
-                         earlier->logical ? &earlier->logical->entry->place
-                                          : earlier->place);
+        report_duplicate(
+            merge, object, queue_difference(earlier, queue, merge->arena),
+            LQ_FROM_ENTRY(earlier) ? &earlier->logical->entry->place
+                                   : earlier->place);
     }
 }
 
@@ -210,8 +211,30 @@ static void require_end(struct object_merge *merge,
     }
 }
 
+/* Warns if a destination has a weight already, which the broker keeps. */
+static void check_second_weight(struct object_merge *merge,
+                                const struct lq_object *object)
+{
+    const struct lq_binding *const binding = &object->as.binding;
+    struct lq_place *const place = lq_alloc(merge->arena, sizeof(*place));
+    const struct lq_place *const first =
+        place ? lq_map_keep(&merge->weights,
+                            lq_binding_ends_id(binding, merge->arena), place)
+              : NULL;
+
+    if (first && first != place) {
+        lq_warning(merge->diags, &object->place,
+                   "%s: an x-consistent-hash exchange keeps one weight for a "
+                   "destination, and another is at %s",
+                   lq_object_label(object, merge->arena),
+                   lq_place_text(merge->arena, first));
+    } else if (place) {
+        *place = object->place;
+    }
+}
+
 /* The routing key of a consistent hash exchange is a weight. */
-static void check_weight(const struct object_merge *merge,
+static void check_weight(struct object_merge *merge,
                          const struct lq_object *object)
 {
     const struct lq_binding *const binding = &object->as.binding;
@@ -219,13 +242,18 @@ static void check_weight(const struct object_merge *merge,
         find(&merge->lists[LQ_OBJECT_EXCHANGE], binding->source);
     uint64_t weight = 0;
 
-    if (source && lq_str_equal(lq_exchange_type(source), "x-consistent-hash") &&
-        (lq_parse_u64(binding->routing_key, &weight) != LQ_NUMBER_OK ||
-         weight == 0)) {
+    if (!source ||
+        !lq_str_equal(lq_exchange_type(source), "x-consistent-hash")) {
+        return;
+    }
+    if (lq_parse_u64(binding->routing_key, &weight) != LQ_NUMBER_OK ||
+        weight == 0) {
         lq_error(merge->diags, &object->place,
                  "%s: the key of an x-consistent-hash exchange must be a "
                  "weight, such as \"1\"",
                  lq_object_label(object, merge->arena));
+    } else {
+        check_second_weight(merge, object);
     }
 }
 
@@ -243,7 +271,9 @@ static void add_binding(struct object_merge *merge,
     require_end(merge, binding->place, binding->source, true);
     require_end(merge, binding->place, binding->destination,
                 binding->to_exchange);
-    check_weight(merge, object);
+    if (!earlier) {
+        check_weight(merge, object);
+    }
 }
 
 static void add_entries(struct object_merge *merge,
@@ -307,6 +337,7 @@ void lq_objects_merge(const struct lq_objects *objects, struct lq_diags *diags,
         lq_array_init(&merge.lists[i].items, sizes[i]);
         lq_map_init(&merge.lists[i].positions, merge.arena);
     }
+    lq_map_init(&merge.weights, merge.arena);
     add_entries(&merge, out->entries);
     add_objects(&merge, objects);
     if (policies->count > 1) {

@@ -31,6 +31,14 @@ struct lq_object {
     struct lq_object *next;
 };
 
+/* A default_queue_type that a file gives. */
+struct lq_default_type {
+    const char *vhost; /* NULL: any */
+    const char *type;
+    struct lq_place place;
+    struct lq_default_type *next;
+};
+
 /* The objects of all files, in input order. */
 struct lq_objects {
     struct lq_object *first;
@@ -38,11 +46,20 @@ struct lq_objects {
     size_t count;               /* that were read */
     bool incomplete;            /* some could not be read */
     const char *original_vhost; /* of the export of a single vhost, or NULL */
+    struct lq_default_type *default_types; /* in input order */
+    struct lq_default_type *last_default_type;
 };
 
 /* read.c: appends the objects of a file, and reports those of a wrong shape. */
 void lq_objects_read(const struct lq_json_source *file, struct lq_diags *diags,
                      struct lq_objects *objects);
+
+/*
+ * default_type.c: gives `plan` the default queue type of its vhost, and the
+ * queues that lack a type: that of their own file, or else the first.
+ */
+void lq_objects_set_types(const struct lq_objects *objects,
+                          struct lq_diags *diags, struct lq_topology *plan);
 
 /* check.c: reports what a broker would refuse about each object by itself. */
 void lq_objects_check(const struct lq_objects *objects, struct lq_diags *diags);

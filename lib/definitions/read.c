@@ -41,9 +41,8 @@ struct file_reader {
     struct lq_arena *arena;
     struct lq_objects *objects;
     struct lq_intake intake;
-    struct lq_json_scan scan;    /* at the current element */
-    struct lq_map default_types; /* of queues, by virtual host */
-    const char *vhost;           /* of the last object that had one */
+    struct lq_json_scan scan; /* at the current element */
+    const char *vhost;        /* of the last object that had one */
     bool has_elements[LIST_COUNT];
     size_t warnings;
 };
@@ -285,17 +284,24 @@ static enum lq_status add_object(struct file_reader *reader,
     return lq_arena_status(reader->arena, LQ_OK);
 }
 
-static void note_vhost(struct file_reader *reader, const json_t *value)
+/* Notes the default_queue_type of a vhost, or of the document, if any. */
+static void note_default_type(struct file_reader *reader, const json_t *value,
+                              const char *vhost, unsigned line)
 {
-    const char *const name = lq_json_get_text(value, "name", NULL);
+    struct lq_objects *const objects = reader->objects;
     const char *const type = lq_read_default_type(value, reader->arena);
-    char *const copy =
-        name && type ? lq_copy(reader->arena, type, strlen(type)) : NULL;
+    struct lq_default_type *const item =
+        type ? lq_alloc(reader->arena, sizeof(*item)) : NULL;
 
-    if (copy) {
-        (void)lq_map_keep(&reader->default_types,
-                          lq_strdup(reader->arena, name), copy);
+    if (!item) {
+        return;
     }
+    item->vhost = vhost ? lq_strdup(reader->arena, vhost) : NULL;
+    item->type = type;
+    item->place = (struct lq_place){.file = reader->file->file, .line = line};
+    *(objects->default_types ? &objects->last_default_type->next
+                             : &objects->default_types) = item;
+    objects->last_default_type = item;
 }
 
 static enum lq_status take_element(void *data,
@@ -309,7 +315,9 @@ static enum lq_status take_element(void *data,
         return add_object(reader, element, (enum lq_object_kind)list);
     }
     if (list == LIST_VHOSTS) {
-        note_vhost(reader, element->value);
+        note_default_type(reader, element->value,
+                          lq_json_get_text(element->value, "name", ""),
+                          reader->scan.line);
     } else if (list < LIST_COUNT) {
         reader->has_elements[list] = true;
     }
@@ -367,31 +375,6 @@ static void warn_unmanaged(const struct file_reader *reader)
     }
 }
 
-/*
- * An import would give the virtual host this default. lilyq changes no virtual
- * host, so the queue gets the type itself.
- */
-static void set_default_type(struct lq_queue *queue, const char *type,
-                             struct lq_arena *arena)
-{
-    static const char key[] = "x-queue-type";
-    const size_t count = queue->argument_count;
-    struct lq_argument *arguments = NULL;
-
-    if (!type || lq_str_equal(type, "classic") || !queue->durable ||
-        queue->auto_delete || lq_argument_find(queue->arguments, count, key)) {
-        return;
-    }
-    arguments = lq_alloc_array(arena, count + 1, sizeof(*arguments));
-    if (arguments) {
-        memcpy(arguments, queue->arguments, count * sizeof(*arguments));
-        arguments[count] = (struct lq_argument){key, LQ_LONGSTR, type, 0};
-        queue->arguments = arguments;
-        queue->argument_count = count + 1;
-        queue->default_typed = true;
-    }
-}
-
 /* Whether only policies name a virtual host, as in old exports of one. */
 static bool is_vhost_export(const struct lq_object *object,
                             const json_t *document)
@@ -412,7 +395,6 @@ static bool is_vhost_export(const struct lq_object *object,
 static void finish(struct file_reader *reader, json_t *document,
                    struct lq_object *first)
 {
-    const char *const type = lq_read_default_type(document, reader->arena);
     const bool portable = is_vhost_export(first, document);
     struct lq_objects *const objects = reader->objects;
 
@@ -422,19 +404,13 @@ static void finish(struct file_reader *reader, json_t *document,
         } else if (!at->vhost) {
             at->vhost = lq_json_get_text(document, "vhost", NULL);
         }
-        if (at->kind == LQ_OBJECT_QUEUE) {
-            set_default_type(&at->as.queue,
-                             at->vhost && !type
-                                 ? lq_map_get(&reader->default_types, at->vhost)
-                                 : type,
-                             reader->arena);
-        }
     }
     for (void *at = json_object_iter(document); at;
          at = json_object_iter_next(document, at)) {
         check_list(reader, json_object_iter_key(at),
                    json_object_iter_value(at));
     }
+    note_default_type(reader, document, NULL, 0);
     objects->original_vhost = lq_json_get_text(document, "original_vhost_name",
                                                objects->original_vhost);
     warn_unmanaged(reader);
@@ -460,7 +436,6 @@ void lq_objects_read(const struct lq_json_source *file, struct lq_diags *diags,
     if (!stream) {
         return;
     }
-    lq_map_init(&reader.default_types, diags->arena);
     lq_json_stream_feed(stream, file->text, file->length);
     if (lq_json_stream_close(stream, &document) == LQ_OK) {
         finish(&reader, document, *first);

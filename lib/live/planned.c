@@ -269,6 +269,17 @@ enum lq_status lq_live_of(const struct lq_topology *plan,
     return lq_arena_status(arena, LQ_OK);
 }
 
+const char *lq_binding_ends_id(const struct lq_binding *binding,
+                               struct lq_arena *arena)
+{
+    const struct lq_binding ends = {.source = binding->source,
+                                    .destination = binding->destination,
+                                    .routing_key = "",
+                                    .to_exchange = binding->to_exchange};
+
+    return lq_planned_binding_id(&ends, arena);
+}
+
 enum lq_live_flag lq_binding_index_has(struct lq_binding_index *index,
                                        const struct lq_binding *planned)
 {
@@ -277,7 +288,7 @@ enum lq_live_flag lq_binding_index_has(struct lq_binding_index *index,
     const struct lq_live_binding *found = NULL;
 
     /* the queue of an entry has one binding to look for */
-    if (!planned->place) {
+    if (LQ_FROM_ENTRY(planned)) {
         return lq_live_is_bound(index->live, planned);
     }
     if (index->ids.count == 0 && !arena->failed) {

@@ -34,6 +34,10 @@ const char *lq_planned_binding_id(const struct lq_binding *binding,
 const char *lq_live_binding_id(const struct lq_live_binding *binding,
                                struct lq_arena *arena);
 
+/* The same if they have the same ends. */
+const char *lq_binding_ends_id(const struct lq_binding *binding,
+                               struct lq_arena *arena);
+
 /*
  * What a virtual host holds after a plan, and nothing else, was applied:
  * external objects too, and the exchanges that every virtual host has. LQ_OK or

@@ -80,6 +80,12 @@ struct lq_binding {
     size_t argument_count;
 };
 
+/*
+ * Whether a planned exchange, queue or binding, or a finding about one, comes
+ * from an entry. Only what knows v2, or words advice, should need to ask.
+ */
+#define LQ_FROM_ENTRY(object) ((object)->place == NULL)
+
 /* A policy of a definitions file. */
 struct lq_policy {
     const char *name;
@@ -148,7 +154,10 @@ struct lq_topology {
     /* The rest is zero unless definitions files add to the entries. */
     const struct lq_topology *entries; /* the v2 part; it has these logicals */
     const char *vhost;                 /* NULL: the files fit any */
-    const struct lq_policy *policies;  /* the greatest priority first */
+    bool portable; /* `vhost` is only where the files were exported from */
+    const char *default_queue_type;       /* of the vhost; NULL: not given */
+    const struct lq_place *default_place; /* where it is given */
+    const struct lq_policy *policies;     /* the greatest priority first */
     size_t policy_count;
     bool skips_policies; /* those of the files were left out */
 };

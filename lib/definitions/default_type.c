@@ -1,0 +1,100 @@
+/*
+ * An import would give the virtual host its default queue type. lilyq changes
+ * no virtual host, so each queue without a type gets that one itself.
+ */
+
+#include "definitions/object.h"
+
+#include "base/text.h"
+
+#include <string.h>
+
+/* The vhost whose default counts while none is chosen: "/", or the only one. */
+static const char *assumed_vhost(const struct lq_default_type *types)
+{
+    const char *only = NULL;
+
+    for (; types; types = types->next) {
+        if (only && types->vhost && !lq_str_equal(only, types->vhost)) {
+            return "/";
+        }
+        only = types->vhost ? types->vhost : only;
+    }
+    return only ? only : "/";
+}
+
+static bool applies(const struct lq_default_type *type, const char *vhost)
+{
+    return !type->vhost || lq_str_equal(type->vhost, vhost);
+}
+
+static void set_type(struct lq_queue *queue, const char *type,
+                     struct lq_arena *arena)
+{
+    static const char key[] = "x-queue-type";
+    const size_t count = queue->argument_count;
+    struct lq_argument *arguments = NULL;
+
+    if (!queue->durable || queue->auto_delete ||
+        lq_argument_find(queue->arguments, count, key)) {
+        return;
+    }
+    arguments = lq_alloc_array(arena, count + 1, sizeof(*arguments));
+    if (arguments) {
+        memcpy(arguments, queue->arguments, count * sizeof(*arguments));
+        arguments[count] = (struct lq_argument){key, LQ_LONGSTR, type, 0};
+        queue->arguments = arguments;
+        queue->argument_count = count + 1;
+        queue->default_typed = true;
+    }
+}
+
+/* Returns the first default of a vhost, or NULL; indexes each file's first. */
+static const struct lq_default_type *choose(struct lq_default_type *types,
+                                            const char *vhost,
+                                            struct lq_diags *diags,
+                                            struct lq_map *by_file)
+{
+    const struct lq_default_type *first = NULL;
+
+    for (struct lq_default_type *at = types; at; at = at->next) {
+        if (!applies(at, vhost)) {
+            continue;
+        }
+        (void)lq_map_keep(by_file, at->place.file, at);
+        first = first ? first : at;
+        if (!lq_str_equal(at->type, first->type)) {
+            lq_warning(diags, &at->place,
+                       "'default_queue_type' is '%s', but '%s' at %s, and a "
+                       "vhost has only one",
+                       at->type, first->type,
+                       lq_place_text(diags->arena, &first->place));
+        }
+    }
+    return first;
+}
+
+void lq_objects_set_types(const struct lq_objects *objects,
+                          struct lq_diags *diags, struct lq_topology *plan)
+{
+    const char *const vhost =
+        plan->vhost ? plan->vhost : assumed_vhost(objects->default_types);
+    const struct lq_default_type *first = NULL;
+    struct lq_map by_file;
+
+    lq_map_init(&by_file, diags->arena);
+    first = choose(objects->default_types, vhost, diags, &by_file);
+    if (!first) {
+        return;
+    }
+    plan->default_queue_type = first->type;
+    plan->default_place = &first->place;
+    for (struct lq_object *at = objects->first; at; at = at->next) {
+        if (at->kind == LQ_OBJECT_QUEUE) {
+            const struct lq_default_type *const own =
+                lq_map_get(&by_file, at->place.file);
+
+            set_type(&at->as.queue, (own ? own : first)->type, diags->arena);
+        }
+    }
+}
