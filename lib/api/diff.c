@@ -4,6 +4,7 @@
 #include "broker/route.h"
 #include "compare/amqp.h"
 #include "compare/compare.h"
+#include "compare/defined.h"
 #include "compare/neighbours.h"
 #include "compare/reported.h"
 #include "compare/unfinished.h"
@@ -149,6 +150,7 @@ struct comparison {
     const struct lilyq_hooks *hooks;
     const struct lilyq_policy_options *policies; /* to compare; NULL: none */
     unsigned parts; /* that the source shows: enum lq_live_part */
+    bool owns_vhost;
     struct lq_diff_document drift;
 };
 
@@ -156,6 +158,8 @@ struct comparison {
 static enum lq_status compare(struct comparison *job,
                               const struct lq_live *live)
 {
+    const struct lq_topology *const plan = whole_plan(job->run);
+    struct lq_arena *const arena = &job->run->arena;
     const struct lq_own_policies *own = NULL;
     enum lq_status status = LQ_OK;
 
@@ -168,20 +172,25 @@ static enum lq_status compare(struct comparison *job,
     job->drift.version = live->version;
     status = lq_session_live_policies(job->run->topology, live, job->policies,
                                       &job->run->diags, &own);
-    return status == LQ_OK ? lq_diff_all(whole_plan(job->run), live, own,
-                                         &job->run->arena, &job->drift.diff)
-                           : status;
+    if (status == LQ_OK) {
+        status = lq_diff_all(plan, live, own, arena, &job->drift.diff);
+    }
+    if (status == LQ_OK && job->owns_vhost && !plan->entries) {
+        lq_diff_unplanned(plan, live, arena, &job->drift.diff);
+        status = lq_diff_order(plan, arena, &job->drift.diff);
+    }
+    return status;
 }
 
 static enum lq_status
 compare_management(struct comparison *job,
                    const struct lilyq_connection *connection)
 {
-    const struct lq_live_wants wants = {.policies = true,
-                                        .exclusive =
-                                            lq_has_v2_part(job->drift.plan),
-                                        .sums = lq_has_v2_part(job->drift.plan),
-                                        .leaders_of = job->drift.plan};
+    const struct lq_live_wants wants = {
+        .policies = true,
+        .exclusive = lq_has_v2_part(job->drift.plan),
+        .sums = lq_diff_needs_sums(job->drift.plan),
+        .leaders_of = job->drift.plan};
     struct lq_diags *const diags = &job->run->diags;
     struct lq_management_settings management;
     struct lq_route route;
@@ -235,7 +244,9 @@ compare_definitions(struct comparison *job,
     enum lq_status status = LQ_OK;
 
     export.vhost = export.vhost ? export.vhost : job->drift.plan->vhost;
-    status = lq_live_from_definitions(&export, &job->run->diags, &live);
+    status = job->drift.plan->portable && !definitions->vhost
+                 ? lq_live_from_any_export(&export, &job->run->diags, &live)
+                 : lq_live_from_definitions(&export, &job->run->diags, &live);
     job->drift.kind = LILYQ_SOURCE_DEFINITIONS;
     return status == LQ_OK ? compare(job, &live) : status;
 }
@@ -436,6 +447,7 @@ enum lilyq_status lilyq_diff(struct lilyq *run,
         .run = run,
         .hooks = hooks ? hooks : &no_hooks,
         .policies = source->policies,
+        .owns_vhost = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST) != 0,
         .drift = {.plan = lq_session_wanted(run),
                   .has_policies = source->policies != NULL}};
     enum lq_status status = compare_source(&job, source);
@@ -446,8 +458,7 @@ enum lilyq_status lilyq_diff(struct lilyq *run,
     if (status == LQ_OK && source->definitions) {
         lq_diff_excuse_rounding(&job.drift.diff);
     }
-    if (status == LQ_OK && !source->earlier &&
-        !lq_option_number(run, LILYQ_OPTION_OWNS_VHOST)) {
+    if (status == LQ_OK && !source->earlier && !job.owns_vhost) {
         status = lq_diff_split_neighbours(run->ranked, &job.drift.diff,
                                           &run->arena, &job.drift.neighbours);
     }

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "compare/amqp.h"
 #include "compare/answer.h"
+#include "compare/defined.h"
 
 /* Turns findings into outcomes, in the order of the plan. */
 struct taking {
@@ -98,6 +99,17 @@ static void add_absence(struct taking *taking, const char *subject,
              lq_absence_text(&taking->subject));
 }
 
+/* The broker would accept the binding, and ignore its weight. */
+static void add_reweighting(struct taking *taking, const char *subject,
+                            const struct lq_finding *finding)
+{
+    *taking->outcome = (struct lq_outcome){
+        .result = LQ_CONFLICT, .text = "its ends have another binding"};
+    taking->job->conflict = true;
+    lq_error(taking->job->stages.diags, finding->place, "%s: %s; %s", subject,
+             taking->outcome->text, lq_finding_advice(finding));
+}
+
 /* What does not stand in the way is worth a warning. */
 static void warn(const struct taking *taking, const char *subject,
                  const struct lq_finding *finding)
@@ -107,7 +119,7 @@ static void warn(const struct taking *taking, const char *subject,
                                  ? lq_finding_difference(finding, diags->arena)
                                  : "is external, but does not exist";
 
-    lq_warning(diags, NULL, "%s: %s; %s", subject, text,
+    lq_warning(diags, finding->place, "%s: %s; %s", subject, text,
                lq_finding_advice(finding));
 }
 
@@ -140,7 +152,7 @@ static void take_shown_over_amqp(const struct taking *taking,
     const bool partly = finding->code == LQ_PROPERTY_NOT_SEEN &&
                         !lq_str_equal(finding->field, "declaration");
 
-    if (partly && finding->place) {
+    if (partly) {
         lq_warning(
             job->stages.diags, finding->place,
             "%s: AMQP cannot compare '%s'; '--management-url' checks it",
@@ -169,7 +181,9 @@ static void add(struct taking *taking, const struct lq_finding *finding)
 
     switch (lq_finding_kind(finding->code)) {
     case LILYQ_MISSING:
-        if (remedy == LQ_REMEDY_APPLY) {
+        if (finding->reweights) {
+            add_reweighting(taking, subject, finding);
+        } else if (remedy == LQ_REMEDY_APPLY) {
             taking->outcome->result = LQ_NOT_DONE;
             ++taking->job->stages.total;
         } else if (remedy == LQ_REMEDY_NONE) {
@@ -308,12 +322,36 @@ static enum lq_status compare_live(struct lq_job *job)
     return status;
 }
 
+/* Apply changes no virtual host, but applications depend on its default. */
+static void warn_default_type(const struct lq_job *job)
+{
+    static const struct lq_live unseen;
+    const struct lq_live *const live = job->options->live;
+    struct lq_diags *const diags = job->stages.diags;
+    struct lq_diff diff = {.counts = {0}};
+    const struct lq_finding *finding = NULL;
+
+    lq_array_init(&diff.findings, sizeof(struct lq_finding));
+    lq_diff_default_type(job->plan, live ? live : &unseen, diags->arena, &diff);
+    if (diff.findings.count == 0) {
+        return;
+    }
+    finding = lq_diff_at(&diff, 0);
+    lq_warning(diags, finding->place, "the vhost's %s; %s",
+               finding->actual.text
+                   ? lq_finding_difference(finding, diags->arena)
+                   : "default_queue_type is not shown, and applications that "
+                     "declare without x-queue-type depend on it",
+               lq_finding_advice(finding));
+}
+
 enum lq_status lq_job_compare(struct lq_job *job)
 {
     const enum lq_status status =
         job->options->live ? compare_live(job) : compare_broker(job);
 
     if (status == LQ_OK) {
+        warn_default_type(job);
         lq_job_check_limits(job);
     }
     return status == LQ_OK && (job->conflict || job->failed) ? LQ_REFUSED

@@ -1,6 +1,7 @@
 #include "compare/compare.h"
 
 #include "compare/defined.h"
+#include "compare/weights.h"
 #include "model/names.h"
 #include "policy/pcre.h"
 
@@ -142,6 +143,8 @@ enum lq_status lq_diff_complete(const struct lq_topology *plan,
     }
     if (plan->entries) {
         lq_diff_undefined(plan, live, exact, arena, diff);
+        lq_diff_mark_reweighted(plan, live, arena, diff);
+        lq_diff_default_type(plan, live, arena, diff);
     }
     lq_diff_notes(plan, live, arena, diff);
     return lq_diff_order(plan, arena, diff);

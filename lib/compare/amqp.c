@@ -48,8 +48,7 @@ bool lq_amqp_can_compare(const struct lq_request *request)
         return lq_is_builtin_exchange_type(
             lq_exchange_type(request->of.exchange));
     }
-    type =
-        request->of.queue->place ? lq_queue_type_name(request->of.queue) : NULL;
+    type = lq_queue_type_name(request->of.queue);
     return !type || !lq_str_equal(type, "stream");
 }
 
@@ -372,7 +371,7 @@ static void add_finding(struct run *run, struct seen *seen)
     case LQ_MEANS_EQUAL:
         if (is_check(seen)) {
             add_open(run, seen, &finding);
-        } else if (finding.place) {
+        } else {
             add_uncompared(run, seen, &finding);
         }
         return;

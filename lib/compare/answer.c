@@ -392,6 +392,13 @@ static void read_difference(const struct lq_request *request,
         read_alternate(&difference->there, &planned, out);
         return;
     }
+    /* the broker compares the type first: stream is its default */
+    if (stream && !planned.value) {
+        out->kind = request->of.queue->argument_count > 0 ? LQ_MEANS_UNCLEAR
+                                                          : LQ_MEANS_EQUAL;
+        out->field = "arguments";
+        return;
+    }
     differ(out, field, (struct lq_side_value){planned.value, planned.type},
            stream ? (struct lq_side_value){"stream", "string"}
                   : actual_value(&difference->there, &planned));

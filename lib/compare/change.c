@@ -3,6 +3,7 @@
 #include "base/map.h"
 #include "base/text.h"
 #include "compare/defined.h"
+#include "compare/weights.h"
 #include "live/planned.h"
 
 #include <string.h>
@@ -123,8 +124,8 @@ static enum lq_status add_differences(const struct change *change)
 
         /* an entry's exchange can only differ from what it finds on the broker
          */
-        const bool as_found =
-            finding->code == LQ_EXCHANGE_PROPERTY_DIFFERENT && !finding->place;
+        const bool as_found = finding->code == LQ_EXCHANGE_PROPERTY_DIFFERENT &&
+                              LQ_FROM_ENTRY(finding);
 
         if (!was_external(change, finding)) {
             add(change, *finding,
@@ -172,7 +173,7 @@ static void compare_queue_owner(const struct change *change,
         lq_map_get(&change->old_queues, after->name);
     const struct lq_finding about = lq_about_queue(after);
 
-    if (!before || (after->role != LQ_ROLE_MAIN && before->logical &&
+    if (!before || (after->role != LQ_ROLE_MAIN && LQ_FROM_ENTRY(before) &&
                     lq_str_equal(before->logical->entry->name,
                                  after->logical->entry->name))) {
         return;
@@ -285,6 +286,7 @@ enum lq_status lq_change(const struct lq_topology *before,
         compare_owners(&change);
         status = add_differences(&change);
         leave_behind(&change);
+        lq_diff_mark_reweighted(after, &change.old, arena, out);
     }
     return status;
 }

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "base/version.h"
+#include "compare/weights.h"
 #include "live/planned.h"
 #include "model/arguments.h"
 #include "model/names.h"
@@ -45,7 +46,7 @@ static void compare_flag(const struct lq_differ *differ,
     const struct lq_side_value found = lq_truth_value(actual == LQ_LIVE_YES);
 
     /* the import of a file that leaves a flag out does not store it */
-    if (actual == LQ_LIVE_UNKNOWN && differ->about.place &&
+    if (actual == LQ_LIVE_UNKNOWN && !LQ_FROM_ENTRY(&differ->about) &&
         planned == lq_str_equal(field, "durable")) {
         return;
     }
@@ -66,6 +67,7 @@ struct table_pair {
     const struct lq_live_arguments *actual;
     enum lq_finding_code different;
     const struct lq_live_queue *queue; /* that has `actual`, or NULL */
+    bool builtin_exchange; /* or else one has it whose type is no plugin's */
 };
 
 static bool is_queue_type(const struct table_pair *pair, const char *key)
@@ -81,11 +83,9 @@ static void compare_argument(const struct lq_differ *differ,
         lq_live_argument(pair->actual, planned->key);
 
     if (!value && is_queue_type(pair, planned->key)) {
-        /* it still has a type, and may be older than its vhost's default */
-        if (!differ->about.declared->default_typed) {
-            compare_text(differ, pair->different, planned->key, planned->text,
-                         pair->queue->type);
-        }
+        /* it still has a type */
+        compare_text(differ, pair->different, planned->key, planned->text,
+                     pair->queue->type);
     } else if (!value || !lq_is_same_value(planned, value)) {
         const struct lq_side_value wanted =
             lq_planned_value(planned, differ->arena);
@@ -108,21 +108,20 @@ static bool is_filled_in(const struct lq_live *live,
              lq_str_equal(argument->text, live->default_queue_type)));
 }
 
-/* An entry cannot have further arguments, so it tolerates harmless ones. */
+/* A further argument that the broker does not compare is in nobody's way. */
 static enum lq_finding_code extra_code(const struct lq_differ *differ,
                                        const struct table_pair *pair,
                                        const char *key)
 {
-    if (differ->about.place) {
-        return pair->different;
-    }
     if (pair->queue) {
         return lq_is_compared(differ->live, pair->queue, key)
                    ? pair->different
                    : LQ_QUEUE_ARGUMENT_EXTRA;
     }
-    return lq_is_compared_exchange(key) ? pair->different
-                                        : LQ_EXCHANGE_ARGUMENT_EXTRA;
+    /* a plugin may route by any argument */
+    return pair->builtin_exchange && !lq_is_compared_exchange(key)
+               ? LQ_EXCHANGE_ARGUMENT_EXTRA
+               : pair->different;
 }
 
 static void compare_table(const struct lq_differ *differ,
@@ -152,9 +151,12 @@ static void compare_queue(const struct lq_differ *differ,
                           const struct lq_live_queue *actual)
 {
     const enum lq_finding_code code = LQ_QUEUE_PROPERTY_DIFFERENT;
-    const struct table_pair pair = {planned->arguments, planned->argument_count,
+    const struct table_pair pair = {planned->arguments,
+                                    planned->argument_count,
                                     &actual->arguments,
-                                    LQ_QUEUE_ARGUMENT_DIFFERENT, actual};
+                                    LQ_QUEUE_ARGUMENT_DIFFERENT,
+                                    actual,
+                                    false};
 
     compare_flag(differ, code, "durable", planned->durable, actual->durable);
     compare_flag(differ, code, "auto_delete", planned->auto_delete,
@@ -197,9 +199,13 @@ static void compare_exchange(const struct lq_differ *differ,
                              const struct lq_live_exchange *actual)
 {
     const enum lq_finding_code code = LQ_EXCHANGE_PROPERTY_DIFFERENT;
-    const struct table_pair pair = {planned->arguments, planned->argument_count,
-                                    &actual->arguments,
-                                    LQ_EXCHANGE_ARGUMENT_DIFFERENT, NULL};
+    const struct table_pair pair = {
+        planned->arguments,
+        planned->argument_count,
+        &actual->arguments,
+        LQ_EXCHANGE_ARGUMENT_DIFFERENT,
+        NULL,
+        lq_is_builtin_exchange_type(lq_exchange_type(planned))};
     const bool implied =
         actual->internal == LQ_LIVE_UNKNOWN && omits_internal(differ->live);
 
@@ -290,6 +296,7 @@ enum lq_status lq_diff(const struct lq_topology *plan,
     for (size_t i = 0; i < plan->binding_count; ++i) {
         check_binding(&differ, &index, &plan->bindings[i]);
     }
+    lq_diff_mark_reweighted(plan, live, arena, out);
     return lq_arena_status(arena, LQ_OK);
 }
 
@@ -323,7 +330,7 @@ void lq_diff_policy(const struct lq_policy *planned,
     }
     compare_table(&differ,
                   &(struct table_pair){planned->keys, planned->key_count,
-                                       &actual->definition, code, NULL});
+                                       &actual->definition, code, NULL, false});
 }
 
 /* A double holds every integer below this, and prints at most 17 digits. */
@@ -434,6 +441,7 @@ static void note_queue(const struct lq_queue *planned,
                                .name = planned->name,
                                .logical = planned->logical,
                                .role = planned->role,
+                               .place = planned->place,
                                .counted = true,
                                .messages = actual->messages,
                                .consumers = actual->consumers};
@@ -452,10 +460,19 @@ static bool may_be_noted(const struct lq_queue *planned,
         lq_live_queue(live, planned->name);
     const int64_t bound = actual ? actual_bound(planned, actual) : 0;
 
-    return actual && planned->logical &&
-           lq_owner(planned->logical) != LQ_EXTERNAL &&
+    return actual && lq_queue_owner(planned) != LQ_EXTERNAL &&
            ((planned->role == LQ_ROLE_RETRY && actual->consumed) ||
             (bound > 0 && is_near(live->messages, bound)));
+}
+
+bool lq_diff_needs_sums(const struct lq_topology *plan)
+{
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        if (planned_bound(&plan->queues[i]) > 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool lq_diff_needs_figures(const struct lq_topology *plan,
@@ -465,7 +482,7 @@ bool lq_diff_needs_figures(const struct lq_topology *plan,
     if (lq_live_has(live, LQ_LIVE_HAS_FIGURES)) {
         return false;
     }
-    if (!lq_live_has(live, LQ_LIVE_HAS_SUMS) && lq_has_v2_part(plan)) {
+    if (!lq_live_has(live, LQ_LIVE_HAS_SUMS) && lq_diff_needs_sums(plan)) {
         return true;
     }
     for (size_t i = 0; i < diff->findings.count; ++i) {
@@ -501,8 +518,8 @@ void lq_diff_notes(const struct lq_topology *plan, const struct lq_live *live,
 
             about.code = LQ_QUEUE_LEADERLESS;
             lq_diff_add(diff, &about, arena);
-        } else if (actual && actual->counted && planned->logical &&
-                   lq_owner(planned->logical) != LQ_EXTERNAL) {
+        } else if (actual && actual->counted &&
+                   lq_queue_owner(planned) != LQ_EXTERNAL) {
             note_queue(planned, actual, arena, diff);
         }
     }

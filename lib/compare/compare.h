@@ -82,6 +82,9 @@ void lq_diff_excuse_rounding(struct lq_diff *diff);
 void lq_diff_notes(const struct lq_topology *plan, const struct lq_live *live,
                    struct lq_arena *arena, struct lq_diff *diff);
 
+/* Whether the notes on a plan depend on LQ_LIVE_HAS_SUMS. */
+bool lq_diff_needs_sums(const struct lq_topology *plan);
+
 /*
  * Whether figures, which `live` lacks, could change these findings, by what it
  * shows of all queues together: add notes, complete what is said about a queue
@@ -109,7 +112,7 @@ bool lq_diff_needs_figures(const struct lq_topology *plan,
  * A name alone proves nothing: what is neither in the plan nor bound and
  * declared as v2 does it is a stranger's. So is everything external: there are
  * no findings about what is bound to it or left around it, nor about default
- * bindings and exchanges named amq.…. Two entries that share a key are planned.
+ * bindings and other system objects. Two entries that share a key are planned.
  * Ordered by entry, then exchanges, queues, bindings, then name. If `live` does
  * not list all exchanges, queues and bindings, that is a finding too, and what
  * it does list is compared. Linear in the size of both, except for the ordering

@@ -1,7 +1,9 @@
 #include "compare/defined.h"
 
+#include "base/text.h"
 #include "compare/compare.h"
 #include "live/planned.h"
+#include "live/system.h"
 #include "model/names.h"
 
 #include <stdlib.h>
@@ -9,7 +11,9 @@
 
 /* An object that is planned, or has a finding already. */
 struct known_object {
-    const struct lq_place *place; /* where a file defines it, or NULL */
+    const struct lq_place *place; /* where a file names it, or NULL */
+    bool planned;
+    bool managed; /* planned, and not external */
 };
 
 /* A finding with its name or lq_planned_binding_id(), to sort by. */
@@ -24,6 +28,7 @@ struct undefined_search {
     struct lq_arena *arena;
     struct lq_map known[LQ_VHOST + 1]; /* by enum lq_resource, then id */
     struct lq_array found;             /* struct keyed_finding */
+    bool as_notes;
 };
 
 void lq_diff_defined_policies(const struct lq_topology *plan,
@@ -40,14 +45,20 @@ void lq_diff_defined_policies(const struct lq_topology *plan,
 }
 
 static void note(struct undefined_search *search, enum lq_resource resource,
-                 const char *id, const struct lq_place *place)
+                 const char *id, struct known_object object)
 {
     struct known_object *const known = lq_alloc(search->arena, sizeof(*known));
 
     if (known) {
-        known->place = place;
+        *known = object;
         (void)lq_map_keep(&search->known[resource], id, known);
     }
+}
+
+static struct known_object planned(const struct lq_place *place,
+                                   enum lq_ownership owner)
+{
+    return (struct known_object){place, true, owner != LQ_EXTERNAL};
 }
 
 static void note_planned(struct undefined_search *search)
@@ -56,29 +67,40 @@ static void note_planned(struct undefined_search *search)
 
     for (size_t i = 0; i < plan->exchange_count; ++i) {
         note(search, LQ_EXCHANGE, plan->exchanges[i].name,
-             plan->exchanges[i].place);
+             planned(plan->exchanges[i].place, plan->exchanges[i].ownership));
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
 
         note(search, LQ_QUEUE, queue->name,
-             queue->external ? NULL : queue->place);
+             planned(queue->place, lq_queue_owner(queue)));
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
         note(search, LQ_BINDING,
              lq_planned_binding_id(&plan->bindings[i], search->arena),
-             plan->bindings[i].place);
+             planned(plan->bindings[i].place, LQ_FRAMEWORK_MANAGED));
     }
 }
 
+static const struct known_object *find(const struct undefined_search *search,
+                                       enum lq_resource resource,
+                                       const char *id)
+{
+    static const struct known_object unknown;
+    const struct known_object *const known =
+        lq_map_get(&search->known[resource], id);
+
+    return known ? known : &unknown;
+}
+
+/* Where a file defines an object, or NULL. */
 static const struct lq_place *place_of(const struct undefined_search *search,
                                        enum lq_resource resource,
                                        const char *id)
 {
-    const struct known_object *const known =
-        lq_map_get(&search->known[resource], id);
+    const struct known_object *const known = find(search, resource, id);
 
-    return known ? known->place : NULL;
+    return known->managed ? known->place : NULL;
 }
 
 /* Whether an unexpected object is none of the files' concern; notes it then. */
@@ -90,11 +112,13 @@ static bool is_left_to_entries(struct undefined_search *search,
         binding ? lq_planned_binding_id(binding, search->arena) : finding->name;
 
     if (place_of(search, finding->resource, id) ||
+        (finding->resource == LQ_EXCHANGE &&
+         find(search, LQ_EXCHANGE, id)->place) ||
         (binding && !binding->to_exchange &&
          place_of(search, LQ_QUEUE, binding->destination))) {
         return false;
     }
-    note(search, finding->resource, id, NULL);
+    note(search, finding->resource, id, (struct known_object){.place = NULL});
     return true;
 }
 
@@ -117,11 +141,11 @@ static void drop_defined(struct undefined_search *search, struct lq_diff *diff)
 static struct lq_finding *add(struct undefined_search *search,
                               enum lq_resource resource, const char *id)
 {
-    static const enum lq_finding_code codes[] = {
-        [LQ_EXCHANGE] = LQ_EXCHANGE_UNDEFINED,
-        [LQ_QUEUE] = LQ_QUEUE_UNDEFINED,
-        [LQ_BINDING] = LQ_BINDING_UNDEFINED,
-        [LQ_POLICY] = LQ_POLICY_UNDEFINED};
+    static const enum lq_finding_code codes[][2] = {
+        [LQ_EXCHANGE] = {LQ_EXCHANGE_UNDEFINED, LQ_EXCHANGE_UNPLANNED},
+        [LQ_QUEUE] = {LQ_QUEUE_UNDEFINED, LQ_QUEUE_UNPLANNED},
+        [LQ_BINDING] = {LQ_BINDING_UNDEFINED, LQ_BINDING_UNPLANNED},
+        [LQ_POLICY] = {LQ_POLICY_UNDEFINED, LQ_POLICY_UNPLANNED}};
     struct keyed_finding *const item =
         lq_map_get(&search->known[resource], id)
             ? NULL
@@ -130,8 +154,10 @@ static struct lq_finding *add(struct undefined_search *search,
     if (!item) {
         return NULL;
     }
-    *item = (struct keyed_finding){
-        id, {.code = codes[resource], .resource = resource, .name = id}};
+    *item = (struct keyed_finding){id,
+                                   {.code = codes[resource][search->as_notes],
+                                    .resource = resource,
+                                    .name = id}};
     return &item->finding;
 }
 
@@ -144,14 +170,56 @@ static bool is_temporary(const struct lq_live *live, const char *name)
            lq_name_is_reserved(name);
 }
 
+/* The queue that `lilyq migrate` made this one for, or NULL. */
+static const char *original_of(const struct undefined_search *search,
+                               const char *queue)
+{
+    size_t length = 0;
+
+    return lq_name_ends(queue, LQ_TEMPORARY_SUFFIX, &length)
+               ? lq_strndup(search->arena, queue, length)
+               : NULL;
+}
+
+static bool is_stand_in(const struct undefined_search *search,
+                        const char *queue)
+{
+    const char *const original = original_of(search, queue);
+
+    return original && find(search, LQ_QUEUE, original)->managed;
+}
+
+/*
+ * The place in a file that a further binding contradicts, or NULL: that of its
+ * queue, or of one of its ends if it leads from what is planned or predeclared
+ * to what is managed.
+ */
+static const struct lq_place *
+contradicted_place(const struct undefined_search *search,
+                   const struct lq_live_binding *binding)
+{
+    const struct known_object *const source =
+        find(search, LQ_EXCHANGE, binding->source);
+    const struct known_object *const destination =
+        find(search, binding->to_exchange ? LQ_EXCHANGE : LQ_QUEUE,
+             binding->destination);
+
+    if (!destination->managed || (binding->to_exchange && !source->planned &&
+                                  !lq_name_is_reserved(binding->source))) {
+        return NULL;
+    }
+    return destination->place ? destination->place : source->place;
+}
+
 static void check_binding(struct undefined_search *search,
                           const struct lq_live_binding *binding)
 {
     struct lq_finding *finding = NULL;
 
-    if (!*binding->source ||
+    if (lq_is_system_binding(search->live, binding) ||
         (!binding->to_exchange &&
-         is_temporary(search->live, binding->destination))) {
+         (is_temporary(search->live, binding->destination) ||
+          is_stand_in(search, binding->destination)))) {
         return;
     }
     finding =
@@ -160,10 +228,23 @@ static void check_binding(struct undefined_search *search,
         finding->name = binding->destination;
         finding->binding = lq_planned_binding_of(binding, search->arena);
         finding->to_exchange = binding->to_exchange;
-        finding->place = binding->to_exchange
-                             ? NULL
-                             : place_of(search, LQ_QUEUE, binding->destination);
+        finding->place = contradicted_place(search, binding);
         finding->code = finding->place ? LQ_BINDING_EXTRA : finding->code;
+    }
+}
+
+static void check_queue(struct undefined_search *search, const char *name)
+{
+    struct lq_finding *finding = NULL;
+
+    if (is_temporary(search->live, name) ||
+        lq_is_system_queue(search->live, name)) {
+        return;
+    }
+    finding = add(search, LQ_QUEUE, name);
+    if (finding && is_stand_in(search, name)) {
+        finding->code = LQ_QUEUE_STAND_IN;
+        finding->place = place_of(search, LQ_QUEUE, original_of(search, name));
     }
 }
 
@@ -174,16 +255,12 @@ static void check_objects(struct undefined_search *search)
         live->exchanges.items;
 
     for (size_t i = 0; i < live->exchanges.count; ++i) {
-        if (*exchanges[i]->name && !lq_name_is_reserved(exchanges[i]->name)) {
+        if (!lq_is_system_exchange(live, exchanges[i]->name)) {
             add(search, LQ_EXCHANGE, exchanges[i]->name);
         }
     }
     for (size_t i = 0; i < live->queues.count; ++i) {
-        const char *const name = lq_live_queue_at(live, i)->name;
-
-        if (!is_temporary(live, name)) {
-            add(search, LQ_QUEUE, name);
-        }
+        check_queue(search, lq_live_queue_at(live, i)->name);
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {
         check_binding(search, lq_live_binding_at(live, i));
@@ -229,6 +306,33 @@ static void add_sorted(const struct undefined_search *search,
     }
 }
 
+static void search_all(struct undefined_search *search, bool policies_only,
+                       struct lq_diff *diff)
+{
+    const struct lq_topology *const plan = search->plan;
+    struct lq_arena *const arena = search->arena;
+
+    lq_array_init(&search->found, sizeof(struct keyed_finding));
+    for (size_t i = 0; i <= LQ_VHOST; ++i) {
+        lq_map_init(&search->known[i], arena);
+    }
+    for (size_t i = 0; i < plan->policy_count; ++i) {
+        note(search, LQ_POLICY, plan->policies[i].name,
+             planned(plan->policies[i].place, LQ_FRAMEWORK_MANAGED));
+    }
+    if (!policies_only) {
+        note_planned(search);
+    }
+    drop_defined(search, diff);
+    if (!policies_only) {
+        check_objects(search);
+    }
+    if (!plan->skips_policies) {
+        check_policies(search);
+    }
+    add_sorted(search, diff);
+}
+
 void lq_diff_undefined(const struct lq_topology *plan,
                        const struct lq_live *live, bool policies_only,
                        struct lq_arena *arena, struct lq_diff *diff)
@@ -236,23 +340,53 @@ void lq_diff_undefined(const struct lq_topology *plan,
     struct undefined_search search = {
         .plan = plan, .live = live, .arena = arena};
 
-    lq_array_init(&search.found, sizeof(struct keyed_finding));
-    for (size_t i = 0; i <= LQ_VHOST; ++i) {
-        lq_map_init(&search.known[i], arena);
+    search_all(&search, policies_only, diff);
+}
+
+void lq_diff_unplanned(const struct lq_topology *plan,
+                       const struct lq_live *live, struct lq_arena *arena,
+                       struct lq_diff *diff)
+{
+    struct undefined_search search = {
+        .plan = plan, .live = live, .arena = arena, .as_notes = true};
+
+    search_all(&search, false, diff);
+}
+
+/* Whether a queue has its type from the files' default, and is not classic. */
+static bool depends_on_default(const struct lq_topology *plan)
+{
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        if (plan->queues[i].default_typed &&
+            !lq_str_equal(lq_queue_type_name(&plan->queues[i]), "classic")) {
+            return true;
+        }
     }
-    for (size_t i = 0; i < plan->policy_count; ++i) {
-        note(&search, LQ_POLICY, plan->policies[i].name,
-             plan->policies[i].place);
+    return false;
+}
+
+void lq_diff_default_type(const struct lq_topology *plan,
+                          const struct lq_live *live, struct lq_arena *arena,
+                          struct lq_diff *diff)
+{
+    static const char field[] = "default_queue_type";
+    const struct lq_side_value wanted = lq_text_value(plan->default_queue_type);
+    const struct lq_side_value found = lq_text_value(live->default_queue_type);
+    const struct lq_differ differ = {live,
+                                     arena,
+                                     diff,
+                                     {.resource = LQ_VHOST,
+                                      .name = live->vhost,
+                                      .place = plan->default_place}};
+
+    if (!wanted.text) {
+        return;
     }
-    if (!policies_only) {
-        note_planned(&search);
+    if (found.text && !lq_str_equal(wanted.text, found.text)) {
+        lq_differ_add_field(&differ, LQ_DEFAULT_TYPE_DIFFERENT, field, &wanted,
+                            &found);
+    } else if (!found.text && depends_on_default(plan)) {
+        lq_differ_add_field(&differ, LQ_PROPERTY_NOT_SEEN, field, &wanted,
+                            &lq_no_value);
     }
-    drop_defined(&search, diff);
-    if (!policies_only) {
-        check_objects(&search);
-    }
-    if (!plan->skips_policies) {
-        check_policies(&search);
-    }
-    add_sorted(&search, diff);
 }

@@ -1,4 +1,4 @@
-/* The findings that only a topology with definitions files has. */
+/* Findings that need no knowledge of v2: about all that a plan lacks. */
 
 #ifndef LQ_COMPARE_DEFINED_H
 #define LQ_COMPARE_DEFINED_H
@@ -13,18 +13,35 @@ void lq_diff_defined_policies(const struct lq_topology *plan,
 /*
  * Revises what the checks of v2 found to be unexpected: drops what the files
  * define, and adds, by name, all else that the plan lacks. Exclusive and
- * server-named queues are left out. With `policies_only`, the caller knows that
- * there are no further exchanges, queues and bindings.
+ * server-named queues and system objects are left out. With `policies_only`,
+ * the caller knows that there are no further exchanges, queues and bindings.
  */
 void lq_diff_undefined(const struct lq_topology *plan,
                        const struct lq_live *live, bool policies_only,
                        struct lq_arena *arena, struct lq_diff *diff);
 
+/*
+ * For a plan of entries alone: adds a note for each object that is neither
+ * planned nor found yet, and leaves out the same.
+ */
+void lq_diff_unplanned(const struct lq_topology *plan,
+                       const struct lq_live *live, struct lq_arena *arena,
+                       struct lq_diff *diff);
+
+/*
+ * Adds a note if the files give the virtual host another default queue type
+ * than it has. One that `live` does not show is unverified, if a queue gets a
+ * type other than classic from it.
+ */
+void lq_diff_default_type(const struct lq_topology *plan,
+                          const struct lq_live *live, struct lq_arena *arena,
+                          struct lq_diff *diff);
+
 /* Whether a finding is about an object that may be anybody's. */
 static inline bool lq_finding_is_undefined(const struct lq_finding *finding)
 {
     return finding->code >= LQ_EXCHANGE_UNDEFINED &&
-           finding->code <= LQ_POLICY_UNDEFINED;
+           finding->code <= LQ_POLICY_UNPLANNED;
 }
 
 #endif

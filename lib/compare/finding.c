@@ -182,6 +182,13 @@ static const char *advise_on_orphan(const struct lq_finding *finding)
     "name, or empty the queue, delete it and apply"
 #define BOUND                                                                  \
     "a binding needs it: add it to the file, or have its owner declare it"
+#define UNPLANNED                                                              \
+    "no entry has it, which is not counted as drift: add it to a definitions " \
+    "file, or delete it by hand"
+#define REWEIGHT                                                               \
+    "a consistent-hash exchange ignores a second binding to a destination, "   \
+    "and stops routing there when either is deleted: stop the publishers, "    \
+    "delete every binding between the two, then apply"
 #define LEFT "apply deletes nothing: delete by hand what is no longer in use"
 
 /* For objects of a definitions file, which migrate and prune never touch. */
@@ -194,9 +201,14 @@ static const char *const defined_advice[LQ_FINDING_CODE_COUNT] = {
     [LQ_QUEUE_ARGUMENT_CHANGED] = FIXED_QUEUE,
     [LQ_EXTERNAL_EXCHANGE_MISSING] = BOUND,
     [LQ_EXTERNAL_QUEUE_MISSING] = BOUND,
+    [LQ_QUEUE_NEAR_BOUND] =
+        "a full queue rejects publishes or drops its oldest "
+        "messages: check the consumers",
     [LQ_EXCHANGE_ORPHANED] = LEFT,
     [LQ_QUEUE_ORPHANED] = LEFT,
     [LQ_BINDING_LEFT] = UNBIND,
+    [LQ_QUEUE_STAND_IN] = "it may hold messages: run 'lilyq migrate' again "
+                          "with the entries that began the migration",
 };
 
 static const struct finding_row rows[] = {
@@ -420,6 +432,19 @@ static const struct finding_row rows[] = {
                               LQ_REMEDY_LEAVE, false, UNDEFINED},
     [LQ_POLICY_UNDEFINED] = {"policy-undefined", LILYQ_UNEXPECTED,
                              LQ_REMEDY_LEAVE, false, UNDEFINED},
+    [LQ_EXCHANGE_UNPLANNED] = {"exchange-unplanned", LILYQ_NOTE,
+                               LQ_REMEDY_LEAVE, false, UNPLANNED},
+    [LQ_QUEUE_UNPLANNED] = {"queue-unplanned", LILYQ_NOTE, LQ_REMEDY_LEAVE,
+                            false, UNPLANNED},
+    [LQ_BINDING_UNPLANNED] = {"binding-unplanned", LILYQ_NOTE, LQ_REMEDY_LEAVE,
+                              false, UNPLANNED},
+    [LQ_POLICY_UNPLANNED] = {"policy-unplanned", LILYQ_NOTE, LQ_REMEDY_LEAVE,
+                             false, UNPLANNED},
+    [LQ_DEFAULT_TYPE_DIFFERENT] =
+        {"default-queue-type-different", LILYQ_NOTE, LQ_REMEDY_LEAVE, false,
+         "the broker refuses an application that declares a queue of the "
+         "file's default type without x-queue-type (406): set the default with "
+         "'rabbitmqctl update_vhost_metadata VHOST --default-queue-type TYPE'"},
 };
 
 /* The advice that depends on the role of a resource. */
@@ -533,7 +558,7 @@ unsigned lq_finding_mender(const struct lq_finding *finding)
         return finding->resource == LQ_POLICY ? LILYQ_MENDS_POLICIES
                                               : LILYQ_MENDS_APPLY;
     }
-    return finding->place ? 0 : others[finding->code];
+    return LQ_FROM_ENTRY(finding) ? others[finding->code] : 0;
 }
 
 bool lq_finding_is_of_gone(const struct lq_finding *finding)
@@ -564,7 +589,10 @@ const char *lq_finding_advice(const struct lq_finding *finding)
         return "another connection owns an exclusive queue of this name: close "
                "that connection, or rename the entry";
     }
-    if (finding->place && defined_advice[finding->code]) {
+    if (finding->reweights) {
+        return REWEIGHT;
+    }
+    if (!LQ_FROM_ENTRY(finding) && defined_advice[finding->code]) {
         return defined_advice[finding->code];
     }
     return row->advice ? row->advice : advisers[finding->code](finding);

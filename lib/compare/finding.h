@@ -94,7 +94,7 @@ enum lq_finding_code {
     /* what only definitions files cause: compare/defined.h and lq_change() */
     LQ_EXCHANGE_PROPERTY_CHANGED,
     LQ_EXCHANGE_ARGUMENT_CHANGED,
-    LQ_BINDING_EXTRA, /* to a queue of the file */
+    LQ_BINDING_EXTRA, /* to a queue of the file, or between its objects */
     LQ_POLICY_MISSING,
     LQ_POLICY_DIFFERENT,
     LQ_POLICY_CREATED,
@@ -104,10 +104,16 @@ enum lq_finding_code {
     LQ_EXCHANGE_UNDEFINED,
     LQ_QUEUE_UNDEFINED,
     LQ_BINDING_UNDEFINED,
-    LQ_POLICY_UNDEFINED
+    LQ_POLICY_UNDEFINED,
+    /* the same as notes, beside entries alone: lq_diff_unplanned() */
+    LQ_EXCHANGE_UNPLANNED,
+    LQ_QUEUE_UNPLANNED,
+    LQ_BINDING_UNPLANNED,
+    LQ_POLICY_UNPLANNED,
+    LQ_DEFAULT_TYPE_DIFFERENT /* of the virtual host: lq_diff_default_type() */
 };
 
-#define LQ_FINDING_CODE_COUNT (LQ_POLICY_UNDEFINED + 1)
+#define LQ_FINDING_CODE_COUNT (LQ_DEFAULT_TYPE_DIFFERENT + 1)
 
 /* What `apply` can do about a finding. */
 enum lq_remedy {
@@ -153,8 +159,10 @@ struct lq_finding {
     const char *accepted; /* the reason for which a comment accepts it; NULL:
                              it counts */
     bool serves_others; /* an orphaned policy is in force for others' queues */
-    bool removes; /* shadowed: the broker then deletes the queue, or messages
-                     that the plan keeps */
+    bool removes;   /* shadowed: the broker then deletes the queue, or messages
+                       that the plan keeps */
+    bool reweights; /* a consistent-hash exchange has, or is to have, another
+                       binding to the same destination */
     const struct lq_place *place; /* in a definitions file, or NULL */
 };
 

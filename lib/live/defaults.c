@@ -1,6 +1,7 @@
 #include "live/defaults.h"
 
 #include "base/text.h"
+#include "broker/url.h"
 #include "live/object.h"
 #include "model/arguments.h"
 
@@ -23,7 +24,24 @@ static bool needs_default(const struct lq_topology *plan,
 {
     for (size_t i = 0; !live->default_queue_type && i < plan->queue_count;
          ++i) {
-        if (plan->queues[i].place && !lq_queue_type_name(&plan->queues[i])) {
+        if (!lq_queue_type_name(&plan->queues[i])) {
+            return true;
+        }
+    }
+    return !live->default_queue_type && plan->default_queue_type;
+}
+
+/* Definitions imply the type of a queue without x-queue-type, at best. */
+static bool needs_queue_types(const struct lq_topology *plan,
+                              const struct lq_live *live)
+{
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const struct lq_queue *const planned = &plan->queues[i];
+        const struct lq_live_queue *const queue =
+            lq_live_queue(live, planned->name);
+
+        if (queue && !lq_live_text(queue, "x-queue-type") &&
+            (planned->default_typed || !queue->type)) {
             return true;
         }
     }
@@ -67,7 +85,20 @@ static void take_default(const json_t *vhosts, struct lq_live *live)
         const json_t *const vhost = json_array_get(vhosts, i);
 
         if (lq_str_equal(lq_json_get_text(vhost, "name", ""), live->vhost)) {
-            live->default_queue_type = lq_read_default_type(vhost, live->arena);
+            live->default_queue_type = lq_read_vhost_type(vhost, live->arena);
+        }
+    }
+}
+
+static void take_queue_types(const json_t *list, const struct lq_live *live)
+{
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        const json_t *const item = json_array_get(list, i);
+        struct lq_live_queue *const queue =
+            lq_live_queue(live, lq_json_get_text(item, "name", ""));
+
+        if (queue) {
+            queue->type = lq_json_get_text(item, "type", queue->type);
         }
     }
 }
@@ -78,6 +109,7 @@ enum lq_status lq_live_ask_types(const struct lq_management_settings *settings,
 {
     json_t *overview = NULL;
     json_t *vhosts = NULL;
+    json_t *queues = NULL;
     enum lq_status status = LQ_OK;
 
     if (needs_plugin(plan, live)) {
@@ -88,6 +120,14 @@ enum lq_status lq_live_ask_types(const struct lq_management_settings *settings,
     if (status == LQ_OK && needs_default(plan, live)) {
         status = get(settings, "vhosts?disable_stats=true", diags, &vhosts);
         take_default(vhosts, live);
+    }
+    if (status == LQ_OK && needs_queue_types(plan, live)) {
+        status = get(settings,
+                     lq_format(diags->arena,
+                               "queues/%s?disable_stats=true&columns=name,type",
+                               lq_url_encode(diags->arena, live->vhost)),
+                     diags, &queues);
+        take_queue_types(queues, live);
     }
     return lq_arena_status(diags->arena, status);
 }

@@ -7,9 +7,10 @@
 #include "live/live.h"
 
 /*
- * Asks for `exchange_types` if the plan needs a plugin's, and for
- * `default_queue_type` if it has a queue without a type. What the API does not
- * show stays NULL. Returns as lq_management_open() and lq_management_get().
+ * Asks for `exchange_types` if the plan needs a plugin's, for
+ * `default_queue_type` if it gives one or has a queue without a type, and for
+ * the types of queues that have no x-queue-type. What the API does not
+ * show stays as it is. Returns as lq_management_open() and lq_management_get().
  */
 enum lq_status lq_live_ask_types(const struct lq_management_settings *settings,
                                  const struct lq_topology *plan,

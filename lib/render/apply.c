@@ -435,7 +435,7 @@ static void write_bindings(struct apply_document *document,
         lq_json_text(&document->json, "source", binding->source);
         lq_json_text(&document->json, "destination", binding->destination);
         lq_json_text(&document->json, "routing_key", binding->routing_key);
-        if (binding->place) {
+        if (!LQ_FROM_ENTRY(binding)) {
             lq_json_text(&document->json, "destination_type",
                          binding->to_exchange ? "exchange" : "queue");
             lq_json_value(

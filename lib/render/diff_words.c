@@ -273,7 +273,7 @@ static const char *unseen_detail(const struct lq_finding *finding,
     if (finding->code == LQ_OPERATOR_POLICIES_NOT_SEEN) {
         return "operator policies are not shown";
     }
-    if (finding->resource == LQ_VHOST) {
+    if (finding->resource == LQ_VHOST && !finding->field) {
         return "what exists beyond the plan is not shown";
     }
     return finding->field ? field_detail(finding, arena) : "not shown";
@@ -314,6 +314,10 @@ static const char *const outcomes[LQ_FINDING_CODE_COUNT] = {
     [LQ_QUEUE_UNDEFINED] = "not in the file",
     [LQ_BINDING_UNDEFINED] = "not in the file",
     [LQ_POLICY_UNDEFINED] = "not in the file",
+    [LQ_EXCHANGE_UNPLANNED] = "not planned",
+    [LQ_QUEUE_UNPLANNED] = "not planned",
+    [LQ_BINDING_UNPLANNED] = "not planned",
+    [LQ_POLICY_UNPLANNED] = "not planned",
     [LQ_OWN_POLICY_ORPHANED] = "no longer planned",
     [LQ_EXCHANGE_ORPHANED] = "orphaned",
     [LQ_QUEUE_ORPHANED] = "orphaned",
@@ -410,7 +414,8 @@ const char *lq_finding_detail(const struct lq_finding *finding,
     }
     switch (lq_finding_kind(finding->code)) {
     case LILYQ_NOTE:
-        return note_detail(finding, arena);
+        return finding->counted ? note_detail(finding, arena)
+                                : field_detail(finding, arena);
     case LILYQ_UNVERIFIED:
         return unseen_detail(finding, arena);
     case LILYQ_MISSING:

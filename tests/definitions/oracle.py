@@ -52,6 +52,11 @@ def missed(changes, *words):
     return [(got, expected) for got, expected in results if got != (3, expected)]
 
 
+def count_arguments(document):
+    """Return how many arguments the exchanges and queues have in all."""
+    return sum(len(item["arguments"]) for item in document["exchanges"] + document["queues"])
+
+
 def checks(rng, document, ours, theirs):
     """Yield (name, result, expected result)."""
     api("POST", f"definitions/{theirs.name}", document)
@@ -70,7 +75,9 @@ def checks(rng, document, ours, theirs):
     yield "the broker shows changes", missed(sample, *target(theirs)), []
     for option, file in ("--definitions", "export.json"), ("--against", "former.json"):
         yield f"{option} names each of {len(changes)} changes", missed(changes, option, file), []
-    conflicts = [changed for changed, found in changes if found[0][0] == "different"]
+    # apply tolerates a further argument on the broker, unless the broker compares it
+    conflicts = [changed for changed, found in changes if found[0][0] == "different"
+                 and count_arguments(changed) >= count_arguments(document)]
     for changed in rng.sample(conflicts, 3):
         changed["queues"].append({"name": "new"})
         yield "a change is a conflict", lilyq(changed, "apply", *target(ours))[0], 4

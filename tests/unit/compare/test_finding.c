@@ -93,6 +93,11 @@ static const char *const code_names[CODE_COUNT] = {
     "queue-undefined",
     "binding-undefined",
     "policy-undefined",
+    "exchange-unplanned",
+    "queue-unplanned",
+    "binding-unplanned",
+    "policy-unplanned",
+    "default-queue-type-different",
 };
 
 static void keeps_the_names_that_programs_rely_on(void **state)

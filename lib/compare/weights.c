@@ -1,0 +1,71 @@
+#include "compare/weights.h"
+
+#include "base/text.h"
+#include "live/planned.h"
+
+static bool is_weighted(const struct lq_live *live, const char *source)
+{
+    const struct lq_live_exchange *const exchange =
+        lq_live_exchange(live, source);
+
+    return exchange && exchange->type &&
+           lq_str_equal(exchange->type, "x-consistent-hash");
+}
+
+/* The ends of weighted bindings, as sets of lq_binding_ends_id(). */
+struct weighted_ends {
+    struct lq_map planned;
+    struct lq_map bound;
+};
+
+static void collect_ends(const struct lq_topology *plan,
+                         const struct lq_live *live, struct lq_arena *arena,
+                         struct weighted_ends *out)
+{
+    lq_map_init(&out->planned, arena);
+    lq_map_init(&out->bound, arena);
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        if (is_weighted(live, plan->bindings[i].source)) {
+            (void)lq_map_keep(&out->planned,
+                              lq_binding_ends_id(&plan->bindings[i], arena),
+                              out);
+        }
+    }
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+        const struct lq_binding ends = {.source = at->source,
+                                        .destination = at->destination,
+                                        .to_exchange = at->to_exchange};
+
+        if (is_weighted(live, at->source)) {
+            (void)lq_map_keep(&out->bound, lq_binding_ends_id(&ends, arena),
+                              out);
+        }
+    }
+}
+
+void lq_diff_mark_reweighted(const struct lq_topology *plan,
+                             const struct lq_live *live, struct lq_arena *arena,
+                             struct lq_diff *diff)
+{
+    struct lq_finding *const findings = diff->findings.items;
+    struct weighted_ends ends;
+    bool collected = false;
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_binding *const binding = findings[i].binding;
+        const enum lilyq_finding kind = lq_finding_kind(findings[i].code);
+
+        if (!binding || (kind != LILYQ_MISSING && kind != LILYQ_UNEXPECTED) ||
+            !is_weighted(live, binding->source)) {
+            continue;
+        }
+        if (!collected) {
+            collect_ends(plan, live, arena, &ends);
+            collected = true;
+        }
+        findings[i].reweights =
+            lq_map_get(kind == LILYQ_MISSING ? &ends.bound : &ends.planned,
+                       lq_binding_ends_id(binding, arena)) != NULL;
+    }
+}
