@@ -338,6 +338,11 @@ static enum lq_status begin(struct lq_steps_job *job)
     const struct migrate_job *const own = job->data;
     enum lq_status status = lock(job, &own->migration);
 
+    /* a node that has lost its peers notices at this first write */
+    if (status == LQ_OK && own->migration.replaced.count > 0) {
+        status = lq_members_require(
+            &job->session, &(struct lq_members_check){.need = LQ_NEED_WHOLE});
+    }
     if (status == LQ_OK) {
         status = lq_preflight_transient(&job->session, &own->migration);
     }

@@ -12,8 +12,8 @@
 #define HTTP_NOT_ACCEPTABLE 406
 #define HTTP_SERVER_ERROR 500
 
-/* The longest that a mere warning may hold a command up. */
-#define WARNING_MILLIS 10000
+/* A node waits seven seconds for each peer that it cannot reach. */
+#define WARNING_MILLIS 45000
 
 #define NODES_PATH "nodes?disable_stats=true&columns=name,running,being_drained"
 #define MEMBERS_QUERY                                                          \
@@ -69,7 +69,13 @@ static enum lq_status read_nodes(struct cluster_reader *reader)
             ++cluster->running;
         }
     }
-    return status;
+    if (status != LQ_OK || !(reader->query->partition || cluster->down)) {
+        return status;
+    }
+    return lq_partition_read(
+        reader->management,
+        &(struct lq_partition_query){list, reader->query->vhost}, reader->diags,
+        &cluster->partition);
 }
 
 static bool contains(const json_t *list, const json_t *value)
@@ -331,6 +337,9 @@ static bool needs_queues(const struct lq_cluster_query *query,
     const bool all_run = cluster->nodes > 0 && !cluster->down;
 
     return query->vhost && cluster->nodes != 1 &&
+           cluster->partition.state != LQ_CLUSTER_SINGLE &&
+           !(query->partition &&
+             cluster->partition.state == LQ_CLUSTER_MINORITY) &&
            (query->count > 0 || !all_run);
 }
 
@@ -382,13 +391,17 @@ const char *lq_cluster_lacks(const struct lq_cluster *cluster)
 
 const char *lq_node_advice(const struct lq_cluster *cluster, const char *node)
 {
+    if (lq_is_partitioned(&cluster->partition)) {
+        return lq_partition_advice(&cluster->partition, cluster->queues.arena);
+    }
     if (cluster->nodes == 0) {
-        return "start that node first, or end its maintenance mode";
+        return "bring that node back first: it is stopped, cut off or in "
+               "maintenance mode";
     }
     return cluster->drained && lq_str_equal(cluster->drained, node)
                ? "end that node's maintenance mode first, with "
                  "'rabbitmq-upgrade revive'"
-               : "start that node first";
+               : "bring that node back first: it is stopped or cut off";
 }
 
 const char *lq_offline_text(const struct lq_cluster *cluster, const char *queue,
@@ -413,7 +426,11 @@ static void warn(const struct lq_cluster *cluster,
             first = plan->queues[i].name;
         }
     }
-    if (first) {
+    if (cluster->partition.split) {
+        lq_warning(diags, NULL, "%s: %s",
+                   lq_partition_text(&cluster->partition, diags->arena),
+                   lq_partition_advice(&cluster->partition, diags->arena));
+    } else if (first) {
         lq_warning(diags, NULL,
                    "%s; 'lilyq migrate' and 'lilyq prune' need it back",
                    lq_offline_text(cluster, first, count, diags->arena));
@@ -422,6 +439,9 @@ static void warn(const struct lq_cluster *cluster,
                    "node '%s' is offline; new replicated queues lack a member "
                    "until it is back",
                    lq_cluster_lacks(cluster));
+    } else if (cluster->partition.state == LQ_CLUSTER_INCOMPLETE) {
+        lq_warning(diags, NULL, "%s",
+                   lq_partition_text(&cluster->partition, diags->arena));
     }
 }
 
@@ -429,20 +449,31 @@ enum lq_status lq_cluster_warn(const struct lq_management_settings *settings,
                                const struct lq_topology *plan,
                                const char *vhost, struct lq_diags *diags)
 {
-    const struct lq_cluster_query query = {.vhost = vhost};
+    const struct lq_cluster_query query = {.vhost = vhost, .partition = true};
     struct lq_management_settings brief = *settings;
     struct lq_management *management = NULL;
-    struct lq_cluster cluster;
+    struct lq_cluster cluster = {.nodes = 0};
     struct lq_diags ignored;
     enum lq_status status = LQ_OK;
 
     lq_diags_init(&ignored, diags->arena);
-    brief.peer.deadline = lq_now_millis() + WARNING_MILLIS;
+    brief.peer.deadline = lq_connection_deadline(&settings->peer);
+    if (lq_millis_until(brief.peer.deadline) > WARNING_MILLIS) {
+        brief.peer.deadline = lq_now_millis() + WARNING_MILLIS;
+    }
     status = lq_management_open(&brief, &ignored, &management);
     if (status == LQ_OK) {
         status = lq_cluster_read(management, &query, &ignored, &cluster);
     }
     lq_management_close(management);
+    if (status != LQ_NOMEM && cluster.partition.state == LQ_CLUSTER_MINORITY) {
+        (void)lq_error(diags, NULL,
+                       "%s, and what it holds may be outdated: use a node of "
+                       "the majority, or %s",
+                       lq_partition_text(&cluster.partition, diags->arena),
+                       lq_partition_advice(&cluster.partition, diags->arena));
+        return LQ_REFUSED;
+    }
     if (status == LQ_OK) {
         warn(&cluster, plan, diags);
     }

@@ -4,6 +4,7 @@
 
 #include "broker/http/management.h"
 #include "live/live.h"
+#include "live/partition.h"
 
 /* The members of a new quorum queue, unless the broker is set up otherwise. */
 #define LQ_DEFAULT_MEMBERS 3
@@ -27,7 +28,8 @@ struct lq_cluster {
     const char *drained; /* one that runs in maintenance mode, or NULL */
     const char
         *offline; /* of an offline member of a replicated queue, or NULL */
-    struct lq_map queues; /* struct lq_members by name */
+    struct lq_map queues;          /* struct lq_members by name */
+    struct lq_partition partition; /* if the query asks, or a node is down */
 };
 
 /* What to read. */
@@ -40,6 +42,7 @@ struct lq_cluster_query {
      */
     const char *const *queues;
     size_t count;
+    bool partition; /* judge that even where it takes further requests */
 };
 
 /*
@@ -58,7 +61,7 @@ struct lq_members lq_cluster_members(const struct lq_cluster *cluster,
 /* A node that is down and would be a member of a new quorum queue, or NULL. */
 const char *lq_cluster_lacks(const struct lq_cluster *cluster);
 
-/* How to bring an offline node back, such as "start that node first". */
+/* How to bring an offline node back; the node may be running. */
 const char *lq_node_advice(const struct lq_cluster *cluster, const char *node);
 
 /* "queue 'a' and 2 more have an offline member, on node 'n'", of `count`. */
@@ -66,8 +69,9 @@ const char *lq_offline_text(const struct lq_cluster *cluster, const char *queue,
                             size_t count, struct lq_arena *arena);
 
 /*
- * Warns of offline members of the plan's queues, present or future. An API that
- * does not tell is no failure: LQ_OK or LQ_NOMEM.
+ * Warns of a partition, or of offline members of the plan's queues, present or
+ * future. LQ_REFUSED, with an error, if the node that answers is in a minority,
+ * as what it says may be outdated. An API that does not tell is no failure.
  */
 enum lq_status lq_cluster_warn(const struct lq_management_settings *settings,
                                const struct lq_topology *plan,

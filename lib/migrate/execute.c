@@ -69,7 +69,10 @@ static enum lq_status send_requests(const struct lq_stage *stage)
                                          .at_rest = true});
 }
 
-/* A rollback makes do with a majority, to put queues back in service. */
+/*
+ * Proves that all nodes know the new queues. A rollback makes do with a
+ * majority, to put queues back in service.
+ */
 static enum lq_status await_members(const struct lq_stage *stage)
 {
     struct lq_session *const session = stage->execution->session;
@@ -79,8 +82,12 @@ static enum lq_status await_members(const struct lq_stage *stage)
                                      .wait_millis = LQ_MEMBERS_WAIT_MILLIS};
 
     for (size_t i = 0; queues && i < stage->count; ++i) {
-        if (stage->steps[i].partner && !stage->execution->rollback) {
-            queues[check.count++] = stage->steps[i].name;
+        const struct lq_step *const step = &stage->steps[i];
+
+        if (step->partner && !stage->execution->rollback) {
+            check.need = LQ_NEED_WHOLE;
+            queues[check.count] = step->name;
+            check.count += step->logical->entry->queue_type == LQ_QUORUM;
         }
     }
     return queues ? lq_members_require(session, &check) : LQ_NOMEM;
@@ -108,8 +115,8 @@ static enum lq_status declare_queues(const struct lq_stage *stage)
     }
     if (status == LQ_OK && has_quorum_queue(stage)) {
         status = lq_leader_settle(session);
-        status = status == LQ_OK ? await_members(stage) : status;
     }
+    status = status == LQ_OK ? await_members(stage) : status;
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
         status = lq_preflight_declared(session, stage->steps[i].queue);
     }

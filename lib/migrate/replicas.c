@@ -60,10 +60,11 @@ enum lq_status lq_replicas_check(struct lq_session *session,
     const char **const queues = (const char **)lq_alloc_array(
         arena, 2 * steps->items.count + 1, sizeof(*queues));
     const struct lq_members_check check = {
+        .need = LQ_NEED_WHOLE,
         .queues = queues,
         .count = queues ? list_queues(steps, arena, queues) : 0};
     const struct lq_cluster_query query = {session->connection.vhost, queues,
-                                           check.count};
+                                           check.count, true};
     enum lq_status status = lq_arena_status(arena, LQ_OK);
 
     *out = (struct lq_cluster){.nodes = 0};

@@ -6,8 +6,9 @@
 #include "transfer/members.h"
 
 /*
- * Reads the cluster, and refuses if a queue that the steps delete or move
- * messages to has an offline member, or would have one once it is declared.
+ * If the steps delete a queue, reads the cluster, and refuses unless it is
+ * whole. Refuses too if a queue that they delete or move messages to has an
+ * offline member, or would have one once it is declared.
  */
 enum lq_status lq_replicas_check(struct lq_session *session,
                                  const struct lq_steps *steps,

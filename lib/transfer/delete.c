@@ -97,6 +97,7 @@ static enum lq_status await_members(struct lq_session *session,
     return lq_has_management(session->settings)
                ? lq_members_require(session,
                                     &(struct lq_members_check){
+                                        .need = LQ_NEED_WHOLE,
                                         .queues = queues,
                                         .count = count,
                                         .wait_millis = LQ_MEMBERS_WAIT_MILLIS,

@@ -25,7 +25,8 @@ struct lq_deletion {
  * again, waiting once for all whose proof is incomplete, and checks each queue
  * over AMQP just before deleting it. A queue that stays gets an error, and the
  * others are still deleted; after a denied replacement, or at a queue with an
- * offline member, no more are. LQ_OK if all are deleted and replaced.
+ * offline member, no more are, and none is unless the cluster is whole. LQ_OK
+ * if all are deleted and replaced.
  *
  * Only a classic queue can be deleted conditionally: a message published to a
  * quorum queue by name during the last round trip is lost.

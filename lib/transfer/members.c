@@ -39,6 +39,29 @@ static const char *advice(const struct lq_cluster *cluster,
                : "unless the node is in maintenance mode, " REPLACE_MEMBER;
 }
 
+static bool meets(const struct lq_partition *partition,
+                  enum lq_cluster_need need)
+{
+    if (partition->state == LQ_CLUSTER_MINORITY) {
+        return need == LQ_NEED_MEMBERS;
+    }
+    return partition->state != LQ_CLUSTER_INCOMPLETE || need != LQ_NEED_WHOLE;
+}
+
+static enum lq_status refuse_partition(struct lq_session *session,
+                                       const struct lq_partition *partition,
+                                       enum lq_cluster_need need)
+{
+    struct lq_arena *const arena = session->diags->arena;
+
+    return lq_session_refuse(session, "%s, and %s can then lose messages: %s",
+                             lq_partition_text(partition, arena),
+                             need == LQ_NEED_WHOLE
+                                 ? "deleting or replacing a queue"
+                                 : "a move between queues",
+                             lq_partition_advice(partition, arena));
+}
+
 enum lq_status lq_members_judge(struct lq_session *session,
                                 const struct lq_cluster *cluster,
                                 const struct lq_members_check *check)
@@ -49,6 +72,10 @@ enum lq_status lq_members_judge(struct lq_session *session,
     for (size_t i = 0; check->replicated && i < check->count; ++i) {
         check->replicated[i] =
             lq_cluster_members(cluster, check->queues[i]).count > 1;
+    }
+    if (!meets(&cluster->partition, check->need) &&
+        (count == 0 || lq_is_partitioned(&cluster->partition))) {
+        return refuse_partition(session, &cluster->partition, check->need);
     }
     if (count == 0) {
         return LQ_OK;
@@ -68,7 +95,9 @@ static enum lq_status read_cluster(struct lq_session *session,
 {
     const struct lq_cluster_query query = {.vhost = session->connection.vhost,
                                            .queues = check->queues,
-                                           .count = check->count};
+                                           .count = check->count,
+                                           .partition =
+                                               check->need != LQ_NEED_MEMBERS};
     struct lq_diags own;
     enum lq_status status = LQ_OK;
 
@@ -128,14 +157,17 @@ static enum lq_status advance(struct lq_session *session,
 {
     const struct lq_members_check *const check = wait->check;
     const struct lq_members first =
-        lq_cluster_members(cluster, check->queues[0]);
+        lq_cluster_members(cluster, check->count > 0 ? check->queues[0] : "");
     const char *queue = NULL;
+    const bool met = meets(&cluster->partition, check->need);
 
-    if (count_degraded(cluster, check, &queue) > 0 &&
-        lq_now_millis() < wait->until) {
+    /* Mnesia does not heal by waiting */
+    if ((!met || count_degraded(cluster, check, &queue) > 0) &&
+        (met || !cluster->partition.split) && lq_now_millis() < wait->until) {
         return lq_session_sleep(session, POLL_MILLIS);
     }
-    if (wait->may_repair && first.broken) {
+    if (wait->may_repair && first.broken &&
+        !lq_is_partitioned(&cluster->partition)) {
         const enum lq_status status =
             replace_member(session, check->queues[0], first.offline);
 
@@ -153,7 +185,8 @@ enum lq_status lq_members_require(struct lq_session *session,
     struct members_wait wait = {.check = check,
                                 .until = lq_now_millis() + check->wait_millis,
                                 .may_repair = check->repairs,
-                                .over = check->count == 0};
+                                .over = check->count == 0 &&
+                                        check->need == LQ_NEED_MEMBERS};
     enum lq_status status =
         wait.over ? LQ_OK : lq_session_open_management(session);
 

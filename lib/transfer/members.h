@@ -1,5 +1,6 @@
 /*
- * Checks that all members of replicated queues are online.
+ * Checks that the cluster is whole, and all members of replicated queues
+ * online.
  *
  * A member that is offline misses the deletion of its queue. When it returns,
  * it joins a new queue of the same name with its old log, and can win the
@@ -14,8 +15,16 @@
 /* How long a run that has begun waits for a member. */
 #define LQ_MEMBERS_WAIT_MILLIS 20000
 
+/* What must hold of the cluster, as far as the user can see it. */
+enum lq_cluster_need {
+    LQ_NEED_MEMBERS,  /* nothing but the members */
+    LQ_NEED_MAJORITY, /* to move messages to a queue that exists */
+    LQ_NEED_WHOLE     /* to replace or delete a queue */
+};
+
 /* Queues whose members must be online. */
 struct lq_members_check {
+    enum lq_cluster_need need;
     const char *const *queues;
     size_t count;
     uint64_t wait_millis; /* 0: look once */
@@ -28,14 +37,14 @@ struct lq_members_check {
 };
 
 /*
- * Refuses, naming the node, if a member is still offline after the wait. A
- * missing queue has none. The session needs a management API.
+ * Refuses, naming the node, if a member or a needed node is still offline after
+ * the wait. A missing queue has no members. The session needs a management API.
  */
 enum lq_status
 lq_members_require(struct lq_session *session,
                    const struct lq_members_check *check) LQ_CHECK;
 
-/* Refuses if one of the queues has an offline member in `cluster`. */
+/* The same for one reading, which has the partition if the check needs it. */
 enum lq_status lq_members_judge(struct lq_session *session,
                                 const struct lq_cluster *cluster,
                                 const struct lq_members_check *check) LQ_CHECK;

@@ -137,7 +137,7 @@ def tells_that_a_classic_queue_has_fewer_replicas(test):
     assert replica_risks(test, entry()) == {"fewer-replicas", "temporary-fewer-replicas"}
 
 
-def deletes_no_replicated_queue_while_a_node_is_down(test):
+def deletes_no_queue_while_a_node_is_down(test):
     with fixture() as classic, fixture() as mirrored, node_returns():
         test.run(entry(queue_type="quorum", retry_attempts=1), "apply")
         classic.run(entry(), "apply")
@@ -152,7 +152,7 @@ def deletes_no_replicated_queue_while_a_node_is_down(test):
         assert OFFLINE in test.run(entry(queue_type="quorum", retry_attempts=1), "diff").stderr
         assert NODE in test.run(entry("mail", queue_type="quorum"), "apply").stderr
         assert NODE in classic.run(QUORUM, "migrate", status=4).stderr
-        classic.run(entry(limit=2000), "migrate")
+        assert NODE in classic.run(entry(limit=2000), "migrate", status=4).stderr
         if HAS_MIRRORS:
             assert OFFLINE in mirrored.run(entry(limit=2000), "migrate", status=4).stderr
             assert OFFLINE in refusal_without_monitoring(mirrored, entry(limit=2000))
@@ -180,7 +180,8 @@ def sees_that_a_sole_member_or_a_former_leader_is_offline(test):
             assert not [each for each in broker.api("GET", "vhosts?columns=name")
                         if each["name"].startswith("lilyq-rehearse")]
             await_mirrors(elsewhere, 1)
-            elsewhere.run(entry(limit=2000), "migrate", "--dry-run", status=3)
+            said = elsewhere.run(entry(limit=2000), "migrate", "--dry-run", status=4).stderr
+            assert "is not whole" in said and OFFLINE not in said, said
 
 
 def says_how_to_end_maintenance_mode(test):
@@ -299,7 +300,7 @@ def withholds_messages_when_a_member_misses_the_deletion(test):
 CASES = (
     migrates_classic_or_mirrored_queues_to_quorum,
     tells_that_a_classic_queue_has_fewer_replicas,
-    deletes_no_replicated_queue_while_a_node_is_down,
+    deletes_no_queue_while_a_node_is_down,
     sees_a_stopped_member_on_a_running_node,
     counts_the_messages_of_a_stalled_leader,
 )

@@ -122,7 +122,7 @@ static const char *error_member(const struct lq_management *management,
 static bool is_failed_health_check(const struct lq_management *management,
                                    const struct lq_response *response)
 {
-    return response->status == 503 && strstr(response->url, "/api/health/") &&
+    return response->status == 503 && strstr(response->url, "/api/health") &&
            lq_str_equal(error_member(management, response, "status"), "failed");
 }
 

@@ -1,0 +1,327 @@
+#include "live/partition.h"
+
+#include "base/map.h"
+#include "base/text.h"
+#include "broker/url.h"
+
+#include <string.h>
+
+#define HTTP_OK 200
+#define HTTP_UNAVAILABLE 503
+
+/* Only without statistics is `running` certain to be current. */
+#define NODES_PATH "nodes?disable_stats=true&columns=name,running"
+#define VHOST_PATH                                                             \
+    "vhosts?disable_stats=true&columns=cluster_state&page=1&page_size=1"
+/* Deprecated, but nothing else shows a partition without the monitoring tag. */
+#define HEALTH_PATH "healthchecks/node"
+#define PARTITION_REASON "cluster partition in effect: "
+#define QUORUM_PATH "health/checks/node-is-quorum-critical"
+#define SINGLE_REASON "single node cluster"
+
+/* The nodes, by their relation to the one that answers. Each has a node once.
+ */
+struct sides {
+    struct lq_arena *arena;
+    struct lq_map known;
+    struct lq_array near;        /* const char *: share its metadata */
+    struct lq_array split;       /* run and are reachable, but do not */
+    struct lq_array unreachable; /* stopped or cut off */
+};
+
+/* The first side that a node is added to counts. */
+static void add_node(struct sides *sides, struct lq_array *side,
+                     const char *node)
+{
+    const char **const place =
+        node && *node && !lq_map_get(&sides->known, node)
+            ? (const char **)lq_array_push(side, sides->arena)
+            : NULL;
+
+    if (place) {
+        *place = node;
+        (void)lq_map_keep(&sides->known, node, side);
+    }
+}
+
+static bool is_reachable(const json_t *reachable, const char *node)
+{
+    return !lq_str_equal(lq_json_get_text(reachable, node, "nodedown"),
+                         "nodedown");
+}
+
+/* With Mnesia, `running` means that the node shares the metadata. */
+static void add_listed(struct sides *sides,
+                       const struct lq_partition_evidence *evidence)
+{
+    for (size_t i = 0; i < json_array_size(evidence->nodes); ++i) {
+        const json_t *const node = json_array_get(evidence->nodes, i);
+        const char *const name = lq_json_get_text(node, "name", "");
+        struct lq_array *const apart = is_reachable(evidence->reachable, name)
+                                           ? &sides->split
+                                           : &sides->unreachable;
+
+        add_node(sides,
+                 json_is_false(json_object_get(node, "running")) ? apart
+                                                                 : &sides->near,
+                 name);
+    }
+}
+
+/* The reason ends in an Erlang list of atoms: [a@b,'c@d.e']. */
+static void add_reported(struct sides *sides,
+                         const struct lq_partition_evidence *evidence)
+{
+    static const char separators[] = "[]', \r\n";
+    const char *at =
+        evidence->health ? strstr(evidence->health, PARTITION_REASON) : NULL;
+
+    for (at = at ? at + strlen(PARTITION_REASON) : ""; *at;) {
+        const size_t length = strcspn(at, separators);
+        const char *const name = lq_strndup(sides->arena, at, length);
+
+        add_node(sides,
+                 is_reachable(evidence->reachable, name) ? &sides->split
+                                                         : &sides->unreachable,
+                 name);
+        at += length + strspn(at + length, separators);
+    }
+}
+
+static void add_reachable(struct sides *sides, json_t *reachable)
+{
+    const char *name = NULL;
+    const json_t *state = NULL;
+
+    json_object_foreach(reachable, name, state)
+    {
+        add_node(sides,
+                 is_reachable(reachable, name) ? &sides->near
+                                               : &sides->unreachable,
+                 name);
+    }
+}
+
+/* A node that has a queue or a member belongs to the cluster. */
+static void add_queue_nodes(struct sides *sides, const json_t *queues)
+{
+    for (size_t i = 0; i < json_array_size(queues); ++i) {
+        const json_t *const queue = json_array_get(queues, i);
+        const json_t *const members = json_object_get(queue, "members");
+        const char *const home = lq_json_get_text(queue, "node", "");
+
+        /* a queue without a leader has a word in place of its node */
+        add_node(sides, &sides->unreachable, strchr(home, '@') ? home : NULL);
+        for (size_t k = 0; k < json_array_size(members); ++k) {
+            add_node(sides, &sides->unreachable,
+                     json_string_value(json_array_get(members, k)));
+        }
+    }
+}
+
+/* "node 'a'", "nodes 'a', 'b' and 'c'"; NULL for none. */
+static const char *side_text(const struct lq_array *side,
+                             struct lq_arena *arena)
+{
+    const char *const *const names = (const char *const *)side->items;
+    const char *text = side->count > 1 ? "nodes" : "node";
+
+    for (size_t i = 0; i < side->count; ++i) {
+        const char *const joint = i + 1 < side->count ? "," : " and";
+
+        text = lq_format(arena, "%s%s '%s'", text, i > 0 ? joint : "",
+                         lq_printable(arena, names[i], strlen(names[i])));
+    }
+    return side->count > 0 ? text : NULL;
+}
+
+static enum lq_cluster_state
+state_of(const struct sides *sides,
+         const struct lq_partition_evidence *evidence)
+{
+    const size_t near = sides->near.count;
+    const size_t far = sides->split.count + sides->unreachable.count;
+
+    if (near == 0) {
+        return LQ_CLUSTER_UNKNOWN;
+    }
+    if (json_array_size(evidence->nodes) > 0 && far == 0) {
+        return near == 1 ? LQ_CLUSTER_SINGLE : LQ_CLUSTER_WHOLE;
+    }
+    if (evidence->single) {
+        return LQ_CLUSTER_SINGLE;
+    }
+    /* a node that is alone in a cluster of unknown size is taken for one */
+    if (near < far || (near == 1 && evidence->clustered)) {
+        return LQ_CLUSTER_MINORITY;
+    }
+    return far > 0 ? LQ_CLUSTER_INCOMPLETE : LQ_CLUSTER_UNKNOWN;
+}
+
+struct lq_partition
+lq_partition_judge(const struct lq_partition_evidence *evidence,
+                   struct lq_arena *arena)
+{
+    struct sides sides = {.arena = arena};
+
+    lq_map_init(&sides.known, arena);
+    lq_array_init(&sides.near, sizeof(const char *));
+    lq_array_init(&sides.split, sizeof(const char *));
+    lq_array_init(&sides.unreachable, sizeof(const char *));
+    if (json_array_size(evidence->nodes) > 0) {
+        add_listed(&sides, evidence);
+    } else {
+        add_reported(&sides, evidence);
+        add_reachable(&sides, evidence->reachable);
+        add_queue_nodes(&sides, evidence->queues);
+    }
+    return (struct lq_partition){
+        .state = state_of(&sides, evidence),
+        .near = side_text(&sides.near, arena),
+        .far = side_text(
+            sides.split.count > 0 ? &sides.split : &sides.unreachable, arena),
+        .split = sides.split.count > 0};
+}
+
+struct gathering {
+    struct lq_management *management;
+    struct lq_diags *diags;
+    struct lq_partition_evidence evidence;
+    enum lq_status status; /* no request follows one that failed */
+};
+
+/* The document that the API answers, or a failed health check's; else NULL. */
+static const json_t *get(struct gathering *gathering, const char *path)
+{
+    struct lq_response response;
+    struct lq_diags unheard;
+    json_t *document = NULL;
+
+    if (gathering->status == LQ_OK) {
+        gathering->status =
+            lq_management_get(gathering->management, path, &response);
+    }
+    if (gathering->status != LQ_OK ||
+        (response.status != HTTP_OK && response.status != HTTP_UNAVAILABLE)) {
+        return NULL;
+    }
+    lq_diags_init(&unheard, gathering->diags->arena);
+    lq_arena_note(unheard.arena,
+                  lq_response_json(&response, &unheard, &document));
+    return document;
+}
+
+/* It has the nodes that run and can be reached, whatever Mnesia thinks. */
+static json_t *get_reachable(struct gathering *gathering)
+{
+    const json_t *const vhosts =
+        json_object_get(get(gathering, VHOST_PATH), "items");
+
+    return json_object_get(json_array_get(vhosts, 0), "cluster_state");
+}
+
+static void gather_for_monitor(struct gathering *gathering)
+{
+    struct lq_partition_evidence *const evidence = &gathering->evidence;
+    const json_t *nodes = NULL;
+
+    evidence->reachable = get_reachable(gathering);
+    if (!lq_partition_judge(evidence, gathering->diags->arena).split) {
+        return;
+    }
+    /* a node that has started between the two requests is not split off */
+    nodes = get(gathering, NODES_PATH);
+    evidence->nodes = nodes ? nodes : evidence->nodes;
+}
+
+static void gather_for_others(struct gathering *gathering, const char *vhost)
+{
+    struct lq_partition_evidence *const evidence = &gathering->evidence;
+    struct lq_arena *const arena = gathering->diags->arena;
+
+    evidence->reachable = get_reachable(gathering);
+    if (json_object_size(evidence->reachable) == 1) {
+        const json_t *const verdict = get(gathering, QUORUM_PATH);
+
+        evidence->single = lq_str_equal(lq_json_get_text(verdict, "reason", ""),
+                                        SINGLE_REASON);
+        evidence->clustered =
+            !evidence->single && json_object_get(verdict, "status");
+    } else if (json_object_size(evidence->reachable) > 1) {
+        evidence->health =
+            lq_json_get_text(get(gathering, HEALTH_PATH), "reason", NULL);
+    }
+    if (vhost && evidence->reachable && !evidence->single) {
+        evidence->queues =
+            get(gathering,
+                lq_format(arena,
+                          "queues/%s?disable_stats=true&columns=node,members",
+                          lq_url_encode(arena, vhost)));
+    }
+}
+
+enum lq_status lq_partition_read(struct lq_management *management,
+                                 const struct lq_partition_query *query,
+                                 struct lq_diags *diags,
+                                 struct lq_partition *out)
+{
+    struct gathering gathering = {
+        management, diags, {.nodes = query->nodes}, LQ_OK};
+
+    *out = lq_partition_judge(&gathering.evidence, diags->arena);
+    if (out->state == LQ_CLUSTER_UNKNOWN) {
+        gather_for_others(&gathering, query->vhost);
+    } else if (out->far) {
+        gather_for_monitor(&gathering);
+    }
+    *out = lq_partition_judge(&gathering.evidence, diags->arena);
+    return lq_arena_status(diags->arena, gathering.status);
+}
+
+bool lq_is_partitioned(const struct lq_partition *partition)
+{
+    return partition->split || partition->state == LQ_CLUSTER_MINORITY;
+}
+
+const char *lq_partition_text(const struct lq_partition *partition,
+                              struct lq_arena *arena)
+{
+    const char *const far = partition->far ? partition->far : "the other nodes";
+
+    if (partition->state == LQ_CLUSTER_MINORITY) {
+        return lq_format(arena,
+                         "the broker answers from a minority of the cluster, "
+                         "%s, cut off from %s",
+                         partition->near, far);
+    }
+    return partition->split
+               ? lq_format(arena,
+                           "the cluster is partitioned, with %s running but "
+                           "cut off from %s",
+                           far, partition->near)
+               : lq_format(arena,
+                           "the cluster is not whole, with %s stopped or cut "
+                           "off",
+                           far);
+}
+
+const char *lq_partition_advice(const struct lq_partition *partition,
+                                struct lq_arena *arena)
+{
+    const bool minority = partition->state == LQ_CLUSTER_MINORITY;
+
+    if (partition->split) {
+        return lq_format(arena,
+                         "end the partition by restarting %s; queues that were "
+                         "declared there since it began are then gone",
+                         minority ? partition->near : partition->far);
+    }
+    return minority ? lq_format(arena,
+                                "reconnect %s, or bring the others back if "
+                                "they are stopped",
+                                partition->near)
+                    : lq_format(arena,
+                                "bring %s back first, or remove a node that is "
+                                "gone with 'rabbitmqctl forget_cluster_node'",
+                                partition->far);
+}
