@@ -248,6 +248,7 @@ static bool attempt(struct lq_rollback *rollback,
     struct lq_session session = {.settings = &settings,
                                  .hooks = hooks,
                                  .no_exclusive = true,
+                                 .copy = rollback->failed->copy,
                                  .rescue_directory =
                                      rollback->failed->rescue_directory,
                                  .diags = rollback->failed->diags};

@@ -2,6 +2,7 @@
 
 #include "letter/line.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -69,6 +70,18 @@ void lq_rescue_file_add(struct lq_rescue_file *file,
         file->failed || !file->stream || !write_line(file, message, &scratch);
     file->count += !file->failed;
     lq_arena_free(&scratch);
+}
+
+void lq_rescue_file_reopen(struct lq_rescue_file *file)
+{
+    const int descriptor =
+        file->path && !file->stream && !file->failed
+            ? open(file->path, O_WRONLY | O_APPEND | O_NOFOLLOW | O_CLOEXEC)
+            : -1;
+
+    if (descriptor >= 0 && !(file->stream = fdopen(descriptor, "a"))) {
+        (void)close(descriptor);
+    }
 }
 
 void lq_rescue_file_close(struct lq_rescue_file *file, bool keep)

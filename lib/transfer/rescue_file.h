@@ -29,6 +29,9 @@ const char *lq_rescue_directory(const char *named);
 void lq_rescue_file_add(struct lq_rescue_file *file,
                         const struct lq_message *message);
 
+/* Opens a file that was closed and kept, so that more can be added. */
+void lq_rescue_file_reopen(struct lq_rescue_file *file);
+
 /* Closes the file and deletes it, or with `keep`, makes it durable. */
 void lq_rescue_file_close(struct lq_rescue_file *file, bool keep);
 

@@ -8,6 +8,8 @@
 #include "broker/route.h"
 #include "live/live.h"
 
+struct lq_private_copy;
+
 /* What the user can do about a run that failed. NULL: does not apply. */
 struct lq_run_remedy {
     const char *options;     /* that lift its refusals, as words of a shell */
@@ -27,6 +29,7 @@ struct lq_session {
     const struct lilyq_hooks *hooks;
     struct lq_diags *diags;
     const char *rescue_directory; /* NULL: the working directory */
+    struct lq_private_copy *copy; /* of the messages that steps move; or NULL */
     bool spend_delivery; /* a read may count towards a delivery limit */
     bool figures;        /* `live` gets message and consumer counts */
     bool no_exclusive; /* `live` may lack exclusive queues and their bindings */
