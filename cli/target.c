@@ -107,13 +107,15 @@ enum lilyq_broker_check target_check(const struct target_choice *choice,
     /* one of two variables is easily left over from another broker */
     if (use == USE_POLICIES) {
         return choice->mixed || choice->management == SOURCE_VARIABLE
-                   ? LILYQ_CHECK_REQUIRE
+                   ? LILYQ_CHECK_NAME
                    : LILYQ_CHECK_TRY;
     }
     if (!choice->mixed) {
         return is_typed && use != USE_SCRATCH ? LILYQ_CHECK_NONE
                                               : LILYQ_CHECK_TRY;
     }
-    return use == USE_READ && (is_typed || same_host) ? LILYQ_CHECK_WARN
-                                                      : LILYQ_CHECK_NAME;
+    if (use != USE_READ) {
+        return LILYQ_CHECK_NAME;
+    }
+    return is_typed || same_host ? LILYQ_CHECK_WARN : LILYQ_CHECK_NO_OTHER_NAME;
 }

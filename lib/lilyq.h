@@ -537,11 +537,12 @@ lilyq_read_proxy_url(struct lilyq *run, const char *url, const char *source,
 
 /* What is needed to accept that AMQP and a management API are one broker. */
 enum lilyq_broker_check {
-    LILYQ_CHECK_NONE,   /* nothing is asked */
-    LILYQ_CHECK_TRY,    /* no proof of the contrary */
-    LILYQ_CHECK_WARN,   /* the same, with a warning unless there is proof */
-    LILYQ_CHECK_NAME,   /* proof; or, with a warning, the same cluster name */
-    LILYQ_CHECK_REQUIRE /* proof */
+    LILYQ_CHECK_NONE,    /* nothing is asked */
+    LILYQ_CHECK_TRY,     /* no proof of the contrary */
+    LILYQ_CHECK_WARN,    /* the same, with a warning unless there is proof */
+    LILYQ_CHECK_NAME,    /* proof; or, with a warning, the same cluster name */
+    LILYQ_CHECK_REQUIRE, /* proof */
+    LILYQ_CHECK_NO_OTHER_NAME /* as LILYQ_CHECK_WARN, unless the names differ */
 };
 
 /*

@@ -14,8 +14,8 @@
 
 enum broker_evidence {
     EVIDENCE_NONE,
-    EVIDENCE_OTHER_NAME, /* nodes of one cluster may have different ones */
-    EVIDENCE_SAME_NAME,  /* and two clusters the same */
+    EVIDENCE_OTHER_NAME,
+    EVIDENCE_SAME_NAME, /* which two clusters may have */
     EVIDENCE_OTHER_BROKER,
     EVIDENCE_SAME_BROKER
 };
@@ -31,7 +31,8 @@ struct broker_check {
 
 static bool is_required(const struct lq_route *route)
 {
-    return route->check >= LILYQ_CHECK_NAME;
+    return route->check == LILYQ_CHECK_NAME ||
+           route->check == LILYQ_CHECK_REQUIRE;
 }
 
 /* Every user of the API sees an exclusive queue, through any proxy. */
@@ -87,17 +88,37 @@ static enum lq_status look_for_login(struct broker_check *check,
     return status;
 }
 
-static void compare_names(struct broker_check *check, const char *name)
+/* The document at a path of the API; NULL if there is none. */
+static json_t *fetch(struct broker_check *check, const char *path)
 {
     struct lq_response response;
-    json_t *answer = NULL;
+    json_t *document = NULL;
 
-    if (lq_management_get(check->management, "cluster-name", &response) ==
-            LQ_OK &&
-        response.status == 200 &&
-        lq_response_json(&response, &check->causes, &answer) == LQ_OK) {
+    return lq_management_get(check->management, path, &response) == LQ_OK &&
+                   response.status == 200 &&
+                   lq_response_json(&response, &check->causes, &document) ==
+                       LQ_OK
+               ? document
+               : NULL;
+}
+
+/* Every user of the API sees the cluster's nodes in the state of a vhost. */
+static json_t *fetch_nodes(struct broker_check *check)
+{
+    const json_t *const vhosts = fetch(check, "vhosts?columns=cluster_state");
+
+    return json_object_get(json_array_get(vhosts, 0), "cluster_state");
+}
+
+static void compare_names(struct broker_check *check, const char *name)
+{
+    const json_t *const answer = fetch(check, "cluster-name");
+    const char *const api_name = lq_json_get_text(answer, "name", "");
+
+    if (answer) {
         check->evidence =
-            lq_str_equal(lq_json_get_text(answer, "name", ""), name)
+            lq_str_equal(api_name, name) ||
+                    lq_are_names_of_nodes(name, api_name, fetch_nodes(check))
                 ? EVIDENCE_SAME_NAME
                 : EVIDENCE_OTHER_NAME;
     }
@@ -164,6 +185,25 @@ static const char *describe_doubt(const struct broker_check *check)
                      names[check->evidence], last_cause(check));
 }
 
+/* Whether a check that found no proof either way lets the run go on. */
+static bool is_enough(enum lilyq_broker_check wanted,
+                      enum broker_evidence evidence)
+{
+    switch (wanted) {
+    case LILYQ_CHECK_REQUIRE:
+        return false;
+    case LILYQ_CHECK_NAME:
+        return evidence == EVIDENCE_SAME_NAME;
+    case LILYQ_CHECK_NO_OTHER_NAME:
+        return evidence != EVIDENCE_OTHER_NAME;
+    case LILYQ_CHECK_NONE:
+    case LILYQ_CHECK_TRY:
+    case LILYQ_CHECK_WARN:
+        break;
+    }
+    return true;
+}
+
 /* Reports what the evidence leaves open; returns whether the run may go on. */
 static bool accept_evidence(const struct broker_check *check,
                             struct lq_diags *diags)
@@ -177,8 +217,7 @@ static bool accept_evidence(const struct broker_check *check,
         lq_error(diags, NULL, "%s", last_cause(check));
         return false;
     }
-    if (wanted == LILYQ_CHECK_REQUIRE ||
-        (wanted == LILYQ_CHECK_NAME && check->evidence != EVIDENCE_SAME_NAME)) {
+    if (!is_enough(wanted, check->evidence)) {
         lq_error(diags, NULL,
                  "%s; if they are, name both in one [broker] section, or with "
                  "'--url' and '--management-url'",

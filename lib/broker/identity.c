@@ -8,6 +8,7 @@
 
 #include <poll.h>
 #include <string.h>
+#include <strings.h>
 
 /* A busy node, or another node of a cluster, shows news late: 6 s in all. */
 #define ATTEMPTS 16
@@ -179,6 +180,52 @@ bool lq_identity_saw_close(struct lq_identity_check *check)
         }
     }
     return false;
+}
+
+/* What follows the '@' of a node name; "" without one. */
+static const char *host_of(const char *name)
+{
+    const char *const at = strchr(name, '@');
+
+    return at ? at + 1 : "";
+}
+
+/* One of two host names may lack the domain of the other. */
+static bool is_same_host(const char *one, const char *other)
+{
+    const size_t a = strlen(one);
+    const size_t b = strlen(other);
+    const size_t shorter = a < b ? a : b;
+
+    return strncasecmp(one, other, shorter) == 0 &&
+           (a == b || (a < b ? other : one)[shorter] == '.');
+}
+
+/* Nodes on "localhost" share a machine, whose name `local_host` then is. */
+static bool is_name_of_node(const char *name, const char *local_host,
+                            json_t *nodes)
+{
+    const size_t prefix = strcspn(name, "@") + 1;
+
+    for (void *at = json_object_iter(nodes); at;
+         at = json_object_iter_next(nodes, at)) {
+        const char *const node = json_object_iter_key(at);
+        const char *const host = lq_str_equal(host_of(node), "localhost")
+                                     ? local_host
+                                     : host_of(node);
+
+        if (*host && strncmp(name, node, prefix) == 0 &&
+            is_same_host(host_of(name), host)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool lq_are_names_of_nodes(const char *one, const char *other, json_t *nodes)
+{
+    return is_name_of_node(one, host_of(other), nodes) &&
+           is_name_of_node(other, host_of(other), nodes);
 }
 
 /* The API cannot show a holder that is not UTF-8 as it is. */

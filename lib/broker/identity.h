@@ -10,6 +10,7 @@
 #include "base/map.h"
 #include "broker/broker.h"
 #include "broker/http/management.h"
+#include "json/value.h"
 
 /* The check of an AMQP connection. All members are private. */
 struct lq_identity_check {
@@ -48,6 +49,13 @@ enum lq_status lq_identity_verify(struct lq_identity_check *check,
 bool lq_identity_saw_close(struct lq_identity_check *check);
 
 void lq_identity_end(struct lq_identity_check *check);
+
+/*
+ * Whether two cluster names are the defaults of nodes of one cluster, which are
+ * the keys of `nodes` (may be NULL). Until a cluster is given a name, each node
+ * reports its own, with the machine's name as the host.
+ */
+bool lq_are_names_of_nodes(const char *one, const char *other, json_t *nodes);
 
 /* A lock that lq_consumer_lock() has granted. */
 struct lq_held_lock {

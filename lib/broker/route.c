@@ -165,7 +165,7 @@ enum lq_status lq_set_broker_check(enum lilyq_broker_check check, bool writes,
     if (!copy) {
         return LQ_NOMEM;
     }
-    if (!*management || (unsigned)check > LILYQ_CHECK_REQUIRE) {
+    if (!*management || (unsigned)check > LILYQ_CHECK_NO_OTHER_NAME) {
         return lq_error(
             diags, NULL,
             "a broker check needs a management URL and a known level");

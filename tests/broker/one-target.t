@@ -70,6 +70,14 @@ environment "amqp://$BROKER_USER@127.0.0.1:$peer_port/$vhost"
 ends '0 lilyq: in sync' 'also behind a TCP proxy' "$own" diff
 ends '0 .*set 1 policy' 'and for the policies of another user' "$login@$own" "${policy[@]}"
 
+# This user may not declare the lock, and the API's user does not see its connection.
+new_user deployer '^(q|orders)' '.*' '.*'
+deployer=amqp://$user:$user_password@127.0.0.1:$BROKER_PORT/$vhost
+LILYQ_PASSWORD='' LILYQ_URL=$deployer ends '0 .*names are equal.*1 policy' \
+    'two users without a proof set policies' "$login@$own" apply --policies --dlq-retention 2h
+LILYQ_PASSWORD='' LILYQ_URL=$deployer ends '1 .*names differ' \
+    'but not on a cluster of another name' "$login@$other" "${policy[@]}"
+
 printf '%s\n' '[broker:staging]' "management_url = http://$other" | cat entries.ini - >lilyq.ini
 RABBITMQ_URL=$url run "$lilyq" diff --env staging
 like "$status $err" '^1 .*not the same broker' "an environment that is only an API keeps it"
@@ -83,7 +91,11 @@ LILYQ_URL=amqp://$BROKER_USER@$closed/$vhost LILYQ_MANAGEMENT_URL=http://$other 
     run "$lilyq" apply policy.json
 like "$status $err" '^1 .*cannot verify' 'the policies of a definitions file need the same proof'
 environment "amqp://$BROKER_USER@$closed/$vhost"
-for command in diff 'lint --all-queues' 'dlq list' rehearse 'rehearse --definitions boot/topology.json' "${policy[*]}"; do
+for command in diff 'lint --all-queues --fail-on error' 'dlq list' 'apply --dry-run'; do
+    read -ra words <<<"$command"
+    ends '0 .*warning: cannot verify' "$command reads an API alone, and says so" "$own" "${words[@]}"
+done
+for command in apply rehearse 'rehearse --definitions boot/topology.json' "${policy[*]}"; do
     read -ra words <<<"$command"
     ends '1 .*cannot verify' "$command takes no API on trust" "$other" "${words[@]}"
 done

@@ -32,15 +32,15 @@ static const struct {
     {"", "", "", "--", "00000"},         {"", "ovs", "", "-o", "00000"},
     {"ovasl", "ovs", "", "oo", "00110"}, {"os", "vs", "e", "o-", "00000"},
     {"os", "vs", "el", "os", "11110"},   {"os", "s", "l", "o-", "00000"},
-    {"vasl", "vs", "e", "vv", "11410"},  {"vs", "vs", "el", "vv", "11410"},
+    {"vasl", "vs", "e", "vv", "11310"},  {"vs", "vs", "el", "vv", "11310"},
     {"vs", "s", "el", "vs", "11110"},    {"vs", "s", "eb", "v-", "00000"},
-    {"v", "o", "", "vo", "23430"},       {"asl", "s", "", "a-", "00000"},
+    {"v", "o", "", "vo", "23330"},       {"asl", "s", "", "a-", "00000"},
     {"as", "s", "b", "a-", "00000"},     {"as", "s", "l", "as", "11110"},
     {"as", "vs", "eb", "as", "11110"},   {"as", "vs", "ebp", "ss", "11110"},
-    {"a", "s", "eb", "as", "33430"},     {"a", "v", "", "av", "33430"},
-    {"sl", "vs", "e", "ss", "11110"},    {"s", "vs", "", "sv", "33430"},
-    {"s", "v", "e", "sv", "33430"},      {"s", "s", "es", "ss", "33430"},
-    {"l", "s", "", "ls", "33430"},       {"l", "v", "", "lv", "33430"},
+    {"a", "s", "eb", "as", "53330"},     {"a", "v", "", "av", "53330"},
+    {"sl", "vs", "e", "ss", "11110"},    {"s", "vs", "", "sv", "53330"},
+    {"s", "v", "e", "sv", "53330"},      {"s", "s", "es", "ss", "53330"},
+    {"l", "s", "", "ls", "53330"},       {"l", "v", "", "lv", "53330"},
 };
 
 static void chooses_as_the_table_says(void **state)
@@ -113,7 +113,11 @@ static void check_api(const struct target_sources *sources,
     }
     if (has_both && choice->url != choice->management && !agree) {
         assert_int_equal(target_check(choice, USE_POLICIES, true),
-                         LILYQ_CHECK_REQUIRE);
+                         LILYQ_CHECK_NAME);
+        assert_int_equal(target_check(choice, USE_READ, false),
+                         choice->management == SOURCE_OPTION
+                             ? LILYQ_CHECK_WARN
+                             : LILYQ_CHECK_NO_OTHER_NAME);
         assert_int_equal(target_check(choice, USE_DECLARE, true),
                          LILYQ_CHECK_NAME);
         assert_int_equal(target_check(choice, USE_READ, true),
