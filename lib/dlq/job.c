@@ -6,6 +6,7 @@
 #include "dlq/preflight.h"
 #include "dlq/queue.h"
 #include "dlq/read_audit.h"
+#include "dlq/reading.h"
 #include "dlq/record.h"
 #include "dlq/replay.h"
 #include "dlq/selection.h"
@@ -429,7 +430,7 @@ static enum lq_status read_queue(struct lq_dlq_job *job)
         job->browse.first = job->sought < WINDOW ? job->sought : 0;
         job->browse.enough = job->sought == 0;
     }
-    return lq_browse_collect(&job->browse);
+    return lq_reading_collect(&job->browse);
 }
 
 /* After refusals that an option lifts, the other obstacles matter too. */

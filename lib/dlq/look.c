@@ -1,6 +1,7 @@
 #include "dlq/look.h"
 
 #include "dlq/queue.h"
+#include "dlq/reading.h"
 #include "letter/replay.h"
 
 /* A replay's id has as many bytes as this one. */
@@ -98,7 +99,7 @@ static enum lq_status lock(struct lq_session *session, const char *queue,
 /* Chooses letters, and puts all of them back. */
 static enum lq_status look_into(struct lq_look *look)
 {
-    const enum lq_status collected = lq_browse_collect(&look->browse);
+    const enum lq_status collected = lq_reading_collect(&look->browse);
     const enum lq_status released = lq_browse_requeue(&look->browse);
 
     look->queue.stats.ready = look->browse.ready;

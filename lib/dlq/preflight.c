@@ -3,6 +3,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "transfer/inspect.h"
+#include "transfer/room.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -234,18 +235,14 @@ static void check_second_failure(struct lq_dlq_job *job,
     }
 }
 
-/* The bytes in a queue. Statistics that miss messages are out of date. */
 static struct lq_count bytes_in(const struct lq_target_queue *target)
 {
     const struct lq_live_queue *const live =
         target->node ? target->node->queue : NULL;
-    const uint64_t ready = target->info.stats.ready;
+    const bool counted = live && live->counted;
 
-    if (ready > 0 && live && live->counted && live->messages >= ready &&
-        live->bytes > 0) {
-        return (struct lq_count){true, live->bytes};
-    }
-    return (struct lq_count){ready == 0, 0};
+    return lq_room_used(target->info.stats.ready, counted ? live->messages : 0,
+                        counted ? live->bytes : 0);
 }
 
 /* Returns how the messages exceed a limit, or NULL; `*fit` of them do fit. */
@@ -499,8 +496,11 @@ enum lq_status lq_preflight_unread(struct lq_dlq_job *job)
     const size_t count = predict_count(job);
     const struct lq_target_queue *const known =
         job->targets ? job->targets->first : NULL;
-    const bool is_due = count > 0 && (job->queue.cost.kind == LQ_COST_SPENT ||
-                                      job->to_queue || !job->targets);
+    const bool is_costly = job->queue.cost.kind == LQ_COST_SPENT ||
+                           (job->queue.limits.bytes != LQ_UNLIMITED &&
+                            lq_copies_may_displace(&job->queue));
+    const bool is_due =
+        count > 0 && (is_costly || job->to_queue || !job->targets);
     enum lq_status status = LQ_OK;
 
     if (!is_due && job->session.refused == 0) {

@@ -12,8 +12,6 @@
 #include <unistd.h>
 
 #define ACCEPT_RISK "--spend-delivery"
-/* A limit that no message reaches; it stands in for none where -1 does harm. */
-#define HIGH_LIMIT 65535
 
 const struct lq_logical *lq_dlq_describe(const char *name, const char *type,
                                          struct lq_arena *arena)
@@ -81,8 +79,7 @@ static const char *unused_policy_kind(const struct lq_queue_info *queue)
     return queue->has_operator_policy == LQ_LIVE_NO ? "operator_policy" : NULL;
 }
 
-/* Says what sets the limit, and for the default, suggests a policy. */
-static const char *explain_limit(struct lq_session *session,
+const char *lq_dlq_explain_limit(struct lq_session *session,
                                  const struct lq_queue_info *queue)
 {
     struct lq_arena *const arena = session->diags->arena;
@@ -95,7 +92,7 @@ static const char *explain_limit(struct lq_session *session,
     if (limit->policy) {
         return lq_format(
             arena, "raise delivery-limit to %d in the %spolicy '%s'",
-            HIGH_LIMIT, limit->source == LQ_SET_BY_POLICY ? "" : "operator ",
+            LQ_HIGH_LIMIT, limit->source == LQ_SET_BY_POLICY ? "" : "operator ",
             limit->policy->name);
     }
     if (!session->surveyed) {
@@ -105,16 +102,17 @@ static const char *explain_limit(struct lq_session *session,
         return lq_format(arena,
                          "set delivery-limit to %d in the policy that applies "
                          "to it, which the queue reports some seconds later",
-                         HIGH_LIMIT);
+                         LQ_HIGH_LIMIT);
     }
-    session->remedy.policy = lq_format(
-        arena,
-        "rabbitmqctl set_%s --vhost=%s --apply-to queues %s %s "
-        "'{\"delivery-limit\":%d}'",
-        kind, lq_shell_quoted(arena, session->connection.vhost),
-        lq_shell_quoted(arena,
-                        lq_format(arena, "delivery-limit-%s", queue->name)),
-        lq_shell_quoted(arena, exact_pattern(queue->name, arena)), HIGH_LIMIT);
+    session->remedy.policy =
+        lq_format(arena,
+                  "rabbitmqctl set_%s --vhost=%s --apply-to queues %s %s "
+                  "'{\"delivery-limit\":%d}'",
+                  kind, lq_shell_quoted(arena, session->connection.vhost),
+                  lq_shell_quoted(arena, lq_format(arena, "delivery-limit-%s",
+                                                   queue->name)),
+                  lq_shell_quoted(arena, exact_pattern(queue->name, arena)),
+                  LQ_HIGH_LIMIT);
     return "the limit is the broker's default";
 }
 
@@ -130,7 +128,7 @@ static void check_limit(struct lq_session *session,
             session, ACCEPT_RISK,
             "queue '%s' deletes a message at its first requeue, so a read that "
             "fails would lose messages; %s",
-            queue->name, explain_limit(session, queue));
+            queue->name, lq_dlq_explain_limit(session, queue));
     } else if (!queue->rules.limit_known) {
         (void)lq_session_refuse_unless(
             session, ACCEPT_RISK,
@@ -156,7 +154,7 @@ static enum lq_status check_copies(struct lq_session *session,
     const int64_t limit = queue->rules.delivery_limit;
     const char *obstacle = NULL;
     const enum lq_status status =
-        queue->stats.ready > 0 && limit >= 0 && limit < HIGH_LIMIT
+        queue->stats.ready > 0 && limit >= 0 && limit < LQ_HIGH_LIMIT
             ? lq_access_copy(session, logical, &obstacle)
             : LQ_OK;
 
@@ -167,7 +165,7 @@ static enum lq_status check_copies(struct lq_session *session,
         session, ACCEPT_RISK,
         "reading queue '%s' would delete any message that has reached its "
         "delivery limit, as %s; %s",
-        queue->name, obstacle, explain_limit(session, queue));
+        queue->name, obstacle, lq_dlq_explain_limit(session, queue));
 }
 
 static void check_marker(struct lq_session *session,
@@ -182,7 +180,7 @@ static void check_marker(struct lq_session *session,
             session,
             "more reads of queue '%s' would delete a message that is too large "
             "to be republished; %s; if the message is gone, delete '%s'",
-            queue->name, explain_limit(session, queue), marker);
+            queue->name, lq_dlq_explain_limit(session, queue), marker);
     }
 }
 
@@ -195,7 +193,7 @@ static void check_rescue_file(struct lq_session *session,
                                   .queue = queue->name};
 
     if (queue->cost.kind != LQ_COST_SPENT || queue->stats.ready == 0 ||
-        queue->rules.delivery_limit >= HIGH_LIMIT) {
+        queue->rules.delivery_limit >= LQ_HIGH_LIMIT) {
         return;
     }
     lq_rescue_file_add(&file, &empty);

@@ -33,6 +33,13 @@ enum lq_status lq_dlq_open(struct lq_session *session,
                            const struct lq_logical *logical,
                            struct lq_queue_info *out) LQ_CHECK;
 
+/*
+ * Says what sets a queue's delivery limit, or how to lift it. For the default,
+ * it adds a command to the session's remedy.
+ */
+const char *lq_dlq_explain_limit(struct lq_session *session,
+                                 const struct lq_queue_info *queue);
+
 /* Warns if a migration has left a temporary queue of the entry. */
 enum lq_status
 lq_dlq_check_migration(struct lq_session *session,

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "transfer/order.h"
 #include "transfer/requeue.h"
+#include "transfer/room.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -348,6 +349,33 @@ static enum lq_status check_head(struct lq_browse *browse, bool *more)
         rules->limit_known ? "" : " (assumed without '--management-url')");
 }
 
+/* Whether a copy may push out a message that is not read, nor saved. */
+static bool is_room_unknown(const struct lq_browse *browse)
+{
+    return !browse->room.known && lq_copies_may_displace(browse->queue);
+}
+
+/* Stops a read that has met copies to make, if the rest might not fit. */
+static enum lq_status check_room(struct lq_browse *browse)
+{
+    if (!browse->read_only || browse->rescue.growth_most == 0 ||
+        lq_rescue_room_for(&browse->rescue, 0) >= unread(browse)) {
+        return LQ_OK;
+    }
+    browse->halted = true;
+    browse->out_of_room = true;
+    return LQ_REFUSED;
+}
+
+/* The most messages that the next batch may have. */
+static size_t step_size(const struct lq_browse *browse)
+{
+    const uint64_t fit = lq_rescue_room_for(&browse->rescue, LQ_COPY_GROWTH);
+
+    return browse->in_steps && fit < unread(browse) ? (size_t)fit + (fit == 0)
+                                                    : unread(browse);
+}
+
 /*
  * The broker deletes each message past the limit that is read and not copied.
  * So the first ones are copied at once, and reading ends if that fails.
@@ -360,7 +388,7 @@ static enum lq_status check_copies(struct lq_browse *browse)
     if (!browse->read_only || browse->session->spend_delivery ||
         !has_limit(queue) ||
         browse->highest_count <= queue->rules.delivery_limit ||
-        rescue->copied > 0) {
+        rescue->copied > 0 || is_room_unknown(browse)) {
         return LQ_OK;
     }
     lq_rescue_copy(rescue);
@@ -386,6 +414,8 @@ static void begin(struct lq_browse *browse)
     lq_array_init(&browse->chosen, sizeof(struct lq_held));
     lq_rescue_init(&browse->rescue, browse->session, browse->queue,
                    browse->consumer);
+    browse->rescue.room =
+        browse->room.known ? browse->room.value : LQ_UNLIMITED;
     browse->spill.diags = browse->session->diags;
     browse->began = lq_now_millis();
     browse->until = browse->began + lq_queue_hold_millis(browse->queue);
@@ -411,14 +441,18 @@ static enum lq_status read_batches(struct lq_browse *browse)
     while (status == LQ_OK && more && must_continue(browse)) {
         const uint64_t began = lq_now_millis();
 
-        size = batch_size(browse, size, unread(browse));
-        status = check_copies(browse);
+        size =
+            batch_size(browse, least(size, step_size(browse)), unread(browse));
+        status = check_room(browse);
+        if (status == LQ_OK) {
+            status = check_copies(browse);
+        }
         if (status == LQ_OK) {
             status = read_batch(browse, size, &more);
         }
         size = next_size(browse, size, began);
     }
-    return status;
+    return status == LQ_OK ? check_room(browse) : status;
 }
 
 enum lq_status lq_browse_collect(struct lq_browse *browse)
@@ -493,6 +527,9 @@ enum lq_status lq_browse_ack(struct lq_browse *browse, size_t first,
         browse->acked_to += multiple;
         ++browse->acked;
         lq_rescue_forget(&browse->rescue, tag);
+        if (browse->rescue.room != LQ_UNLIMITED) {
+            browse->rescue.room += held_at(browse, at)->body;
+        }
     }
     return status;
 }
@@ -597,6 +634,10 @@ static enum lq_status copy_endangered(struct lq_browse *browse)
     bool may_help = browse->queue->rules.delivery_limit > 0;
     enum lq_status status = LQ_OK;
 
+    /* what is held cannot be pushed out before it is saved */
+    if (is_room_unknown(browse) && rescue->growth_due > 0 && !browse->halted) {
+        status = hold_more(browse, SIZE_MAX);
+    }
     lq_rescue_copy(rescue);
     while (status == LQ_OK && rescue->full && may_help) {
         const size_t copied = rescue->copied;
@@ -687,6 +728,7 @@ static enum lq_status observe(const struct lq_browse *browse,
     requeue->shared =
         requeue->before.consumers > own || (quorum && requeue->shared);
     requeue->taken = found < expected ? expected - found : 0;
+    requeue->vanished = requeue->taken;
     requeue->arrived = found < expected ? 0 : found - expected;
     return status;
 }

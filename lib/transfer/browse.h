@@ -33,7 +33,10 @@ struct lq_browse {
     bool read_only; /* refuse once failed reads have nearly used up the limit */
     bool busy;      /* another run has the lock, and may hold messages */
     size_t first;   /* first prefetch, if that may be enough; 0: a default */
+    struct lq_count room; /* of lq_room_read(); zeroed: unknown */
+    bool in_steps; /* hold no more at a time than `room` has copies for */
     /* Results. */
+    bool out_of_room; /* reading was refused for that, without an error */
     struct lq_spill spill;
     struct lq_array chosen; /* struct lq_held, in queue order */
     size_t ready;           /* messages in the queue at the start */

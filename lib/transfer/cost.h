@@ -40,6 +40,16 @@ struct lq_requeue_cost {
  */
 struct lq_requeue_cost lq_requeue_cost_of(const struct lq_requeue_rules *rules);
 
+/* A limit that no message reaches; it stands in for none where -1 does harm. */
+#define LQ_HIGH_LIMIT 65535
+
+/* Whether the queue has a delivery limit that a message can reach. */
+static inline bool lq_is_limited(const struct lq_requeue_rules *rules)
+{
+    return rules->type == LQ_QUORUM && rules->delivery_limit >= 0 &&
+           rules->delivery_limit < LQ_HIGH_LIMIT;
+}
+
 /*
  * Whether a delivery count is past the limit, or in its last tenth, which is
  * reserved for reads that fail. Where reads count, that is one at least.

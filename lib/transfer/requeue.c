@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "letter/properties.h"
+#include "transfer/room.h"
 
 #include <poll.h>
 
@@ -59,10 +60,10 @@ static size_t count_expiring(struct lq_rescue *rescue, uint64_t millis)
  * had in its former queue. The first messages' counts are true, so none that
  * was deleted had a lower count than all of these.
  */
-static int64_t least_count_at_head(const struct lq_rescue *rescue)
+static int64_t least_count_at_head(const struct lq_rescue *rescue,
+                                   size_t missing)
 {
-    size_t left =
-        rescue->queue->cost.kind == LQ_COST_FREE ? 0 : rescue->missing;
+    size_t left = rescue->queue->cost.kind == LQ_COST_FREE ? 0 : missing;
     int64_t least = INT64_MAX;
 
     for (size_t i = 0; i < rescue->items.count && left > 0; ++i) {
@@ -76,81 +77,125 @@ static int64_t least_count_at_head(const struct lq_rescue *rescue)
     return least;
 }
 
-/*
- * A limit deletes the messages with the highest counts. Lowers `lowest_count`
- * until those are enough to explain `missing`, and returns their number.
- */
-static size_t find_suspects(struct lq_rescue *rescue)
-{
-    int64_t next = least_count_at_head(rescue);
-    size_t suspects = 0;
+/* The messages that a delivery limit would have deleted. */
+struct suspects {
+    size_t count;
+    int64_t lowest; /* of their delivery counts */
+};
 
-    while (suspects < rescue->missing && next >= 0) {
-        rescue->lowest_count = next;
+/* Those with the highest counts: as few as explain `missing`. */
+static struct suspects find_suspects(const struct lq_rescue *rescue,
+                                     size_t missing)
+{
+    int64_t next = least_count_at_head(rescue, missing);
+    struct suspects found = {.count = 0};
+
+    while (found.count < missing && next >= 0) {
+        found = (struct suspects){.lowest = next};
         next = -1;
-        suspects = 0;
         for (size_t i = 0; i < rescue->items.count; ++i) {
             const struct lq_rescue_item *const item = lq_rescue_item(rescue, i);
             const int64_t count = item->settled ? -1 : item->count;
 
-            if (count >= rescue->lowest_count) {
-                ++suspects;
+            if (count >= found.lowest) {
+                ++found.count;
             } else if (count > next) {
                 next = count;
             }
         }
     }
-    return suspects;
+    return found;
 }
 
 /* Whether new messages may have pushed the missing ones out of a full queue. */
-static bool may_overflow(const struct lq_requeue *requeue, uint64_t ready)
+static bool may_overflow(const struct lq_requeue *requeue, uint64_t ready,
+                         size_t missing)
 {
     const struct lq_queue_limits *const limits =
         &requeue->rescue->queue->limits;
     const bool may_be_full = !limits->known || limits->bytes != LQ_UNLIMITED;
 
-    return limits->drops_head &&
-           (ready >= limits->messages ||
-            (may_be_full && requeue->rescue->missing <= requeue->arrived));
+    return limits->drops_head && (ready >= limits->messages ||
+                                  (may_be_full && missing <= requeue->arrived));
 }
 
-enum lq_requeue_end lq_requeue_judge(const struct lq_requeue *requeue,
-                                     uint64_t ready)
+/* The verdict when `missing` of the requeued messages are not among `ready`. */
+static enum lq_requeue_end judge_short(const struct lq_requeue *requeue,
+                                       uint64_t ready, size_t missing,
+                                       struct suspects suspects)
 {
     struct lq_rescue *const rescue = requeue->rescue;
-    const struct lq_queue_limits *const limits = &rescue->queue->limits;
-    const uint64_t short_ttl =
-        SHORT_TTL_MILLIS + SHORT_TTL_READS * requeue->held_millis;
-    bool fits_a_limit = false;
-    bool may_expire = false;
+    const size_t short_lived = count_expiring(
+        rescue, SHORT_TTL_MILLIS + SHORT_TTL_READS * requeue->held_millis);
+    /* arrivals can make up for some of the messages that a limit deleted */
+    const bool fits_a_limit = suspects.count < 2 * missing &&
+                              (requeue->counted || suspects.lowest > 0);
+    /* where a requeue is free, a hidden TTL or delayed retry is likelier */
+    const bool may_expire =
+        (!rescue->queue->limits.known && !requeue->counted) ||
+        count_expiring(rescue, LQ_UNLIMITED) >= missing;
 
-    rescue->missing = (size_t)(requeue->before.ready + requeue->held - ready);
-    rescue->by_zero = ready == 0;
     /* unread messages are gone too: a purge, or the 0 of a slow leader */
-    if (rescue->by_zero && requeue->before.ready > 0 && requeue->counted &&
+    if (ready == 0 && requeue->before.ready > 0 && requeue->counted &&
         !requeue->joined && !requeue->shared && requeue->taken == 0 &&
-        count_expiring(rescue, short_ttl) == 0) {
+        short_lived == 0) {
         return LQ_REQUEUE_UNSEEN;
     }
-    if (requeue->joined || rescue->missing > requeue->held ||
-        may_overflow(requeue, ready) ||
-        count_expiring(rescue, short_ttl) >= rescue->missing) {
+    if (requeue->joined || missing > requeue->held ||
+        may_overflow(requeue, ready, missing) || short_lived >= missing) {
         return LQ_REQUEUE_SENT;
     }
     if (requeue->shared || requeue->taken > 0) {
-        return requeue->counted &&
-                       rescue->missing > TAKEN_FACTOR * requeue->taken + 1
+        return requeue->counted && missing > TAKEN_FACTOR * requeue->taken + 1
                    ? LQ_REQUEUE_UNSEEN
                    : LQ_REQUEUE_SENT;
     }
-    /* arrivals can make up for some of the messages that a limit deleted */
-    fits_a_limit = find_suspects(rescue) < 2 * rescue->missing &&
-                   (requeue->counted || rescue->lowest_count > 0);
-    /* where a requeue is free, a hidden TTL or delayed retry is likelier */
-    may_expire = (!limits->known && !requeue->counted) ||
-                 count_expiring(rescue, LQ_UNLIMITED) >= rescue->missing;
     return fits_a_limit || !may_expire ? LQ_REQUEUE_SHORT : LQ_REQUEUE_SENT;
+}
+
+/* The verdict when the queue has all that is expected, and `surplus` more. */
+static enum lq_requeue_end judge_complete(const struct lq_requeue *requeue,
+                                          uint64_t surplus)
+{
+    /* either the leader was away, or these are new messages */
+    if (requeue->was_empty && requeue->held > 0 &&
+        !requeue->rescue->queue->limits.delays_requeues) {
+        return LQ_REQUEUE_UNSEEN;
+    }
+    return surplus == 0 ? LQ_REQUEUE_VERIFIED : LQ_REQUEUE_SENT;
+}
+
+/*
+ * Whether this run's copies may be why messages are gone. Those that it could
+ * not copy are missing for another reason.
+ */
+static bool may_have_displaced(const struct lq_requeue *requeue, size_t missing)
+{
+    const struct lq_rescue *const rescue = requeue->rescue;
+
+    return rescue->copied + rescue->doubtful > 0 &&
+           lq_copies_may_displace(rescue->queue) &&
+           (requeue->vanished > 0 || missing > rescue->uncopied);
+}
+
+struct lq_requeue_verdict lq_requeue_judge(const struct lq_requeue *requeue,
+                                           uint64_t ready)
+{
+    const uint64_t expected = requeue->before.ready + requeue->held;
+    const size_t missing = ready < expected ? (size_t)(expected - ready) : 0;
+    const struct suspects suspects = find_suspects(requeue->rescue, missing);
+
+    if (may_have_displaced(requeue, missing)) {
+        return (struct lq_requeue_verdict){
+            .end = LQ_REQUEUE_DISPLACED,
+            .missing = missing + (size_t)requeue->vanished};
+    }
+    return (struct lq_requeue_verdict){
+        .end = missing > 0 ? judge_short(requeue, ready, missing, suspects)
+                           : judge_complete(requeue, ready - expected),
+        .missing = missing,
+        .lowest_count = suspects.lowest,
+        .by_zero = ready == 0};
 }
 
 static enum lq_status recount(const struct lq_requeue *requeue,
@@ -241,16 +286,16 @@ static enum lq_status watch_for_others(struct lq_requeue *requeue,
     return status;
 }
 
-/* The verdict when the queue has all that is expected, and `surplus` more. */
-static enum lq_requeue_end judge_complete(const struct lq_requeue *requeue,
-                                          uint64_t surplus)
+/* Passes the verdict on to the rescue, which reports it. */
+static enum lq_requeue_end conclude(const struct lq_requeue *requeue,
+                                    uint64_t ready)
 {
-    /* either the leader was away, or these are new messages */
-    if (requeue->was_empty && requeue->held > 0 &&
-        !requeue->rescue->queue->limits.delays_requeues) {
-        return LQ_REQUEUE_UNSEEN;
-    }
-    return surplus == 0 ? LQ_REQUEUE_VERIFIED : LQ_REQUEUE_SENT;
+    const struct lq_requeue_verdict verdict = lq_requeue_judge(requeue, ready);
+
+    requeue->rescue->missing = verdict.missing;
+    requeue->rescue->lowest_count = verdict.lowest_count;
+    requeue->rescue->by_zero = verdict.by_zero;
+    return verdict.end;
 }
 
 enum lq_status lq_requeue_await(struct lq_requeue *requeue,
@@ -259,24 +304,21 @@ enum lq_status lq_requeue_await(struct lq_requeue *requeue,
     const struct lq_queue_info *const queue = requeue->rescue->queue;
     struct lq_queue_stats stats;
     enum lq_status status = await_final(requeue, &stats);
-    const uint64_t expected = requeue->before.ready + requeue->held;
+    const bool complete = stats.ready >= requeue->before.ready + requeue->held;
 
     *end = LQ_REQUEUE_UNSEEN;
     if (status != LQ_OK || !stats.exists) {
         return status;
     }
-    if (stats.ready >= expected) {
-        *end = judge_complete(requeue, stats.ready - expected);
-    } else if (queue->limits.delays_requeues) {
+    if (!complete && queue->limits.delays_requeues) {
         *end = LQ_REQUEUE_SENT;
-    } else if (requeue->shared || requeue->taken > 0) {
-        *end = lq_requeue_judge(requeue, stats.ready);
+    } else if (complete || requeue->shared || requeue->taken > 0) {
+        *end = conclude(requeue, stats.ready);
     } else if (is_applied(requeue, &stats)) {
         status = watch_for_others(requeue, stats.ready);
-        *end = status == LQ_OK
-                   ? lq_requeue_judge(requeue,
-                                      requeue->was_empty ? 0 : stats.ready)
-                   : *end;
+        if (status == LQ_OK) {
+            *end = conclude(requeue, requeue->was_empty ? 0 : stats.ready);
+        }
     }
     return status;
 }

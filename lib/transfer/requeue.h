@@ -13,6 +13,7 @@ struct lq_requeue {
     uint64_t held_millis; /* since the first delivery */
     uint64_t arrived;     /* messages that the queue gained meanwhile */
     uint64_t taken;       /* other messages that it was seen to lose */
+    uint64_t vanished;    /* those of them that were gone before the requeue */
     bool counted;         /* as a delivery */
     bool forced; /* by a failure, which the broker may not have noticed yet */
     bool shared; /* the queue has consumers of other clients */
@@ -20,18 +21,27 @@ struct lq_requeue {
     bool was_empty; /* it reported neither messages nor consumers afterwards */
 };
 
+/* How a requeue ended. The last three are as in struct lq_rescue. */
+struct lq_requeue_verdict {
+    enum lq_requeue_end end;
+    size_t missing;
+    int64_t lowest_count;
+    bool by_zero;
+};
+
 /*
  * Waits for the messages. `*end` is LQ_REQUEUE_VERIFIED, LQ_REQUEUE_SHORT,
- * LQ_REQUEUE_UNSEEN, or LQ_REQUEUE_SENT if something else may have taken them.
+ * LQ_REQUEUE_DISPLACED, LQ_REQUEUE_UNSEEN, or LQ_REQUEUE_SENT if something else
+ * may have taken them.
  */
 enum lq_status lq_requeue_await(struct lq_requeue *requeue,
                                 enum lq_requeue_end *end) LQ_CHECK;
 
 /*
- * Its verdict when the queue then has `ready` messages, which is too few. Sets
- * `missing` and `lowest_count` of the rescue. Does not ask the broker.
+ * Its verdict when the queue then has `ready` messages. Reads the rescue's
+ * messages, but changes nothing and does not ask the broker.
  */
-enum lq_requeue_end lq_requeue_judge(const struct lq_requeue *requeue,
-                                     uint64_t ready);
+struct lq_requeue_verdict lq_requeue_judge(const struct lq_requeue *requeue,
+                                           uint64_t ready);
 
 #endif

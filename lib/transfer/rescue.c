@@ -11,6 +11,7 @@
 #include "transfer/inspect.h"
 #include "transfer/mover.h"
 #include "transfer/republish.h"
+#include "transfer/room.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -28,6 +29,7 @@ struct rescue_run {
     const struct lq_live_binding *route; /* NULL: the default exchange */
     bool as_delivered; /* instead: each message's own exchange and key */
     bool keeps_key;    /* `route` takes each message's own key */
+    size_t roomless;   /* messages that are left out, as they would not fit */
     bool keeps_routes; /* those of deliveries that lead to the queue alone */
 };
 
@@ -59,6 +61,7 @@ void lq_rescue_init(struct lq_rescue *rescue, struct lq_session *session,
     *rescue = (struct lq_rescue){.session = session,
                                  .queue = queue,
                                  .consumer = consumer,
+                                 .room = LQ_UNLIMITED,
                                  .max_body = UINT64_MAX,
                                  .file.directory = session->rescue_directory,
                                  .file.arena = session->diags->arena,
@@ -181,6 +184,33 @@ static enum lq_status store(struct lq_rescue *rescue,
     return lq_arena_status(arena, status);
 }
 
+static void note_growth(struct lq_rescue *rescue,
+                        const struct lq_message *message,
+                        struct lq_rescue_item *item)
+{
+    if (item->count > rescue->queue->rules.delivery_limit &&
+        lq_copies_may_displace(rescue->queue)) {
+        item->growth = (uint32_t)lq_copy_growth(message);
+        rescue->growth_due += item->growth;
+        if (item->growth > rescue->growth_most) {
+            rescue->growth_most = item->growth;
+        }
+    }
+}
+
+uint64_t lq_rescue_room_for(const struct lq_rescue *rescue, uint64_t growth)
+{
+    const uint64_t each =
+        growth > rescue->growth_most ? growth : rescue->growth_most;
+
+    if (rescue->room == LQ_UNLIMITED || each == 0) {
+        return LQ_UNLIMITED;
+    }
+    return rescue->room > rescue->growth_due
+               ? (rescue->room - rescue->growth_due) / each
+               : 0;
+}
+
 enum lq_status lq_rescue_note(struct lq_rescue *rescue,
                               const struct lq_delivery *delivery)
 {
@@ -204,6 +234,7 @@ enum lq_status lq_rescue_note(struct lq_rescue *rescue,
                      lq_rescue_item(rescue, 0)->priority != item.priority;
     item.position = position_of(rescue, delivery, item.priority);
     item.is_copy = rescue->copies_held > copies_held;
+    note_growth(rescue, &delivery->message, &item);
     status = store(rescue, &delivery->message, &item);
     slot = status != LQ_NOMEM ? lq_array_push(&rescue->items, arena) : NULL;
     item.saved = is_near || !slot || rescue->scope == LQ_RESCUE_ALL;
@@ -253,8 +284,9 @@ void lq_rescue_forget(struct lq_rescue *rescue, uint64_t tag)
 {
     struct lq_rescue_item *const item = lq_rescue_find(rescue, tag);
 
-    if (item) {
+    if (item && !item->settled) {
         item->settled = true;
+        rescue->growth_due -= item->growth;
     }
 }
 
@@ -393,6 +425,9 @@ static enum lq_status ack(void *data, size_t first, size_t count)
             *slot = (size_t)(item - lq_rescue_item(rescue, 0));
         }
         item->settled = true;
+        item->replaced = true;
+        rescue->growth_due -= item->growth;
+        rescue->room -= rescue->room == LQ_UNLIMITED ? 0 : item->growth;
         ++rescue->copied;
         rescue->altered += is_altered(rescue, item);
         status = lq_worse(status,
@@ -533,12 +568,21 @@ static void publish_copies(struct rescue_run *run)
 static size_t list_copies(struct rescue_run *run)
 {
     struct lq_rescue *const rescue = run->rescue;
+    uint64_t room = rescue->room;
 
     run->mover.count = 0;
+    run->roomless = 0;
     for (size_t i = 0; run->items && i < rescue->items.count; ++i) {
-        if (needs_copy(rescue, lq_rescue_item(rescue, i)) &&
-            can_copy(rescue, lq_rescue_item(rescue, i))) {
-            run->items[run->mover.count++] = lq_rescue_item(rescue, i);
+        struct lq_rescue_item *const item = lq_rescue_item(rescue, i);
+
+        if (!needs_copy(rescue, item) || !can_copy(rescue, item)) {
+            continue;
+        }
+        if (item->growth > room) {
+            ++run->roomless;
+        } else {
+            room -= item->growth;
+            run->items[run->mover.count++] = item;
         }
     }
     return run->mover.count;
@@ -698,9 +742,11 @@ void lq_rescue_copy(struct lq_rescue *rescue)
     if (due > 0) {
         try_routes(&run);
     }
-    rescue->uncopied = due - (rescue->copied - copied);
+    rescue->uncopied = due + run.roomless - (rescue->copied - copied);
     rescue->full = run.mover.stop == LILYQ_DLQ_FULL;
-    rescue->reason = run.mover.reason;
+    rescue->reason = run.mover.reason || run.roomless == 0
+                         ? run.mover.reason
+                         : "copies would push others out at its byte limit";
 }
 
 /* Whether the requeue was seen to delete a message, or must have done so. */
@@ -712,6 +758,9 @@ static bool is_deleted(const struct lq_rescue *rescue,
     const bool counted = end == LQ_REQUEUE_FORCED || end == LQ_REQUEUE_UNSEEN ||
                          rescue->queue->cost.kind != LQ_COST_FREE;
 
+    if (end == LQ_REQUEUE_DISPLACED) { /* any may be among the missing */
+        return !item->is_copy && (item->replaced || !item->settled);
+    }
     if (item->settled || end == LQ_REQUEUE_SHORT) {
         return !item->settled && item->count >= rescue->lowest_count;
     }
@@ -752,6 +801,12 @@ static const char *loss_text(const struct lq_rescue *rescue,
     const char *const queue = shown(rescue, rescue->queue->name);
     const bool sure = rescue->queue->rules.limit_known && !rescue->incomplete;
 
+    if (end == LQ_REQUEUE_DISPLACED) {
+        return lq_format(arena,
+                         "queue '%s' lacks %s after the read: copies, which "
+                         "are larger, may have exceeded a byte limit",
+                         queue, lq_counted(arena, rescue->missing, "message"));
+    }
     if (end == LQ_REQUEUE_SHORT) {
         return lq_format(arena,
                          "%s did not come back to queue '%s' after the read, "
@@ -773,7 +828,8 @@ static void report_deleted(struct lq_rescue *rescue, enum lq_requeue_end end)
     const struct lq_rescue_file *const file = &rescue->file;
     const bool exact =
         !rescue->incomplete && save_deleted(rescue, end) &&
-        (end != LQ_REQUEUE_SHORT || rescue->missing == rescue->deleted);
+        ((end != LQ_REQUEUE_SHORT && end != LQ_REQUEUE_DISPLACED) ||
+         rescue->missing == rescue->deleted);
 
     (void)lq_error(session->diags, NULL, "%s%s", loss_text(rescue, end),
                    file->failed ? "; no file could be written to save them all"
@@ -810,10 +866,10 @@ const char *lq_rescue_marker(const struct lq_session *session,
                      lq_rescue_directory(session->rescue_directory), digest);
 }
 
-static void leave_marker(const struct lq_rescue *rescue)
+void lq_rescue_leave_marker(const struct lq_session *session,
+                            const struct lq_queue_info *queue)
 {
-    FILE *const file =
-        fopen(lq_rescue_marker(rescue->session, rescue->queue), "wx");
+    FILE *const file = fopen(lq_rescue_marker(session, queue), "wx");
 
     if (file) {
         (void)fclose(file);
@@ -840,7 +896,7 @@ static void warn_of_uncopyable(struct lq_rescue *rescue)
     }
     if (highest >= 0 && highest < limit) {
         if (lq_is_near_limit(&rescue->queue->rules, highest)) {
-            leave_marker(rescue);
+            lq_rescue_leave_marker(rescue->session, rescue->queue);
         }
         lq_warning(diags, NULL,
                    "queue '%s' has a message that is too large to be "

@@ -29,11 +29,13 @@ struct lq_rescue_item {
     struct lq_message *kept; /* instead, in the arena; or NULL */
     int64_t count;           /* x-delivery-count */
     int64_t
-        position; /* sorts by the queue's order; a copy has its original's */
+        position;    /* sorts by the queue's order; a copy has its original's */
+    uint32_t growth; /* bytes that its copy adds; 0: it needs none */
     uint16_t priority; /* or LQ_NO_PRIORITY */
     bool is_copy;      /* of an earlier item */
     bool copy_held;    /* its copy is a later item */
     bool settled;      /* acknowledged */
+    bool replaced;     /* by a copy */
     bool saved;        /* offered to the file */
 };
 
@@ -54,15 +56,18 @@ struct lq_rescue {
     bool
         by_name; /* the surveyed bindings may be out of date: do not use them */
     const struct lq_live_binding *route; /* the only one to use, or NULL */
-    size_t copied;                       /* by lq_rescue_copy() */
-    size_t uncopied;       /* endangered messages that its last call left */
-    bool full;             /* because the queue rejected a copy */
-    size_t deleted;        /* by the broker; set by lq_rescue_finish() */
+    uint64_t room;        /* bytes that copies may still add, or LQ_UNLIMITED */
+    uint64_t growth_due;  /* bytes that those yet to be made will add */
+    uint64_t growth_most; /* that any one has added, or will */
+    size_t copied;        /* by lq_rescue_copy() */
+    size_t uncopied;      /* endangered messages that its last call left */
+    bool full;            /* because the queue rejected a copy */
+    size_t deleted;       /* by the broker; set by lq_rescue_finish() */
     struct lq_array items; /* struct lq_rescue_item, by delivery tag */
     struct lq_spill spill;
     bool spill_failed;  /* further messages take memory: stop reading */
     size_t copies_held; /* copies that were delivered in turn */
-    /* For LQ_REQUEUE_SHORT: */
+    /* For LQ_REQUEUE_SHORT and LQ_REQUEUE_DISPLACED: */
     size_t missing;       /* messages that did not come back */
     int64_t lowest_count; /* that one of them can have had */
     bool by_zero; /* the count was 0, as that of a queue without a leader is */
@@ -85,9 +90,10 @@ struct lq_rescue {
 enum lq_requeue_end {
     LQ_REQUEUE_VERIFIED, /* all were seen there again */
     LQ_REQUEUE_SENT,
-    LQ_REQUEUE_FORCED, /* the channel or connection failed */
-    LQ_REQUEUE_SHORT,  /* some are missing, and nothing else explains that */
-    LQ_REQUEUE_UNSEEN  /* the queue could not be counted; it may be forced */
+    LQ_REQUEUE_FORCED,    /* the channel or connection failed */
+    LQ_REQUEUE_SHORT,     /* some are missing, and nothing else explains that */
+    LQ_REQUEUE_DISPLACED, /* some are missing, and copies may be the cause */
+    LQ_REQUEUE_UNSEEN     /* the queue could not be counted; it may be forced */
 };
 
 /* The x-delivery-count of a redelivered message, else 0. */
@@ -114,6 +120,16 @@ const struct lq_live_binding *lq_rescue_route(const struct lq_session *session,
  */
 const char *lq_rescue_marker(const struct lq_session *session,
                              const struct lq_queue_info *queue);
+
+/* Creates that file, if it can. */
+void lq_rescue_leave_marker(const struct lq_session *session,
+                            const struct lq_queue_info *queue);
+
+/*
+ * How many more copies would fit, beside those that are due, if each added at
+ * least `growth` bytes.
+ */
+uint64_t lq_rescue_room_for(const struct lq_rescue *rescue, uint64_t growth);
 
 /* The caller ends with lq_rescue_finish(). */
 void lq_rescue_init(struct lq_rescue *rescue, struct lq_session *session,

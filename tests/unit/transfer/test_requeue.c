@@ -10,6 +10,7 @@
 #define DAY_MILLIS 86400000
 #define NO_LOSS (-1)
 #define DOUBT (-2)
+#define DISPLACED (-3)
 
 static const int64_t counts[] = {5, 5, 3, 3, 0, 0};
 #define HELD (sizeof(counts) / sizeof(counts[0]))
@@ -18,9 +19,11 @@ static const int64_t counts[] = {5, 5, 3, 3, 0, 0};
 struct requeue_case {
     const char *name;
     uint64_t ready;
-    int64_t lowest_lost; /* count, NO_LOSS or DOUBT */
+    int64_t lowest_lost; /* count, NO_LOSS, DOUBT or DISPLACED */
     uint64_t ttl_millis; /* 0: none, like the next */
     uint64_t max_length;
+    uint64_t max_bytes;
+    size_t copied;
     bool hidden;       /* its policies */
     int64_t inherited; /* the count that the last message shows */
     struct lq_requeue seen;
@@ -30,9 +33,10 @@ static int64_t judge(const struct requeue_case *given, struct lq_diags *diags)
 {
     const struct lq_queue_info queue = {
         .cost.kind = LQ_COST_SPENT,
+        .rules = {LQ_QUORUM, {true, 4, 3, 0}, true, given->copied ? 20 : -1},
         .limits = {.known = !given->hidden,
                    .drops_head = true,
-                   .bytes = LQ_UNLIMITED,
+                   .bytes = given->max_bytes ? given->max_bytes : LQ_UNLIMITED,
                    .messages =
                        given->max_length ? given->max_length : LQ_UNLIMITED,
                    .ttl_millis =
@@ -41,7 +45,7 @@ static int64_t judge(const struct requeue_case *given, struct lq_diags *diags)
     struct lq_session session = {.diags = diags};
     struct lq_requeue requeue = given->seen;
     struct lq_rescue rescue;
-    enum lq_requeue_end end = LQ_REQUEUE_SENT;
+    struct lq_requeue_verdict verdict;
 
     lq_rescue_init(&rescue, &session, &queue, NULL);
     rescue.scope = LQ_RESCUE_UNSETTLED;
@@ -53,12 +57,16 @@ static int64_t judge(const struct requeue_case *given, struct lq_diags *diags)
     requeue.rescue = &rescue;
     requeue.held = HELD;
     requeue.counted = true;
-    end = lq_requeue_judge(&requeue, given->ready);
+    rescue.copied = given->copied;
+    verdict = lq_requeue_judge(&requeue, given->ready);
     lq_spill_free(&rescue.spill);
-    if (end == LQ_REQUEUE_UNSEEN) {
+    if (verdict.end == LQ_REQUEUE_DISPLACED) {
+        return DISPLACED;
+    }
+    if (verdict.end == LQ_REQUEUE_UNSEEN) {
         return DOUBT;
     }
-    return end == LQ_REQUEUE_SHORT ? rescue.lowest_count : NO_LOSS;
+    return verdict.end == LQ_REQUEUE_SHORT ? verdict.lowest_count : NO_LOSS;
 }
 
 static void a_shortfall_is_a_loss_unless_it_has_another_cause(void **state)
@@ -84,6 +92,17 @@ static void a_shortfall_is_a_loss_unless_it_has_another_cause(void **state)
         {"one at the end of a long TTL", 5, NO_LOSS, .ttl_millis = DAY_MILLIS},
         {"a limit despite a long TTL", 4, 5, .ttl_millis = DAY_MILLIS},
         {"a full queue that drops its head", 4, NO_LOSS, .max_length = 4},
+        {"copies under a byte limit", 6, DISPLACED, .max_bytes = 900,
+         .copied = 3, .seen = {.taken = 2, .vanished = 2}},
+        {"the same at the requeue", 4, DISPLACED, .max_bytes = 900, .copied = 3,
+         .seen.arrived = 2},
+        {"the same beside a consumer", 4, DISPLACED, .max_bytes = 900,
+         .copied = 3, .seen.joined = true},
+        {"the same under a hidden limit", 4, DISPLACED, .hidden = true,
+         .copied = 3},
+        {"copies that fit", 6, NO_LOSS, .max_bytes = 900, .copied = 3},
+        {"copies without a byte limit", 6, NO_LOSS, .copied = 3,
+         .seen = {.taken = 2, .vanished = 2}},
     };
     struct lq_arena arena;
     struct lq_diags diags;

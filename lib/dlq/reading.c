@@ -1,0 +1,100 @@
+#include "dlq/reading.h"
+
+#include "base/text.h"
+#include "dlq/queue.h"
+#include "graph/graph.h"
+#include "transfer/room.h"
+
+#include <unistd.h>
+
+/* A read in steps needs room for one copy for so many messages, and two. */
+#define STEPS_MOST 1000
+
+/* Only a quorum queue passes a delivery count on to its dead letters. */
+static bool may_inherit_counts(const struct lq_browse *browse)
+{
+    const struct lq_queue_graph *const graph = browse->session->routes;
+    const struct lq_queue_node *const node =
+        graph ? lq_graph_node(graph, browse->queue->name) : NULL;
+
+    if (!node || !lq_live_has(graph->live, LQ_LIVE_HAS_POLICIES)) {
+        return true;
+    }
+    for (const struct lq_queue_edge *edge = node->in; edge;
+         edge = edge->next_in) {
+        if (!edge->from->type || !lq_str_equal(edge->from->type, "classic")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Why a read in steps cannot rule out a loss either; or NULL. */
+static const char *find_shortage(const struct lq_browse *browse)
+{
+    const struct lq_session *const session = browse->session;
+    const struct lq_queue_info *const queue = browse->queue;
+    const char *const marker = lq_rescue_marker(session, queue);
+
+    if (!browse->room.known) {
+        return "only current statistics of the management API show whether "
+               "there is room for copies";
+    }
+    if (access(marker, F_OK) == 0) {
+        return lq_format(session->diags->arena,
+                         "an earlier read found no room for their copies "
+                         "(delete '%s' if they are gone)",
+                         marker);
+    }
+    if (queue->single_active ||
+        access(lq_rescue_directory(session->rescue_directory), W_OK) != 0 ||
+        browse->room.value / LQ_COPY_GROWTH <
+            2 + queue->stats.ready / STEPS_MOST) {
+        return "their copies are larger, and may not fit";
+    }
+    return NULL;
+}
+
+static enum lq_status check_room(struct lq_browse *browse)
+{
+    struct lq_session *const session = browse->session;
+    const struct lq_queue_info *const queue = browse->queue;
+    const enum lq_status status = lq_room_read(session, queue, &browse->room);
+    const char *shortage = NULL;
+
+    if (status != LQ_OK || !browse->read_only ||
+        queue->limits.bytes == LQ_UNLIMITED ||
+        browse->room.value / LQ_COPY_GROWTH >= queue->stats.ready ||
+        !may_inherit_counts(browse)) {
+        return status;
+    }
+    browse->in_steps = browse->room.known;
+    shortage = session->spend_delivery ? NULL : find_shortage(browse);
+    return shortage ? lq_session_refuse(
+                          session,
+                          "reading queue '%s' could delete messages that are "
+                          "past its delivery limit: it drops its oldest at its "
+                          "byte limit, and %s; %s",
+                          queue->name, shortage,
+                          lq_dlq_explain_limit(session, queue))
+                    : LQ_OK;
+}
+
+enum lq_status lq_reading_collect(struct lq_browse *browse)
+{
+    struct lq_session *const session = browse->session;
+    enum lq_status status = check_room(browse);
+
+    if (status == LQ_OK) {
+        status = lq_browse_collect(browse);
+    }
+    if (!browse->out_of_room) {
+        return status;
+    }
+    lq_rescue_leave_marker(session, browse->queue);
+    return lq_session_refuse(
+        session,
+        "stopped reading queue '%s': its messages are past the delivery limit, "
+        "and their copies, which are larger, would exceed its byte limit; %s",
+        browse->queue->name, lq_dlq_explain_limit(session, browse->queue));
+}
