@@ -34,6 +34,7 @@ static enum lq_status open_session(struct lq_steps_job *job)
     session->diags = &job->run->diags;
     session->rescue_directory =
         lq_option_text(job->run, LILYQ_OPTION_RESCUE_DIRECTORY);
+    session->copy = &job->copy;
     session->figures = true;
     status = lq_session_open(session);
     if (status == LQ_OK && job->run->chosen->logical_count > 0) {
@@ -186,11 +187,14 @@ enum lq_status lq_steps_job_run(struct lq_steps_job *job)
     job->options = job->options ? job->options : &no_options;
     job->hooks = job->hooks ? job->hooks : &no_hooks;
     lq_array_init(&job->steps.items, sizeof(struct lq_step));
+    lq_private_copy_init(&job->copy, &job->run->arena);
     status = open_session(job);
     if (status == LQ_OK) {
         status = take(job);
     }
     lq_session_close(&job->session);
+    lq_private_copy_report(&job->copy, &job->run->diags);
+    job->run->steps.copies = job->copy.list;
     drop_repeats(job, first);
     job->report->millis = lq_now_millis() - began;
     job->run->steps.report = *job->report;

@@ -3,6 +3,7 @@
 #define LQ_API_STEPS_H
 
 #include "api/session.h"
+#include "migrate/private_copy.h"
 #include "migrate/step.h"
 #include "transfer/depth.h"
 
@@ -28,6 +29,7 @@ struct lq_steps_job {
     void *data;                     /* of the caller, for all three */
     struct lq_policy_job *policies; /* if `derive` makes steps that set some */
     struct lq_session session;
+    struct lq_private_copy copy; /* of the session */
     struct lq_steps steps;
     const struct lq_queue *unverified; /* for `end`: see struct lq_execution */
 };

@@ -5,6 +5,7 @@
 #include "letter/letter.h"
 #include "migrate/exchange.h"
 #include "migrate/headroom.h"
+#include "migrate/private_copy.h"
 #include "migrate/temporary.h"
 #include "transfer/drain.h"
 #include "transfer/inspect.h"
@@ -28,6 +29,9 @@ struct move {
     struct lq_queue_stats target_before;
     struct lq_transfer_exchange exchange;
     struct lq_headroom headroom;
+    struct lq_queue_copy *copy; /* or NULL */
+    /* Deliveries from this exchange are in the copy already; or NULL. */
+    const char *copied_from;
     bool resumes; /* an earlier run left the temporary queue */
     bool deduplicates;
     bool reordered;
@@ -55,6 +59,30 @@ static bool is_duplicate(struct lq_seen *seen, const struct lq_message *message,
            lq_seen_before(seen, digest);
 }
 
+/* Without its copy, only a rollback goes on: the queue must be in service. */
+static enum lq_status judge_copy(const struct move *move, bool complete)
+{
+    return complete || move->execution->rollback
+               ? LQ_OK
+               : lq_session_refuse(
+                     move->execution->session,
+                     "cannot write the copy of the messages of queue '%s': "
+                     "name a directory with room in LILYQ_RESCUE_DIR",
+                     move->copy->file.queue);
+}
+
+static enum lq_status copy_message(const struct move *move,
+                                   const struct lq_message *message)
+{
+    if (!move->copy ||
+        (move->copied_from &&
+         lq_bytes_equal(message->exchange, lq_bytes_of(move->copied_from)))) {
+        return LQ_OK;
+    }
+    lq_rescue_file_add(&move->copy->file, message);
+    return judge_copy(move, !move->copy->file.failed);
+}
+
 static enum lq_status prepare(void *data, struct lq_message *message,
                               struct lq_arena *scratch, bool *drop)
 {
@@ -63,8 +91,11 @@ static enum lq_status prepare(void *data, struct lq_message *message,
         .user = move->execution->session->connection.username,
         .drop_expiration = move->step->role == LQ_ROLE_DEAD_LETTER,
         .keep_cc = true};
-    const enum lq_status status = lq_headroom_poll(&move->headroom);
+    enum lq_status status = lq_headroom_poll(&move->headroom);
 
+    if (status == LQ_OK) {
+        status = copy_message(move, message);
+    }
     move->source->by_name += message->exchange.length == 0;
     move->has_amqp10 |= lq_is_amqp10(message);
     move->target->has_exchange = true;
@@ -291,6 +322,30 @@ static void warn_of_changes(const struct move *move, bool was_over_limit)
     }
 }
 
+static enum lq_status open_copy(struct move *move)
+{
+    struct lq_session *const session = move->execution->session;
+    const struct lq_step *const step = move->step;
+    const enum lq_status status = move->execution->rollback && !step->overlaps
+                                      ? lq_private_copy_reconsider(session)
+                                      : LQ_OK;
+
+    move->copy = lq_queue_copy_open(session, step, move->resumes);
+    if (move->copy && move->copy->covers_temporary &&
+        lq_is_temporary(step->name)) {
+        move->copied_from =
+            lq_transfer_exchange_name(step->name, session->diags->arena);
+    }
+    return lq_arena_status(session->diags->arena, status);
+}
+
+static enum lq_status close_copy(const struct move *move, enum lq_status status)
+{
+    const bool complete = !move->copy || lq_queue_copy_close(move->copy);
+
+    return status == LQ_OK ? judge_copy(move, complete) : status;
+}
+
 enum lq_status lq_move_step(struct lq_execution *execution,
                             const struct lq_step *step)
 {
@@ -306,9 +361,11 @@ enum lq_status lq_move_step(struct lq_execution *execution,
             step->partner &&
             lq_live_queue(&session->live, moves_back ? step->name : step->to)};
     const bool was_over_limit = move.target->excess > 0;
-    enum lq_status status =
-        lq_queue_stats_read(session, step->name, &move.source_before);
+    enum lq_status status = open_copy(&move);
 
+    if (status == LQ_OK) {
+        status = lq_queue_stats_read(session, step->name, &move.source_before);
+    }
     if (status == LQ_OK &&
         (lq_stats_are_proven(&move.source_before) || doubts_zero(&move))) {
         move.deduplicates =
@@ -322,5 +379,5 @@ enum lq_status lq_move_step(struct lq_execution *execution,
         warn_of_changes(&move, was_over_limit);
     }
     lq_observe_again(execution, step->name);
-    return status;
+    return close_copy(&move, status);
 }

@@ -1,6 +1,7 @@
 #include "migrate/replicas.h"
 
 #include "base/text.h"
+#include "migrate/private_copy.h"
 #include "migrate/temporary.h"
 #include "policy/settings.h"
 
@@ -80,7 +81,12 @@ enum lq_status lq_replicas_check(struct lq_session *session,
     if (status == LQ_OK) {
         status = lq_members_judge(session, out, &check);
     }
-    return status == LQ_OK ? check_new_queues(session, steps, out) : status;
+    if (status == LQ_OK) {
+        status = check_new_queues(session, steps, out);
+    }
+    return status == LQ_OK
+               ? lq_private_copy_decide(session, steps, &out->partition)
+               : status;
 }
 
 /* The copies that its policies give a classic queue; SIZE_MAX: on all nodes. */

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "explain/figure.h"
+#include "migrate/private_copy.h"
 #include "migrate/temporary.h"
 #include "model/names.h"
 #include "policy/own_policies.h"
@@ -430,6 +431,27 @@ static void write_report(struct lq_json *json,
     lq_json_count(json, "extras", report->extras);
 }
 
+static void write_copies(struct lq_json *json, const struct lq_array *list,
+                         struct lq_arena *arena)
+{
+    struct lq_queue_copy *const *const copies =
+        (struct lq_queue_copy *const *)list->items;
+
+    lq_json_array_begin(json, "copies");
+    for (size_t i = 0; i < list->count; ++i) {
+        const struct lq_rescue_file *const file = &copies[i]->file;
+
+        if (file->count > 0) {
+            lq_json_object_begin(json, NULL);
+            write_name(json, "queue", file->queue, arena);
+            write_name(json, "file", file->path, arena);
+            lq_json_count(json, "messages", file->count);
+            lq_json_object_end(json);
+        }
+    }
+    lq_json_array_end(json);
+}
+
 enum lq_status lq_steps_json_render(const struct lq_steps_document *about,
                                     struct lq_arena *arena,
                                     const struct lilyq_sink *sink)
@@ -447,6 +469,9 @@ enum lq_status lq_steps_json_render(const struct lq_steps_document *about,
     write_report(&json, &about->report);
     if (about->rollback) {
         lq_json_text(&json, "rollback", about->rollback);
+    }
+    if (about->copies.count > 0) {
+        write_copies(&json, &about->copies, arena);
     }
     lq_json_count(&json, "least_millis", lq_steps_least_millis(steps));
     lq_json_array_begin(&json, "risks");

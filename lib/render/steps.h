@@ -14,6 +14,7 @@ struct lq_steps_document {
     const char *version; /* of the broker; NULL: not known */
     struct lq_steps steps;
     struct lilyq_steps_report report; /* what became of them */
+    struct lq_array copies;           /* struct lq_queue_copy * */
     const char *rollback;             /* LILYQ_INFO_ROLLBACK */
 };
 

@@ -54,11 +54,12 @@ static enum lq_status refuse_partition(struct lq_session *session,
 {
     struct lq_arena *const arena = session->diags->arena;
 
-    return lq_session_refuse(session, "%s, and %s can then lose messages: %s",
+    return lq_session_refuse(session, "%s, and %s can then lose %s: %s",
                              lq_partition_text(partition, arena),
                              need == LQ_NEED_WHOLE
                                  ? "deleting or replacing a queue"
-                                 : "a move between queues",
+                                 : "moving messages to a queue",
+                             need == LQ_NEED_WHOLE ? "messages" : "them",
                              lq_partition_advice(partition, arena));
 }
 
@@ -201,5 +202,33 @@ enum lq_status lq_members_require(struct lq_session *session,
         }
         lq_arena_free(&scratch);
     }
+    return status;
+}
+
+enum lq_status lq_members_require_majority(struct lq_session *session,
+                                           enum lq_cluster_state *state)
+{
+    static const struct lq_cluster_query query = {.partition = true};
+    struct lq_cluster cluster = {.nodes = 0};
+    struct lq_arena scratch;
+    struct lq_diags unheard;
+    enum lq_status status = LQ_OK;
+
+    lq_arena_init(&scratch);
+    lq_diags_init(&unheard, &scratch);
+    if (session->surveyed && lq_session_open_management(session) == LQ_OK) {
+        lq_management_tell(session->management, &unheard);
+        status =
+            lq_cluster_read(session->management, &query, &unheard, &cluster);
+        lq_management_tell(session->management, session->diags);
+    }
+    *state = cluster.partition.state;
+    if (status != LQ_NOMEM) {
+        status = meets(&cluster.partition, LQ_NEED_MAJORITY)
+                     ? LQ_OK
+                     : refuse_partition(session, &cluster.partition,
+                                        LQ_NEED_MAJORITY);
+    }
+    lq_arena_free(&scratch);
     return status;
 }

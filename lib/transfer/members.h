@@ -44,7 +44,16 @@ enum lq_status
 lq_members_require(struct lq_session *session,
                    const struct lq_members_check *check) LQ_CHECK;
 
-/* The same for one reading, which has the partition if the check needs it. */
+/*
+ * Refuses if the API answers from a minority of the cluster, whose queues the
+ * others may not know. Without an API that tells, `*state` is unknown and the
+ * result LQ_OK.
+ */
+enum lq_status
+lq_members_require_majority(struct lq_session *session,
+                            enum lq_cluster_state *state) LQ_CHECK;
+
+/* As lq_members_require(), for one reading with all that the check needs. */
 enum lq_status lq_members_judge(struct lq_session *session,
                                 const struct lq_cluster *cluster,
                                 const struct lq_members_check *check) LQ_CHECK;
