@@ -12,6 +12,7 @@
 #include "dlq/selection.h"
 #include "letter/digest.h"
 #include "transfer/inspect.h"
+#include "transfer/members.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -382,6 +383,9 @@ static enum lq_status open_session(struct lq_dlq_job *job)
     job->run.broker_user = session->connection.username;
     if (job->selection) {
         status = lq_selection_check_broker(job);
+    }
+    if (status == LQ_OK && job->verb != LQ_VERB_DISCARD) {
+        status = lq_members_require_majority(session, NULL);
     }
     return status == LQ_OK ? lq_dlq_check_migration(session, job->logical)
                            : status;

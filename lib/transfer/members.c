@@ -222,7 +222,9 @@ enum lq_status lq_members_require_majority(struct lq_session *session,
             lq_cluster_read(session->management, &query, &unheard, &cluster);
         lq_management_tell(session->management, session->diags);
     }
-    *state = cluster.partition.state;
+    if (state) {
+        *state = cluster.partition.state;
+    }
     if (status != LQ_NOMEM) {
         status = meets(&cluster.partition, LQ_NEED_MAJORITY)
                      ? LQ_OK

@@ -47,7 +47,7 @@ lq_members_require(struct lq_session *session,
 /*
  * Refuses if the API answers from a minority of the cluster, whose queues the
  * others may not know. Without an API that tells, `*state` is unknown and the
- * result LQ_OK.
+ * result LQ_OK. `state` may be NULL.
  */
 enum lq_status
 lq_members_require_majority(struct lq_session *session,
