@@ -1,5 +1,7 @@
 #include "policy/pcre.h"
 
+#include "base/pcre1.h"
+
 #include <stdbool.h>
 #include <string.h>
 
@@ -185,6 +187,7 @@ static enum lq_status compile(void *context, const char *text, void **out)
     enum lq_status status = LQ_OK;
 
     if (is_within_limits(text)) {
+        text = lq_pattern_for_pcre2(text, pcre->arena);
         status = prepare(pcre);
         if (status == LQ_OK) {
             status = compile_with(pcre->plain, text, &code);
@@ -194,7 +197,7 @@ static enum lq_status compile(void *context, const char *text, void **out)
         status = add(pcre, text, code, &item);
     }
     *out = item;
-    return status;
+    return lq_arena_status(pcre->arena, status);
 }
 
 /* Leaves `latin1` NULL when this PCRE2 has tables of another layout. */

@@ -170,7 +170,7 @@ static void knows_the_classes_that_brokers_use(void **state)
 static void does_not_know_what_an_invalid_pattern_matches(void **state)
 {
     static const char *const patterns[] = {"(",      "a\\", "[",         "*",
-                                           "a{2,1}", "\\i", "a\xC0\x80z"};
+                                           "a{2,1}", "\\u", "a\xC0\x80z"};
     struct fixture *const fixture = *state;
     struct lq_pcre *pcre = NULL;
     struct lq_matcher matcher;
