@@ -9,7 +9,8 @@ PURE_TESTS := $(wildcard tests/unit/base/test_*.c tests/unit/plan/test_*.c \
 	tests/unit/lint/test_*.c tests/unit/explain/test_*.c tests/unit/letter/test_*.c \
 	tests/unit/model/test_*.c tests/unit/import/test_solve.c)
 PURE_TESTS += $(wildcard tests/unit/policy/test_*.c)
-PURE_TESTS := $(filter-out %/test_pcre.c %/test_sha256.c %/test_digest.c \
+PURE_TESTS := $(filter-out %/test_pcre.c %/test_pattern_index.c \
+	%/test_sha256.c %/test_digest.c \
 	%/test_line.c,$(PURE_TESTS))
 GOLDEN_TESTS := $(wildcard tests/golden/test_*.c)
 GOLDEN_PARTS := $(filter-out $(GOLDEN_TESTS),$(wildcard tests/golden/*.c))

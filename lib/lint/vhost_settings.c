@@ -1,6 +1,7 @@
 /* Checks the arguments and policies of each queue of a virtual host. */
 #include "lint/vhost.h"
 
+#include "base/pattern_index.h"
 #include "base/text.h"
 
 #include <inttypes.h>
@@ -334,55 +335,92 @@ static void report_outranked(struct lq_vhost_lint *lint,
     }
 }
 
-/* Reports the queues of one type that a policy is for, but not applied to. */
+/* A policy that sets a dead-letter exchange. */
+struct dead_letter_policy {
+    const struct lq_live_policy *policy;
+    void *pattern; /* the matcher's */
+};
+
+/* Reports a queue that a policy is for, but is not applied to. */
 static void check_policy(struct lq_vhost_lint *lint,
-                         const struct lq_live_policy *policy,
-                         enum lq_target target)
+                         const struct dead_letter_policy *item,
+                         const struct lq_queue_node *node)
 {
-    const struct lq_queue_graph *const graph = lint->graph;
+    const struct lq_live *const live = lint->graph->live;
     const struct lq_matcher *const matcher = lint->matcher;
-    const char *const type = target == LQ_TARGET_QUORUM ? "quorum" : "classic";
-    const char *const key = lq_lint_unsupported(graph->live, policy, target);
-    void *pattern = NULL;
+    const bool is_quorum = lq_queue_is(node, "quorum");
+    const enum lq_target target =
+        is_quorum ? LQ_TARGET_QUORUM : LQ_TARGET_CLASSIC;
+    const char *const key = lq_lint_unsupported(live, item->policy, target);
+    enum lq_match match = LQ_MATCH_NO;
 
-    if (key || lq_policy_applies(graph->live, policy, target) == LQ_MATCH_YES) {
-        lq_arena_note(
-            graph->arena,
-            matcher->compile(matcher->context, policy->pattern, &pattern));
+    if (key || lq_policy_applies(live, item->policy, target) == LQ_MATCH_YES) {
+        lq_arena_note(lint->graph->arena,
+                      matcher->match(matcher->context, item->pattern,
+                                     node->queue->name, &match));
     }
-    for (size_t i = 0; pattern && i < graph->count; ++i) {
-        const struct lq_queue_node *const node = &graph->nodes[i];
-        enum lq_match match = LQ_MATCH_NO;
+    if (match == LQ_MATCH_YES && !key) {
+        report_outranked(lint, node, item->policy);
+    } else if (match == LQ_MATCH_YES) {
+        lq_vhost_report(lint, node, LQ_LINT_POLICY_NOT_APPLIED,
+                        "the queue has no dead-letter exchange: policy "
+                        "'%s' matches, but is not applied, as %s queues do "
+                        "not support %s",
+                        item->policy->name, is_quorum ? "quorum" : "classic",
+                        key);
+    }
+}
 
-        if (!node->exchange && node->purpose != LQ_PURPOSE_DLQ &&
-            lq_queue_is(node, type)) {
-            lq_arena_note(graph->arena,
-                          matcher->match(matcher->context, pattern,
-                                         node->queue->name, &match));
+/* Fills `items`, which has room for all policies, in the order of the index. */
+static void index_policies(const struct lq_vhost_lint *lint,
+                           struct lq_pattern_index *index,
+                           struct dead_letter_policy *items)
+{
+    const struct lq_array *const policies = &lint->graph->live->policies;
+    const struct lq_matcher *const matcher = lint->matcher;
+
+    for (size_t i = 0; i < policies->count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(policies, i);
+        void *pattern = NULL;
+
+        if (lq_live_argument(&policy->definition, "dead-letter-exchange")) {
+            lq_arena_note(
+                lint->graph->arena,
+                matcher->compile(matcher->context, policy->pattern, &pattern));
         }
-        if (match == LQ_MATCH_YES && !key) {
-            report_outranked(lint, node, policy);
-        } else if (match == LQ_MATCH_YES) {
-            lq_vhost_report(lint, node, LQ_LINT_POLICY_NOT_APPLIED,
-                            "the queue has no dead-letter exchange: policy "
-                            "'%s' matches, but is not applied, as %s queues do "
-                            "not support %s",
-                            policy->name, type, key);
+        if (pattern) {
+            *items++ = (struct dead_letter_policy){policy, pattern};
+            lq_pattern_index_add(index, policy->pattern);
         }
     }
 }
 
 void lq_vhost_check_policies(struct lq_vhost_lint *lint)
 {
-    const struct lq_array *const policies = &lint->graph->live->policies;
+    const struct lq_queue_graph *const graph = lint->graph;
+    const size_t most = graph->live->policies.count;
+    struct dead_letter_policy *const items =
+        lq_alloc_array(graph->arena, most, sizeof(*items));
+    struct lq_pattern_index *const index =
+        lq_pattern_index_new(most, graph->arena);
 
-    for (size_t i = 0; i < policies->count; ++i) {
-        const struct lq_live_policy *const policy =
-            lq_live_policy_at(policies, i);
+    if (!items || !index) {
+        return;
+    }
+    index_policies(lint, index, items);
+    for (size_t i = 0; i < graph->count; ++i) {
+        const struct lq_queue_node *const node = &graph->nodes[i];
+        const size_t *found = NULL;
+        const size_t count =
+            !node->exchange && node->purpose != LQ_PURPOSE_DLQ &&
+                    (lq_queue_is(node, "classic") ||
+                     lq_queue_is(node, "quorum"))
+                ? lq_pattern_index_find(index, node->queue->name, &found)
+                : 0;
 
-        if (lq_live_argument(&policy->definition, "dead-letter-exchange")) {
-            check_policy(lint, policy, LQ_TARGET_CLASSIC);
-            check_policy(lint, policy, LQ_TARGET_QUORUM);
+        for (size_t j = 0; j < count; ++j) {
+            check_policy(lint, &items[found[j]], node);
         }
     }
 }

@@ -1,5 +1,6 @@
 #include "policy/in_force.h"
 
+#include "base/pattern_index.h"
 #include "base/text.h"
 #include "base/version.h"
 
@@ -126,7 +127,8 @@ static enum lq_status make_ready(const struct lq_policies *all,
     enum lq_status status = LQ_OK;
 
     out->items = lq_alloc_array(arena, policies->count, sizeof(*out->items));
-    if (!out->items) {
+    out->index = lq_pattern_index_new(policies->count, arena);
+    if (!out->items || !out->index) {
         return LQ_NOMEM;
     }
     for (size_t i = 0; i < policies->count && status == LQ_OK; ++i) {
@@ -142,7 +144,13 @@ static enum lq_status make_ready(const struct lq_policies *all,
                                   &item->pattern);
     }
     qsort(out->items, out->count, sizeof(*out->items), compare);
-    return status;
+    for (size_t i = 0; i < out->count; ++i) {
+        const struct lq_ready_policy *const item = &out->items[i];
+
+        lq_pattern_index_add(out->index,
+                             item->pattern ? item->policy->pattern : NULL);
+    }
+    return lq_arena_status(arena, status);
 }
 
 enum lq_status lq_policies_init(struct lq_policies *policies,
@@ -217,11 +225,16 @@ static enum lq_status find(const struct lq_policies *all,
                            enum lq_target target, const char *name,
                            struct lq_winner *out)
 {
+    const size_t *candidates = NULL;
+    const size_t count =
+        policies->index
+            ? lq_pattern_index_find(policies->index, name, &candidates)
+            : 0;
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < policies->count && !out->rival && status == LQ_OK;
-         ++i) {
-        const struct lq_ready_policy *const item = &policies->items[i];
+    for (size_t i = 0; i < count && !out->rival && status == LQ_OK; ++i) {
+        const struct lq_ready_policy *const item =
+            &policies->items[candidates[i]];
         const struct lq_live_policy *const first = first_of(out);
         enum lq_match found = LQ_MATCH_NO;
 

@@ -47,6 +47,7 @@ enum lq_match lq_policy_applies(const struct lq_live *live,
 struct lq_ready_policies {
     struct lq_ready_policy *items; /* the greatest priority first */
     size_t count;
+    struct lq_pattern_index *index; /* of `items`; NULL: there are none */
 };
 
 struct lq_policies {

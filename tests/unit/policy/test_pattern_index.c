@@ -1,0 +1,134 @@
+/* The index of patterns, and their PCRE 1 spelling, against the matcher. */
+
+#include "base/pattern_index.h"
+#include "base/pcre1.h"
+#include "base/text.h"
+#include "policy/pcre.h"
+
+#include "../plan/fixture.h"
+
+#define PATTERNS 400
+#define NAMES 400
+
+static size_t draw(uint32_t *seed, size_t below)
+{
+    *seed = *seed * 1664525U + 1013904223U;
+    return (*seed >> 16) % below;
+}
+
+static const char *draw_text(uint32_t *seed, const char *const *pieces,
+                             size_t count, struct lq_arena *arena)
+{
+    const char *text = "";
+
+    for (size_t left = 1 + draw(seed, 7); left > 0; --left) {
+        text = lq_format(arena, "%s%s", text, pieces[draw(seed, count)]);
+    }
+    return text;
+}
+
+static void leaves_out_no_pattern_that_matches(void **state)
+{
+    static const char *const syntax[] = {
+        "a",    "b",    "ab",     "1",     "\\.",    ".",      "^",
+        "$",    "|",    "(",      ")",     "(a|b1)", "(?:ba)", "?",
+        "*",    "+",    "{0,1}",  "{",     "}",      "[ab]",   "[^]a]",
+        "\\d",  "(?i)", "(?!a)",  "\\x61", "\\Qa|",  "[\\]b]", "[[:alpha:]1]",
+        "(b|)", "]",    "[\\w-.]"};
+    static const char *const letters[] = {"a", "b", "1", ".", "A", "]", "{"};
+    struct lq_arena *const arena = &((struct fixture *)*state)->arena;
+    struct lq_pattern_index *const index =
+        lq_pattern_index_new(PATTERNS, arena);
+    void *compiled[PATTERNS] = {0};
+    struct lq_pcre *pcre = NULL;
+    struct lq_matcher matcher;
+    size_t left_out = 0;
+    uint32_t seed = 1;
+
+    assert_int_equal(lq_pcre_open(arena, &pcre), LQ_OK);
+    matcher = lq_pcre_matcher(pcre);
+    for (size_t i = 0; i < PATTERNS; i += compiled[i] != NULL) {
+        const char *const text = draw_text(&seed, syntax, COUNT(syntax), arena);
+
+        assert_int_equal(matcher.compile(pcre, text, &compiled[i]), LQ_OK);
+        if (compiled[i]) {
+            lq_pattern_index_add(index, text);
+        }
+    }
+    for (size_t i = 0; i < NAMES; ++i) {
+        const char *const name =
+            draw_text(&seed, letters, COUNT(letters), arena);
+        const size_t *found = NULL;
+        const size_t count = lq_pattern_index_find(index, name, &found);
+        size_t next = 0;
+
+        for (size_t j = 0; j < PATTERNS; ++j) {
+            enum lq_match match = LQ_MATCH_NO;
+
+            if (next < count && found[next] == j) {
+                ++next;
+                continue;
+            }
+            assert_int_equal(matcher.match(pcre, compiled[j], name, &match),
+                             LQ_OK);
+            assert_int_equal(match, LQ_MATCH_NO);
+            ++left_out;
+        }
+        assert_int_equal(next, count);
+    }
+    assert_true(left_out > PATTERNS * NAMES / 10);
+    lq_pcre_close(pcre);
+}
+
+static void tells_patterns_apart_by_any_part(void **state)
+{
+    static const char *const ends[][2] = {{"^production\\.(?:s", ")$"},
+                                          {"^production\\..*\\.s", "$"},
+                                          {"(s", "|other)$"}};
+    struct lq_arena *const arena = &((struct fixture *)*state)->arena;
+
+    for (size_t i = 0; i < COUNT(ends); ++i) {
+        struct lq_pattern_index *const index =
+            lq_pattern_index_new(PATTERNS, arena);
+        const size_t *found = NULL;
+
+        for (size_t j = 0; j < PATTERNS; ++j) {
+            lq_pattern_index_add(index, lq_format(arena, "%s%03zu%s",
+                                                  ends[i][0], j, ends[i][1]));
+        }
+        assert_in_range(lq_pattern_index_find(index, "production.s123", &found),
+                        1, 2);
+    }
+}
+
+static void spells_what_only_pcre_1_takes(void **state)
+{
+    static const char *const rows[][2] = {
+        {"^[\\w-.]+$", "^[\\w\\-.]+$"},
+        {"[]\\d-x[:alpha:]-_]", "[]\\d\\-x[:alpha:]\\-_]"},
+        {"\\images[\\Z]\\Z", "images[Z]\\Z"},
+        {"[\\w-]\\w-.", NULL},
+        {"\\[\\w-.]\\\\i\\Q\\i\\E", NULL}};
+    struct lq_arena *const arena = &((struct fixture *)*state)->arena;
+
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        const char *const text = lq_pattern_for_pcre2(rows[i][0], arena);
+
+        if (rows[i][1]) {
+            assert_string_equal(text, rows[i][1]);
+        } else {
+            assert_ptr_equal(text, rows[i][0]);
+        }
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(leaves_out_no_pattern_that_matches),
+        TEST(tells_patterns_apart_by_any_part),
+        TEST(spells_what_only_pcre_1_takes),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
