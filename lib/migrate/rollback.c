@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
+#include "broker/identity.h"
 #include "migrate/execute.h"
 #include "migrate/leader.h"
 #include "transfer/members.h"
@@ -11,6 +12,7 @@
 #define STALE_LOCK_MILLIS 35000
 #define LOCK_POLL_MILLIS 250
 #define LOCK_ANSWER_MILLIS 10000
+#define API_LAG_MILLIS 1000 /* assumed where no lock shows it */
 
 static bool send_heartbeat(void *data, size_t answered)
 {
@@ -38,6 +40,7 @@ static bool is_orphaned(struct lq_session *session, const char *queue)
     lq_diags_init(&unheard, &scratch);
     link.answer_timeout_millis = LOCK_ANSWER_MILLIS;
     link.heartbeat_seconds = 0;
+    link.barrier = NULL;
     if (lq_amqp_open(&link, &unheard, &broker) == LQ_OK) {
         const uint64_t until = lq_now_millis() + LOCK_ANSWER_MILLIS;
 
@@ -82,9 +85,9 @@ static enum lq_status lock_again(struct lq_session *session, const char *queue,
                : status;
 }
 
-/* Locks the entries of the failed run, and no others are touched. */
-static enum lq_status claim_entries(const struct lq_rollback *rollback,
-                                    struct lq_session *session, bool *chosen)
+static enum lq_status lock_entries(const struct lq_rollback *rollback,
+                                   struct lq_session *session,
+                                   const char *holder)
 {
     const struct lq_array *const list = &rollback->migration->entries;
     const struct lq_logical *const *const entries = list->items;
@@ -92,13 +95,25 @@ static enum lq_status claim_entries(const struct lq_rollback *rollback,
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
-        chosen[entries[i] - rollback->plan->logicals] = true;
-        if (rollback->lock_holder) {
-            status = lock_again(session, entries[i]->dead_letter_queue,
-                                rollback->lock_holder, &orphaned);
-        }
+        status = lock_again(session, entries[i]->dead_letter_queue, holder,
+                            &orphaned);
     }
     return status;
+}
+
+/* Flags the entries of the failed run: no others are touched. */
+static bool *choose_entries(const struct lq_rollback *rollback,
+                            struct lq_arena *arena)
+{
+    const struct lq_array *const list = &rollback->migration->entries;
+    const struct lq_logical *const *const entries = list->items;
+    bool *const chosen =
+        lq_alloc_array(arena, rollback->plan->logical_count, sizeof(bool));
+
+    for (size_t i = 0; chosen && i < list->count; ++i) {
+        chosen[entries[i] - rollback->plan->logicals] = true;
+    }
+    return chosen;
 }
 
 /*
@@ -203,8 +218,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
                                       struct lq_session *session)
 {
     struct lq_arena *const arena = session->diags->arena;
-    bool *const chosen =
-        lq_alloc_array(arena, rollback->plan->logical_count, sizeof(bool));
+    const bool *const chosen = choose_entries(rollback, arena);
     const struct lq_migration_input input = {.plan = rollback->plan,
                                              .chosen = chosen,
                                              .live = &session->live,
@@ -213,8 +227,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     enum lq_status verified = LQ_OK;
     struct lq_execution execution = {
         .session = session, .steps = &back.steps, .rollback = true};
-    enum lq_status status =
-        chosen ? claim_entries(rollback, session, chosen) : LQ_NOMEM;
+    enum lq_status status = chosen ? LQ_OK : LQ_NOMEM;
 
     if (status == LQ_OK) {
         status = session->surveyed ? lq_migration_plan(&input, arena, &back)
@@ -240,48 +253,164 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     return status;
 }
 
-/* Returns whether it had connected, and then lost the connection. */
-static bool attempt(struct lq_rollback *rollback,
-                    const struct lilyq_hooks *hooks)
-{
-    struct lilyq_connection settings = *rollback->failed->settings;
-    struct lq_session session = {.settings = &settings,
-                                 .hooks = hooks,
-                                 .no_exclusive = true,
-                                 .copy = rollback->failed->copy,
-                                 .rescue_directory =
-                                     rollback->failed->rescue_directory,
-                                 .diags = rollback->failed->diags};
-    enum lq_status status = lq_session_open(&session);
+/* The attempts of one rollback. */
+struct attempts {
+    struct lq_rollback *rollback;
+    struct lilyq_hooks hooks;
+    bool without_api;
+    bool broke;   /* a connection that was open */
+    bool decided; /* steps were taken to their end, or refused */
+    /* The first URL whose node the API does not agree with; SIZE_MAX: none. */
+    size_t differing_url;
+    size_t next_url;
+};
 
-    if (status != LQ_OK && status != LQ_NOMEM && !session.surveyed) {
-        lq_session_close(&session);
-        settings.management_url = NULL;
-        settings.read_management_url = NULL;
-        status = lq_session_open(&session);
-        session.live = rollback->failed->live;
+static void note_difference(struct attempts *attempts,
+                            const struct lq_session *session)
+{
+    if (session->url < attempts->differing_url) {
+        attempts->differing_url = session->url;
+    }
+}
+
+/*
+ * Reads the virtual host once the API shows all that the failed run changed:
+ * its node may lag, or be cut off. The rollback's lock was declared after that.
+ */
+static enum lq_status survey_again(struct attempts *attempts,
+                                   struct lq_session *session,
+                                   const char *holder)
+{
+    const struct lq_held_lock lock = {session->connection.vhost, session->lock,
+                                      holder};
+    enum lq_status status = LQ_OK;
+
+    if (!session->lock) {
+        status = lq_session_sleep(session, API_LAG_MILLIS);
+        return status == LQ_OK ? lq_session_survey(session) : status;
+    }
+    status = lq_session_open_management(session);
+    if (status == LQ_OK) {
+        session->control->identified = false;
+        status = lq_identity_verify_lock(session->management, &lock,
+                                         session->control, session->diags);
     }
     if (status == LQ_OK) {
-        status = restore_service(rollback, &session);
+        status = lq_session_survey(session);
+    }
+    if (status != LQ_OK) {
+        note_difference(attempts, session);
+    }
+    return status;
+}
+
+static enum lq_status lock_and_restore(struct attempts *attempts,
+                                       struct lq_session *session)
+{
+    struct lq_rollback *const rollback = attempts->rollback;
+    struct lq_arena *const arena = session->diags->arena;
+    const char *const holder =
+        rollback->lock_holder
+            ? lq_format(arena, "%s (rollback)", rollback->lock_holder)
+            : NULL;
+    enum lq_status status = LQ_OK;
+
+    session->control->identified = true; /* survey_again() checks that */
+    status = holder ? lock_entries(rollback, session, holder) : LQ_OK;
+    if (status == LQ_OK && session->surveyed) {
+        status = survey_again(attempts, session, holder);
+    }
+    if (status == LQ_OK) {
+        status = restore_service(rollback, session);
+        attempts->decided |= status != LQ_LOST;
+    }
+    return status;
+}
+
+/* `settings` are the session's. */
+static enum lq_status open_session(struct attempts *attempts,
+                                   struct lq_session *session,
+                                   struct lilyq_connection *settings)
+{
+    enum lq_status status = LQ_OK;
+
+    if (!attempts->without_api) {
+        status = lq_session_open(session);
+        if (session->surveyed || status == LQ_NOMEM) {
+            if (status == LQ_REFUSED) {
+                note_difference(attempts, session);
+            }
+            return status;
+        }
+        lq_session_close(session);
+    }
+    settings->management_url = NULL;
+    settings->read_management_url = NULL;
+    status = lq_session_open(session);
+    session->live = attempts->rollback->failed->live;
+    return status;
+}
+
+/* Tries the first URL that leads to a broker, from `next_url` on. */
+static void attempt(struct attempts *attempts)
+{
+    struct lq_rollback *const rollback = attempts->rollback;
+    const struct lq_session *const failed = rollback->failed;
+    struct lilyq_connection settings = *failed->settings;
+    struct lq_session session = {.settings = &settings,
+                                 .hooks = &attempts->hooks,
+                                 .no_exclusive = true,
+                                 .copy = failed->copy,
+                                 .rescue_directory = failed->rescue_directory,
+                                 .first_url = attempts->next_url,
+                                 .barrier = failed->connection.barrier,
+                                 .diags = failed->diags};
+    enum lq_status status = open_session(attempts, &session, &settings);
+
+    if (status == LQ_OK) {
+        status = lock_and_restore(attempts, &session);
     }
     lq_session_close(&session);
     lq_arena_note(session.diags->arena, status);
     rollback->complete = status == LQ_OK && session.surveyed;
-    return status == LQ_LOST && session.address;
+    attempts->broke |= status == LQ_LOST && session.address;
+    attempts->next_url =
+        (session.url > session.first_url ? session.url : session.first_url) + 1;
+}
+
+/* A node that takes clients may still be unable to serve them. */
+static void try_urls_from(struct attempts *attempts, size_t first)
+{
+    const struct lq_rollback *const rollback = attempts->rollback;
+
+    attempts->next_url = first;
+    while (!rollback->in_service && !rollback->failed->diags->arena->failed &&
+           attempts->next_url < rollback->failed->route.count) {
+        attempt(attempts);
+    }
 }
 
 void lq_roll_back(struct lq_rollback *rollback)
 {
-    struct lilyq_hooks hooks = *rollback->failed->hooks;
+    struct attempts attempts = {.rollback = rollback,
+                                .hooks = *rollback->failed->hooks,
+                                .differing_url = SIZE_MAX};
 
-    hooks.stop = NULL;
-    hooks.progress = NULL;
-    if (hooks.notice) {
-        hooks.notice(hooks.data, "cannot finish; rolling back");
+    attempts.hooks.stop = NULL;
+    attempts.hooks.progress = NULL;
+    if (attempts.hooks.notice) {
+        attempts.hooks.notice(attempts.hooks.data,
+                              "cannot finish; rolling back");
     }
     lq_session_close(rollback->failed);
+    try_urls_from(&attempts, 0);
     /* a node that shuts down ends its API first, and still takes connections */
-    if (attempt(rollback, &hooks) && !rollback->in_service) {
-        (void)attempt(rollback, &hooks);
+    if (attempts.broke) {
+        try_urls_from(&attempts, 0);
+    }
+    /* the node of the API may be the one that is cut off */
+    if (!attempts.decided) {
+        attempts.without_api = true;
+        try_urls_from(&attempts, attempts.differing_url);
     }
 }

@@ -21,9 +21,9 @@ struct lq_rollback {
 
 /*
  * Connects again, since the failure may have been the connection's, and takes
- * the way back from what is then live; once more if that connection breaks too.
- * The `stop` hook does not end it. What goes wrong is an error in the failed
- * session's diags.
+ * the way back from what is then live. It tries every URL until the queues are
+ * in service, and all once more if a connection breaks. The `stop` hook does
+ * not end it. What goes wrong is an error in the failed session's diags.
  */
 void lq_roll_back(struct lq_rollback *rollback);
 

@@ -129,7 +129,7 @@ static bool should_stop(void *data)
     return send_heartbeat(data) || lq_session_is_cancelled(data);
 }
 
-static enum lq_status survey(struct lq_session *session)
+enum lq_status lq_session_survey(struct lq_session *session)
 {
     const struct lq_live_wants wants = {.policies = true,
                                         .figures = session->figures,
@@ -153,12 +153,27 @@ static enum lq_status survey(struct lq_session *session)
     return status;
 }
 
+static enum lq_status open_control(struct lq_session *session,
+                                   const struct lq_connection **used)
+{
+    struct lq_route route = session->route;
+    enum lq_status status = LQ_OK;
+
+    route.ways += session->first_url;
+    route.count -= session->first_url;
+    for (size_t i = 0; i < route.count; ++i) {
+        route.ways[i].barrier = session->barrier;
+    }
+    status = lq_route_open(&route, session->hooks, session->diags, used,
+                           &session->control);
+    session->url = *used ? (size_t)(*used - session->route.ways) : 0;
+    return status;
+}
+
 static enum lq_status connect(struct lq_session *session)
 {
     const struct lq_connection *used = NULL;
-    enum lq_status status =
-        lq_route_open(&session->route, session->hooks, session->diags, &used,
-                      &session->control);
+    enum lq_status status = open_control(session, &used);
 
     if (status != LQ_OK) {
         return status;
@@ -192,7 +207,7 @@ enum lq_status lq_session_open(struct lq_session *session)
         lq_resolve(session->settings, session->diags, &session->route);
 
     if (status == LQ_OK) {
-        status = survey(session);
+        status = lq_session_survey(session);
     }
     if (status == LQ_OK) {
         status = connect(session);

@@ -33,7 +33,11 @@ struct lq_session {
     bool spend_delivery; /* a read may count towards a delivery limit */
     bool figures;        /* `live` gets message and consumer counts */
     bool no_exclusive; /* `live` may lack exclusive queues and their bindings */
+    size_t first_url;  /* the broker URLs before this one are not tried */
+    /* Connects only to a node that passes it: see lq_session_set_barrier(). */
+    const struct lq_binding *barrier;
     /* Set by lq_session_open(). */
+    size_t url; /* the index of the broker URL that was tried last */
     struct lq_route route;
     struct lq_connection connection; /* to open consumers and publishers */
     const char *address;             /* "host:5672", printable */
@@ -64,6 +68,9 @@ struct lq_session {
  * The caller closes the session whatever the result.
  */
 enum lq_status lq_session_open(struct lq_session *session) LQ_CHECK;
+
+/* Reads the virtual host again into `live`, if there is a management API. */
+enum lq_status lq_session_survey(struct lq_session *session) LQ_CHECK;
 
 /* Disconnects: unacknowledged messages are requeued and the lock is freed. */
 void lq_session_close(struct lq_session *session);
