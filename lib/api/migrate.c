@@ -179,6 +179,8 @@ static enum lq_status check(struct lq_steps_job *job)
     if (status == LQ_OK) {
         lq_capacity_check(&flows, diags);
         note_amqp10(&flows, &own->amqp10);
+        status =
+            lq_disk_check(&job->session, &flows, &own->cluster, &job->disk);
     }
     if (diags->error_count > errors) {
         warn_if_unfinished(&own->migration, members_online, diags);

@@ -60,7 +60,8 @@ static void keep(struct lq_steps_job *job)
                                    .source = job->session.live.source,
                                    .vhost = job->session.live.vhost,
                                    .version = job->session.live.version,
-                                   .steps = job->steps};
+                                   .steps = job->steps,
+                                   .disk = job->disk};
 }
 
 /* Returns the steps as a JSON document; "" when out of memory. */

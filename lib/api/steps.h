@@ -3,6 +3,7 @@
 #define LQ_API_STEPS_H
 
 #include "api/session.h"
+#include "migrate/disk.h"
 #include "migrate/private_copy.h"
 #include "migrate/step.h"
 #include "transfer/depth.h"
@@ -31,6 +32,7 @@ struct lq_steps_job {
     struct lq_session session;
     struct lq_private_copy copy; /* of the session */
     struct lq_steps steps;
+    struct lq_disk_needs disk; /* of the steps, if `derive` estimates them */
     const struct lq_queue *unverified; /* for `end`: see struct lq_execution */
 };
 

@@ -17,7 +17,7 @@
 
 #define NODES_PATH "nodes?disable_stats=true&columns=name,running,being_drained"
 #define MEMBERS_QUERY                                                          \
-    "disable_stats=true&columns=name,type,members,online,slave_nodes"
+    "disable_stats=true&columns=name,type,node,members,online,slave_nodes"
 /* Only the statistics remember a mirror whose node is down. */
 #define MIRRORS_QUERY                                                          \
     "columns=name,slave_nodes,recoverable_slaves,effective_policy_definition"
@@ -61,6 +61,7 @@ static enum lq_status read_nodes(struct cluster_reader *reader)
         const char *const name = lq_json_get_text(node, "name", "");
         const bool stopped = json_is_false(json_object_get(node, "running"));
 
+        cluster->only = cluster->nodes == 1 ? shown(reader, name) : NULL;
         if (stopped || json_is_true(json_object_get(node, "being_drained"))) {
             cluster->down = shown(reader, name);
             cluster->drained = stopped ? cluster->drained : cluster->down;
@@ -109,7 +110,9 @@ static void take_members(struct cluster_reader *reader, const json_t *queue,
 {
     const json_t *const nodes = json_object_get(queue, "members");
     json_t *const mirrors = json_object_get(queue, "slave_nodes");
+    const char *const home = lq_json_get_text(queue, "node", NULL);
 
+    members->home = home ? shown(reader, home) : NULL;
     reader->has_classic |=
         lq_str_equal(lq_json_get_text(queue, "type", ""), "classic");
     if (json_array_size(nodes) > 0) {

@@ -13,6 +13,7 @@
 struct lq_members {
     size_t count;        /* less than 2: not replicated, or missing */
     const char *offline; /* the node of one that does not run, or NULL */
+    const char *home;    /* the node of the queue or its leader, or NULL */
     bool quorum;         /* it has members, not mirrors */
     /* That node runs, but its member is absent or has a deleted queue's log. */
     bool broken;
@@ -24,6 +25,7 @@ struct lq_members {
 struct lq_cluster {
     size_t nodes;        /* 0: unknown; the user lacks the monitoring tag */
     size_t running;      /* of those, and not in maintenance mode */
+    const char *only;    /* the name of a single node, or NULL */
     const char *down;    /* one that is not, or NULL */
     const char *drained; /* one that runs in maintenance mode, or NULL */
     const char

@@ -82,6 +82,7 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
             backlog->is_deleted = i == LQ_TEMPORARY || item->why;
             backlog->is_moved =
                 backlog->is_deleted && queue->role != LQ_ROLE_RETRY;
+            backlog->to_quorum = queue->logical->entry->queue_type == LQ_QUORUM;
         }
     }
 }

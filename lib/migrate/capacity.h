@@ -12,6 +12,7 @@ struct lq_backlog {
     bool is_deleted;   /* by the migration */
     bool has_amqp10;   /* messages with a sign of AMQP 1.0 */
     bool is_moved;     /* lilyq publishes its messages again */
+    bool to_quorum;    /* they move to a quorum queue */
     bool needs_size;   /* its bytes count towards a replaced queue */
     uint64_t held;     /* at-least-once dead letters among the messages */
     uint64_t expiring; /* known to have a short expiration of their own */

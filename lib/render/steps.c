@@ -314,6 +314,8 @@ static void write_steps(struct steps_printer *printer)
 
 static void write_risks(struct steps_printer *printer)
 {
+    const char *const disk =
+        lq_disk_text(&printer->about->disk, printer->arena);
     bool first = true;
 
     for (size_t i = 0; i < RISK_COUNT; ++i) {
@@ -325,6 +327,10 @@ static void write_risks(struct steps_printer *printer)
             write_item(printer, "  ! ", text);
             first = false;
         }
+    }
+    if (disk) {
+        lq_write_text(&printer->writer, first ? "\nWhat to know\n" : "");
+        write_item(printer, "  ! ", disk);
     }
 }
 
@@ -431,6 +437,26 @@ static void write_report(struct lq_json *json,
     lq_json_count(json, "extras", report->extras);
 }
 
+static void write_disk(struct lq_json *json, const struct lq_disk_needs *needs)
+{
+    lq_json_object_begin(json, "disk");
+    lq_json_count(json, "unsized_messages", needs->unsized);
+    lq_json_array_begin(json, "nodes");
+    for (size_t i = 0; i < needs->count; ++i) {
+        const struct lq_node_disk *const node = &needs->nodes[i];
+
+        lq_json_object_begin(json, NULL);
+        lq_json_text_or_null(json, "name", node->name);
+        lq_json_count(json, "needed_bytes", node->needed);
+        if (node->known) {
+            lq_json_count(json, "free_bytes", lq_disk_room(node));
+        }
+        lq_json_object_end(json);
+    }
+    lq_json_array_end(json);
+    lq_json_object_end(json);
+}
+
 static void write_copies(struct lq_json *json, const struct lq_array *list,
                          struct lq_arena *arena)
 {
@@ -469,6 +495,9 @@ enum lq_status lq_steps_json_render(const struct lq_steps_document *about,
     write_report(&json, &about->report);
     if (about->rollback) {
         lq_json_text(&json, "rollback", about->rollback);
+    }
+    if (about->disk.count > 0) {
+        write_disk(&json, &about->disk);
     }
     if (about->copies.count > 0) {
         write_copies(&json, &about->copies, arena);

@@ -4,6 +4,7 @@
 
 #include "base/diag.h"
 #include "lilyq.h"
+#include "migrate/disk.h"
 #include "migrate/step.h"
 
 /* Steps, and what they are for. */
@@ -13,6 +14,7 @@ struct lq_steps_document {
     const char *vhost;
     const char *version; /* of the broker; NULL: not known */
     struct lq_steps steps;
+    struct lq_disk_needs disk;
     struct lilyq_steps_report report; /* what became of them */
     struct lq_array copies;           /* struct lq_queue_copy * */
     const char *rollback;             /* LILYQ_INFO_ROLLBACK */

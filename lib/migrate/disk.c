@@ -1,0 +1,334 @@
+#include "migrate/disk.h"
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "migrate/temporary.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define HTTP_OK 200
+#define MIB (UINT64_C(1) << 20)
+
+/* What the broker stores with each message, and properties that were not read.
+ */
+#define RECORD_BYTES 256
+#define PROPERTY_BYTES 256
+/* The default raft.wal_max_size_bytes: so much is on disk twice at a flush. */
+#define WAL_BYTES (512 * MIB)
+/* A classic queue frees whole files, some time after they are consumed. */
+#define UNCOLLECTED_BYTES (64 * MIB)
+/* Readings of one disk differ by less than this part, as they are not at once.
+ */
+#define SAME_DISK_DIVISOR 20
+
+/* From this need on, a limit that was raised seconds ago is worth a wait. */
+#define LARGE_BYTES (256 * MIB)
+#define STATISTICS_MILLIS 12000 /* two default intervals, and some slack */
+#define POLL_MILLIS 500
+/* The first new sample may have been taken before the wait began. */
+#define FRESH_SAMPLES 2
+
+#define DISK_PATH "nodes?columns=name,disk_free,disk_free_limit,uptime"
+
+static uint64_t lesser(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static const char *host_of(const char *node)
+{
+    const char *const at = strchr(node, '@');
+
+    return at ? at : node;
+}
+
+/* The API names no device: the same host and free space have to do. */
+static bool share_disk(const struct lq_node_disk *a,
+                       const struct lq_node_disk *b)
+{
+    const uint64_t least = lesser(a->free, b->free);
+
+    return a == b ||
+           (a->known && b->known &&
+            lq_str_equal(host_of(a->name), host_of(b->name)) &&
+            a->free + b->free - 2 * least <= least / SAME_DISK_DIVISOR);
+}
+
+static bool is_on_disk(const char *home, const struct lq_node_disk *node,
+                       const struct lq_disk_needs *needs)
+{
+    for (size_t i = 0; home && i < needs->count; ++i) {
+        const struct lq_node_disk *const other = &needs->nodes[i];
+
+        if (other->name && lq_str_equal(other->name, home)) {
+            return share_disk(node, other);
+        }
+    }
+    return false;
+}
+
+/*
+ * A quorum queue's log shrinks late, so each move adds to it. A classic queue
+ * shrinks while its successor grows.
+ */
+static uint64_t need_of(const struct lq_disk_load *loads, size_t count,
+                        const struct lq_node_disk *node,
+                        const struct lq_disk_needs *needs)
+{
+    uint64_t logs = 0;
+    uint64_t classic = 0;
+    uint64_t freed = 0;
+    uint64_t total = 0;
+
+    for (size_t i = 0; i < count; ++i) {
+        const struct lq_disk_load *const load = &loads[i];
+
+        if (load->to_quorum) {
+            logs += load->bytes * load->moves;
+        } else {
+            classic += load->bytes * (load->mirrored ? node->sharers : 1);
+        }
+        freed += is_on_disk(load->home, node, needs) ? load->bytes : 0;
+    }
+    total = (logs + lesser(logs, WAL_BYTES)) *
+                lesser(node->sharers, LQ_DEFAULT_MEMBERS) +
+            classic + lesser(classic, UNCOLLECTED_BYTES);
+    return total - lesser(total, freed);
+}
+
+void lq_disk_estimate(const struct lq_disk_load *loads, size_t count,
+                      struct lq_disk_needs *needs)
+{
+    for (size_t i = 0; i < needs->count; ++i) {
+        struct lq_node_disk *const node = &needs->nodes[i];
+
+        node->sharers = 0;
+        for (size_t k = 0; k < needs->count; ++k) {
+            node->sharers += share_disk(node, &needs->nodes[k]);
+        }
+        node->needed = need_of(loads, count, node, needs);
+    }
+}
+
+uint64_t lq_disk_room(const struct lq_node_disk *node)
+{
+    return node->known ? node->free - lesser(node->free, node->limit) : 0;
+}
+
+static bool lacks_room(const struct lq_node_disk *node)
+{
+    return node->known && node->needed > lq_disk_room(node);
+}
+
+struct disk_check {
+    struct lq_session *session;
+    struct lq_array loads; /* struct lq_disk_load */
+    struct lq_disk_needs *needs;
+    uint64_t
+        uptime; /* of the first node that tells: changes with each sample */
+};
+
+static void add_load(struct disk_check *check, const struct lq_backlog *backlog,
+                     const struct lq_cluster *cluster)
+{
+    const struct lq_live_queue *const queue = backlog->queue;
+    const struct lq_members members = lq_cluster_members(cluster, queue->name);
+    const bool classic = !queue->type || lq_str_equal(queue->type, "classic");
+    struct lq_disk_load *const load =
+        lq_array_push(&check->loads, check->session->diags->arena);
+
+    if (!load) {
+        return;
+    }
+    *load = (struct lq_disk_load){
+        .bytes = queue->bytes + queue->messages * RECORD_BYTES +
+                 (backlog->property_bytes ? backlog->property_bytes
+                                          : queue->messages * PROPERTY_BYTES),
+        .moves = lq_is_temporary(queue->name) ? 1 : 2,
+        .to_quorum = backlog->to_quorum,
+        .mirrored = classic && members.count > 1,
+        .home = classic ? members.home : NULL};
+    if (classic && cluster->nodes == 1) {
+        load->home = cluster->only;
+    }
+    if (queue->bytes == 0 && backlog->property_bytes == 0) {
+        check->needs->unsized += queue->messages;
+    }
+}
+
+/* Figures below the limit are outdated: the alarm has a check of its own. */
+static struct lq_node_disk node_of(const json_t *node, struct lq_arena *arena)
+{
+    const char *const name = lq_json_get_text(node, "name", NULL);
+    struct lq_node_disk disk = {
+        .name = name ? lq_printable(arena, name, strlen(name)) : NULL};
+
+    disk.known =
+        name &&
+        lq_json_as_count(json_object_get(node, "disk_free"), &disk.free) &&
+        lq_json_as_count(json_object_get(node, "disk_free_limit"),
+                         &disk.limit) &&
+        disk.free >= disk.limit;
+    return disk;
+}
+
+/* Without a list of nodes, one without a name stands for each. */
+static enum lq_status read_disks(struct disk_check *check, bool may_list)
+{
+    struct lq_diags *const diags = check->session->diags;
+    struct lq_disk_needs *const needs = check->needs;
+    struct lq_response response = {.status = 0};
+    json_t *list = NULL;
+    enum lq_status status = may_list
+                                ? lq_management_get(check->session->management,
+                                                    DISK_PATH, &response)
+                                : LQ_OK;
+
+    if (status == LQ_OK && response.status == HTTP_OK) {
+        status = lq_response_json(&response, diags, &list);
+    }
+    needs->count = json_array_size(list) > 0 ? json_array_size(list) : 1;
+    needs->nodes =
+        lq_alloc_array(diags->arena, needs->count, sizeof(*needs->nodes));
+    if (!needs->nodes) {
+        needs->count = 0;
+        return LQ_NOMEM;
+    }
+    for (size_t i = needs->count; i-- > 0;) {
+        const json_t *const node = json_array_get(list, i);
+
+        needs->nodes[i] = node_of(node, diags->arena);
+        (void)lq_json_as_count(json_object_get(node, "uptime"), &check->uptime);
+    }
+    lq_disk_estimate(check->loads.items, check->loads.count, needs);
+    return status == LQ_INVALID ? LQ_REFUSED : status;
+}
+
+static bool needs_current_figures(const struct lq_disk_needs *needs)
+{
+    for (size_t i = 0; i < needs->count; ++i) {
+        if (lacks_room(&needs->nodes[i]) ||
+            needs->nodes[i].needed >= LARGE_BYTES) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum lq_status await_figures(struct disk_check *check)
+{
+    const uint64_t until = lq_now_millis() + STATISTICS_MILLIS;
+    enum lq_status status = LQ_OK;
+    unsigned samples = 0;
+
+    while (status == LQ_OK && samples < FRESH_SAMPLES &&
+           lq_now_millis() < until) {
+        const uint64_t before = check->uptime;
+
+        status = lq_session_sleep(check->session, POLL_MILLIS);
+        if (status == LQ_OK) {
+            status = read_disks(check, true);
+        }
+        samples += check->uptime != before;
+    }
+    return status;
+}
+
+/* A need is rounded up and room down, so that they never look alike. */
+static const char *need_text(const struct lq_node_disk *node,
+                             struct lq_arena *arena)
+{
+    return lq_format(arena, "%" PRIu64 " MiB", (node->needed + MIB - 1) / MIB);
+}
+
+static const char *node_text(const struct lq_node_disk *node,
+                             struct lq_arena *arena)
+{
+    const char *const shared =
+        node->sharers > 1
+            ? lq_format(arena, "for the %zu nodes on its disk; ", node->sharers)
+            : "";
+
+    if (!node->name) {
+        return lq_format(arena,
+                         "%s on each node (only a user with the tag "
+                         "'monitoring' sees what is free)",
+                         need_text(node, arena));
+    }
+    return lq_format(
+        arena, "%s on node '%s' (%s%s)", need_text(node, arena), node->name,
+        shared,
+        node->known
+            ? lq_format(arena, "%" PRIu64 " MiB are free above disk_free_limit",
+                        lq_disk_room(node) / MIB)
+            : "the broker does not say what is free");
+}
+
+const char *lq_disk_text(const struct lq_disk_needs *needs,
+                         struct lq_arena *arena)
+{
+    const char *text = "moving the messages takes disk space, up to about";
+
+    for (size_t i = 0; i < needs->count; ++i) {
+        text = lq_format(arena, "%s%s %s", text, i > 0 ? "," : "",
+                         node_text(&needs->nodes[i], arena));
+    }
+    if (needs->unsized > 0) {
+        text = lq_format(arena, "%s, and more for %s of unknown size", text,
+                         lq_counted(arena, needs->unsized, "message"));
+    }
+    return needs->count > 0 ? text : NULL;
+}
+
+static void judge(struct lq_session *session, const struct lq_disk_needs *needs)
+{
+    struct lq_arena *const arena = session->diags->arena;
+
+    for (size_t i = 0; i < needs->count; ++i) {
+        const struct lq_node_disk *const node = &needs->nodes[i];
+
+        if (lacks_room(node)) {
+            (void)lq_session_refuse(
+                session,
+                "moving the messages takes up to about %s, and a disk alarm "
+                "would block all publishers: free some space, consume "
+                "messages, or migrate fewer entries at a time with '--only'",
+                node_text(node, arena));
+        } else if (!node->known && node->needed >= LARGE_BYTES) {
+            lq_warning(session->diags, NULL,
+                       "cannot check that there is disk space for up to about "
+                       "%s",
+                       node_text(node, arena));
+        }
+    }
+}
+
+enum lq_status lq_disk_check(struct lq_session *session,
+                             const struct lq_flows *flows,
+                             const struct lq_cluster *cluster,
+                             struct lq_disk_needs *out)
+{
+    struct lq_backlog *const *const backlogs = flows->backlogs.items;
+    struct disk_check check = {.session = session, .needs = out};
+    enum lq_status status = LQ_OK;
+
+    *out = (struct lq_disk_needs){.count = 0};
+    lq_array_init(&check.loads, sizeof(struct lq_disk_load));
+    for (size_t i = 0; i < flows->backlogs.count; ++i) {
+        if (backlogs[i]->is_moved && backlogs[i]->queue->messages > 0) {
+            add_load(&check, backlogs[i], cluster);
+        }
+    }
+    if (check.loads.count == 0) {
+        return lq_arena_status(flows->arena, LQ_OK);
+    }
+    status = read_disks(&check, cluster->nodes > 0);
+    if (status == LQ_OK && check.uptime > 0 && needs_current_figures(out)) {
+        status = await_figures(&check);
+    }
+    if (status == LQ_OK) {
+        judge(session, out);
+    }
+    return status;
+}
