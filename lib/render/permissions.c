@@ -3,6 +3,9 @@
 #include "render/text.h"
 #include "json/write.h"
 
+/* The tag with which a migrator sees the nodes, their partitions and disks. */
+#define NODES_TAG "monitoring"
+
 /* The members of a permission in a definitions file, and the role. */
 static void write_account(struct lq_json *json,
                           const struct lq_account *account, const char *vhost)
@@ -16,6 +19,9 @@ static void write_account(struct lq_json *json,
     lq_json_text(json, "configure", patterns[LQ_CONFIGURE]);
     lq_json_text(json, "write", patterns[LQ_WRITE]);
     lq_json_text(json, "read", patterns[LQ_READ]);
+    if (account->role == LILYQ_MIGRATOR) {
+        lq_json_text(json, "user_tag", NODES_TAG);
+    }
     lq_json_object_end(json);
 }
 
@@ -60,11 +66,25 @@ static void write_command(struct lq_writer *writer, const char *vhost,
     lq_shell_word(writer, user);
 }
 
+/* A comment, since the command would take the user's other tags away. */
+static void write_tag_advice(struct lq_writer *writer, const char *user)
+{
+    lq_write_text(writer, "# To check that a cluster is whole and has disk "
+                          "space, add this tag to the user's:\n"
+                          "# rabbitmqctl set_user_tags ");
+    lq_write_text(writer, *user == '-' ? "-- " : "");
+    lq_shell_word(writer, user);
+    lq_write_text(writer, " " NODES_TAG "\n");
+}
+
 static void shell_account(struct lq_writer *writer,
                           const struct lq_account *account, const char *vhost)
 {
     lq_write_texts(writer, "# ", lq_user_role_word(account->role), ": ",
                    purpose_of(account->role), "\n", NULL);
+    if (account->role == LILYQ_MIGRATOR) {
+        write_tag_advice(writer, account->user);
+    }
     write_command(writer, vhost, account->user);
     for (size_t i = 0; i < LQ_ACCESS_COUNT; ++i) {
         lq_write_text(writer, " \\\n    ");

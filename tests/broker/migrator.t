@@ -25,6 +25,9 @@ as_migrator() {
 
 as_migrator migrate new.ini
 exits 0 'the migrator replaces every queue'
+is "$(compgen -G 'lilyq-rescue-*')" '' 'without a copy, since a single node has no partitions'
+has "$("$lilyq" permissions --role migrator -o rabbitmqctl new.ini)" \
+    $'\n# rabbitmqctl set_user_tags lilyq-migrator monitoring\n' 'the tag for clusters is named'
 as_migrator prune --expect 1 new.ini
 exits 0 'and prunes a bucket that its file does not have'
 as_migrator diff new.ini
