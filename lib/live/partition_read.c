@@ -1,0 +1,112 @@
+/* The requests that give evidence about a cluster's nodes. */
+#include "live/partition.h"
+
+#include "base/text.h"
+#include "broker/url.h"
+
+#define HTTP_OK 200
+#define HTTP_UNAVAILABLE 503
+
+/* Only without statistics is `running` certain to be current. */
+#define NODES_PATH "nodes?disable_stats=true&columns=name,running"
+#define VHOST_PATH                                                             \
+    "vhosts?disable_stats=true&columns=cluster_state&page=1&page_size=1"
+/* Deprecated, but nothing else shows a partition without the monitoring tag. */
+#define HEALTH_PATH "healthchecks/node"
+#define QUORUM_PATH "health/checks/node-is-quorum-critical"
+#define SINGLE_REASON "single node cluster"
+
+struct gathering {
+    struct lq_management *management;
+    struct lq_diags *diags;
+    struct lq_partition_evidence evidence;
+    enum lq_status status; /* no request follows one that failed */
+};
+
+/* The document that the API answers, or a failed health check's; else NULL. */
+static const json_t *get(struct gathering *gathering, const char *path)
+{
+    struct lq_response response;
+    struct lq_diags unheard;
+    json_t *document = NULL;
+
+    if (gathering->status == LQ_OK) {
+        gathering->status =
+            lq_management_get(gathering->management, path, &response);
+    }
+    if (gathering->status != LQ_OK ||
+        (response.status != HTTP_OK && response.status != HTTP_UNAVAILABLE)) {
+        return NULL;
+    }
+    lq_diags_init(&unheard, gathering->diags->arena);
+    lq_arena_note(unheard.arena,
+                  lq_response_json(&response, &unheard, &document));
+    return document;
+}
+
+/* It has the nodes that run and can be reached, whatever Mnesia thinks. */
+static json_t *get_reachable(struct gathering *gathering)
+{
+    const json_t *const vhosts =
+        json_object_get(get(gathering, VHOST_PATH), "items");
+
+    return json_object_get(json_array_get(vhosts, 0), "cluster_state");
+}
+
+static void gather_for_monitor(struct gathering *gathering)
+{
+    struct lq_partition_evidence *const evidence = &gathering->evidence;
+    const json_t *nodes = NULL;
+
+    evidence->reachable = get_reachable(gathering);
+    if (!lq_partition_judge(evidence, gathering->diags->arena).split) {
+        return;
+    }
+    /* a node that has started between the two requests is not split off */
+    nodes = get(gathering, NODES_PATH);
+    evidence->nodes = nodes ? nodes : evidence->nodes;
+}
+
+static void gather_for_others(struct gathering *gathering, const char *vhost)
+{
+    struct lq_partition_evidence *const evidence = &gathering->evidence;
+    struct lq_arena *const arena = gathering->diags->arena;
+
+    evidence->reachable = get_reachable(gathering);
+    if (json_object_size(evidence->reachable) == 1) {
+        const json_t *const verdict = get(gathering, QUORUM_PATH);
+
+        evidence->single = lq_str_equal(lq_json_get_text(verdict, "reason", ""),
+                                        SINGLE_REASON);
+        evidence->clustered =
+            !evidence->single && json_object_get(verdict, "status");
+    } else if (json_object_size(evidence->reachable) > 1) {
+        evidence->health =
+            lq_json_get_text(get(gathering, HEALTH_PATH), "reason", NULL);
+    }
+    if (vhost && evidence->reachable && !evidence->single) {
+        evidence->queues =
+            get(gathering,
+                lq_format(arena,
+                          "queues/%s?disable_stats=true&columns=node,members",
+                          lq_url_encode(arena, vhost)));
+    }
+}
+
+enum lq_status lq_partition_read(struct lq_management *management,
+                                 const struct lq_partition_query *query,
+                                 struct lq_diags *diags,
+                                 struct lq_partition *out)
+{
+    struct gathering gathering = {
+        management, diags, {.nodes = query->nodes}, LQ_OK};
+
+    *out = lq_partition_judge(&gathering.evidence, diags->arena);
+    if (out->state == LQ_CLUSTER_UNKNOWN) {
+        gather_for_others(&gathering, query->vhost);
+    } else if (out->far) {
+        gather_for_monitor(&gathering);
+    }
+    *out = lq_partition_judge(&gathering.evidence, diags->arena);
+    return lq_arena_status(diags->arena, gathering.status);
+}
