@@ -125,8 +125,6 @@ struct disk_check {
     struct lq_session *session;
     struct lq_array loads; /* struct lq_disk_load */
     struct lq_disk_needs *needs;
-    uint64_t
-        uptime; /* of the first node that tells: changes with each sample */
 };
 
 static void add_load(struct disk_check *check, const struct lq_backlog *backlog,
@@ -170,6 +168,7 @@ static struct lq_node_disk node_of(const json_t *node, struct lq_arena *arena)
         lq_json_as_count(json_object_get(node, "disk_free_limit"),
                          &disk.limit) &&
         disk.free >= disk.limit;
+    (void)lq_json_as_count(json_object_get(node, "uptime"), &disk.uptime);
     return disk;
 }
 
@@ -195,11 +194,8 @@ static enum lq_status read_disks(struct disk_check *check, bool may_list)
         needs->count = 0;
         return LQ_NOMEM;
     }
-    for (size_t i = needs->count; i-- > 0;) {
-        const json_t *const node = json_array_get(list, i);
-
-        needs->nodes[i] = node_of(node, diags->arena);
-        (void)lq_json_as_count(json_object_get(node, "uptime"), &check->uptime);
+    for (size_t i = 0; i < needs->count; ++i) {
+        needs->nodes[i] = node_of(json_array_get(list, i), diags->arena);
     }
     lq_disk_estimate(check->loads.items, check->loads.count, needs);
     return status == LQ_INVALID ? LQ_REFUSED : status;
@@ -208,29 +204,46 @@ static enum lq_status read_disks(struct disk_check *check, bool may_list)
 static bool needs_current_figures(const struct lq_disk_needs *needs)
 {
     for (size_t i = 0; i < needs->count; ++i) {
-        if (lacks_room(&needs->nodes[i]) ||
-            needs->nodes[i].needed >= LARGE_BYTES) {
+        const struct lq_node_disk *const node = &needs->nodes[i];
+
+        if (node->uptime > 0 &&
+            (lacks_room(node) || node->needed >= LARGE_BYTES)) {
             return true;
         }
     }
     return false;
 }
 
+/* Whether each node that has statistics has a newer sample than `before`. */
+static bool is_renewed(const struct lq_disk_needs *now,
+                       const struct lq_disk_needs *before)
+{
+    for (size_t i = 0; i < now->count && i < before->count; ++i) {
+        if (now->nodes[i].uptime > 0 &&
+            now->nodes[i].uptime == before->nodes[i].uptime) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static enum lq_status await_figures(struct disk_check *check)
 {
     const uint64_t until = lq_now_millis() + STATISTICS_MILLIS;
+    struct lq_disk_needs before = *check->needs;
     enum lq_status status = LQ_OK;
     unsigned samples = 0;
 
     while (status == LQ_OK && samples < FRESH_SAMPLES &&
            lq_now_millis() < until) {
-        const uint64_t before = check->uptime;
-
         status = lq_session_sleep(check->session, POLL_MILLIS);
         if (status == LQ_OK) {
             status = read_disks(check, true);
         }
-        samples += check->uptime != before;
+        if (is_renewed(check->needs, &before)) {
+            before = *check->needs;
+            ++samples;
+        }
     }
     return status;
 }
@@ -324,7 +337,7 @@ enum lq_status lq_disk_check(struct lq_session *session,
         return lq_arena_status(flows->arena, LQ_OK);
     }
     status = read_disks(&check, cluster->nodes > 0);
-    if (status == LQ_OK && check.uptime > 0 && needs_current_figures(out)) {
+    if (status == LQ_OK && needs_current_figures(out)) {
         status = await_figures(&check);
     }
     if (status == LQ_OK) {

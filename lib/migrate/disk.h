@@ -25,6 +25,7 @@ struct lq_node_disk {
     uint64_t free;
     uint64_t limit;  /* disk_free_limit */
     uint64_t needed; /* for it and the nodes that share its disk */
+    uint64_t uptime; /* differs in each sample of the statistics; 0: none */
     size_t sharers;  /* nodes on that disk, this one included */
 };
 
