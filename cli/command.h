@@ -79,8 +79,11 @@ const struct command *command_find(const struct invocation *invocation,
  */
 enum exit_code command_missing(const struct invocation *invocation);
 
-/* Runs a whole command line, as the program does. In main.c. */
-enum exit_code command_line_run(int argc, char **argv);
+/*
+ * Runs a whole command line, as the program does; `for_agent`: as a call of the
+ * MCP server. In main.c.
+ */
+enum exit_code command_line_run(int argc, char **argv, bool for_agent);
 
 /* Reports that memory ran out. */
 enum exit_code command_out_of_memory(const struct invocation *invocation);

@@ -119,6 +119,13 @@ const struct option_row *const letters_options[] = {
     &undated_option,        &min_attempt_option,    &match_option,
     &option_limit,          &option_spend_delivery, NULL};
 
+static enum exit_code check_dlq(struct invocation *invocation, const char *how)
+{
+    return input_conclude(
+        invocation,
+        lilyq_set_option_text(invocation->run, LILYQ_OPTION_CHECK_DLQ, how));
+}
+
 enum exit_code letters_configure(struct invocation *invocation)
 {
     static const struct {
@@ -144,30 +151,58 @@ enum exit_code letters_configure(struct invocation *invocation)
             return command_out_of_memory(invocation);
         }
     }
-    return EXIT_DONE;
+    return invocation->reporter.agent ? check_dlq(invocation, "first")
+                                      : EXIT_DONE;
+}
+
+/* Takes an operand for a dead-letter queue, unless it proves a work queue. */
+static enum exit_code use_operand(struct invocation *invocation,
+                                  const char *queue, const char *check)
+{
+    enum exit_code code = input_optional(invocation);
+
+    if (code == EXIT_DONE) {
+        code = input_conclude(
+            invocation,
+            lilyq_set_option_text(invocation->run, LILYQ_OPTION_DLQ, queue));
+    }
+    return code == EXIT_DONE ? check_dlq(invocation, check) : code;
 }
 
 enum exit_code letters_input(struct invocation *invocation, const char *queue)
 {
-    enum exit_code code = EXIT_DONE;
-
-    if (!*queue || input_is_given(invocation) ||
-        !connection_is_named(invocation)) {
-        return input_dlq(invocation);
-    }
-    code = input_optional(invocation);
-    return code == EXIT_DONE
-               ? input_conclude(invocation,
-                                lilyq_set_option_text(invocation->run,
-                                                      LILYQ_OPTION_DLQ, queue))
-               : code;
+    return !*queue || input_is_given(invocation) ||
+                   !connection_is_named(invocation)
+               ? input_dlq(invocation)
+               : use_operand(invocation, queue, "first");
 }
 
-bool letters_have_target(const struct invocation *invocation, const char *queue)
+/* Reports a work queue. A broker that cannot be asked is no reason to fail. */
+static bool is_work_queue(struct invocation *invocation, const char *queue)
+{
+    static const struct lilyq_look_options asked;
+    struct lilyq_look look = {.declined = false};
+    struct target target;
+
+    if (use_operand(invocation, queue, "only") == EXIT_DONE &&
+        connection_find(invocation, &target) == EXIT_DONE &&
+        (lilyq_dlq_look(invocation->run, &target.connection, &asked, NULL,
+                        &look) == LILYQ_OK ||
+         look.declined)) {
+        input_show_problems(invocation);
+    }
+    return look.declined;
+}
+
+bool letters_have_target(struct invocation *invocation, const char *queue)
 {
     if (!queue || !*queue || input_is_given(invocation) ||
         !connection_is_named(invocation)) {
         return true;
+    }
+    /* the command below must not be one that deletes live messages */
+    if (is_work_queue(invocation, queue)) {
+        return false;
     }
     report_error(
         &invocation->reporter,

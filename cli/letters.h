@@ -17,13 +17,13 @@ enum exit_code letters_configure(struct invocation *invocation);
 
 /*
  * As input_dlq(), for a command that only reads. With a URL and no entry file,
- * `queue`, from input_queue(), names the dead-letter queue itself.
+ * `queue`, from input_queue(), names the dead-letter queue itself; a work queue
+ * is then refused.
  */
 enum exit_code letters_input(struct invocation *invocation, const char *queue);
 
 /* In that case a command that changes a queue asks for --dlq: returns false. */
-bool letters_have_target(const struct invocation *invocation,
-                         const char *queue);
+bool letters_have_target(struct invocation *invocation, const char *queue);
 
 /* What they say of letters; the library checks the texts. */
 void letters_read(const struct invocation *invocation,

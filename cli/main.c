@@ -133,10 +133,11 @@ static void hold_standard_descriptors(void)
     }
 }
 
-enum exit_code command_line_run(int argc, char **argv)
+enum exit_code command_line_run(int argc, char **argv, bool for_agent)
 {
     struct lq_arena arena;
-    struct invocation invocation = {.arena = &arena};
+    struct invocation invocation = {.arena = &arena,
+                                    .reporter.agent = for_agent};
     enum exit_code code = EXIT_DONE;
 
     lq_arena_init(&arena);
@@ -161,5 +162,5 @@ int main(int argc, char **argv)
     (void)setvbuf(stdout, buffer, _IOFBF, sizeof(buffer));
     (void)setvbuf(stderr, NULL, _IOLBF, 0);
     (void)signal(SIGPIPE, SIG_IGN); /* a closed pipe is a failure instead */
-    return (int)command_line_run(argc, argv);
+    return (int)command_line_run(argc, argv, false);
 }

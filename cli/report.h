@@ -31,6 +31,7 @@ enum colour_choice {
 struct reporter {
     bool quiet;   /* errors only */
     bool verbose; /* details too */
+    bool agent;   /* the MCP server reads them, and passes them to a model */
     bool colour;
     bool terminal;      /* standard error is one */
     bool output_colour; /* on standard output, for formats that have colour */

@@ -141,6 +141,9 @@ enum lilyq_option {
     LILYQ_OPTION_MAX_BODY,
     /* text: where rescue files are written; default: the working directory */
     LILYQ_OPTION_RESCUE_DIRECTORY,
+    /* text: "first" refuses a LILYQ_OPTION_DLQ that is a work queue; with
+     * "only", lilyq_dlq_look() checks that and reads nothing */
+    LILYQ_OPTION_CHECK_DLQ,
 };
 
 /*

@@ -83,7 +83,7 @@ static _Noreturn void run_child(char **argv, int pipes[PIPE_COUNT][2])
         ++argc;
     }
     /* Commands close their output; the rest of the memory is the server's. */
-    _exit((int)command_line_run(argc, argv));
+    _exit((int)command_line_run(argc, argv, true));
 }
 
 bool mcp_child_start(char **argv, struct lq_arena *arena, struct mcp_child *out)

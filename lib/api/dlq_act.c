@@ -89,6 +89,7 @@ static enum lq_status act(struct lilyq *run,
     *job->report = (struct lilyq_dlq_report){.ending = LILYQ_DLQ_UNTOUCHED};
     job->filters = lq_option_filters(run);
     job->origin_header = lq_option_text(run, LILYQ_OPTION_ORIGIN_HEADER);
+    job->checks_name = lq_option_text(run, LILYQ_OPTION_CHECK_DLQ) != NULL;
     job->before_consent = publish_warnings;
     job->data = run;
     job->session.settings = connection;

@@ -26,8 +26,11 @@ static enum lq_status begin(struct lilyq *run,
                             struct lq_look *look)
 {
     const struct lq_filters filters = lq_option_filters(run);
+    const char *const check = lq_option_text(run, LILYQ_OPTION_CHECK_DLQ);
     enum lq_status status = lq_session_dlq(run, options->queue, &look->logical);
 
+    look->checks_name = check && lq_option_text(run, LILYQ_OPTION_DLQ);
+    look->checks_only = check && lq_str_equal(check, "only");
     look->origin_header = lq_option_text(run, LILYQ_OPTION_ORIGIN_HEADER);
     if (status == LQ_OK) {
         status = lq_select_read(&options->letters, lq_unix_millis(),

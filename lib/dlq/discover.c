@@ -5,9 +5,9 @@
 #include <stdio.h>
 
 /* Each must match the filter in stock.c. */
-static const char *const former_suffixes[] = {
-    ".dlq",  "-dlq",  "_dlq",         ".dlq.v1", ".dead",
-    "-dead", "_dead", ".dead-letter", "_error",  "_skipped"};
+const char *const lq_former_suffixes[] = {
+    ".dlq",  "-dlq",         "_dlq",   ".dlq.v1",  ".dead", "-dead",
+    "_dead", ".dead-letter", "_error", "_skipped", NULL};
 
 static void add_row(struct lq_array *rows, struct lq_arena *arena,
                     const struct lq_stock *row)
@@ -66,16 +66,16 @@ void lq_discover_planned(const struct lq_topology *plan,
 void lq_discover_former(const struct lq_topology *plan,
                         const struct lq_map *totals, struct lq_array *rows)
 {
-    const size_t count = sizeof(former_suffixes) / sizeof(former_suffixes[0]);
     struct lq_map known = known_names(plan, rows, totals->arena);
     char name[256]; /* the name of an entry has at most 200 bytes */
 
     for (size_t i = 0; i < plan->logical_count; ++i) {
-        for (size_t j = 0; j < count; ++j) {
+        for (size_t j = 0; lq_former_suffixes[j]; ++j) {
             struct lq_queue_totals found;
 
             (void)snprintf(name, sizeof(name), "%s%s",
-                           plan->logicals[i].entry->name, former_suffixes[j]);
+                           plan->logicals[i].entry->name,
+                           lq_former_suffixes[j]);
             found = lq_totals_of(totals, name);
             if (found.listed &&
                 (!found.messages.known || found.messages.value > 0)) {

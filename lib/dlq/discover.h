@@ -5,6 +5,9 @@
 #include "dlq/stock.h"
 #include "graph/graph.h"
 
+/* Common endings of dead-letter queues' names, such as ".dlq"; then NULL. */
+extern const char *const lq_former_suffixes[];
+
 /* Each function appends struct lq_stock to `rows`, with nothing counted. */
 
 /* One for each entry, then the other queues that `former` (const char *) names.

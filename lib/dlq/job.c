@@ -10,6 +10,7 @@
 #include "dlq/record.h"
 #include "dlq/replay.h"
 #include "dlq/selection.h"
+#include "dlq/work_queue.h"
 #include "letter/digest.h"
 #include "transfer/inspect.h"
 #include "transfer/members.h"
@@ -309,16 +310,14 @@ static enum lq_status lock(struct lq_dlq_job *job)
                            : status;
 }
 
-static enum lq_status open_targets(struct lq_dlq_job *job)
+static enum lq_status open_targets(struct lq_dlq_job *job,
+                                   const struct lq_queue_graph *graph)
 {
     const struct lq_entry *const entry = job->logical->entry;
     const bool replays = job->verb == LQ_VERB_REPLAY;
-    const struct lq_queue_graph *graph = NULL;
-    const enum lq_status status = lq_routing_open(&job->session, &graph);
 
-    job->graph = lq_dlq_has_entry(job->logical) ? NULL : graph;
-    if (status != LQ_OK || !job->targets) {
-        return status;
+    if (!job->targets) {
+        return LQ_OK;
     }
     lq_targets_init(job->targets, &job->session, graph,
                     replays ? job->queue.name : NULL);
@@ -445,8 +444,31 @@ static bool checks_go_on(const struct lq_dlq_job *job, enum lq_status status)
             job->queue.stats.ready > 0);
 }
 
+/* Reads the routes, and checks that a queue without an entry is no work queue.
+ */
+static enum lq_status open_graph(struct lq_dlq_job *job,
+                                 const struct lq_queue_graph **out)
+{
+    const char *const name = job->logical->dead_letter_queue;
+    const enum lq_status status = lq_routing_open(&job->session, out);
+
+    if (status != LQ_OK || lq_dlq_has_entry(job->logical)) {
+        return status;
+    }
+    job->graph = *out;
+    if (job->verb == LQ_VERB_RESTORE) {
+        return LQ_OK;
+    }
+    if (job->checks_name) {
+        return lq_work_queue_refuse(&job->session, job->graph, name);
+    }
+    lq_work_queue_warn(&job->session, job->graph, name);
+    return LQ_OK;
+}
+
 static enum lq_status look(struct lq_dlq_job *job)
 {
+    const struct lq_queue_graph *graph = NULL;
     enum lq_status status = read_choice(job);
 
     if (status == LQ_OK) {
@@ -456,10 +478,13 @@ static enum lq_status look(struct lq_dlq_job *job)
         status = open_session(job);
     }
     if (status == LQ_OK) {
+        status = open_graph(job, &graph);
+    }
+    if (status == LQ_OK) {
         status = open_queue(job);
     }
     if (checks_go_on(job, status)) {
-        status = lq_worse(status, open_targets(job));
+        status = lq_worse(status, open_targets(job, graph));
     }
     if (job->verb == LQ_VERB_RESTORE) {
         return status == LQ_OK ? read_source(job) : status;

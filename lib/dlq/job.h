@@ -29,6 +29,7 @@ struct lq_dlq_job {
     const char *save_selection; /* the file that a dry run writes; or NULL */
     const char *selection; /* such a file, in place of the filters; or NULL */
     const char *origin_header; /* names each message's queue; or NULL */
+    bool checks_name;          /* refuse a work queue that has no entry */
     bool no_copy;
     bool allow_unroutable;      /* a second failure may reach no queue */
     const char *to_queue;       /* in place of each message's origin; or NULL */

@@ -2,6 +2,7 @@
 
 #include "dlq/queue.h"
 #include "dlq/reading.h"
+#include "dlq/work_queue.h"
 #include "letter/replay.h"
 
 /* A replay's id has as many bytes as this one. */
@@ -145,7 +146,11 @@ enum lq_status lq_look_run(struct lq_look *look)
     if (status == LQ_OK && !lq_dlq_has_entry(look->logical)) {
         status = lq_routing_open(&look->session, &look->graph);
     }
-    if (status == LQ_OK) {
+    if (status == LQ_OK && look->checks_name) {
+        status = lq_work_queue_refuse(&look->session, look->graph,
+                                      look->logical->dead_letter_queue);
+    }
+    if (status == LQ_OK && !look->checks_only) {
         status = lq_look_at(look);
     }
     lq_session_close(&look->session);

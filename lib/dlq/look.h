@@ -16,8 +16,10 @@ struct lq_look {
     struct lq_select select;
     const char *origin_header; /* for lq_origin_use_header() */
 
-    bool bodiless; /* keep no bodies, but their lengths */
-    size_t limit;  /* letters to choose at most; 0: all that are meant */
+    bool checks_name; /* refuse a work queue */
+    bool checks_only; /* and then read nothing */
+    bool bodiless;    /* keep no bodies, but their lengths */
+    size_t limit;     /* letters to choose at most; 0: all that are meant */
     /* set by each look */
     const struct lq_queue_graph *graph; /* NULL: the bindings are unknown */
     struct lq_queue_info queue;

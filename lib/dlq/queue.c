@@ -249,9 +249,8 @@ enum lq_status lq_dlq_open(struct lq_session *session,
     return status == LQ_OK && session->refused > refused ? LQ_REFUSED : status;
 }
 
-/* False, too, for a user without permission on the queue. */
-static enum lq_status find_queue(struct lq_session *session, const char *name,
-                                 bool *found)
+enum lq_status lq_queue_find(struct lq_session *session, const char *name,
+                             bool *found)
 {
     const struct lq_queue queue = {.name = name};
     struct lq_answer answer = {.kind = LQ_UNSENT};
@@ -282,7 +281,7 @@ enum lq_status lq_dlq_check_migration(struct lq_session *session,
             lq_name_join(session->diags->arena, queues[i], LQ_TEMPORARY_SUFFIX);
 
         if (*queues[i] && strlen(name) <= UINT8_MAX) {
-            status = find_queue(session, name, &found);
+            status = lq_queue_find(session, name, &found);
         }
         lq_warn_temporary(name, found, session->diags);
     }

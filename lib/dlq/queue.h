@@ -40,6 +40,10 @@ enum lq_status lq_dlq_open(struct lq_session *session,
 const char *lq_dlq_explain_limit(struct lq_session *session,
                                  const struct lq_queue_info *queue);
 
+/* Whether a queue exists; false, too, for a user without permission on it. */
+enum lq_status lq_queue_find(struct lq_session *session, const char *name,
+                             bool *found) LQ_CHECK;
+
 /* Warns if a migration has left a temporary queue of the entry. */
 enum lq_status
 lq_dlq_check_migration(struct lq_session *session,

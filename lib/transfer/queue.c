@@ -71,6 +71,10 @@ static void resolve(const struct lq_queue_facts *facts,
 {
     const int64_t timeout = lq_setting_of(facts, "x-consumer-timeout").number;
 
+    out->dead_letter_exchange =
+        lq_setting_of(facts, "x-dead-letter-exchange").text;
+    out->dead_letter_key =
+        lq_setting_of(facts, "x-dead-letter-routing-key").text;
     out->limits = lq_limits_of(facts);
     out->single_active = is_single_active(facts);
     out->delivery_limit = lq_setting_of(facts, "x-delivery-limit");

@@ -10,7 +10,9 @@ struct lq_queue_info {
     const char *name;
     struct lq_queue_stats stats; /* if it does not exist, the rest is unset */
     enum lq_live_flag auto_delete;
-    bool single_active; /* has x-single-active-consumer */
+    bool single_active;               /* has x-single-active-consumer */
+    const char *dead_letter_exchange; /* NULL: none is known */
+    const char *dead_letter_key;      /* the same */
     struct lq_queue_limits limits;
     struct lq_setting delivery_limit; /* tells what sets that limit */
     enum lq_live_flag has_policy;

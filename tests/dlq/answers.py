@@ -1,0 +1,59 @@
+"""Cases of answers.t. Arguments select cases by name."""
+
+import json
+import sys
+
+from shop import API, BOTH, run_cases
+
+WORK = "is a work queue, not a dead-letter queue"
+
+
+def refuses_a_work_queue_as_an_operand(shop):
+    shop.declare("orders", dead_letter_exchange="", dead_letter_routing_key="triage")
+    shop.declare("triage")
+    shop.declare("invoices")
+    shop.declare("invoices_error")
+    shop.channel.exchange_declare("invoices_error", "fanout")
+    expected = {"orders": "queue 'triage'", "invoices": "queue 'invoices_error'",
+                "billing": "queue 'dead'" if shop.managed else "exchange 'dlx'"}
+    for queue, dlq in expected.items():
+        shop.put(2, queue)
+        for command, status in ("show", 4), ("export", 4), ("discard --expect 2", 2):
+            process = shop.start(f"dlq {command} {queue}")
+            output, messages = process.communicate()
+            assert (process.returncode, output) == (status, ""), messages
+            assert WORK in messages and dlq in messages and f"--dlq {queue}" not in messages
+        assert [method.redelivered for method, _, _ in shop.take(queue)] == [False, False]
+    shop.run("dlq discard dead --expect 0", 2, "--dlq dead")
+
+
+def takes_any_queue_with_the_option(shop):
+    shop.put(2, "billing")
+    assert len(json.loads(shop.run("dlq show --dlq billing -o json"))["letters"]) == 2
+    shop.run("dlq discard --dlq billing --expect 2", says=WORK if shop.managed else "")
+    assert shop.counts("billing") == [0]
+
+
+def reads_what_may_be_a_dead_letter_queue(shop):
+    back = {"dead_letter_exchange": "", "dead_letter_routing_key": "billing"}
+    shop.declare("billing.dlq", message_ttl=3600000, **back)
+    shop.declare("billing.retry", message_ttl=3600000, **back)
+    shop.declare("failed", dead_letter_exchange="dlx")
+    shop.declare("triage")
+    for queue in "dead", "billing.dlq", "billing.retry", "failed", "triage":
+        shop.put(1, queue)
+        warning = "not a dead-letter queue" if queue in ("triage", "billing.retry") else ""
+        assert len(json.loads(shop.run(f"dlq show {queue} -o json", says=warning))["letters"]) == 1
+
+
+def knows_a_work_queue_by_its_consumers(shop):
+    shop.declare("reports")
+    shop.channel.basic_consume("reports", lambda *_: None)
+    shop.run("dlq show reports", 4, "it has consumers")
+
+
+CASES = {refuses_a_work_queue_as_an_operand: BOTH, takes_any_queue_with_the_option: BOTH,
+         reads_what_may_be_a_dead_letter_queue: BOTH, knows_a_work_queue_by_its_consumers: API}
+
+if __name__ == "__main__":
+    raise SystemExit(run_cases(CASES, sys.argv[1:]))
