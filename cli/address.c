@@ -5,15 +5,27 @@
 #include <string.h>
 #include <strings.h>
 
+/* The end of a URL's parameters, of which a value may have a ';'. */
+static const char *end_of_parameters(const char *at)
+{
+    at += strcspn(at, ",;");
+    while (*at == ';' &&
+           strncasecmp(at + 1 + strspn(at + 1, " \t"), "amqp", 4) != 0) {
+        at += 1 + strcspn(at + 1, ",;");
+    }
+    return at;
+}
+
 /* A '?' before an '@' is in a password, and stays to be refused. */
 const char *address_without_parameters(struct lq_arena *arena, const char *urls)
 {
     const char *kept = "";
 
-    for (const char *at = strchr(urls, '?'); at && at[strcspn(at, "@,")] != '@';
+    for (const char *at = strchr(urls, '?');
+         at && !memchr(at, '@', (size_t)(end_of_parameters(at) - at));
          at = strchr(urls, '?')) {
         kept = lq_format(arena, "%s%.*s", kept, (int)(at - urls), urls);
-        urls = at + strcspn(at, ",");
+        urls = end_of_parameters(at);
     }
     return lq_format(arena, "%s%s", kept, urls);
 }

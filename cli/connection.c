@@ -58,8 +58,8 @@ const struct option_row option_management_url = {
     .name = "management-url",
     .kind = OPTION_TEXT,
     .metavar = "URL",
-    .help =
-        "check the broker through its management API, as http[s]://host:port"};
+    .help = "check the broker through its management API, as "
+            "http[s]://host:port; commas separate several nodes to try"};
 static const struct option_row proxy_option = {
     .name = "proxy",
     .kind = OPTION_TEXT,

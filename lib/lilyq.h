@@ -596,7 +596,7 @@ struct lilyq_target {
     const char *vhost;     /* not made printable, nor is the user */
     const char *username;  /* NULL: the user of the client's certificate */
     bool has_password;
-    const char *management; /* "http://host:15672", printable; NULL: none */
+    const char *management; /* "http://host:15672" and so on; NULL: none */
 };
 
 /*

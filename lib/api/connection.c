@@ -284,7 +284,7 @@ static enum lq_status resolve(struct lilyq *run,
     status =
         lq_resolve_management(connection, &route, &run->diags, &management);
     if (status == LQ_OK) {
-        out->management = lq_management_address(&run->arena, &management);
+        out->management = lq_management_addresses(&run->arena, &management);
     }
     return status;
 }

@@ -92,10 +92,10 @@ static enum lq_status list_managed(struct listing *listing)
     }
     listing->management.stop = listing->hooks->stop;
     listing->management.data = listing->hooks->data;
-    run->stocks.source =
-        lq_management_address(&run->arena, &listing->management);
     status = lq_persist(&listing->route, listing->hooks, &run->diags,
                         read_managed, listing);
+    run->stocks.source =
+        lq_management_address(&run->arena, &listing->management);
     return status == LQ_OK && !listing->all_queues
                ? lq_check_broker(&listing->route, &listing->management,
                                  listing->hooks, &run->diags)

@@ -195,6 +195,16 @@ void lq_diags_init(struct lq_diags *diags, struct lq_arena *arena)
     lq_array_init(&diags->logins, sizeof(struct lq_login));
 }
 
+void lq_diags_excuse(struct lq_diags *diags, const struct lq_diags *before)
+{
+    struct lq_diag *const items = diags->items.items;
+
+    for (size_t i = before->items.count; i < diags->items.count; ++i) {
+        items[i].severity = LQ_WARNING;
+    }
+    diags->error_count = before->error_count;
+}
+
 void lq_diags_rewind(struct lq_diags *diags, const struct lq_diags *before)
 {
     struct lq_diag *const items = diags->items.items;

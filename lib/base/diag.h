@@ -61,6 +61,9 @@ void lq_diags_init(struct lq_diags *diags, struct lq_arena *arena);
 /* Drops what was added since `before` was copied from the diags. */
 void lq_diags_rewind(struct lq_diags *diags, const struct lq_diags *before);
 
+/* Makes warnings of the errors since `before`, for a run that found a way. */
+void lq_diags_excuse(struct lq_diags *diags, const struct lq_diags *before);
+
 /*
  * Notes a file under the name that places use: its problems come before those
  * of files noted later. The text is not copied.

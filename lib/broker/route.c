@@ -11,15 +11,16 @@
 #include <strings.h>
 #include <time.h>
 
-/* URLs that were read: one of a management API, or all of a broker. */
+/* URLs that were read: those of a management API, or of a broker. */
 struct endpoint {
     struct lilyq_url url;  /* first: callers hold a pointer to it */
     struct lq_place place; /* of the errors in them */
     struct lq_connection *ways;
     size_t count;
-    const char *prefix;            /* of a management API */
-    struct lq_connection proxy;    /* of the same; no host: none */
-    enum lilyq_broker_check check; /* of the same */
+    const char *prefix;               /* of a management API */
+    const struct lq_api_nodes *nodes; /* of the same; NULL: it has one URL */
+    struct lq_connection proxy;       /* of the same; no host: none */
+    enum lilyq_broker_check check;    /* of the same */
     bool check_writes;
 };
 
@@ -71,7 +72,7 @@ static enum lq_status read_ways(const char *url, bool is_management,
         return lq_url_list_parse(url ? url : "amqp://", diags, &out->ways,
                                  &out->count);
     }
-    status = lq_management_url_parse(url, diags, &management);
+    status = lq_management_urls_parse(url, diags, &management);
     out->ways = lq_alloc(diags->arena, sizeof(*out->ways));
     if (!out->ways) {
         return LQ_NOMEM;
@@ -79,6 +80,11 @@ static enum lq_status read_ways(const char *url, bool is_management,
     out->ways[0] = management.peer;
     out->count = 1;
     out->prefix = management.prefix;
+    out->nodes = management.nodes;
+    for (size_t i = 0; status == LQ_OK && out->nodes && i < out->nodes->count;
+         ++i) {
+        out->url.is_remote |= !is_near(out->nodes->items[i].host);
+    }
     return status;
 }
 
@@ -416,6 +422,13 @@ enum lq_status lq_resolve_management(const struct lilyq_connection *connection,
     out->peer = management->ways[0];
     out->prefix = management->prefix;
     out->proxy = management->proxy;
+    if (management->nodes) {
+        out->nodes = lq_alloc(diags->arena, sizeof(*out->nodes));
+        if (!out->nodes) {
+            return LQ_NOMEM;
+        }
+        *out->nodes = *management->nodes;
+    }
     status = find_login(way, &management->place, diags, peer);
     peer->vhost = way->vhost;
     peer->insecure = way->insecure;
@@ -434,16 +447,37 @@ enum lq_status lq_resolve_management(const struct lilyq_connection *connection,
     return status;
 }
 
+static const char *address_of(struct lq_arena *arena,
+                              const struct lq_management_settings *management,
+                              size_t node)
+{
+    const struct lq_management_settings at = lq_management_at(management, node);
+    const char *const address = lq_connection_address(arena, &at.peer);
+    const char *const prefix = at.prefix ? at.prefix : "";
+    const char *const shown = lq_printable(arena, prefix, strlen(prefix));
+
+    return lq_format(arena, "%s://%s%s", at.peer.tls ? "https" : "http",
+                     address, shown);
+}
+
 const char *
 lq_management_address(struct lq_arena *arena,
                       const struct lq_management_settings *management)
 {
-    const char *const address = lq_connection_address(arena, &management->peer);
-    const char *const prefix = management->prefix ? management->prefix : "";
-    const char *const shown = lq_printable(arena, prefix, strlen(prefix));
+    return address_of(arena, management,
+                      management->nodes ? management->nodes->current : 0);
+}
 
-    return lq_format(arena, "%s://%s%s",
-                     management->peer.tls ? "https" : "http", address, shown);
+const char *
+lq_management_addresses(struct lq_arena *arena,
+                        const struct lq_management_settings *management)
+{
+    const char *all = address_of(arena, management, 0);
+
+    for (size_t i = 1; management->nodes && i < management->nodes->count; ++i) {
+        all = lq_format(arena, "%s, %s", all, address_of(arena, management, i));
+    }
+    return all;
 }
 
 #define FIRST_PAUSE_MILLIS 50
@@ -487,17 +521,6 @@ static bool has_time(const struct lq_route *route)
 uint64_t lq_route_deadline(const struct lq_route *route)
 {
     return route->begun + route->ways[0].timeout_millis;
-}
-
-/* Makes warnings of the errors since, about ways that are not needed. */
-static void excuse_since(struct lq_diags *diags, const struct lq_diags *before)
-{
-    struct lq_diag *const items = diags->items.items;
-
-    for (size_t i = before->items.count; i < diags->items.count; ++i) {
-        items[i].severity = LQ_WARNING;
-    }
-    diags->error_count = before->error_count;
 }
 
 /* When to say again that the run waits. */
@@ -598,7 +621,7 @@ static enum lq_status try_all(void *data)
         status = try_once(search);
     }
     if (status == LQ_OK) {
-        excuse_since(search->diags, &before);
+        lq_diags_excuse(search->diags, &before);
     }
     return status;
 }
@@ -639,7 +662,7 @@ enum lq_status lq_route_go_on(const struct lq_route *route,
         status = lq_route_open(&rest, hooks, said->diags, used, out);
     }
     if (status == LQ_OK) {
-        excuse_since(said->diags, &said->before);
+        lq_diags_excuse(said->diags, &said->before);
     }
     return status;
 }

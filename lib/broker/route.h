@@ -72,10 +72,15 @@ lq_resolve_management(const struct lilyq_connection *connection,
                       const struct lq_route *route, struct lq_diags *diags,
                       struct lq_management_settings *out) LQ_CHECK;
 
-/* "http://host:15672", printable. */
+/* "http://host:15672", printable: the URL that answered last, or the first. */
 const char *
 lq_management_address(struct lq_arena *arena,
                       const struct lq_management_settings *management);
+
+/* The same for all its URLs, with commas between them. */
+const char *
+lq_management_addresses(struct lq_arena *arena,
+                        const struct lq_management_settings *management);
 
 /* When a run with a timeout must be over: lq_now_millis(). */
 uint64_t lq_route_deadline(const struct lq_route *route);

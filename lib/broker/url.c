@@ -314,70 +314,67 @@ static enum lq_status split(const struct lq_url *url, const char *text,
     return split_host(host, out->tail, url, out);
 }
 
-static bool is_start(const char *text)
+/* Whether a text begins with "NAME://" or "NAMEs://". */
+static bool is_start(const char *text, const char *name)
 {
-    return strncasecmp(text, "amqp://", 7) == 0 ||
-           strncasecmp(text, "amqps://", 8) == 0;
+    const size_t length = strlen(name);
+
+    return strncasecmp(text, name, length) == 0 &&
+           (strncmp(text + length, "://", 3) == 0 ||
+            strncasecmp(text + length, "s://", 4) == 0);
 }
 
 /*
- * The comma behind the first URL, or NULL; `*next` is the URL behind it. Only
- * before a whole URL does a comma end one: a password may contain a comma, but
- * no slash.
+ * The separator behind the first URL, or NULL; `*next` is the URL behind it.
+ * Only before a whole URL does one end a URL: a password may contain a comma or
+ * semicolon, but no slash.
  */
-static const char *find_end(const char *urls, const char **next)
+static const char *find_end(const char *urls, const char *scheme,
+                            const char **next)
 {
-    for (const char *at = strchr(urls, ','); at; at = strchr(at + 1, ',')) {
+    for (const char *at = strpbrk(urls, ",;"); at; at = strpbrk(at + 1, ",;")) {
         *next = at + 1 + strspn(at + 1, " \t");
-        if (is_start(*next)) {
+        if (is_start(*next, scheme)) {
             return at;
         }
     }
     return NULL;
 }
 
-static size_t count_urls(const char *urls)
+static size_t count_urls(const char *urls, const char *scheme)
 {
     size_t count = 1;
 
-    for (const char *at = urls; find_end(at, &at);) {
+    for (const char *at = urls; find_end(at, scheme, &at);) {
         ++count;
     }
     return count;
 }
 
-/* Reads number `number` of `count`; messages say which it is. */
-static enum lq_status read_one(const char *url, size_t number, size_t count,
-                               struct lq_diags *diags,
-                               struct lq_connection *out)
+/* Passes on the problems of one URL of a list, with `name` as their subject. */
+static void report_as(const struct lq_url_kind *kind, const char *name,
+                      const struct lq_diags *found, struct lq_diags *diags)
 {
-    struct lq_diags own;
-    enum lq_status status = LQ_OK;
+    const size_t length = strlen(kind->what);
 
-    if (count == 1) {
-        return lq_url_parse(url, diags, out);
-    }
-    lq_diags_init(&own, diags->arena);
-    status = lq_url_parse(url, &own, out);
-    for (size_t i = 0; i < own.items.count; ++i) {
-        const char *const text = lq_diags_at(&own, i)->text;
+    for (size_t i = 0; i < found->items.count; ++i) {
+        const char *const text = lq_diags_at(found, i)->text;
 
-        if (lq_diags_at(&own, i)->severity == LQ_WARNING) {
+        if (lq_diags_at(found, i)->severity == LQ_WARNING) {
             lq_warning(diags, NULL, "%s", text);
         } else {
-            lq_error(diags, NULL, SUBJECT " %zu of %zu%s", number, count,
-                     *text ? text + strlen(SUBJECT) : "");
+            lq_error(diags, NULL, "%s%s", name, *text ? text + length : "");
         }
     }
-    return status;
 }
 
-enum lq_status lq_url_list_parse(const char *urls, struct lq_diags *diags,
-                                 struct lq_connection **out, size_t *count)
+enum lq_status lq_url_list_read(const struct lq_url_kind *kind,
+                                const char *urls, struct lq_diags *diags,
+                                void **out, size_t *count)
 {
-    const size_t total = count_urls(urls);
-    struct lq_connection *const list =
-        lq_alloc_array(diags->arena, total, sizeof(*list));
+    struct lq_arena *const arena = diags->arena;
+    const size_t total = count_urls(urls, kind->scheme);
+    char *const list = lq_alloc_array(arena, total, kind->size);
     const char *next = urls;
     enum lq_status status = LQ_OK;
 
@@ -386,14 +383,42 @@ enum lq_status lq_url_list_parse(const char *urls, struct lq_diags *diags,
     }
     for (size_t i = 0; i < total && status != LQ_NOMEM; ++i) {
         const char *const start = next;
-        const char *const end = find_end(start, &next);
+        const char *const end = find_end(start, kind->scheme, &next);
         const char *const url = lq_strndup(
-            diags->arena, start, end ? (size_t)(end - start) : strlen(start));
+            arena, start, end ? (size_t)(end - start) : strlen(start));
+        struct lq_diags found;
 
-        status = lq_worse(status, read_one(url, i + 1, total, diags, &list[i]));
+        lq_diags_init(&found, arena);
+        status = lq_worse(status, kind->parse(url, total > 1 ? &found : diags,
+                                              list + i * kind->size));
+        if (found.items.count > 0) {
+            report_as(
+                kind,
+                lq_format(arena, "%s %zu of %zu", kind->what, i + 1, total),
+                &found, diags);
+        }
     }
     *out = list;
     *count = total;
+    return status;
+}
+
+static enum lq_status parse_item(const char *url, struct lq_diags *diags,
+                                 void *out)
+{
+    return lq_url_parse(url, diags, out);
+}
+
+enum lq_status lq_url_list_parse(const char *urls, struct lq_diags *diags,
+                                 struct lq_connection **out, size_t *count)
+{
+    static const struct lq_url_kind kind = {SUBJECT, "amqp", sizeof(**out),
+                                            parse_item};
+    void *list = NULL;
+    const enum lq_status status =
+        lq_url_list_read(&kind, urls, diags, &list, count);
+
+    *out = list;
     return status;
 }
 

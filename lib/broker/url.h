@@ -21,14 +21,29 @@ enum lq_status lq_url_parse(const char *text, struct lq_diags *diags,
                             struct lq_connection *out) LQ_CHECK;
 
 /*
- * Reads one such URL, or several with commas between them: ways to the same
- * broker, such as the nodes of a cluster, to be tried in turn. Blanks may
- * follow a comma. Reports what is wrong with each of them. `out` is an array
- * of `count` connections, in the arena of `diags`.
+ * Reads one such URL, or several as lq_url_list_read() does: ways to the same
+ * broker, such as the nodes of a cluster, to be tried in turn.
  */
 enum lq_status lq_url_list_parse(const char *urls, struct lq_diags *diags,
                                  struct lq_connection **out,
                                  size_t *count) LQ_CHECK;
+
+/* What a list of URLs holds. */
+struct lq_url_kind {
+    const char *what;   /* begins every error of `parse`: "broker URL" */
+    const char *scheme; /* without the 's' of TLS */
+    size_t size;        /* of what `parse` fills in, in bytes */
+    enum lq_status (*parse)(const char *url, struct lq_diags *diags, void *out);
+};
+
+/*
+ * Reads URLs with commas between them, or semicolons as Celery has; blanks may
+ * follow either. Reports what is wrong with each. `out` is an array of `count`
+ * results, in the arena of `diags`.
+ */
+enum lq_status lq_url_list_read(const struct lq_url_kind *kind,
+                                const char *urls, struct lq_diags *diags,
+                                void **out, size_t *count) LQ_CHECK;
 
 /* A URL while it is read. */
 struct lq_url {

@@ -126,5 +126,46 @@ is "$(grep -c 'signed by no authority' <<<"$err")" 1 'and said once'
 apply_to "${down/amqp:/amqps:},$url" "${ca[@]}" lilyq.ini
 exits 2 'what fails with TLS is not tried without'
 
+# --- as Celery writes them -----------------------------------------------------------
+
+LILYQ_URL="$down?heartbeat=9;$url?heartbeat=9" run "$lilyq" diff lilyq.ini
+exits 0 'semicolons separate URLs too'
+LILYQ_URL="$down?unknown=a;b;$url?unknown=c" run "$lilyq" permissions lilyq.ini
+like "$status $err" "^0 .*vhost '$vhost'" 'a command that only prints skips the parameters of each'
+
+# --- of the management API -----------------------------------------------------------
+
+api=http://127.0.0.1:$BROKER_API_PORT
+export LILYQ_MANAGEMENT_URL="http://$closed,$api"
+new_vhost
+export LILYQ_URL=$url
+for command in apply 'apply --policies --dlq-retention 1h' diff 'dlq list' 'dlq show q' \
+    'lint --all-queues --fail-on error' 'migrate -n' 'prune -n'; do
+    read -ra words <<<"$command"
+    [[ $command != diff ]] || words+=(--policies --dlq-retention 1h)
+    run "$lilyq" "${words[@]}"
+    like "$status $err" "^0 .*warning: management API http://$closed .*cannot connect" \
+        "$command goes on through the next URL of the API"
+    is "$(grep -c "$closed" <<<"$err")" 1 'and says so once'
+done
+run "$lilyq" apply -o json
+is "$(jq -r .management <<<"$out")" "$api" 'the report names the URL that answered'
+run_peer ../http/peer.py silent
+LILYQ_MANAGEMENT_URL="http://127.0.0.1:$peer_port;$api" run "$lilyq" dlq list --answer-timeout 10
+exits 0 'a node that does not answer is passed over'
+is "$(grep -c ^GET requests)" 1 'and later requests leave it out'
+
+LILYQ_MANAGEMENT_URL="http://$closed,http://127.0.0.1:$other_port" run "$lilyq" diff
+like "$status $err" "^1 .*$closed.*cannot connect.*:$other_port.*cannot connect" \
+    'without any node, the reason of each is told'
+wrong=http://$BROKER_USER:wr0ng-secret@127.0.0.1:$BROKER_API_PORT
+LILYQ_MANAGEMENT_URL=$wrong,$wrong run "$lilyq" diff
+is "$status $(grep -c 'management API' <<<"$err")" '1 1' 'a refused password is tried once'
+for list in "$api,https://$closed" "$api,$wrong" "$wrong,$closed" "$api,$wrong/?x"; do
+    LILYQ_MANAGEMENT_URL=$list run "$lilyq" diff
+    like "$status $err" '^2 .*LILYQ_MANAGEMENT_URL: management URL' 'URLs that do not agree are refused'
+    hasnt "$err" wr0ng-secret 'without their password'
+done
+
 no_password_shown
 done_testing

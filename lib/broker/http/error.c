@@ -18,7 +18,8 @@ enum lq_status lq_management_fail(const struct lq_management *management,
     va_start(args, format);
     text = lq_vformat(management->diags->arena, format, args);
     va_end(args);
-    (void)lq_error(management->diags, NULL, "%s: %s", management->name, text);
+    (void)lq_error(management->diags, NULL, "%s: %s", management->target->name,
+                   text);
     return status;
 }
 
@@ -86,7 +87,7 @@ static enum lq_status not_trusted(const struct lq_management *management,
 
     if (strstr(management->error, "subject name")) {
         text = lq_format(arena, "the peer's certificate is not for '%s'",
-                         peer->host);
+                         management->target->host);
     } else if (curl_easy_getinfo(management->easy, CURLINFO_SSL_VERIFYRESULT,
                                  &reason) == CURLE_OK &&
                reason != 0) {

@@ -12,6 +12,13 @@
 #define LQ_PROXY_LOGIN_TEXT                                                    \
     "the proxy needs a valid user and password in its URL"
 
+/* One of the URLs of an open management API. */
+struct lq_api_target {
+    const char *host;
+    const char *name; /* "management API URL (vhost 'V', user 'U')" */
+    const char *base; /* "http://HOST:PORT/PREFIX/api/", without user */
+};
+
 /* An open management API. */
 struct lq_management {
     struct lq_diags *diags;
@@ -21,14 +28,16 @@ struct lq_management {
     CURL *easy;
     struct curl_slist *headers;     /* of a request without a body */
     struct curl_slist *put_headers; /* of one with a body */
-    const char *name;  /* "management API URL (vhost 'V', user 'U')" */
-    const char *base;  /* "http://HOST:PORT/PREFIX/api/", without user */
+    struct lq_api_target *targets;  /* one for each node */
+    size_t target_count;
+    const struct lq_api_target *target; /* the one that requests go to */
     const char *proxy; /* "http://HOST:PORT", without user; "": none */
     uint64_t deadline; /* of the whole run: lq_now_millis() or LQ_NEVER */
     char error[CURL_ERROR_SIZE]; /* of the last request */
     bool answered; /* a request has succeeded, so the API is at this URL */
     /* the current answer */
     const struct lilyq_sink *sink; /* for a document; NULL: the body has it */
+    bool passed_on;                /* the sink has a part of the answer */
     size_t got;                    /* bytes of the answer */
     char *body;
     size_t length;

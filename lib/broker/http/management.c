@@ -77,7 +77,8 @@ const char *lq_management_url(const struct lq_management *management,
                               const char *path)
 {
     struct lq_arena *const arena = management->diags->arena;
-    const char *const url = lq_format(arena, "%s%s", management->base, path);
+    const char *const url =
+        lq_format(arena, "%s%s", management->target->base, path);
 
     return lq_printable(arena, url, strcspn(url, "?"));
 }
@@ -169,23 +170,66 @@ static bool has_dot_segment(const char *path)
     return false;
 }
 
+static enum lq_status ask_target(struct lq_management *management,
+                                 const char *path, struct lq_response *out)
+{
+    *out = (struct lq_response){.url = lq_management_url(management, path)};
+    return ask_until_answered(management,
+                              lq_format(management->diags->arena, "%s%s",
+                                        management->target->base, path),
+                              out);
+}
+
+/* A sink cannot take a document again once it has a part of it. */
+static bool can_ask_elsewhere(const struct lq_management *management)
+{
+    const struct lq_management_settings *const settings = management->settings;
+
+    return !management->passed_on &&
+           lq_millis_until(management->deadline) > 0 &&
+           !(settings->stop && settings->stop(settings->data));
+}
+
+/* Asks each node once, beginning with the one that answered last. */
+static enum lq_status ask_any_node(struct lq_management *management,
+                                   const char *path, struct lq_response *out)
+{
+    struct lq_api_nodes *const nodes = management->settings->nodes;
+    const struct lq_diags before = *management->diags;
+    const size_t first = nodes ? nodes->current : 0;
+    enum lq_status status = LQ_LOST;
+
+    for (size_t i = 0; i < management->target_count && status == LQ_LOST &&
+                       (i == 0 || can_ask_elsewhere(management));
+         ++i) {
+        const size_t node = (first + i) % management->target_count;
+
+        management->answered &= i == 0;
+        management->target = &management->targets[node];
+        status = ask_target(management, path, out);
+        if (status == LQ_OK && nodes) {
+            nodes->current = node;
+            lq_diags_excuse(management->diags, &before);
+        }
+    }
+    return status;
+}
+
 enum lq_status lq_management_pass(struct lq_management *management,
                                   const char *path,
                                   const struct lilyq_sink *sink,
                                   struct lq_response *out)
 {
-    const char *const url =
-        lq_format(management->diags->arena, "%s%s", management->base, path);
-
-    *out = (struct lq_response){.url = lq_management_url(management, path)};
     management->sink = sink;
+    management->passed_on = false;
     if (has_dot_segment(path)) {
+        *out = (struct lq_response){.url = lq_management_url(management, path)};
         return lq_management_fail(
             management, LQ_REFUSED,
             "a virtual host or queue named '.' or '..' cannot be addressed in "
             "a URL path, only over AMQP");
     }
-    return ask_until_answered(management, url, out);
+    return ask_any_node(management, path, out);
 }
 
 /* Gives the next request a method and a body. */
@@ -288,23 +332,26 @@ static const char *origin_of(const struct lq_connection *peer,
                : "";
 }
 
-/* Finds where requests go, and the name that begins messages. */
-static void name_peer(struct lq_management *management)
+/* Finds where a node's requests go, and the name that begins messages. */
+static struct lq_api_target target_of(const struct lq_management *management,
+                                      size_t node)
 {
-    const struct lq_connection *const peer = &management->peer;
+    const struct lq_management_settings at =
+        lq_management_at(management->settings, node);
+    const struct lq_connection *const peer = &at.peer;
     struct lq_arena *const arena = management->diags->arena;
-    const char *const prefix = management->settings->prefix;
     const char *const quote = peer->username ? "'" : "";
-    const char *const root =
-        lq_format(arena, "%s%s", origin_of(peer, arena), prefix ? prefix : "");
+    const char *const root = lq_format(arena, "%s%s", origin_of(peer, arena),
+                                       at.prefix ? at.prefix : "");
 
-    management->base = lq_format(arena, "%s/api/", root);
-    management->proxy = origin_of(&management->settings->proxy, arena);
-    management->name = lq_format(
-        arena, "management API %s%s%s (vhost '%s', user %s%s%s)", root,
-        *management->proxy ? " through proxy " : "", management->proxy,
-        peer->vhost, quote,
-        peer->username ? peer->username : "of the certificate", quote);
+    return (struct lq_api_target){
+        .host = peer->host,
+        .base = lq_format(arena, "%s/api/", root),
+        .name = lq_format(
+            arena, "management API %s%s%s (vhost '%s', user %s%s%s)", root,
+            *management->proxy ? " through proxy " : "", management->proxy,
+            peer->vhost, quote,
+            peer->username ? peer->username : "of the certificate", quote)};
 }
 
 /* Whether a host name may stand in a URL as it is. */
@@ -323,7 +370,7 @@ static enum lq_status check(const struct lq_management *management)
 {
     const struct lq_connection *const peer = &management->peer;
 
-    if (!is_host(peer->host)) {
+    if (!is_host(management->target->host)) {
         return lq_management_fail(management, LQ_INVALID,
                                   "this is no host name or address");
     }
@@ -351,6 +398,28 @@ static enum lq_status check(const struct lq_management *management)
     return LQ_OK;
 }
 
+static enum lq_status find_targets(struct lq_management *management)
+{
+    const struct lq_api_nodes *const nodes = management->settings->nodes;
+    struct lq_arena *const arena = management->diags->arena;
+    enum lq_status status = LQ_OK;
+
+    management->proxy = origin_of(&management->settings->proxy, arena);
+    management->target_count = nodes ? nodes->count : 1;
+    management->targets = lq_alloc_array(arena, management->target_count,
+                                         sizeof(*management->targets));
+    if (!management->targets) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < management->target_count && status == LQ_OK; ++i) {
+        management->targets[i] = target_of(management, i);
+        management->target = &management->targets[i];
+        status = check(management);
+    }
+    management->target = &management->targets[nodes ? nodes->current : 0];
+    return status;
+}
+
 static enum lq_status start(struct lq_management *management)
 {
     const struct lq_connection *const proxy = &management->settings->proxy;
@@ -363,8 +432,7 @@ static enum lq_status start(struct lq_management *management)
         lq_diags_hide(management->diags,
                       &(struct lq_login){proxy->username, proxy->password});
     }
-    name_peer(management);
-    status = check(management);
+    status = find_targets(management);
     return status == LQ_OK ? lq_management_set_up(management) : status;
 }
 
@@ -474,7 +542,7 @@ static bool is_wrong_prefix(struct lq_management *management)
     management->sink = NULL;
     return !management->answered &&
            !ask(management, lq_format(management->diags->arena, "%swhoami",
-                                      management->base)) &&
+                                      management->target->base)) &&
            describe(management, &response) == LQ_OK &&
            (response.status == 404 || response.status == 406);
 }

@@ -9,6 +9,20 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* Where one node, or a proxy before it, serves the management API. */
+struct lq_api_node {
+    const char *host;
+    unsigned port;      /* 0: that of the scheme */
+    const char *prefix; /* as in struct lq_management_settings */
+};
+
+/* The URLs of one management API, which differ in nothing but these. */
+struct lq_api_nodes {
+    const struct lq_api_node *items;
+    size_t count;
+    size_t current; /* the one that answered last, where requests go first */
+};
+
 /*
  * How to connect to a management API. The defaults of `peer` are those of AMQP
  * except the port: 80, or 443 with TLS, as for any URL. The virtual host serves
@@ -18,6 +32,8 @@ struct lq_management_settings {
     struct lq_connection peer;
     const char *prefix;         /* of "/api", encoded as in a URL; NULL: "" */
     struct lq_connection proxy; /* an HTTP proxy; no host: none */
+    /* Shared by all copies. If set, it replaces the host, port and prefix. */
+    struct lq_api_nodes *nodes;
     /* Asked about once a second; true ends a request. May be NULL. */
     bool (*stop)(void *data);
     void *data; /* for `stop` */
@@ -33,12 +49,25 @@ enum lq_status
 lq_management_url_parse(const char *text, struct lq_diags *diags,
                         struct lq_management_settings *out) LQ_CHECK;
 
-/* The same for a proxy, whose URL has no path. Sets all of `out`. */
+/*
+ * Reads one such URL or several, as lq_url_list_read() does. They must agree in
+ * scheme and login. Sets `out` to the first, and its `nodes` if there are more.
+ */
+enum lq_status
+lq_management_urls_parse(const char *text, struct lq_diags *diags,
+                         struct lq_management_settings *out) LQ_CHECK;
+
+/* Reads the URL of a proxy, which has no path. Sets all of `out`. */
 enum lq_status lq_proxy_url_parse(const char *text, struct lq_diags *diags,
                                   struct lq_connection *out) LQ_CHECK;
 
 /* Fills in the default of everything that is not set. */
 void lq_management_settle(struct lq_management_settings *settings);
+
+/* The settings with the host, port and prefix of one of their nodes, settled.
+ */
+struct lq_management_settings
+lq_management_at(const struct lq_management_settings *settings, size_t node);
 
 struct lq_management;
 
@@ -79,6 +108,9 @@ struct lq_response {
  *
  * A 429, 502 or 503 is retried, and is LQ_LOST if it lasts. The only 503 that a
  * caller sees is the broker's own answer to a health check that fails.
+ *
+ * In place of LQ_LOST, each further node is asked in turn. Once one answers,
+ * the errors of those before it are warnings.
  */
 enum lq_status lq_management_get(struct lq_management *management,
                                  const char *path,

@@ -18,6 +18,20 @@ void lq_management_settle(struct lq_management_settings *settings)
     lq_connection_settle(peer);
 }
 
+struct lq_management_settings
+lq_management_at(const struct lq_management_settings *settings, size_t node)
+{
+    struct lq_management_settings at = *settings;
+
+    if (settings->nodes) {
+        at.peer.host = settings->nodes->items[node].host;
+        at.peer.port = settings->nodes->items[node].port;
+        at.prefix = settings->nodes->items[node].prefix;
+    }
+    lq_management_settle(&at);
+    return at;
+}
+
 /* Room for `more` bytes of the body. */
 static bool reserve(struct lq_management *management, size_t more)
 {
@@ -74,6 +88,7 @@ static size_t take_body(char *bytes, size_t size, size_t count, void *data)
     }
     management->got += length;
     if (sink && is_document(management)) {
+        management->passed_on = true;
         return sink->write(sink->data, bytes, length) ? 0 : length;
     }
     if (length > 0 && !reserve(management, length)) {

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define SUBJECT "management URL"
 #define PORT_RULE "must have a port from 1 to 65535"
 
 /* A part as the URL spells it, in the arena; NULL if it is absent. */
@@ -143,7 +144,8 @@ static enum lq_status parse(const struct lq_url *url, const char *text,
         return status;
     }
     if (host[strcspn(host, ",/")] == ',') {
-        return lq_url_fail(url, "must name one host, without ','");
+        return lq_url_fail(url, "must name one host: ',' may stand only before "
+                                "another whole URL");
     }
     if (strpbrk(host, "?#")) {
         return lq_url_fail(url, "takes no '?' query and no '#' fragment");
@@ -154,7 +156,7 @@ static enum lq_status parse(const struct lq_url *url, const char *text,
 enum lq_status lq_management_url_parse(const char *text, struct lq_diags *diags,
                                        struct lq_management_settings *out)
 {
-    const struct lq_url url = {.what = "management URL", .diags = diags};
+    const struct lq_url url = {.what = SUBJECT, .diags = diags};
     struct lq_management_settings read = *out;
     const enum lq_status status = parse(&url, text, &read);
 
@@ -162,6 +164,74 @@ enum lq_status lq_management_url_parse(const char *text, struct lq_diags *diags,
         *out = read;
     }
     return status;
+}
+
+static enum lq_status parse_item(const char *url, struct lq_diags *diags,
+                                 void *out)
+{
+    return lq_management_url_parse(url, diags, out);
+}
+
+static bool is_same_text(const char *one, const char *other)
+{
+    return one && other ? lq_str_equal(one, other) : one == other;
+}
+
+/* A node that is down must not make a password travel unencrypted. */
+static enum lq_status check_alike(const struct lq_connection *one,
+                                  const struct lq_connection *other,
+                                  struct lq_diags *diags)
+{
+    if (one->tls != other->tls) {
+        return lq_error(diags, NULL,
+                        SUBJECT "s must all begin with https://, or all with "
+                                "http://");
+    }
+    return is_same_text(one->username, other->username) &&
+                   is_same_text(one->password, other->password)
+               ? LQ_OK
+               : lq_error(diags, NULL,
+                          SUBJECT "s must all have the same user and "
+                                  "password, or none");
+}
+
+static enum lq_status list_nodes(const struct lq_management_settings *urls,
+                                 size_t count, struct lq_diags *diags,
+                                 struct lq_api_nodes **out)
+{
+    struct lq_api_node *const items =
+        lq_alloc_array(diags->arena, count, sizeof(*items));
+    enum lq_status status = LQ_OK;
+
+    *out = lq_alloc(diags->arena, sizeof(**out));
+    if (!items || !*out) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        items[i] = (struct lq_api_node){urls[i].peer.host, urls[i].peer.port,
+                                        urls[i].prefix};
+        status = check_alike(&urls[0].peer, &urls[i].peer, diags);
+    }
+    **out = (struct lq_api_nodes){.items = items, .count = count};
+    return status;
+}
+
+enum lq_status lq_management_urls_parse(const char *text,
+                                        struct lq_diags *diags,
+                                        struct lq_management_settings *out)
+{
+    static const struct lq_url_kind kind = {SUBJECT, "http", sizeof(*out),
+                                            parse_item};
+    void *urls = NULL;
+    size_t count = 0;
+    const enum lq_status status =
+        lq_url_list_read(&kind, text, diags, &urls, &count);
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    *out = *(const struct lq_management_settings *)urls;
+    return count > 1 ? list_nodes(urls, count, diags, &out->nodes) : LQ_OK;
 }
 
 enum lq_status lq_proxy_url_parse(const char *text, struct lq_diags *diags,

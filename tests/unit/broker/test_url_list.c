@@ -50,6 +50,7 @@ static void reads_urls_with_commas_between_them(void **state)
         "amqp://a/v,amqps://b:2/v,amqp://c/v",
         "amqp://a/v, AMQPS://b:2/v,\tAmqp://c/v",
         "amqp://u:x,y@a/v,amqps://u:,@b:2/v,amqp://a,b:amqp@c/v",
+        "amqp://u:x;amqp@a/v;amqps://b:2/v?heartbeat=1; amqp://c/v",
     };
     struct fixture fixture;
 
