@@ -29,6 +29,7 @@ struct look_result {
     /* Its origin according to the graph, or empty. Routing allocates, so it
        must not be repeated while a renderer has marked the arena. */
     struct lq_bytes routed_queue;
+    bool inferred; /* as in struct lq_origin */
 };
 
 static const struct look_result *result_at(const struct lq_look *look,
@@ -66,6 +67,7 @@ static enum lq_status choose(void *data, const struct lq_message *message,
         return LQ_NOMEM;
     }
     if (look->graph) {
+        result->inferred = letter.origin.inferred;
         result->routed_queue =
             lq_bytes_of(lq_strdup(look->session.diags->arena,
                                   lq_short_text_of(letter.origin.queue).text));
@@ -173,6 +175,7 @@ enum lq_status lq_look_read(struct lq_look *look, size_t index,
         read_letter(look, NULL, &message, out);
         if (look->graph) {
             out->origin.queue = result_at(look, index)->routed_queue;
+            out->origin.inferred = result_at(look, index)->inferred;
         }
     }
     return status;

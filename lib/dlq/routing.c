@@ -337,6 +337,17 @@ static void use_topology(const struct origin_search *search)
     }
 }
 
+/* Whether the headers, which gave `read`, name that queue in any way. */
+static bool is_named(const struct lq_origin *read, struct lq_bytes queue)
+{
+    return lq_bytes_equal(queue, read->queue) ||
+           lq_bytes_equal(queue, read->candidates[1]) ||
+           lq_bytes_equal(queue, read->work.queue) ||
+           lq_bytes_equal(queue, read->newest.queue) ||
+           (read->has_route && read->exchange.length == 0 &&
+            lq_bytes_equal(queue, read->routing_key));
+}
+
 static bool has_lily_headers(const struct lq_letter *letter)
 {
     return letter->event_id.length > 0 || letter->code.length > 0 ||
@@ -358,7 +369,11 @@ void lq_routing_complete(const struct lq_queue_graph *graph, const char *dlq,
         lq_name_ends(dlq, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length)) {
         origin->queue = (struct lq_bytes){(const uint8_t *)dlq, length};
     } else if (search.dlq) {
+        const struct lq_origin read = *origin;
+
         use_topology(&search);
+        origin->inferred =
+            origin->queue.length > 0 && !is_named(&read, origin->queue);
     } else if (unknown && origin->has_route && origin->exchange.length == 0) {
         /* the broker may have sent it here after that rejection */
         if (origin->newest.rejected) {

@@ -451,6 +451,7 @@ enum lq_status lq_targets_add(struct lq_targets *targets,
         *routed = true;
         return LQ_OK;
     }
+    target->inferred += letter->origin.inferred;
     route = lq_array_push(&targets->routes, arena_of(targets));
     if (!route) {
         return LQ_NOMEM;
@@ -532,8 +533,11 @@ static const char *describe(const struct lq_target_queue *target,
     const char *const exchange = lq_target_exchange(target);
 
     return lq_format(
-        arena, "%s to queue '%s'%s%s%s\n",
+        arena, "%s to queue '%s'%s%s%s%s\n",
         lq_counted(arena, target->messages, "message"), name_of(target, arena),
+        target->inferred > 0
+            ? lq_format(arena, " (%zu by an inferred origin)", target->inferred)
+            : "",
         exchange ? lq_format(arena, " through exchange '%s'", exchange) : "",
         target->rekeyed > 0
             ? lq_format(arena, " (%zu with another routing key)",
@@ -578,6 +582,21 @@ static void warn_not_returned(const struct lq_targets *targets)
     }
 }
 
+static void warn_inferred(const struct lq_targets *targets,
+                          const struct lq_target_queue *target)
+{
+    struct lq_arena *const arena = arena_of(targets);
+
+    if (target->inferred > 0) {
+        lq_warning(targets->session->diags, NULL,
+                   "the origin of %zu of %s for queue '%s' is inferred from "
+                   "the topology: no header names that queue",
+                   target->inferred,
+                   lq_counted(arena, target->messages, "message"),
+                   name_of(target, arena));
+    }
+}
+
 const char *lq_targets_summarize(struct lq_targets *targets)
 {
     struct lq_arena *const arena = arena_of(targets);
@@ -589,6 +608,7 @@ const char *lq_targets_summarize(struct lq_targets *targets)
     for (const struct lq_target_queue *at = targets->first; at; at = at->next) {
         if (lq_target_is_used(at)) {
             lq_buffer_add(&lines, describe(at, arena));
+            warn_inferred(targets, at);
             last = at;
             ++count;
         }

@@ -32,6 +32,7 @@ struct lq_target_queue {
     const struct lq_queue_node *node; /* NULL: no management API shows it */
     uint64_t body_bytes;
     uint64_t property_bytes;
+    size_t inferred;   /* messages whose origin no header names */
     size_t rekeyed;    /* messages that get another routing key */
     size_t unroutable; /* those that reach no queue if it dead-letters them */
     const char *unroutable_key; /* of the last of them, as a dead letter */

@@ -8,6 +8,7 @@
 #include "json/write.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define TABLE_ROWS ((size_t)20)
 /* Reserved for the text column that is not the key. */
@@ -27,6 +28,7 @@ struct message_group {
     const char
         *other; /* the origin of a reason, or the reverse; NULL: varies */
     size_t count;
+    size_t inferred; /* messages whose origin no header names */
     struct group_time oldest;
     struct group_time newest;
 };
@@ -100,6 +102,7 @@ static enum lq_status add_message(struct message_groups *groups,
     } else if (group->other && !lq_str_equal(group->other, other)) {
         group->other = NULL;
     }
+    group->inferred += letter->origin.inferred;
     if (!lq_str_equal(group->key, key)) {
         group->key = group->pattern;
     }
@@ -155,6 +158,30 @@ static const struct message_group *group_at(const struct message_groups *groups,
     return ((struct message_group *const *)groups->list.items)[index];
 }
 
+/* What follows the origin of a group, even if that is cut. */
+static const char *origin_mark(const struct message_group *group,
+                               struct lq_arena *arena)
+{
+    if (group->inferred == 0) {
+        return "";
+    }
+    return group->inferred == group->count
+               ? " (inferred)"
+               : lq_format(arena, " (%zu inferred)", group->inferred);
+}
+
+/* Cuts a text cell, and appends a mark within the same width if that fits. */
+static const char *cut_cell(const char *text, const char *mark, size_t width,
+                            struct lq_arena *arena)
+{
+    const size_t least = strlen("a...");
+    const size_t room =
+        width > strlen(mark) + least ? width - strlen(mark) : least;
+
+    return lq_format(arena, "%s%s",
+                     lq_cell_text(lq_bytes_of(text), room, arena), mark);
+}
+
 static void fill_row(const struct message_groups *groups,
                      const struct message_group *group,
                      const char *cells[COLUMN_COUNT])
@@ -201,14 +228,20 @@ static enum lq_status write_table(const struct message_groups *groups,
         {groups->by_origin ? "REASON" : "ORIGIN", .stays = true}};
     struct lq_arena *const arena = groups->arena;
     const size_t rows = smaller(groups->list.count, TABLE_ROWS);
+    const size_t origin = groups->by_origin ? KEY : OTHER;
     size_t rest = lq_look_count(groups->letters->look);
     struct lq_grid grid = lq_grid_of(columns, COLUMN_COUNT);
     const char *cells[TABLE_ROWS][COLUMN_COUNT];
     struct lq_writer writer;
 
     for (size_t i = 0; i < rows; ++i) {
+        const char *marked[COLUMN_COUNT];
+
         fill_row(groups, group_at(groups, i), cells[i]);
-        lq_grid_measure(&grid, cells[i]);
+        memcpy(marked, cells[i], sizeof(marked));
+        marked[origin] = lq_format(arena, "%s%s", marked[origin],
+                                   origin_mark(group_at(groups, i), arena));
+        lq_grid_measure(&grid, marked);
         rest -= group_at(groups, i)->count;
     }
     fit(&grid);
@@ -216,8 +249,10 @@ static enum lq_status write_table(const struct message_groups *groups,
     lq_grid_begin(&grid, &writer);
     for (size_t i = 0; i < rows; ++i) {
         for (size_t c = KEY; c <= OTHER; ++c) {
-            cells[i][c] =
-                lq_cell_text(lq_bytes_of(cells[i][c]), grid.widths[c], arena);
+            cells[i][c] = cut_cell(
+                cells[i][c],
+                c == origin ? origin_mark(group_at(groups, i), arena) : "",
+                grid.widths[c], arena);
         }
         lq_grid_write(&grid, &writer, cells[i]);
     }
@@ -254,6 +289,7 @@ static enum lq_status write_json(const struct message_groups *groups,
         lq_json_object_begin(&json, NULL);
         lq_json_text_or_null(&json, "key", *group->key ? group->key : NULL);
         lq_json_count(&json, "messages", group->count);
+        lq_json_count(&json, "origin_inferred", group->inferred);
         write_time(&json, "oldest", group->oldest);
         write_time(&json, "newest", group->newest);
         lq_json_object_end(&json);

@@ -70,7 +70,8 @@ static const char *origin_cell(const struct lq_look *look,
 
     return lq_bytes_equal(origin, lq_bytes_of(look->logical->entry->name))
                ? LQ_CELL_UNKNOWN
-               : text_cell(origin, arena);
+               : lq_format(arena, "%s%s", text_cell(origin, arena),
+                           letter->origin.inferred ? " (inferred)" : "");
 }
 
 static const char *kind_cell(const struct lq_letter *letter,
@@ -92,7 +93,10 @@ static const char *verdict_cell(const struct lq_look *look, size_t index)
     if (!lq_dlq_has_entry(look->logical)) {
         return LQ_CELL_UNKNOWN;
     }
-    return verdict != LQ_ADMITTED && index > 0 && verdict == lq_look_verdict(look, index - 1) ? "same verdict" : lq_admission_words(verdict);
+    return verdict != LQ_ADMITTED && index > 0 &&
+                   verdict == lq_look_verdict(look, index - 1)
+               ? "same verdict"
+               : lq_admission_words(verdict);
 }
 
 /* Reads a letter, and makes the cells of its row. */
@@ -365,6 +369,7 @@ static void write_origin(struct lq_json *json, const struct lq_letter *letter,
     lq_json_object_begin(json, "origin");
     lq_json_text_or_null(json, "source", letter->origin.source);
     write_text(json, "queue", letter->origin.queue, arena);
+    lq_json_bool(json, "inferred", letter->origin.inferred);
     write_route(json, "exchange", letter->origin.exchange, arena);
     write_route(json, "routing_key", letter->origin.routing_key, arena);
     write_text(json, "error_type", letter->origin.type, arena);

@@ -43,6 +43,7 @@ static void write_targets(struct lq_json *json,
             lq_json_text(json, "queue", at->queue);
             lq_json_count(json, "messages", at->messages);
             lq_json_count(json, "consumers", at->info.stats.consumers);
+            lq_json_count(json, "origin_inferred", at->inferred);
             lq_json_count(json, "routing_key_changed", at->rekeyed);
             lq_json_text_or_null(json, "replay_exchange",
                                  lq_target_exchange(at));

@@ -3,7 +3,7 @@
 import json
 import sys
 
-from shop import API, BOTH, run_cases
+from shop import API, BOTH, run_cases, validate
 
 WORK = "is a work queue, not a dead-letter queue"
 
@@ -52,7 +52,32 @@ def knows_a_work_queue_by_its_consumers(shop):
     shop.run("dlq show reports", 4, "it has consumers")
 
 
-CASES = {refuses_a_work_queue_as_an_operand: BOTH, takes_any_queue_with_the_option: BOTH,
+def marks_an_inferred_origin(shop):
+    shop.declare("orders", dead_letter_exchange="dlx", dead_letter_routing_key="shop")
+    shop.channel.queue_bind("dead", "dlx", "shop")
+    shop.put(1, "orders")
+    shop.reject("orders")
+    shop.wait_for(1)
+    for _ in range(2):
+        shop.channel.basic_publish("dlx", "shop", "an invoice")
+    show = "dlq show --dlq dead"
+    letters = validate(json.loads(shop.run(f"{show} -o json")), "show")["letters"]
+    assert [(each["origin"]["queue"], each["origin"]["inferred"]) for each in letters] == [
+        ("orders", False), ("orders", True), ("orders", True)]
+    assert shop.run(show).count("orders (inferred)") == 2
+    assert "orders (2 inferred)" in shop.run(f"{show} --group-by origin")
+    assert shop.run(f"{show} --group-by reason").count("orders (inferred)") == 1
+    document = validate(json.loads(shop.run(f"{show} --group-by origin -o json")), "groups")
+    assert [(each["key"], each["origin_inferred"]) for each in document["groups"]] == [("orders", 2)]
+    for options, status, says, count in (
+            ("-n --to-queue orders", 3, "", 0),
+            ("-n --save-selection s", 3, "to queue 'orders' (2 by an inferred origin)", 2),
+            ("--selection s", 0, "the origin of 2 of 3 messages for queue 'orders' is inferred", 2)):
+        assert shop.replay(options, status, says)["destinations"][0]["origin_inferred"] == count
+
+
+CASES = {marks_an_inferred_origin: API,
+         refuses_a_work_queue_as_an_operand: BOTH, takes_any_queue_with_the_option: BOTH,
          reads_what_may_be_a_dead_letter_queue: BOTH, knows_a_work_queue_by_its_consumers: API}
 
 if __name__ == "__main__":
