@@ -654,8 +654,12 @@ static void complete(const struct document *document)
         lq_fill_inherit(&entries[i], &document->defaults);
         lq_fill_require(&entries[i], document->diags);
     }
-    if (count == document->first_entry && document->defaults.given &&
-        !document->stopped) {
+}
+
+static void check_defaults_used(const struct document *document)
+{
+    if (document->config->entries.count == document->first_entry &&
+        document->defaults.given) {
         lq_warning(document->diags, &document->defaults.place,
                    "[defaults] has no effect: it applies only to the queues of "
                    "its own file, and this file has none");
@@ -666,6 +670,7 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
                  size_t length, struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
+    const size_t errors = diags->error_count;
     struct document document = {.config = config,
                                 .diags = diags,
                                 .file = file,
@@ -689,4 +694,8 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
         config->entries.count = document.first_entry;
     }
     complete(&document);
+    /* after an error, a queue's header may be what is wrong */
+    if (diags->error_count == errors) {
+        check_defaults_used(&document);
+    }
 }
