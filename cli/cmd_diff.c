@@ -50,7 +50,7 @@ static const struct option_row fail_on_option = {
 static const struct option_row owns_vhost_option = {
     .name = "owns-vhost",
     .help = "no other topology shares the virtual host: entries that the files "
-            "lack are drift"};
+            "lack are drift, and other strays are reported"};
 static const struct option_row no_owns_vhost_option = {
     .name = "no-owns-vhost",
     .help = "allow other topologies, even if [broker] owns_vhost is set"};
@@ -548,7 +548,8 @@ const struct command cmd_diff = {
         "prints.\n"
         "\n"
         "A FILE may be a RabbitMQ definitions file. A further binding to one "
-        "of its queues is drift; other objects only with --owns-vhost.\n"
+        "of its queues, or between its objects, is drift; other objects only "
+        "with --owns-vhost.\n"
         "\n"
         "A comment on or above the header of an entry accepts the bindings of "
         "others that take messages from it or bring it some:\n"
