@@ -43,8 +43,12 @@ class Relay(socketserver.ThreadingTCPServer):
         self.disconnect()
         self.server_close()
 
+    def connect(self):
+        """Return the socket to which a new connection is forwarded."""
+        return socket.create_connection(self._target)
+
     def finish_request(self, request, client_address):
-        with socket.create_connection(self._target) as server:
+        with self.connect() as server:
             link = self._new_link()
             link.attach(len(self.links), request, server)
             self.links.append(link)

@@ -38,11 +38,11 @@ def version():
     return tuple(int(part) for part in setting("VERSION").split(".")[:2])
 
 
-def api(method, path, body=None):
+def api(method, path, body=None, node=1):
     """Send a request to the management API and return the decoded answer."""
     login = base64.b64encode(f"{setting('USER')}:{setting('PASSWORD')}".encode()).decode()
     headers = {"Authorization": f"Basic {login}", "Content-Type": "application/json"}
-    connection = http.client.HTTPConnection(HOST, int(setting("API_PORT")), timeout=PATIENCE)
+    connection = http.client.HTTPConnection(HOST, int(setting("API_PORT", node)), timeout=PATIENCE)
     with contextlib.closing(connection):
         connection.request(method, f"/api/{path}", json.dumps(body) if body else None, headers)
         response = connection.getresponse()

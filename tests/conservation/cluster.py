@@ -2,7 +2,16 @@
 
 All scenarios of a round build their state first. Their commands start at different
 times before the event, which so meets each at another step. Messages are counted
-once all nodes are back.
+once all nodes are back. The events:
+
+    down     the node is stopped before the commands start
+    restart  it is killed, and started again
+    stall    its process is frozen for some seconds
+    calm     nothing happens
+    lag      it applies changes of metadata late
+    split    it loses its peers for a moment; Mnesia then stays split until it restarts
+    pause    it loses them for longer, under pause_minority, which Khepri has no need for
+    drain    it is put in maintenance mode
 """
 
 import contextlib
@@ -20,13 +29,37 @@ import broker
 from scenario import Dice, draw
 
 VICTIM = 3
-EVENTS = ("down", "restart", "stall", "calm")
+EVENTS = ("down", "restart", "stall", "calm", "lag", "split", "pause", "drain")
+HARMLESS = ("calm", "lag")
+PARTITIONS = ("split", "pause")
 ROUND_SIZE = 12
 LONGEST_LEAD = {"migrate": 30, "prune": 8}  # seconds; other commands take less than one
+CLASSIC_LEAD = 5  # seconds, for a migration that waits for no quorum queue
 STALL = 4  # seconds
+CUT = {"split": 1, "pause": 20}  # seconds
+LAG_MILLIS = 100
 # Statistics lag as on a default broker, but held dead letters are retried sooner.
 TUNING = """[rpc:multicall(application, set_env, [rabbit, Key, Millis]) || {Key, Millis} <-
     [{collect_statistics_interval, 5000}, {dead_letter_worker_publisher_confirm_timeout, 3000}]]."""
+# Khepri's leader does not lag, so another node takes that role first.
+LAG = """Store = {rabbitmq_metadata, node()},
+    Process = case catch rabbit_khepri:is_enabled() of
+        true -> [Peer | _] = rabbit_nodes:list_members() -- [node()],
+                ra_leaderboard:lookup_leader(rabbitmq_metadata) == Store andalso
+                    ra:transfer_leadership(Store, {rabbitmq_metadata, Peer}),
+                rabbitmq_metadata;
+        _ -> mnesia_tm end,
+    register(lag, spawn(fun Lag() ->
+        erlang:suspend_process(whereis(Process)), timer:sleep(%d),
+        erlang:resume_process(whereis(Process)),
+        receive stop -> ok after 20 -> Lag() end end))."""
+# With another cookie for its peers, neither side can connect again.
+CUT_OFF = """persistent_term:put(peers, rabbit_nodes:list_members() -- [node()]),
+    [{erlang:set_cookie(Peer, cut), erlang:disconnect_node(Peer)}
+     || Peer <- persistent_term:get(peers)]"""
+RECONNECT = """[{erlang:set_cookie(Peer, erlang:get_cookie()), net_adm:ping(Peer)}
+     || Peer <- persistent_term:get(peers)]"""
+HANDLE_PARTITIONS = "rpc:multicall(application, set_env, [rabbit, cluster_partition_handling, %s])."
 
 
 def draw_on_cluster(seed):
@@ -42,17 +75,27 @@ def draw_on_cluster(seed):
     if scenario.command == "migrate" and dice.chance("fits", 0.7):
         scenario = replace(scenario, change=dice.choice(
             "fitting change", ("raise-bounds", "raise-bounds-and-switch-type")))
+    return _draw_nodes(scenario, dice)
+
+
+def _draw_nodes(scenario, dice):
+    event = scenario.event
     # A classic queue lives on the node that declares it, and would fail with it.
-    only_quorum = scenario.old.queue_type == scenario.new.queue_type == "quorum"
+    any_node = scenario.old.queue_type == scenario.new.queue_type == "quorum" or event in HARMLESS
+    if event in PARTITIONS:  # what a command reads on the smaller side is there again afterwards
+        any_node = scenario.command in ("migrate", "prune")
+    takes_no_clients = event in ("down", "drain")
+    balanced = (any_node or takes_no_clients or event == "stall") and dice.chance("balanced", 0.6)
+    nodes = (1, 2, VICTIM) if any_node and not takes_no_clients else (1, 2)
     return replace(
-        scenario,
+        scenario, balanced=balanced, node=1 if balanced else dice.choice("node", nodes),
         leader=dice.choice("leader", (1, 2, VICTIM) if scenario.queue_type == "quorum" else (1, 2)),
-        node=dice.choice("node", (1, 2, VICTIM) if only_quorum and event != "down" else (1, 2)))
+        late=event in (*PARTITIONS, "drain") and dice.chance("late", 0.3))
 
 
 def rounds(scenarios):
     """Yield the rounds that these scenarios make."""
-    on_node(1, 'node_ctl eval "$1"', TUNING)
+    evaluate(1, TUNING)
     for event in EVENTS:
         waiting = (each for each in scenarios if each.event == event)
         while some := list(itertools.islice(waiting, ROUND_SIZE)):
@@ -65,6 +108,37 @@ def on_node(node, script, *arguments):
     subprocess.run(
         ["bash", "-c", f'. "$0" && node_use "$1" && shift && {script}', functions,
          broker.setting("DIR", node), *arguments], check=True, stdout=subprocess.DEVNULL)
+
+
+def evaluate(node, expression):
+    """Have a node evaluate Erlang code."""
+    on_node(node, 'node_ctl eval "$1"', expression)
+
+
+def has_khepri():
+    """Whether the test cluster keeps its metadata in Khepri, not in Mnesia."""
+    return broker.version() >= (4, 2)
+
+
+@contextlib.contextmanager
+def lagging(millis=LAG_MILLIS):
+    """Let the last node apply changes of metadata up to so much later, as a busy one does."""
+    evaluate(VICTIM, LAG % millis)
+    try:
+        yield
+    finally:
+        evaluate(VICTIM, "lag ! stop.")
+
+
+def await_whole():
+    """Wait until every node sees all the others run."""
+    def is_whole(node):
+        with contextlib.suppress(broker.SetupError, OSError):
+            return all(each["running"] and not each.get("partitions")
+                       for each in broker.api("GET", "nodes", node=node))
+        return False
+
+    broker.wait_until(lambda: all(map(is_whole, broker.nodes())), "the cluster is whole")
 
 
 def follow_advice(vhost, result):
@@ -91,14 +165,18 @@ class Round:
         self._finished = {each.seed: threading.Event() for each in scenarios}
         self._started = threading.Event()
         self._recovered = threading.Event()
+        self._happened = threading.Event()
         self._longest_lead = max(map(self._lead, scenarios))
 
     @contextlib.contextmanager
     def turn(self, scenario):
         """Enter when the scenario's command is due, and leave when all nodes are back."""
         self._prepared[scenario.seed].set()
-        self._started.wait()
-        time.sleep(self._longest_lead - self._lead(scenario))
+        if scenario.late:
+            self._happened.wait()
+        else:
+            self._started.wait()
+            time.sleep(self._longest_lead - self._lead(scenario))
         try:
             yield
         finally:
@@ -119,12 +197,22 @@ class Round:
             getattr(self, f"_{self.event}")()
         finally:
             self._started.set()
+            self._happened.set()
             self._recovered.set()
 
     def _lead(self, scenario):
-        if self.event in ("down", "calm"):
+        if self.event in ("down", *HARMLESS) or scenario.late:
             return 0
-        return Dice(scenario.seed).fraction("lead") * LONGEST_LEAD.get(scenario.command, 0.5)
+        longest = LONGEST_LEAD.get(scenario.command, 0.5)
+        if scenario.old.queue_type == scenario.new.queue_type == "classic":
+            longest = min(longest, CLASSIC_LEAD)
+        return Dice(scenario.seed).fraction("lead") * longest
+
+    def _await_commands(self):
+        self._started.set()
+        self._happened.set()
+        for finished in self._finished.values():
+            finished.wait()
 
     def _calm(self):
         self._started.set()
@@ -132,9 +220,7 @@ class Round:
 
     def _down(self):
         on_node(VICTIM, "node_ctl stop_app")
-        self._started.set()
-        for finished in self._finished.values():
-            finished.wait()
+        self._await_commands()
         on_node(VICTIM, "node_ctl start_app")
         time.sleep(15)  # for a member of a deleted queue to start an election
 
@@ -150,3 +236,31 @@ class Round:
             time.sleep(STALL)
         finally:
             signal_victim(signal.SIGCONT)
+
+    def _lag(self):
+        with lagging():
+            self._await_commands()
+
+    def _split(self):
+        self._calm()
+        evaluate(VICTIM, f"{CUT_OFF}, timer:sleep({CUT['split'] * 1000}), {RECONNECT}.")
+        self._await_commands()
+        if not has_khepri():
+            on_node(VICTIM, "node_ctl stop_app && node_ctl start_app")
+        await_whole()
+
+    def _pause(self):
+        evaluate(1, HANDLE_PARTITIONS % "pause_minority")
+        self._calm()
+        evaluate(VICTIM, f"{CUT_OFF}.")
+        self._happened.set()
+        time.sleep(CUT["pause"])
+        evaluate(VICTIM, f"{RECONNECT}.")
+        await_whole()
+        evaluate(1, HANDLE_PARTITIONS % "ignore")
+
+    def _drain(self):
+        self._calm()
+        on_node(VICTIM, 'node_env "$BROKER_DIR" rabbitmq-upgrade drain')
+        self._await_commands()
+        on_node(VICTIM, 'node_env "$BROKER_DIR" rabbitmq-upgrade revive')

@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# The conservation test on three nodes, of which one is down, restarts or stalls.
+# The conservation test on three nodes, of which one fails, lags or is cut off.
 # It takes the arguments of conservation.t; see cluster.py.
 
 cluster_size=3
@@ -8,5 +8,5 @@ cluster_size=3
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
 tap_done=true # main.py prints the plan
-SEEDS=${CLUSTER_SEEDS:-1-48} LILYQ=$lilyq BROKER_VERSION=$release BROKER_NODES=$nodes \
+SEEDS=${CLUSTER_SEEDS:-1-80} LILYQ=$lilyq BROKER_VERSION=$release BROKER_NODES=$nodes \
     /usr/bin/python3 "$root/tests/conservation/main.py" "$@"

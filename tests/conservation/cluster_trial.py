@@ -1,11 +1,13 @@
 """Plays one scenario on a cluster: see cluster.py."""
 
 import contextlib
+import re
 import threading
 import time
 
 import broker
-from cluster import VICTIM, follow_advice, on_node
+from balancer import balanced
+from cluster import HARMLESS, PARTITIONS, VICTIM, evaluate, follow_advice
 from program import PARTLY
 from publishers import Publisher
 from trial import Trial
@@ -40,7 +42,8 @@ class ClusterTrial(Trial):
 
     def _run_with_publishers(self):
         site, scenario = self.site, self.scenario
-        absent = {scenario.node, VICTIM if scenario.event == "down" else None}
+        # The broker alone loses what the smaller side of a partition confirms.
+        absent = {scenario.node, VICTIM if scenario.event in ("down", "drain", *PARTITIONS) else None}
         others = [node for node in reversed(broker.nodes()) if node not in absent]
         arguments = self.command.arguments(site)
         publishers = [Publisher(kind, site.vhost, site.ledger, site.deployed, node)
@@ -48,24 +51,31 @@ class ClusterTrial(Trial):
         with self._round.turn(scenario), contextlib.ExitStack() as running:
             for publisher in publishers:
                 running.enter_context(publisher)
+            if scenario.balanced:
+                running.enter_context(balanced(site.lilyq))
             self.results.append(site.lilyq.run(*arguments))
             time.sleep(1)
-        self.fault = "" if scenario.event == "calm" else scenario.event
+        self.fault = "" if scenario.event in HARMLESS else scenario.event
         # Without its node, or a member of a queue just deleted, a run cannot roll back.
-        cut_off = scenario.node == VICTIM or "missed the deletion" in self.result.stderr
-        self.killed = scenario.event == "restart" and cut_off and self.result.status == PARTLY
+        cut_off = (scenario.node == VICTIM or scenario.balanced
+                   or "missed the deletion" in self.result.stderr)
+        self.killed = (scenario.event in ("restart", "drain", *PARTITIONS) and cut_off
+                       and self.result.status == PARTLY and not self._claims_service())
         if self.killed:
             self._resume()
             for _ in site.new.queues:
                 if follow_advice(site.vhost, self.result):
                     self._resume()
 
+    def _claims_service(self):
+        return bool(re.search("every queue is in service|rolled back", self.result.last_line))
+
     def _collect(self, expected):
         self.census.collect(expected, patience=0)
         if any(message.group in ("held", "retry") for message in self.census.missing(expected)):
             # After a node has failed, a queue may go on holding its dead letters.
             if self.scenario.at_least_once:
-                on_node(1, 'node_ctl eval "$1"', RESTART_DEAD_LETTER_WORKERS)
+                evaluate(1, RESTART_DEAD_LETTER_WORKERS)
         self.census.collect(expected)
 
     def _count(self):

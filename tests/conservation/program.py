@@ -35,16 +35,20 @@ class Lilyq:
         self.vhost = vhost
         self.directory = directory
         self.node = 1  # that it connects to
+        self.ports = {}  # that it connects to instead, by the name of the node's setting
         self.process = None  # the latest one
+
+    def _port(self, setting):
+        return self.ports.get(setting) or broker.setting(setting, self.node)
 
     def run(self, *arguments, port=None):
         """Run it to its end, through another AMQP port if one is given."""
-        address = f"{broker.HOST}:{port or broker.setting('PORT', self.node)}"
+        address = f"{broker.HOST}:{port or self._port('PORT')}"
         environment = {
             **os.environ,
             "LILYQ_URL": f"amqp://{broker.setting('USER')}@{address}/{self.vhost.name}",
             "LILYQ_PASSWORD": broker.setting("PASSWORD"),
-            "LILYQ_MANAGEMENT_URL": f"http://{broker.HOST}:{broker.setting('API_PORT', self.node)}"}
+            "LILYQ_MANAGEMENT_URL": f"http://{broker.HOST}:{self._port('API_PORT')}"}
         patience = [] if arguments[0] == "plan" else ["--connect-timeout", str(broker.PATIENCE)]
         self.process = subprocess.Popen(
             [os.environ["LILYQ"], *arguments, *patience], cwd=self.directory, env=environment,

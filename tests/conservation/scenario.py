@@ -66,6 +66,8 @@ class Scenario:
     mirrored: bool = False
     leader: int = 0  # the node that declares the queues
     node: int = 0  # the node that lilyq connects to
+    balanced: bool = False  # it connects to every node in turn instead
+    late: bool = False  # the command starts after the event
 
     @property
     def at_least_once(self):
