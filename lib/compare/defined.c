@@ -13,7 +13,8 @@
 struct known_object {
     const struct lq_place *place; /* where a file names it, or NULL */
     bool planned;
-    bool managed; /* planned, and not external */
+    bool managed;  /* planned, and not external */
+    bool leftover; /* the checks of v2 found it, and say what to do */
 };
 
 /* A finding with its name or lq_planned_binding_id(), to sort by. */
@@ -58,7 +59,8 @@ static void note(struct undefined_search *search, enum lq_resource resource,
 static struct known_object planned(const struct lq_place *place,
                                    enum lq_ownership owner)
 {
-    return (struct known_object){place, true, owner != LQ_EXTERNAL};
+    return (struct known_object){
+        .place = place, .planned = true, .managed = owner != LQ_EXTERNAL};
 }
 
 static void note_planned(struct undefined_search *search)
@@ -118,7 +120,8 @@ static bool is_left_to_entries(struct undefined_search *search,
          place_of(search, LQ_QUEUE, binding->destination))) {
         return false;
     }
-    note(search, finding->resource, id, (struct known_object){.place = NULL});
+    note(search, finding->resource, id,
+         (struct known_object){.leftover = true});
     return true;
 }
 
@@ -219,7 +222,9 @@ static void check_binding(struct undefined_search *search,
     if (lq_is_system_binding(search->live, binding) ||
         (!binding->to_exchange &&
          (is_temporary(search->live, binding->destination) ||
-          is_stand_in(search, binding->destination)))) {
+          is_stand_in(search, binding->destination) ||
+          (search->as_notes &&
+           find(search, LQ_QUEUE, binding->destination)->leftover)))) {
         return;
     }
     finding =

@@ -13,9 +13,10 @@ diff_live() {
     printf '%s\n' "$out" "$err" >>"$seen"
 }
 
-# "CODE NAME" for each finding, and "CODE SOURCE KEY -> NAME" for a binding
+# "CODE NAME" for each finding, and "CODE SOURCE KEY -> NAME" for a binding. The notes on
+# strays, which no entry had, are left out.
 lines() {
-    jq -r '.findings[] | .code + " " + (if .resource == "binding" then
+    jq -r '.findings[] | select(.code | endswith("-unplanned") | not) | .code + " " + (if .resource == "binding" then
         .source + " " + .routing_key +
         (if .destination_type == "exchange" then " => " else " -> " end) +
         .destination else .name end)'
