@@ -680,6 +680,7 @@ static enum lq_status replay(struct lq_dlq_job *job)
         .how = &job->how,
         .restores = job->verb == LQ_VERB_RESTORE ? job->logical : NULL,
         .targets = job->targets,
+        .resumes = job->resume.recorded > 0,
         .move.pace = lq_job_pace(job),
     };
     const bool finishes = lq_job_has_list(job) && job->verb == LQ_VERB_REPLAY;

@@ -96,7 +96,11 @@ static enum lq_status count_bounce(void *data, const struct lq_message *message,
 {
     struct lq_replay *const replay = data;
 
-    replay->bounces += lq_replay_is_of_run(message, replay->how->run_id);
+    if (replay->earlier > 0) {
+        --replay->earlier;
+    } else {
+        replay->bounces += lq_replay_is_of_run(message, replay->how->run_id);
+    }
     *out = LQ_CHOICE_PASS;
     return LQ_OK;
 }
@@ -118,8 +122,17 @@ static enum lq_status watch(void *data, size_t *bounces)
 static enum lq_status begin_watch(struct lq_replay *replay)
 {
     struct lq_session *const session = replay->session;
-    enum lq_status status = LQ_OK;
+    struct lq_queue_stats unread = {.ready = 0};
+    enum lq_status status =
+        replay->resumes
+            ? lq_queue_stats_read(session, replay->tasks->browse->queue->name,
+                                  &unread)
+            : LQ_OK;
 
+    if (status != LQ_OK) {
+        return status;
+    }
+    replay->earlier = unread.ready;
     replay->watcher = (struct lq_browse){.session = session,
                                          .queue = replay->tasks->browse->queue,
                                          .choose = count_bounce,

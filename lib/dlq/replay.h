@@ -18,9 +18,11 @@ struct lq_replay {
                                           back to its dead-letter queue as they
                                           were; or NULL */
     const struct lq_targets
-        *targets;         /* the routes, unless the entry gives them */
+        *targets; /* the routes, unless the entry gives them */
+    bool resumes; /* earlier runs had the same id, and may have left bounces */
     struct lq_mover move; /* the caller sets its pace; the rest is the result */
     size_t bounces;       /* zeroed at first */
+    uint64_t earlier;     /* messages ahead of those that can come back now */
     struct lq_browse watcher; /* sees what comes back; zeroed at first */
 };
 

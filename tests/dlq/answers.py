@@ -76,7 +76,34 @@ def marks_an_inferred_origin(shop):
         assert shop.replay(options, status, says)["destinations"][0]["origin_inferred"] == count
 
 
-CASES = {marks_an_inferred_origin: API,
+def replay_to_broken_consumer(shop):
+    """Run the selection while `billing` rejects all; return the report."""
+    def handle(channel, method, *_):
+        channel.basic_reject(method.delivery_tag, requeue=False)
+    channel = shop.vhost.connect()
+    channel.basic_consume("billing", handle)
+    process = shop.start("dlq replay --dlq dead --selection s -o json")
+    while process.poll() is None or shop.counts("billing") != [0]:
+        channel.connection.sleep(0.05)
+    channel.connection.close()
+    return json.loads(process.communicate()[0])
+
+
+def continues_a_selection_after_a_bounce(shop):
+    for number in range(6):
+        shop.channel.basic_publish("events", "order.created", str(number))
+        shop.reject("billing")
+    shop.wait_for(6)
+    shop.replay("-n --save-selection s --canary 1 --canary-wait 2m", 3)
+    for left in 5, 4:  # a new bounce stops it again, and is counted alone
+        report = replay_to_broken_consumer(shop)
+        assert (report["stop"], report["letters"]["bounces"], report["left"]) == ("bounced", 1, left)
+    report = shop.replay("--selection s --canary-wait 1s")
+    assert (report["letters"]["done"], report["letters"]["bounces"]) == (4, 0)
+    assert shop.counts("dead", "billing") == [2, 4]
+
+
+CASES = {continues_a_selection_after_a_bounce: API, marks_an_inferred_origin: API,
          refuses_a_work_queue_as_an_operand: BOTH, takes_any_queue_with_the_option: BOTH,
          reads_what_may_be_a_dead_letter_queue: BOTH, knows_a_work_queue_by_its_consumers: API}
 
