@@ -198,9 +198,10 @@ static void put(const struct prompt *question,
                          "for 'lilyq dlq restore'.",
                          letters(arena, intent->letters), intent->from);
     }
-    if (intent->others > 0) {
+    if (intent->others > intent->refused) {
         report_paragraph(reporter, "%s will stay.",
-                         words_count(arena, intent->others, "other message"));
+                         words_count(arena, intent->others - intent->refused,
+                                     "other message"));
     }
     fprintf(stderr,
             "To %s, type the number of messages; to cancel, press Enter: ",
@@ -593,8 +594,8 @@ static enum exit_code act(struct invocation *invocation,
     if (has_lost_messages(invocation) ||
         (status == LILYQ_REFUSED &&
          (code == EXIT_DONE || code == EXIT_DRIFT))) {
-        code = report.done > 0 || code == EXIT_PARTLY ? EXIT_PARTLY
-                                                      : EXIT_FAILED;
+        code =
+            report.done > 0 || code == EXIT_PARTLY ? EXIT_PARTLY : EXIT_FAILED;
     }
     remedy_report(invocation,
                   options->source ? options->source : options->queue);

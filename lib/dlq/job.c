@@ -566,13 +566,25 @@ static enum lq_status wait_for_answer(struct lq_dlq_job *job)
                : lq_browse_keepalive(&job->browse);
 }
 
+/* The messages that stay in the queue, read or not. A restore reads none. */
+static size_t count_others(const struct lq_dlq_job *job)
+{
+    const struct lilyq_dlq_report *const report = job->report;
+    const size_t all =
+        job->browse.enough ? report->waiting : job->browse.looked;
+
+    return job->verb != LQ_VERB_RESTORE && all > report->chosen
+               ? all - report->chosen
+               : 0;
+}
+
 static enum lq_status ask(struct lq_dlq_job *job)
 {
     const struct lilyq_hooks *const hooks = job->session.hooks;
     const struct lq_pace pace = lq_job_pace(job);
     const struct lilyq_intent intent = {
         .letters = job->report->chosen,
-        .others = job->browse.looked - job->report->chosen,
+        .others = count_others(job),
         .refused = job->report->refused,
         .from = job->report->from,
         .to = job->report->to,
