@@ -879,14 +879,21 @@ static void begin(struct lq_dlq_job *job)
     *job->report = begin_report(job);
 }
 
-/* Follows the requeue, which may replace messages by copies. */
-static enum lq_status save_selection(struct lq_dlq_job *job)
+/*
+ * Follows the requeue, which may replace messages by copies. If that has
+ * failed, the selection would list messages that may not be in the queue.
+ */
+static enum lq_status save_selection(struct lq_dlq_job *job,
+                                     enum lq_status requeued)
 {
-    const enum lq_status status =
-        job->save_selection && job->report->ending == LILYQ_DLQ_DRY
-            ? lq_selection_save(job)
-            : LQ_OK;
+    enum lq_status status = requeued;
 
+    if (!job->save_selection || job->report->ending != LILYQ_DLQ_DRY) {
+        return LQ_OK;
+    }
+    if (status == LQ_OK) {
+        status = lq_selection_save(job);
+    }
     if (status != LQ_OK) {
         job->report->ending = LILYQ_DLQ_UNTOUCHED;
     }
@@ -899,7 +906,7 @@ static enum lq_status end(struct lq_dlq_job *job)
     const enum lq_status closed = lq_ledger_close(job->tasks.ledger);
     const enum lq_status released =
         job->browse.session ? lq_browse_requeue(&job->browse) : LQ_OK;
-    const enum lq_status saved = save_selection(job);
+    const enum lq_status saved = save_selection(job, released);
 
     lq_browse_close(&job->browse);
     lq_session_close(&job->session);

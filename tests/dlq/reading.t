@@ -180,6 +180,11 @@ is "$status $(messages take hidden 3)" '0 1 2 0' 'the advice restores that messa
 exhaust_first
 dlq discard --spend-delivery --dlq hidden --dry-run
 exits 1 'a dry run fails likewise'
+messages take hidden 2 >/dev/null
+exhaust_first
+dlq discard --spend-delivery --dlq hidden --dry-run --save-selection doomed
+exits 1 'also one that was to save a selection'
+ok 'which it does not' test ! -e doomed
 
 if at_least 4.0; then
     name="it's (a) \$dlq"
