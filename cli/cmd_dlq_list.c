@@ -143,6 +143,18 @@ static void report_total(const struct invocation *invocation,
     }
 }
 
+static void report_scope(const struct invocation *invocation)
+{
+    struct lilyq_planned planned;
+
+    lilyq_count_planned(invocation->run, &planned);
+    if (planned.logical_queues > 0 && !option_text(invocation, &all_option)) {
+        report_caveat(&invocation->reporter,
+                      "this list covers entries only; '--all-queues' finds "
+                      "every dead-letter queue");
+    }
+}
+
 /* Whether an alarm is asked for, and holds. */
 static bool is_alarming(const struct invocation *invocation,
                         const struct lilyq_dlq_stock *stock, uint64_t longest)
@@ -187,6 +199,7 @@ static enum exit_code run_command(struct invocation *invocation)
         return code;
     }
     report_total(invocation, &stock);
+    report_scope(invocation);
     input_tell_left_out(invocation, "listed");
     if (is_alarming(invocation, &stock, longest)) {
         return EXIT_DRIFT;

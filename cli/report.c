@@ -138,6 +138,17 @@ void report_note(const struct reporter *reporter, const char *format, ...)
     }
 }
 
+void report_caveat(const struct reporter *reporter, const char *format, ...)
+{
+    va_list args;
+
+    if (!reporter->quiet) {
+        va_start(args, format);
+        say(reporter, BOLD, reporter->agent ? "warning: " : "", format, args);
+        va_end(args);
+    }
+}
+
 void report_detail(const struct reporter *reporter, const char *format, ...)
 {
     va_list args;

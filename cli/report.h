@@ -59,6 +59,10 @@ void report_warning(const struct reporter *reporter, const char *format, ...)
 void report_note(const struct reporter *reporter, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* A note on what a result leaves out; for an agent, a warning. */
+void report_caveat(const struct reporter *reporter, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
 /* Details; only when verbose. */
 void report_detail(const struct reporter *reporter, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

@@ -16,9 +16,14 @@ enum lq_status lq_session_dlq(struct lilyq *run, const char *entry,
         *out = lq_dlq_describe(name, NULL, &run->arena);
         return *out ? lq_queue_name_check(name, &run->diags) : LQ_NOMEM;
     }
-    return run->topology
-               ? lq_session_entry(run, entry, out)
-               : lq_error(&run->diags, NULL, "there is no plan to work with");
+    if (!run->topology) {
+        return lq_error(&run->diags, NULL, "there is no plan to work with");
+    }
+    return lq_session_entry(run, entry, out) == LQ_OK
+               ? LQ_OK
+               : lq_error(&run->diags, NULL,
+                          "for a dead-letter queue without an entry, use "
+                          "'--dlq NAME'");
 }
 
 static enum lq_status begin(struct lilyq *run,

@@ -98,12 +98,22 @@ def continues_a_selection_after_a_bounce(shop):
     for left in 5, 4:  # a new bounce stops it again, and is counted alone
         report = replay_to_broken_consumer(shop)
         assert (report["stop"], report["letters"]["bounces"], report["left"]) == ("bounced", 1, left)
-    report = shop.replay("--selection s --canary-wait 1s")
+    report = shop.replay("--selection s --canary 1 --canary-wait 1s")
     assert (report["letters"]["done"], report["letters"]["bounces"]) == (4, 0)
     assert shop.counts("dead", "billing") == [2, 4]
 
 
-CASES = {continues_a_selection_after_a_bounce: API, marks_an_inferred_origin: API,
+def points_past_the_entries(shop):
+    (shop.directory / "lilyq.ini").write_text(shop.run("init"))
+    shop.put(1)
+    assert "dead" not in shop.run("dlq list", says="covers entries only; '--all-queues'").split()
+    assert "dead" in shop.run("dlq list --all-queues").split()
+    for command in "show", "export", "replay -n", "discard -n":
+        shop.run(f"dlq {command} dead", 2, "use '--dlq NAME'")
+
+
+CASES = {points_past_the_entries: API,
+         continues_a_selection_after_a_bounce: API, marks_an_inferred_origin: API,
          refuses_a_work_queue_as_an_operand: BOTH, takes_any_queue_with_the_option: BOTH,
          reads_what_may_be_a_dead_letter_queue: BOTH, knows_a_work_queue_by_its_consumers: API}
 

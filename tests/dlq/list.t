@@ -73,7 +73,8 @@ orders.created      classic      4  100          0  full: the broker refuses mor
 orders.paid         quorum       1   25          0
 größe (a|b)\$/x?&=1  classic      0    0          0" 'as a table'
 is "$err" "lilyq: 5 messages in 3 dead-letter queues of 127.0.0.1:$BROKER_PORT vhost '$vhost'
-lilyq: AMQP shows only ready messages and consumers; for the rest, use '--management-url'" \
+lilyq: AMQP shows only ready messages and consumers; for the rest, use '--management-url'
+lilyq: this list covers entries only; '--all-queues' finds every dead-letter queue" \
     'with what AMQP does not show'
 
 limit=none

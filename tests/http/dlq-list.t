@@ -63,7 +63,8 @@ young      quorum      2        0      -   <1      -          -
 foreign    quorum      0        0      0    0      -          0  is a classic queue
 gone       quorum      -        -      -    -      -          -  missing: run 'lilyq apply'" \
     'and each has what is known of it'
-is "$err" "lilyq: 9 messages in 5 dead-letter queues of http://127.0.0.1:$port vhost '/'; 1 missing" \
+is "$err" "lilyq: 9 messages in 5 dead-letter queues of http://127.0.0.1:$port vhost '/'; 1 missing
+lilyq: this list covers entries only; '--all-queues' finds every dead-letter queue" \
     'and they are summed up'
 is "$(grep -c '^GET ' requests)" 3 \
     'the counts come from the totals, in one request more'
