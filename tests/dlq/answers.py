@@ -1,6 +1,8 @@
 """Cases of answers.t. Arguments select cases by name."""
 
 import json
+import os
+import subprocess
 import sys
 
 from shop import API, BOTH, run_cases, validate
@@ -104,7 +106,8 @@ def continues_a_selection_after_a_bounce(shop):
 
 
 def points_past_the_entries(shop):
-    (shop.directory / "lilyq.ini").write_text(shop.run("init"))
+    (shop.directory / "lilyq.ini").write_bytes(
+        subprocess.check_output([os.environ["LILYQ"], "init", "-q"]))
     shop.put(1)
     assert "dead" not in shop.run("dlq list", says="covers entries only; '--all-queues'").split()
     assert "dead" in shop.run("dlq list --all-queues").split()

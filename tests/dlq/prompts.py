@@ -14,12 +14,12 @@ ENTRY = """[queue:orders]
 exchange_name = shop
 routing_key = order
 retry_attempts = {attempts}
-main_max_messages = {most}
-main_max_bytes = 1000000
-retry_bucket_max_messages = 100
-retry_bucket_max_bytes = 1000000
-dead_letter_max_messages = 100
-dead_letter_max_bytes = 1000000
+retention.main_max_messages = {most}
+retention.main_max_bytes = 1000000
+retention.retry_bucket_max_messages = 100
+retention.retry_bucket_max_bytes = 1000000
+retention.dead_letter_max_messages = 100
+retention.dead_letter_max_bytes = 1000000
 """
 EVENT = {"x-lily-event-id": "01900000-0000-7000-8000-000000000001",
          "x-lily-schema-version": "1", "x-lily-content-kind": "json"}
