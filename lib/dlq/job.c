@@ -7,6 +7,7 @@
 #include "dlq/queue.h"
 #include "dlq/read_audit.h"
 #include "dlq/reading.h"
+#include "dlq/reasons.h"
 #include "dlq/record.h"
 #include "dlq/replay.h"
 #include "dlq/selection.h"
@@ -831,8 +832,9 @@ static enum lq_status decide(struct lq_dlq_job *job)
         return status;
     }
     if (job->options.dry_run) {
-        report->ending = LILYQ_DLQ_DRY;
-        return LQ_OK;
+        status = job->verb == LQ_VERB_RESTORE ? LQ_OK : lq_reasons_count(job);
+        report->ending = status == LQ_OK ? LILYQ_DLQ_DRY : report->ending;
+        return status;
     }
     if (report->chosen == 0) {
         status =
@@ -908,6 +910,7 @@ static enum lq_status end(struct lq_dlq_job *job)
         job->browse.session ? lq_browse_requeue(&job->browse) : LQ_OK;
     const enum lq_status saved = save_selection(job, released);
 
+    job->result->replaced = job->browse.rescue.copied;
     lq_browse_close(&job->browse);
     lq_session_close(&job->session);
     lq_arena_free(&job->scratch);

@@ -1,6 +1,8 @@
 #include "render/dlq.h"
 
 #include "dlq/targets.h"
+#include "letter/reason.h"
+#include "render/dlq_cell.h"
 #include "json/write.h"
 
 static const char *const endings[] = {
@@ -98,6 +100,27 @@ static void write_left_messages(struct lq_json *json,
     lq_json_array_end(json);
 }
 
+static void write_reasons(struct lq_json *json,
+                          const struct lq_dlq_result *result)
+{
+    const struct lq_reason_count *const *const reasons = result->reasons.items;
+
+    lq_json_array_begin(json, "reasons");
+    for (size_t i = 0; i < result->reasons.count; ++i) {
+        const struct lq_bytes pattern = lq_bytes_of(reasons[i]->pattern);
+
+        lq_json_object_begin(json, NULL);
+        lq_json_text_or_null(json, "reason",
+                             pattern.length > 0
+                                 ? lq_cell_text(pattern, LQ_GROUP_KEY_COLUMNS,
+                                                result->diags->arena)
+                                 : NULL);
+        lq_json_count(json, "messages", reasons[i]->messages);
+        lq_json_object_end(json);
+    }
+    lq_json_array_end(json);
+}
+
 static void write_selection(struct lq_json *json,
                             const struct lq_dlq_result *result)
 {
@@ -145,6 +168,10 @@ enum lq_status lq_dlq_report_render(const struct lilyq_dlq_report *report,
     lq_json_text_or_null(&json, "words", report->words);
     write_counts(&json, report);
     lq_json_count(&json, "left", report->chosen - report->done);
+    lq_json_count(&json, "replaced", result->replaced);
+    if (result->reasons.count > 0) {
+        write_reasons(&json, result);
+    }
     if (targets) {
         write_targets(&json, targets);
         write_not_returned(&json, targets);
