@@ -397,7 +397,7 @@ static void report_outlook(const struct invocation *invocation,
                            const struct acting *acting,
                            const struct lilyq_dlq_report *report)
 {
-    if (strcmp(acting->verb, "replay") == 0 &&
+    if (strcmp(acting->verb, "replay") == 0 && !invocation->reporter.agent &&
         !option_text(invocation, &option_dlq)) {
         report_note(&invocation->reporter,
                     "a message that fails again is back in %s after about %s",
@@ -457,6 +457,9 @@ static enum exit_code conclude_dry(const struct invocation *invocation,
                                    const struct acting *acting,
                                    const struct lilyq_dlq_report *report)
 {
+    if (invocation->reporter.agent) {
+        return EXIT_DRIFT; /* the server words its own preview */
+    }
     list_destinations(invocation);
     report_note(&invocation->reporter, "would %s %s from %s; to do it, %s",
                 acting->verb, letters(invocation->arena, report->chosen),
@@ -471,6 +474,9 @@ static const char *advice(const struct invocation *invocation,
     struct lq_arena *const arena = invocation->arena;
     const size_t left = report->chosen - report->done;
 
+    if (invocation->reporter.agent) {
+        return lq_format(arena, "%s left", letters(arena, left));
+    }
     if (left > 0 && option_text(invocation, &selection_option)) {
         return lq_format(arena, "%s left, to continue repeat the command",
                          letters(arena, left));

@@ -303,10 +303,10 @@ static const char *letters_words(struct lq_arena *arena,
 void letters_report_undated(const struct invocation *invocation, size_t count)
 {
     if (count > 0) {
-        report_note(&invocation->reporter,
-                    "left out %s of unknown age; '--include-undated' "
-                    "includes them",
-                    words_count(invocation->arena, count, "message"));
+        report_caveat(&invocation->reporter,
+                      "left out %s of unknown age; '--include-undated' "
+                      "includes them",
+                      words_count(invocation->arena, count, "message"));
     }
 }
 

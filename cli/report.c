@@ -133,7 +133,7 @@ void report_note(const struct reporter *reporter, const char *format, ...)
 
     if (!reporter->quiet) {
         va_start(args, format);
-        say(reporter, BOLD, "", format, args);
+        say(reporter, BOLD, reporter->agent ? "note: " : "", format, args);
         va_end(args);
     }
 }

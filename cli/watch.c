@@ -61,7 +61,7 @@ static void show_notice(void *data, const char *text)
     struct watch *const watch = data;
 
     watch_end(watch);
-    report_note(watch->reporter, "%s", text);
+    report_caveat(watch->reporter, "%s", text);
 }
 
 static bool is_stopped(void *data)
@@ -154,7 +154,7 @@ static void catch_signal(int number, int flags)
 static void prepare(const struct reporter *reporter)
 {
     on_terminal = reporter->terminal;
-    quiet = reporter->quiet;
+    quiet = reporter->quiet || reporter->agent;
 }
 
 void interrupt_catch(const struct reporter *reporter)

@@ -102,11 +102,11 @@ json_t *mcp_answer(const struct mcp_request *request, bool writes)
                         json_pack("{so}", "tools", mcp_tools_describe(writes)));
     }
     if (lq_str_equal(method, "tools/call")) {
-        return failure(
-            request, MCP_INVALID_PARAMS,
-            mcp_tool_find(request->params, true)
-                ? "this tool needs a server started with '--allow-writes'"
-                : "unknown tool");
+        return failure(request, MCP_INVALID_PARAMS,
+                       mcp_tool_find(request->params, true)
+                           ? "this server does not allow writes; only its "
+                             "operator can change that"
+                           : "unknown tool");
     }
     return failure(request, MCP_METHOD_NOT_FOUND, "unknown method");
 }

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "shorten.h"
+#include "wording.h"
 #include "json/parse.h"
 #include "json/value.h"
 
@@ -9,6 +10,7 @@
 #include <string.h>
 
 #define RESCUE_PREFIX "lilyq-rescue-"
+#define REASONS_MAX 20 /* of a preview */
 #define ROW_TEXT_BYTES 512
 #define HEADER_TEXT_BYTES 8192
 
@@ -63,9 +65,9 @@ static void mark_truncated(const struct tool_result *out, const char *key)
 }
 
 static void add_rows(const struct tool_result *out, const char *key,
-                     json_t *rows)
+                     json_t *rows, size_t most)
 {
-    while (json_array_size(rows) > mcp_call_limit(out->call)) {
+    while (json_array_size(rows) > most) {
         (void)json_array_remove(rows, json_array_size(rows) - 1);
         mark_truncated(out, key);
     }
@@ -100,7 +102,7 @@ static void add_queues(const struct tool_result *out)
     }
     arena->failed |= json_array_extend(rows, empty) != 0;
     set(out, "queueCount", lq_json_unsigned(json_array_size(rows)));
-    add_rows(out, "queues", rows);
+    add_rows(out, "queues", rows, mcp_call_limit(out->call));
 }
 
 static void add_messages(const struct tool_result *out)
@@ -110,7 +112,7 @@ static void add_messages(const struct tool_result *out)
     for (size_t i = 0; i < json_array_size(rows); ++i) {
         (void)json_object_del(json_array_get(rows, i), "message");
     }
-    add_rows(out, "messages", rows);
+    add_rows(out, "messages", rows, mcp_call_limit(out->call));
 }
 
 /* Headers and body are members of their own, so that each is cut alone. */
@@ -140,11 +142,13 @@ static void add_message(const struct tool_result *out)
 
 static void add_reading(const struct tool_result *out)
 {
+    copy(out, "queue", member(out, "dead_letter_queue"));
     copy(out, "ready", member(out, "ready"));
     if (member(out, "queues")) {
         add_queues(out);
     } else if (member(out, "groups")) {
-        add_rows(out, "groups", member(out, "groups"));
+        add_rows(out, "groups", member(out, "groups"),
+                 mcp_call_limit(out->call));
     } else if (out->call->tool->id == MCP_INSPECT) {
         add_message(out);
     } else {
@@ -174,6 +178,25 @@ static void offer(const struct tool_result *out, const char *lead,
     }
 }
 
+/* A consumer takes time to fail, and the call does not wait for that. */
+static void add_outlook(const struct tool_result *out, json_t *counts)
+{
+    struct lq_arena *const arena = out->call->arena;
+    const json_int_t millis = json_integer_value(member(out, "retry_millis"));
+
+    if (out->call->tool->id == MCP_RETRY &&
+        json_integer_value(json_object_get(counts, "done")) > 0) {
+        set(out, "outlook",
+            lq_json_string(lq_format(
+                arena,
+                "The messages were returned, not yet handled. Failures may "
+                "still arrive: failedAgain counts only those seen during this "
+                "call. Before you report success, list the queue again after "
+                "%s or more, once the destinations have consumers.",
+                lq_counted(arena, ((uint64_t)millis + 999) / 1000, "second"))));
+    }
+}
+
 static void add_progress(const struct tool_result *out, json_t *counts)
 {
     set(out, "status",
@@ -185,10 +208,34 @@ static void add_progress(const struct tool_result *out, json_t *counts)
     copy(out, "doubtful", json_object_get(counts, "doubtful"));
     copy(out, "failedAgain", json_object_get(counts, "bounces"));
     copy(out, "journal", member(out, "journal"));
+    add_outlook(out, counts);
     offer(out,
           says(out, "stop", "stopped") ? "To continue"
                                        : "Once the cause is mended",
           member(out, "left"));
+}
+
+/* Sets a count, unless it is 0. */
+static void copy_count(const struct tool_result *out, const char *key,
+                       json_t *count)
+{
+    copy(out, key, json_integer_value(count) > 0 ? count : NULL);
+}
+
+static void add_preview(const struct tool_result *out, json_t *count)
+{
+    const bool replaced = json_integer_value(member(out, "replaced")) > 0;
+    json_t *const reasons = member(out, "reasons");
+
+    set(out, "status", json_string("preview"));
+    copy(out, "count", count);
+    offer(out,
+          lq_format(
+              out->call->arena, "No message was %s yet%s. If the user agrees",
+              out->call->tool->id == MCP_RETRY ? "retried" : "discarded",
+              replaced ? ", but reading has replaced some by copies" : ""),
+          count);
+    add_rows(out, "reasons", reasons, REASONS_MAX);
 }
 
 static void add_report(const struct tool_result *out)
@@ -196,11 +243,12 @@ static void add_report(const struct tool_result *out)
     json_t *const counts = member(out, "letters");
     json_t *const count = json_object_get(counts, "chosen");
 
+    copy(out, "queue", member(out, "from"));
+    copy_count(out, "replacedByCopies", member(out, "replaced"));
+    copy_count(out, "wouldBeRefused", json_object_get(counts, "refused"));
     if (says(out, "ending", "dry") &&
         json_array_size(member(out, "errors")) == 0) {
-        set(out, "status", json_string("preview"));
-        copy(out, "count", count);
-        offer(out, "Nothing was changed. If the user agrees", count);
+        add_preview(out, count);
     } else if (says(out, "ending", "done") || says(out, "ending", "partly")) {
         add_progress(out, counts);
     } else {
@@ -220,32 +268,61 @@ static void add_report(const struct tool_result *out)
     }
 }
 
-/* Adds standard error. The last line of a job is advice for a shell. */
-static void add_notes(const struct tool_result *out, const char *text)
+/* Appends each line of a text to a list. */
+static void add_lines(const struct tool_result *out, json_t *list,
+                      const char *text)
 {
     struct lq_arena *const arena = out->call->arena;
-    size_t length = strlen(text);
 
-    if (out->call->handle) {
-        length -= length > 0;
-        while (length > 0 && text[length - 1] != '\n') {
-            --length;
-        }
-    }
-    if (length > 0) {
-        quote(out, "notes",
-              lq_json_keep(lq_json_string(lq_strndup(arena, text, length - 1)),
-                           arena),
-              SIZE_MAX);
+    while (*text) {
+        const size_t length = strcspn(text, "\n");
+
+        arena->failed |=
+            json_array_append_new(
+                list, lq_json_string(lq_strndup(arena, text, length))) != 0;
+        text += length + 1;
     }
 }
 
+/* Notes only sum up what is under "untrusted", and are found there too. */
+static void add_remarks(const struct tool_result *out,
+                        const struct mcp_wording *wording, bool failed)
+{
+    struct lq_arena *const arena = out->call->arena;
+    const struct lq_buffer *const notes = &wording->notes;
+    json_t *const warnings = lq_json_keep(json_array(), arena);
+
+    add_lines(out, warnings, lq_buffer_text(&wording->warnings));
+    if (!failed) {
+        add_lines(out, warnings, lq_buffer_text(&wording->errors));
+    }
+    if (json_array_size(warnings) > 0) {
+        copy(out, "warnings", warnings);
+    }
+    if (notes->length > 0) {
+        quote(
+            out, "notes",
+            lq_json_keep(lq_json_string(lq_strndup(arena, lq_buffer_text(notes),
+                                                   notes->length - 1)),
+                         arena),
+            SIZE_MAX);
+    }
+}
+
+static bool is_incomplete(const struct tool_result *out)
+{
+    return json_is_true(member(out, "incomplete"));
+}
+
 static const char *failure_of(const struct tool_result *out,
-                              const struct mcp_child *child)
+                              const struct mcp_child *child, const char *errors)
 {
     const char *lead = "";
 
-    if (out->call->timed_out) {
+    if (is_incomplete(out)) {
+        lead = "others hold messages of the queue, so this answer may lack "
+               "some; repeat the call later\n";
+    } else if (out->call->timed_out) {
         lead = "the call reached its time limit\n";
     } else if (child->status < 0) {
         lead =
@@ -253,8 +330,7 @@ static const char *failure_of(const struct tool_result *out,
     } else if (child->status == EXIT_DONE) {
         lead = "the command's output is too large; use a lower limit\n";
     }
-    return lq_format(out->call->arena, "%s%s", lead,
-                     lq_buffer_text(&child->messages.text));
+    return lq_format(out->call->arena, "%s%s", lead, errors);
 }
 
 /* A cancelled call or a killed server could not tell of the file that it left.
@@ -287,9 +363,34 @@ static void add_rescue_files(const struct tool_result *out)
 /* A job that was stopped has succeeded so far, unless it has an error too. */
 static bool has_succeeded(const struct tool_result *out, int status)
 {
-    return out->document && (status == EXIT_DONE || status == EXIT_DRIFT ||
-                             (says(out, "stop", "stopped") &&
-                              json_array_size(member(out, "errors")) == 0));
+    return out->document && !is_incomplete(out) &&
+           (status == EXIT_DONE || status == EXIT_DRIFT ||
+            (says(out, "stop", "stopped") &&
+             json_array_size(member(out, "errors")) == 0));
+}
+
+/* Adds what the command wrote to standard error, and whether it failed. */
+static void add_outcome(const struct tool_result *out,
+                        const struct mcp_child *child)
+{
+    const struct mcp_call *const call = out->call;
+    const bool failed = !has_succeeded(out, child->status);
+    struct mcp_wording wording = {
+        .tool = call->tool, .queue = call->queue, .arena = call->arena};
+
+    mcp_word_messages(&wording, lq_buffer_text(&child->messages.text));
+    add_remarks(out, &wording, failed);
+    if (!failed) {
+        return;
+    }
+    set(out, "error",
+        lq_json_string(
+            failure_of(out, child, lq_buffer_text(&wording.errors))));
+    if (wording.shortened && !json_object_get(out->result, "next")) {
+        set(out, "next",
+            json_string("If other arguments do not help, tell the user the "
+                        "error: the rest is for an operator to decide."));
+    }
 }
 
 json_t *mcp_result_error(const char *reason)
@@ -313,13 +414,10 @@ json_t *mcp_result(struct mcp_call *call, const struct mcp_child *child)
     } else if (out.document && !says(&out, "format", "lilyq-dlq-error")) {
         add_reading(&out);
     }
-    if (has_succeeded(&out, child->status)) {
-        add_notes(&out, lq_buffer_text(&child->messages.text));
-    } else {
-        set(&out, "error", lq_json_string(failure_of(&out, child)));
-    }
+    add_outcome(&out, child);
     add_rescue_files(&out);
     set(&out, "notice", json_string(notice));
     copy(&out, "untrusted", out.untrusted);
+    mcp_drop_nulls(out.result);
     return call->arena->failed ? NULL : json_incref(out.result);
 }

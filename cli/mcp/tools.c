@@ -12,7 +12,7 @@
 #define ITEMS_MAX 1000
 #define SELECTING (MCP_LIST | MCP_WRITES)
 #define TWO_STEPS                                                              \
-    " Call it with queue and filters for a preview, which changes nothing. "   \
+    " Call it with queue and filters for a preview, which moves no message. "  \
     "Show that to the user. Then call it with the preview's handle and "       \
     "expectedCount: that acts on exactly the previewed messages, once."
 
@@ -28,8 +28,8 @@ static const struct mcp_tool tools[] = {
      "Returns messages to the queues that they failed in, and stops if they "
      "fail again." TWO_STEPS},
     {MCP_DISCARD, "discard_dead_letters", "discard",
-     "Removes messages from a dead-letter queue, and keeps a copy that "
-     "'lilyq dlq restore' reads." TWO_STEPS},
+     "Removes messages from a dead-letter queue, and keeps a copy that an "
+     "operator can restore." TWO_STEPS},
     {0}};
 
 static const struct mcp_argument arguments[] = {
@@ -91,6 +91,20 @@ const struct mcp_argument *mcp_argument_find(const struct mcp_tool *tool,
 {
     for (const struct mcp_argument *row = arguments; row->name; ++row) {
         if ((row->tools & tool->id) && lq_str_equal(row->name, name)) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
+const struct mcp_argument *mcp_argument_of_option(const struct mcp_tool *tool,
+                                                  const char *option)
+{
+    for (const struct mcp_argument *row = arguments; row->name; ++row) {
+        if ((row->tools & tool->id) &&
+            (row->option
+                 ? lq_str_equal(row->option, option)
+                 : row->type == MCP_COUNT && lq_str_equal(row->name, option))) {
             return row;
         }
     }
@@ -239,6 +253,12 @@ const char *mcp_arguments_check(const struct mcp_tool *tool, json_t *given,
 
     if (given && !json_is_object(given)) {
         return "'arguments' must be an object";
+    }
+    for (const struct mcp_argument *row = arguments; row->name; ++row) {
+        if ((row->tools & tool->id) &&
+            json_is_null(json_object_get(given, row->name))) {
+            (void)json_object_del(given, row->name);
+        }
     }
     lq_buffer_init(&problems, arena);
     for (void *at = json_object_iter(given); at;

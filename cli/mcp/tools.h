@@ -52,7 +52,13 @@ json_t *mcp_tools_describe(bool writes);
 const struct mcp_argument *mcp_argument_find(const struct mcp_tool *tool,
                                              const char *name);
 
-/* All that is wrong with the arguments of a call, which may be NULL; or NULL.
+/* The argument of a tool for this option, given without dashes; or NULL. */
+const struct mcp_argument *mcp_argument_of_option(const struct mcp_tool *tool,
+                                                  const char *option);
+
+/*
+ * All that is wrong with the arguments of a call, which may be NULL; or NULL.
+ * Removes those that are null: models send that for an argument they leave out.
  */
 const char *mcp_arguments_check(const struct mcp_tool *tool, json_t *given,
                                 struct lq_arena *arena);

@@ -88,10 +88,14 @@ refuses list_dead_letters '{"reason":"x"}' "'queue' is required"
 refuses list_dead_letters '{"queue":"a\u0000b"}' "'queue' must be"
 refuses list_dead_letters '{"queue":"q","groupBy":"--help"}' "not '--help'"
 refuses inspect_dead_letter '{"queue":"q"}' "'digest' or 'messageId' is required"
-for ids in '[]' null '[""]' '["a,b"]' '"a"'; do
+for ids in '[]' '[null]' '[""]' '["a,b"]' '"a"'; do
     refuses discard_dead_letters "{\"queue\":\"q\",\"messageIds\":$ids}" "'messageIds' must be"
 done
 refuses discard_dead_letters '{"queue":"q","expectedCount":1}' 'go together'
+refuses discard_dead_letters '{"queue":"q","handle":null,"messageIds":null}' "$closed"
+refuses inspect_dead_letter '{"queue":null,"digest":"a"}' "'queue' is required"
+refuses list_dead_letters '{"queue":"q","url":null}' "unknown argument 'url'"
+refuses list_dead_letters '{"queue":"q","groupBy":"x"}' "'groupBy' must be"
 mkdir state/lilyq/discard-a elsewhere
 echo '{"queue":"q"}' >elsewhere/arguments.json
 refuses discard_dead_letters '{"handle":"discard-a/../../../elsewhere","expectedCount":1}' \

@@ -2,8 +2,11 @@
 
 import sys
 
+import broker
 from mcp_client import Server
-from shop import API, run_cases
+from shop import API, BOTH, run_cases
+
+FAILED = {"NServiceBus.FailedQ": "billing"}
 
 
 def refuses_a_work_queue(shop):
@@ -16,7 +19,88 @@ def refuses_a_work_queue(shop):
     assert [method.redelivered for method, _, _ in shop.take("billing")] == [False, False]
 
 
-CASES = [refuses_a_work_queue]
+def warns_of_a_queue_of_unknown_purpose(shop):
+    shop.declare("reports")
+    shop.put(1, "reports")
+    with Server(shop) as server:
+        assert "may be a work queue" in server.call("discard", queue="reports")["warnings"][0]
+
+
+def previews_with_queue_reasons_and_warnings(shop):
+    for text in "timeout after 30 ms", "timeout after 45 ms":
+        shop.put(1, headers={**FAILED, "NServiceBus.ExceptionInfo.Message": text})
+    shop.fail("mail")
+    shop.put(1)
+    with Server(shop) as server:
+        preview = server.call("retry", queue="dead")
+        assert preview["queue"] == "dead" and "replacedByCopies" not in preview
+        assert preview["untrusted"]["reasons"] == [
+            {"reason": "timeout after <n> ms", "messages": 2}, {"reason": "rejected", "messages": 1}]
+        assert any("1 message not returned" in each for each in preview["warnings"])
+        preview = server.call("discard", queue="dead", reason="timeout after <n> ms")
+        assert preview["count"] == 2
+        assert {"messages": 1} in server.call("discard", queue="dead")["untrusted"]["reasons"]
+
+
+def admits_copies_in_a_preview(shop):
+    shop.declare("few.dlq", queue_type="quorum", delivery_limit=3)
+    shop.put(2, "few.dlq")
+    with Server(shop) as server:
+        previews = [server.call("discard", queue="few.dlq") for _ in range(4)]
+    for each in previews:
+        copied = any("republished" in warning for warning in each.get("warnings", []))
+        assert ("replacedByCopies" in each) == ("by copies" in each["next"]) == copied, each
+        assert "Nothing was changed" not in each["next"]
+    # from 4.3 on, a read does not count as a delivery
+    assert broker.version() >= (4, 3) or any("replacedByCopies" in each for each in previews)
+
+
+def says_that_failures_may_follow(shop):
+    shop.put(2, headers=FAILED)
+    with Server(shop) as server:
+        result = server.call("retry", **server.preview("retry", limit=1))
+        assert (result["failedAgain"], result["queue"]) == (0, "dead")
+        assert "Failures may still arrive" in result["outlook"]
+        assert "outlook" not in server.call("discard", **server.preview("discard"))
+
+
+def takes_null_for_an_optional_argument(shop):
+    shop.put(2, headers=FAILED)
+    unset = dict.fromkeys(("digests", "messageIds", "origin", "reason", "olderThan", "limit"))
+    with Server(shop) as server:
+        assert server.call("list", queue=None, groupBy=None, **unset)["queueCount"] == 1
+        given = server.preview("retry", handle=None, expectedCount=None, **unset)
+        assert server.call("retry", queue=None, **given, **unset)["done"] == 2
+
+
+def refuses_without_shell_advice(shop):
+    """The client checks the wording. The command line gives options for each of these."""
+    shop.declare("small", max_length=1, overflow="reject-publish")
+    shop.declare("strict.dlq", queue_type="quorum", delivery_limit=0)
+    shop.put(3, headers={"NServiceBus.FailedQ": "small"})
+    shop.put(1, "strict.dlq")
+    shop.declare("bare.dlq")
+    shop.put(1, "bare.dlq")
+    with Server(shop) as server:
+        result = server.call("retry", "has room for 1 message, not for 3", queue="dead")
+        assert "'limit' replays fewer" in result["error"] and "operator" in result["next"]
+        given = server.preview("retry", limit=1)
+        server.call("retry", "'expectedCount' 1", **{**given, "expectedCount": 2})
+        server.call("retry", "no matching message can be returned", queue="bare.dlq")
+        server.call("list", "list_dead_letters", queue="gone")
+        server.call("list", "soon", queue="dead", olderThan="soon")
+        assert "unknown age" in server.call("list", queue="dead", olderThan="1h")["warnings"][0]
+        for verb in "list", "discard":
+            server.begin(verb, queue="strict.dlq")
+            assert "error" in server.result() or broker.version() >= (4, 3)
+        if not shop.managed:
+            server.call("list", "LILYQ_MANAGEMENT_URL")
+
+
+CASES = {refuses_a_work_queue: API, warns_of_a_queue_of_unknown_purpose: BOTH,
+         previews_with_queue_reasons_and_warnings: BOTH, admits_copies_in_a_preview: API,
+         says_that_failures_may_follow: API, takes_null_for_an_optional_argument: API,
+         refuses_without_shell_advice: BOTH}
 
 if __name__ == "__main__":
-    raise SystemExit(run_cases(dict.fromkeys(CASES, API), sys.argv[1:]))
+    raise SystemExit(run_cases(CASES, sys.argv[1:]))

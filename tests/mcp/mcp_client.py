@@ -2,9 +2,29 @@
 
 import json
 import os
+import re
 import subprocess
 
 import broker
+
+SHELL_TEXT = re.compile(r"(^|[\s'(])(--[a-z]|-[a-z]\b)|'lilyq |lilyq dlq|rabbitmq(ctl|admin|-queues)")
+
+
+def has_null(value):
+    """Whether any object in a JSON value has a member that is null."""
+    if isinstance(value, dict):
+        return any(each is None or has_null(each) for each in value.values())
+    return isinstance(value, list) and any(map(has_null, value))
+
+
+def check_wording(result):
+    """Every answer is for a model: it has no null members, commands or options."""
+    assert not has_null(result), result
+    notes = result.get("untrusted", {}).get("notes", "")
+    assert "warning:" not in notes, result
+    texts = [each for each in result.values() if isinstance(each, str)]
+    for text in texts + [notes] + result.get("warnings", []):
+        assert not SHELL_TEXT.search(text.replace(result.get("queue", "NAME"), "NAME")), result
 
 
 def environment_of(shop):
@@ -20,10 +40,13 @@ class Server(subprocess.Popen):
     """A running server, which ends with its `with` block."""
 
     def __init__(self, shop, *options):
+        environment = environment_of(shop)
+        if not shop.managed:
+            del environment["LILYQ_MANAGEMENT_URL"]
         super().__init__(
             [os.environ["LILYQ"], "mcp", "--allow-writes", f"--call-timeout={broker.PATIENCE}",
              f"--connect-timeout={broker.PATIENCE}", *options],
-            cwd=shop.directory, env=environment_of(shop), start_new_session=True,
+            cwd=shop.directory, env=environment, start_new_session=True,
             stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.last_id = 0
 
@@ -45,6 +68,7 @@ class Server(subprocess.Popen):
         result = answer["result"]["structuredContent"]
         assert json.loads(answer["result"]["content"][0]["text"]) == result
         assert answer["result"]["isError"] == ("error" in result)
+        check_wording(result)
         return result
 
     def call(self, verb, refused=None, **arguments):

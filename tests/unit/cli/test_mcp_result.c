@@ -2,6 +2,7 @@
 /* NOLINTBEGIN(bugprone-suspicious-include): they are not in the library */
 #include "../../../cli/mcp/result.c"
 #include "../../../cli/mcp/shorten.c"
+#include "../../../cli/mcp/wording.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 #include <setjmp.h>
@@ -13,6 +14,14 @@ size_t mcp_call_limit(const struct mcp_call *call)
 {
     (void)call;
     return SIZE_MAX;
+}
+
+const struct mcp_argument *mcp_argument_of_option(const struct mcp_tool *tool,
+                                                  const char *option)
+{
+    (void)tool;
+    (void)option;
+    return NULL;
 }
 
 /* The error of a retry that was stopped with these `errors`; "" for none. */
@@ -32,7 +41,9 @@ static const char *error_of(const char *errors, struct lq_arena *arena)
                   "{\"format\":\"lilyq-dlq-report\",\"ending\":\"partly\","
                   "\"stop\":\"stopped\",\"errors\":%s}",
                   errors));
-    lq_buffer_add(&child.messages.text, "stopped\nlilyq dlq restore FILE\n");
+    lq_buffer_add(
+        &child.messages.text,
+        "lilyq: stopped\nlilyq: to restore them:\n  lilyq dlq restore FILE\n");
     return lq_json_get_text(lq_json_keep(mcp_result(&call, &child), arena),
                             "error", "");
 }
@@ -45,7 +56,7 @@ static void a_stop_hides_no_loss(void **state)
     lq_arena_init(&arena);
     assert_string_equal(error_of("[]", &arena), "");
     assert_string_equal(error_of("[\"1 message did not come back\"]", &arena),
-                        "stopped\nlilyq dlq restore FILE\n");
+                        "lilyq: stopped\n");
     lq_arena_free(&arena);
 }
 
