@@ -536,6 +536,25 @@ static enum exit_code check_names(struct invocation *invocation)
     return EXIT_DONE;
 }
 
+/* Lint has findings in place of warnings about lines of definitions files. */
+static void show_planned(struct invocation *invocation,
+                         enum lilyq_status status)
+{
+    const size_t count = lilyq_problem_count(invocation->run);
+    const bool has_findings = status == LILYQ_OK &&
+                              invocation->command == &cmd_lint &&
+                              definitions_only(invocation);
+
+    for (; invocation->shown < count; ++invocation->shown) {
+        const struct lilyq_problem *const problem =
+            lilyq_problem_at(invocation->run, invocation->shown);
+
+        if (!has_findings || !problem->warning || problem->line == 0) {
+            report_problem(&invocation->reporter, problem);
+        }
+    }
+}
+
 static enum exit_code load_and_plan(struct invocation *invocation,
                                     bool needs_entries)
 {
@@ -562,7 +581,7 @@ static enum exit_code load_and_plan(struct invocation *invocation,
     if (status == LILYQ_NOMEM) {
         return command_out_of_memory(invocation);
     }
-    input_show_problems(invocation);
+    show_planned(invocation, status);
     if (loading.stdin_fault) {
         report_stdin(invocation, loading.stdin_fault);
     }

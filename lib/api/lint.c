@@ -246,6 +246,33 @@ static enum lq_status read_input(struct lilyq *run, struct lq_live *out)
     return lq_arena_status(&run->arena, status);
 }
 
+/* What the plan warned of at a line of a definitions file. */
+static struct lq_array file_warnings(struct lilyq *run)
+{
+    const struct lq_json_source *const files = run->config.definitions.items;
+    struct lq_array warnings;
+    struct lq_map names;
+
+    lq_array_init(&warnings, sizeof(struct lq_diag));
+    lq_map_init(&names, &run->arena);
+    for (size_t i = 0; i < run->config.definitions.count; ++i) {
+        (void)lq_map_keep(&names, files[i].file, run);
+    }
+    for (size_t i = 0; i < run->diags.items.count; ++i) {
+        const struct lq_diag *const diag = lq_diags_at(&run->diags, i);
+        struct lq_diag *const slot =
+            diag->severity == LQ_WARNING && diag->place.line > 0 &&
+                    lq_map_get(&names, diag->place.file)
+                ? lq_array_push(&warnings, &run->arena)
+                : NULL;
+
+        if (slot) {
+            *slot = *diag;
+        }
+    }
+    return warnings;
+}
+
 static enum lq_status lint_all_queues(struct lilyq *run,
                                       const struct lilyq_lint_options *options,
                                       const struct lilyq_hooks *hooks)
@@ -274,6 +301,8 @@ static enum lq_status lint_all_queues(struct lilyq *run,
     if (status != LQ_OK) {
         return status;
     }
+    check.asked = check.version;
+    check.warnings = file_warnings(run);
     if (check.version.known) {
         live->version = lq_format(&run->arena, "%u.%u", check.version.major,
                                   check.version.minor);

@@ -4,6 +4,7 @@
 #include "compare/answer.h"
 #include "compare/compare.h"
 #include "live/planned.h"
+#include "model/violations.h"
 
 #include <string.h>
 
@@ -99,37 +100,28 @@ static const char *change_text(const struct lq_policy *planned,
     return lq_buffer_text(&text);
 }
 
-/* The first key that the broker's version is known to refuse, or NULL. */
-static const char *refused_key(const struct lq_policy *policy,
-                               struct lq_version broker)
+/* Why the broker is known to refuse a policy, or NULL. */
+static const char *find_refusal(const struct lq_policy *policy,
+                                const struct lq_live *live,
+                                struct lq_arena *arena)
 {
-    for (size_t i = 0; i < policy->key_count; ++i) {
-        const char *const key = policy->keys[i].key;
-        enum lq_behaviour needs = LQ_DOES_ALWAYS;
+    const struct lq_array violations =
+        lq_policy_violations(lq_version_of(live->version), policy, arena);
+    const char *const text = lq_violations_text(&violations, arena);
 
-        if (strncmp(key, "ha-", strlen("ha-")) == 0) {
-            needs = LQ_DOES_CLASSIC_MIRRORING;
-        } else if (strstr(key, "delayed-retry-") == key) {
-            needs = LQ_DOES_DELAYED_RETRY;
-        } else if (lq_str_equal(key, "consumer-timeout")) {
-            needs = LQ_DOES_QUORUM_CONSUMER_TIMEOUT;
-        } else if (lq_str_equal(key, "delivery-limit") &&
-                   policy->keys[i].number < 0) {
-            needs = LQ_DOES_NEGATIVE_LIMIT_IS_NONE;
-        }
-        if (!lq_broker_may(broker, needs)) {
-            return key;
-        }
-    }
-    return NULL;
+    return !text && live->permits_locator == LQ_LIVE_NO &&
+                   lq_has_violation(&violations, LQ_DEPRECATED_LOCATOR)
+               ? "the broker denies the deprecated 'queue-master-locator'"
+               : text;
 }
 
 static void judge(struct lq_policy_job *job, size_t index,
-                  const struct lq_live_policy *actual, bool may_update)
+                  const struct lq_live_policy *actual,
+                  const struct lq_live *live, bool may_update)
 {
     struct lq_arena *const arena = job->diags->arena;
     const struct lq_policy *const policy = &job->defined[index];
-    const char *const key = refused_key(policy, lq_version_of(job->version));
+    const char *const refusal = find_refusal(policy, live, arena);
     struct lq_policy_step *const step = &job->steps[index];
 
     step->need = actual ? LQ_POLICY_UPDATE : LQ_POLICY_CREATE;
@@ -137,11 +129,8 @@ static void judge(struct lq_policy_job *job, size_t index,
     if (actual && !*step->change) {
         step->need = LQ_POLICY_KEEP;
         job->outcomes[index].result = LQ_EXISTING;
-    } else if (key) {
-        lq_policy_job_refuse(
-            job, index,
-            lq_format(arena, "RabbitMQ %s refuses its '%s'", job->version, key),
-            "remove that from the file");
+    } else if (refusal) {
+        lq_policy_job_refuse(job, index, refusal, "change the file");
     } else if (actual && !may_update) {
         lq_policy_job_refuse(job, index, step->change,
                              "change it with '--policies', or skip the file's "
@@ -178,7 +167,7 @@ enum lq_status lq_policy_job_compare_defined(
     }
     job->version = lq_version_of(live->version).known ? live->version : NULL;
     for (size_t i = 0; status == LQ_OK && i < plan->policy_count; ++i) {
-        judge(job, i, lq_map_get(&index, plan->policies[i].name),
+        judge(job, i, lq_map_get(&index, plan->policies[i].name), live,
               wants != NULL);
         check_name(job, i);
     }

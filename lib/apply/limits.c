@@ -1,10 +1,8 @@
-/* Finds, before any write, the queues that the broker would refuse to create.
- */
+/* Finds, before any write, the objects that the broker would refuse. */
 #include "apply/job.h"
 
 #include "base/text.h"
-#include "model/arguments.h"
-#include "policy/settings.h"
+#include "model/violations.h"
 
 #include <inttypes.h>
 
@@ -72,32 +70,6 @@ static void check_transient(struct lq_job *job, enum lq_live_flag permitted)
     }
 }
 
-static void check_quorum_ttl(struct lq_job *job, struct lq_version broker)
-{
-    const char *first = NULL;
-
-    if (lq_broker_may(broker, LQ_DOES_QUORUM_MESSAGE_TTL)) {
-        return;
-    }
-    for (size_t i = 0; i < job->plan->queue_count; ++i) {
-        const struct lq_queue *const queue = &job->plan->queues[i];
-        const struct lq_queue_limits limits =
-            lq_limits_of_planned(queue, NULL, job->stages.diags->arena);
-
-        if (is_to_create(job, i) && limits.quorum &&
-            limits.ttl_millis != LQ_UNLIMITED) {
-            first = first ? first : queue->name;
-            refuse(job, i, "the broker's quorum queues have no message TTL");
-        }
-    }
-    if (first) {
-        lq_error(job->stages.diags, NULL,
-                 "queue '%s': quorum queues of RabbitMQ %u.%u have no message "
-                 "TTL: upgrade the broker, or use classic queues",
-                 first, broker.major, broker.minor);
-    }
-}
-
 const char *lq_job_queue_type(const struct lq_job *job,
                               const struct lq_queue *queue)
 {
@@ -113,21 +85,115 @@ const char *lq_job_queue_type(const struct lq_job *job,
     return live->default_queue_type ? live->default_queue_type : "classic";
 }
 
-static void check_arguments(struct lq_job *job, struct lq_version broker)
+static void check_locator(struct lq_job *job, size_t index,
+                          struct lq_version broker)
 {
+    const struct lq_queue *const queue = &job->plan->queues[index];
+    const struct lq_live *const live = job->options->live;
+    const enum lq_live_flag permitted =
+        live ? live->permits_locator : LQ_LIVE_UNKNOWN;
+
+    if (permitted == LQ_LIVE_NO) {
+        refuse(job, index, "the broker denies 'x-queue-master-locator'");
+        lq_error(job->stages.diags, queue->place,
+                 "queue '%s': the broker denies 'x-queue-master-locator': "
+                 "remove it, or permit the deprecated feature "
+                 "queue_master_locator",
+                 queue->name);
+    } else if (permitted == LQ_LIVE_UNKNOWN &&
+               lq_broker_does(broker, LQ_DOES_DENIES_DEPRECATED)) {
+        lq_warning(job->stages.diags, queue->place,
+                   "queue '%s': cannot check whether the broker permits "
+                   "'x-queue-master-locator'; it denies that by default",
+                   queue->name);
+    }
+}
+
+/* The queues of entries are all refused for one reason, which is told once. */
+static void check_queues(struct lq_job *job, struct lq_version broker)
+{
+    struct lq_arena *const arena = job->stages.diags->arena;
+    bool told = false;
+
     for (size_t i = 0; i < job->plan->queue_count; ++i) {
         const struct lq_queue *const queue = &job->plan->queues[i];
-        const char *const type = queue->place && is_to_create(job, i)
-                                     ? lq_job_queue_type(job, queue)
-                                     : NULL;
-        const char *const key =
-            type ? lq_refused_argument(broker, type, queue) : NULL;
+        struct lq_array violations;
+        const char *text = NULL;
 
-        if (key) {
-            refuse(job, i, "has an argument of another queue type");
-            lq_error(job->stages.diags, queue->place,
-                     "queue '%s': the broker creates no %s queue with '%s'",
-                     queue->name, type, key);
+        if (!is_to_create(job, i)) {
+            continue;
+        }
+        violations = lq_queue_violations(broker, queue,
+                                         lq_job_queue_type(job, queue), arena);
+        text = lq_violations_text(&violations, arena);
+        if (text) {
+            refuse(job, i, text);
+        }
+        if (text && (queue->place || !told)) {
+            lq_error(job->stages.diags, queue->place, "queue '%s': %s",
+                     queue->name, text);
+            told = told || !queue->place;
+        }
+        if (lq_has_violation(&violations, LQ_DEPRECATED_LOCATOR)) {
+            check_locator(job, i, broker);
+        }
+    }
+}
+
+/* `index` has the outcomes of the planned exchanges, by name. NULL: unknown. */
+static const char *source_type(const struct lq_job *job,
+                               const struct lq_map *index, const char *name)
+{
+    const struct lq_live *const live = job->options->live;
+    const struct lq_live_exchange *const found =
+        live ? lq_live_exchange(live, name) : NULL;
+    const struct lq_outcome *const outcome = lq_map_get(index, name);
+    const char *const planned =
+        outcome ? job->plan->exchanges[outcome - job->report->exchanges].type
+                : NULL;
+
+    if (found) {
+        return found->type;
+    }
+    return planned ? planned : lq_predeclared_type(name);
+}
+
+static void check_binding(struct lq_job *job, size_t index, const char *type,
+                          struct lq_version broker)
+{
+    struct lq_arena *const arena = job->stages.diags->arena;
+    const struct lq_binding *const binding = &job->plan->bindings[index];
+    const struct lq_request request = {LQ_BIND_QUEUE, {.binding = binding}};
+    const struct lq_array violations =
+        lq_binding_violations(broker, binding, type, arena);
+    const char *const text = lq_violations_text(&violations, arena);
+
+    if (text) {
+        job->report->bindings[index] =
+            (struct lq_outcome){.result = LQ_FAILED, .text = text};
+        job->conflict = true;
+        lq_error(job->stages.diags, binding->place, "%s: %s",
+                 lq_request_subject(&request, arena), text);
+    }
+}
+
+/* The bindings of entries are to direct exchanges, which take any key. */
+static void check_bindings(struct lq_job *job, struct lq_version broker)
+{
+    const struct lq_topology *const plan = job->plan;
+    struct lq_map index;
+
+    lq_map_init(&index, job->stages.diags->arena);
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        (void)lq_map_keep(&index, plan->exchanges[i].name,
+                          &job->report->exchanges[i]);
+    }
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        const struct lq_binding *const binding = &plan->bindings[i];
+
+        if (binding->place && job->report->bindings[i].result == LQ_NOT_DONE) {
+            check_binding(job, i, source_type(job, &index, binding->source),
+                          broker);
         }
     }
 }
@@ -163,7 +229,7 @@ void lq_job_check_limits(struct lq_job *job)
         check_max_queues(job, live);
         check_exchange_types(job, live->exchange_types);
     }
-    check_quorum_ttl(job, broker);
-    check_arguments(job, broker);
+    check_queues(job, broker);
+    check_bindings(job, broker);
     check_transient(job, live ? live->permits_transient : LQ_LIVE_UNKNOWN);
 }

@@ -2,7 +2,7 @@
 
 #include "apply/defined_policies.h"
 #include "broker/url.h"
-#include "model/arguments.h"
+#include "model/violations.h"
 #include "policy/pcre.h"
 #include "policy/retained.h"
 #include "json/parse.h"
@@ -236,7 +236,29 @@ static bool is_stopped(const struct lq_policy_job *job)
     return job->hooks->stop && job->hooks->stop(job->hooks->data);
 }
 
-/* Fails a defined policy if the broker's refusal quotes one of its keys. */
+/* Fails a policy if the broker's validation stopped before BARRIER_KEY. */
+static void check_validation(struct lq_policy_job *job, size_t index,
+                             const char *reason)
+{
+    static const char failed[] = "Validation failed";
+    const char *const cause = strstr(reason, failed);
+
+    if (cause && strstr(cause, "should be regular expression")) {
+        lq_policy_job_refuse(job, index, "the broker refuses its 'pattern'",
+                             "change the file");
+    } else if (cause && !strstr(cause, BARRIER_KEY)) {
+        reason = cause + strlen(failed);
+        reason += strspn(reason, "\n");
+        lq_policy_job_refuse(job, index,
+                             lq_format(job->diags->arena,
+                                       "the broker refuses it: %s",
+                                       lq_diags_shown(job->diags, reason,
+                                                      strcspn(reason, "\n"))),
+                             "change the file");
+    }
+}
+
+/* Fails a defined policy if the broker refuses more than BARRIER_KEY. */
 static enum lq_status validate(struct lq_policy_job *job, size_t index,
                                struct lq_management *management,
                                struct lq_diags *errors)
@@ -261,7 +283,10 @@ static enum lq_status validate(struct lq_policy_job *job, size_t index,
         return status;
     }
     answer = lq_json_try(response.body, response.length, 0, arena);
-    for (size_t i = 0; i < policy->key_count && !arena->failed; ++i) {
+    check_validation(job, index, lq_json_get_text(answer, "reason", ""));
+    for (size_t i = 0;
+         i < policy->key_count && !job->steps[index].conflict && !arena->failed;
+         ++i) {
         const char *const key = policy->keys[i].key;
 
         if (strstr(lq_json_get_text(answer, "reason", ""),
@@ -285,7 +310,7 @@ static enum lq_status validate_all(struct lq_policy_job *job,
     for (size_t i = 0;
          job->version && i < job->defined_count && status == LQ_OK; ++i) {
         if (job->steps[i].need != LQ_POLICY_KEEP &&
-            lq_has_unknown_key(&job->defined[i])) {
+            lq_policy_depends_on_setup(&job->defined[i], job->diags->arena)) {
             status = validate(job, i, management, errors);
         }
     }

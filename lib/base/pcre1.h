@@ -5,9 +5,6 @@
 
 #include "base/arena.h"
 
-/* The first Erlang with PCRE2. */
-#define LQ_ERLANG_WITH_PCRE2 28
-
 /*
  * Returns a pattern that means to PCRE2 what this one means to PCRE 1, which
  * takes a hyphen after a set, as in [\w-.], and an unknown escape, as in \i,

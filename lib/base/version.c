@@ -69,6 +69,13 @@ struct lq_version lq_version_of(const char *text)
     return version;
 }
 
+struct lq_version lq_newest_version(void)
+{
+    const struct lq_version next = ranges[LQ_DOES_TESTED].before;
+
+    return (struct lq_version){true, next.major, next.minor - 1, LATEST_PATCH};
+}
+
 static uint64_t rank(struct lq_version version)
 {
     return (uint64_t)version.major << 32 | version.minor << 16 | version.patch;

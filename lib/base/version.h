@@ -44,6 +44,9 @@ bool lq_version_read(const char *text, struct lq_version *out);
 /* The same as a value; `text` may be NULL. */
 struct lq_version lq_version_of(const char *text);
 
+/* The newest series on which lilyq is tested. */
+struct lq_version lq_newest_version(void);
+
 /* Whether a broker behaves so. False for an unknown version. */
 bool lq_broker_does(struct lq_version version, enum lq_behaviour behaviour);
 

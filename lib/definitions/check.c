@@ -2,10 +2,12 @@
 
 #include "definitions/object.h"
 
-#include "base/excerpt.h"
 #include "base/text.h"
 #include "broker/broker.h"
+#include "live/live.h"
 #include "model/arguments.h"
+#include "model/names.h"
+#include "model/violations.h"
 #include "policy/pcre.h"
 #include "json/check.h"
 
@@ -22,6 +24,7 @@ struct object_check {
     struct lq_diags *diags;
     struct lq_arena *arena;
     struct lq_matcher matcher;
+    struct lq_map exchanges; /* struct lq_exchange, by name */
 };
 
 const char *lq_object_label(const struct lq_object *object,
@@ -130,20 +133,13 @@ static size_t check_nested(const struct object_check *check, const char *key,
 
 /* The same for an argument. */
 static size_t check_argument(const struct object_check *check,
-                             const struct lq_argument *argument,
-                             enum lq_argument_owner owner)
+                             const struct lq_argument *argument)
 {
-    const char *const fault = lq_argument_fault(argument, owner, check->arena);
-    const char *const quote = argument->type == LQ_LONGSTR ? "\"" : "";
     const char *const text = argument->text;
     size_t bytes = strlen(text);
 
     check_short(check, argument->key, argument->key);
-    if (fault) {
-        fail(check, argument->key,
-             lq_format(check->arena, "must be %s, not %s%.80s%s", fault, quote,
-                       lq_excerpt(check->arena, text, bytes), quote));
-    } else if (argument->type != LQ_JSON || strchr(text, '\xc0')) {
+    if (argument->type != LQ_JSON || strchr(text, '\xc0')) {
         check_nul(check, argument->key, text);
     } else if (bytes <= TABLE_MAX_BYTES) {
         bytes =
@@ -153,18 +149,45 @@ static size_t check_argument(const struct object_check *check,
     return FIELD_BYTES + strlen(argument->key) + bytes;
 }
 
-static void check_table(const struct object_check *check,
-                        const struct lq_argument *arguments, size_t count,
-                        enum lq_argument_owner owner)
+/* Returns whether the table is small enough for further checks. */
+static bool check_table(const struct object_check *check,
+                        const struct lq_argument *arguments, size_t count)
 {
     size_t bytes = 0;
 
     for (size_t i = 0; i < count && i < ARGUMENTS_MAX; ++i) {
-        bytes += check_argument(check, &arguments[i], owner);
+        bytes += check_argument(check, &arguments[i]);
     }
     if (count > ARGUMENTS_MAX || bytes > TABLE_MAX_BYTES) {
-        fail(check, owner == LQ_OF_POLICY ? "definition" : "arguments",
+        fail(check,
+             check->object->kind == LQ_OBJECT_POLICY ? "definition"
+                                                     : "arguments",
              "must have at most 256 keys and 64 KiB");
+    }
+    return count <= ARGUMENTS_MAX;
+}
+
+/* What some broker takes, or once took, is only a warning. */
+static void report(const struct object_check *check, struct lq_array violations)
+{
+    for (size_t i = 0; i < violations.count; ++i) {
+        const struct lq_violation *const violation =
+            lq_violation_at(&violations, i);
+        struct lq_place place;
+
+        if (!lq_is_certain(violation) && violation->kind != LQ_MAY_ACCEPT) {
+            continue;
+        }
+        place = lq_object_place(check->object, violation->key, check->diags);
+        if (violation->kind == LQ_INVALID_VALUE) {
+            lq_error(check->diags, &place, "%s: %s",
+                     lq_object_label(check->object, check->arena),
+                     violation->text);
+        } else {
+            lq_warning(check->diags, &place, "%s: %s",
+                       lq_object_label(check->object, check->arena),
+                       violation->text);
+        }
     }
 }
 
@@ -182,61 +205,39 @@ static void check_exchange(const struct object_check *check,
                        "x-..., not \"%s\"",
                        exchange->type));
     }
-    check_table(check, exchange->arguments, exchange->argument_count,
-                LQ_OF_EXCHANGE);
-}
-
-/* Only a warning: an old broker may have created such a queue. */
-static void check_queue_type(const struct object_check *check,
-                             const struct lq_queue *queue, const char *type)
-{
-    const char *const key =
-        lq_refused_argument(lq_version_of(NULL), type, queue);
-
-    if (key) {
-        const struct lq_place place =
-            lq_object_place(check->object, key, check->diags);
-
-        lq_warning(check->diags, &place,
-                   "queue '%s': RabbitMQ creates no %s queue with '%s'",
-                   queue->name, type, key);
+    if (check_table(check, exchange->arguments, exchange->argument_count)) {
+        report(check, lq_exchange_violations(lq_version_of(NULL), exchange,
+                                             check->arena));
     }
 }
 
 static void check_queue(const struct object_check *check,
                         const struct lq_queue *queue)
 {
-    const char *const type = lq_queue_type_name(queue);
-    const bool replicated = type && !lq_str_equal(type, "classic");
-    const size_t count = queue->argument_count;
-
     check_name(check, "name", queue->name);
-    check_table(check, queue->arguments, count, LQ_OF_QUEUE);
-    if (replicated && !queue->durable) {
-        fail(check, "durable", "can be false for classic queues only");
-    }
-    if (replicated && queue->auto_delete) {
-        fail(check, "auto_delete", "can be true for classic queues only");
-    }
-    if (lq_argument_find(queue->arguments, count,
-                         "x-dead-letter-routing-key") &&
-        !lq_argument_find(queue->arguments, count, "x-dead-letter-exchange")) {
-        fail(check, "x-dead-letter-routing-key",
-             "needs 'x-dead-letter-exchange'");
-    }
-    if (type && !queue->default_typed) {
-        check_queue_type(check, queue, type);
+    if (check_table(check, queue->arguments, queue->argument_count)) {
+        report(check,
+               lq_queue_violations(lq_version_of(NULL), queue,
+                                   lq_queue_type_name(queue), check->arena));
     }
 }
 
 static void check_binding(const struct object_check *check,
                           const struct lq_binding *binding)
 {
+    const struct lq_exchange *const source =
+        lq_map_get(&check->exchanges, binding->source);
+
     check_name(check, "source", binding->source);
     check_name(check, "destination", binding->destination);
     check_short(check, "routing_key", binding->routing_key);
-    check_table(check, binding->arguments, binding->argument_count,
-                LQ_OF_BINDING);
+    if (check_table(check, binding->arguments, binding->argument_count)) {
+        report(check,
+               lq_binding_violations(
+                   lq_version_of(NULL), binding,
+                   source ? source->type : lq_predeclared_type(binding->source),
+                   check->arena));
+    }
 }
 
 static void check_policy(const struct object_check *check,
@@ -254,15 +255,9 @@ static void check_policy(const struct object_check *check,
     if (policy->key_count == 0) {
         fail(check, "definition", "must have a key");
     }
-    check_table(check, policy->keys, policy->key_count, LQ_OF_POLICY);
-    for (size_t i = 0; i < policy->key_count; ++i) {
-        const char *const key = policy->keys[i].key;
-
-        if (lq_str_equal(key, "queue-type") ||
-            lq_str_equal(key, "max-priority") ||
-            lq_queue_knows(lq_version_of(NULL), NULL, key)) {
-            fail(check, key, "is a queue argument, not a policy key");
-        }
+    if (check_table(check, policy->keys, policy->key_count)) {
+        report(check,
+               lq_policy_violations(lq_version_of(NULL), policy, check->arena));
     }
 }
 
@@ -286,36 +281,33 @@ static void check_object(const struct object_check *check)
     }
 }
 
-/* Those of envsubst and of template engines. */
-static bool is_template(const char *text)
-{
-    return strstr(text, "${") || strstr(text, "{{");
-}
-
-static bool has_template(const struct lq_object *object)
+/* In a pattern, a single brace or a dollar sign is no template. */
+static bool is_unexpanded(const struct lq_object *object)
 {
     const struct lq_binding *const binding = &object->as.binding;
 
     switch (object->kind) {
     case LQ_OBJECT_EXCHANGE:
-        return is_template(object->as.exchange.name);
+        return lq_has_template(object->as.exchange.name);
     case LQ_OBJECT_QUEUE:
-        return is_template(object->as.queue.name);
+        return lq_has_template(object->as.queue.name);
     case LQ_OBJECT_POLICY:
-        return is_template(object->as.policy.name) ||
-               is_template(object->as.policy.pattern);
+        return lq_has_template(object->as.policy.name) ||
+               strstr(object->as.policy.pattern, "${") ||
+               strstr(object->as.policy.pattern, "{{");
     case LQ_OBJECT_BINDING:
         break;
     }
-    return is_template(binding->source) || is_template(binding->destination) ||
-           is_template(binding->routing_key);
+    return lq_has_template(binding->source) ||
+           lq_has_template(binding->destination) ||
+           lq_has_template(binding->routing_key);
 }
 
 /* One warning is enough: a step that expands the whole file was skipped. */
 static void check_templates(const struct lq_object *object,
                             struct lq_diags *diags)
 {
-    while (object && !has_template(object)) {
+    while (object && !is_unexpanded(object)) {
         object = object->next;
     }
     if (object) {
@@ -333,6 +325,13 @@ void lq_objects_check(const struct lq_objects *objects, struct lq_diags *diags)
 
     lq_arena_note(diags->arena, lq_pcre_open(diags->arena, &pcre));
     check.matcher = lq_pcre_matcher(pcre);
+    lq_map_init(&check.exchanges, diags->arena);
+    for (struct lq_object *at = objects->first; at; at = at->next) {
+        if (at->kind == LQ_OBJECT_EXCHANGE) {
+            (void)lq_map_keep(&check.exchanges, at->as.exchange.name,
+                              &at->as.exchange);
+        }
+    }
     for (; check.object && !diags->arena->failed;
          check.object = check.object->next) {
         check_object(&check);

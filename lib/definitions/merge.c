@@ -237,22 +237,10 @@ static void check_second_weight(struct object_merge *merge,
 static void check_weight(struct object_merge *merge,
                          const struct lq_object *object)
 {
-    const struct lq_binding *const binding = &object->as.binding;
     const struct lq_exchange *const source =
-        find(&merge->lists[LQ_OBJECT_EXCHANGE], binding->source);
-    uint64_t weight = 0;
+        find(&merge->lists[LQ_OBJECT_EXCHANGE], object->as.binding.source);
 
-    if (!source ||
-        !lq_str_equal(lq_exchange_type(source), "x-consistent-hash")) {
-        return;
-    }
-    if (lq_parse_u64(binding->routing_key, &weight) != LQ_NUMBER_OK ||
-        weight == 0) {
-        lq_error(merge->diags, &object->place,
-                 "%s: the key of an x-consistent-hash exchange must be a "
-                 "weight, such as \"1\"",
-                 lq_object_label(object, merge->arena));
-    } else {
+    if (source && lq_str_equal(lq_exchange_type(source), "x-consistent-hash")) {
         check_second_weight(merge, object);
     }
 }
@@ -271,8 +259,8 @@ static void add_binding(struct object_merge *merge,
     require_end(merge, binding->place, binding->source, true);
     require_end(merge, binding->place, binding->destination,
                 binding->to_exchange);
+    check_weight(merge, object);
     if (!earlier) {
-        check_weight(merge, object);
     }
 }
 

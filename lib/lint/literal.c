@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/map.h"
 #include "base/text.h"
+#include "model/names.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -52,38 +53,15 @@ static bool has_wildcard(const char *key)
            lq_ascii_has_suffix(key, ".#");
 }
 
-/* Whether `open` is followed by `close`. */
-static bool encloses(const char *text, const char *open, const char *close)
-{
-    const char *const start = strstr(text, open);
-
-    return start && strstr(start + strlen(open), close);
-}
-
-/* Helm, Jinja, ERB, Python, make, the shell, cmd, and <placeholders>. */
-static bool has_template(const char *text)
-{
-    for (const char *at = strpbrk(text, "$%"); at; at = strpbrk(at + 1, "$%")) {
-        const bool is_variable = at[1] >= 'A' && at[1] <= 'Z';
-
-        if (at[1] == '(' ||
-            (is_variable && (*at == '$' || strchr(at + 1, '%')))) {
-            return true;
-        }
-    }
-    return *text == '$' || encloses(text, "{", "}") ||
-           encloses(text, "<%", ">") ||
-           (*text == '<' && lq_ascii_has_suffix(text, ">"));
-}
-
 static bool is_list(const char *text)
 {
     const char *const dot = strchr(text, '.');
+    const char *const space = dot ? strchr(dot, ' ') : NULL;
     const char *const separator = strpbrk(text, ",|");
 
     /* "a.b a.c", but not "new orders" */
     return (separator && !ispunct((unsigned char)separator[1])) ||
-           (dot && encloses(dot, " ", ".")) ||
+           (space && strchr(space, '.')) ||
            (*text == '[' && lq_ascii_has_suffix(text, "]"));
 }
 
@@ -111,7 +89,7 @@ static const char *find_notation(const char *text, struct lq_arena *arena)
     if (strstr(text, "${")) {
         return ": '${...}' is not replaced";
     }
-    if (has_template(text)) {
+    if (lq_has_template(text)) {
         return ": a template or variable is not replaced";
     }
     return is_list(text) ? ": this is one name, not a list" : NULL;

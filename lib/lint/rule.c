@@ -354,8 +354,7 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "set the value with a policy, or replace the queue by one with the "
             "right argument"),
     [LQ_LINT_POLICY_OUTRANKED] = ROW(
-        "LQ059", "policy-outranked",
-        WARNING, BROKER,
+        "LQ059", "policy-outranked", WARNING, BROKER,
         "the policy that sets a dead-letter exchange is not in force, because "
         "only the policy with the highest priority applies to a queue",
         "add the dead-letter keys to the policy that is in force"),
@@ -375,6 +374,26 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         "the failed messages of a durable queue go to a queue that a restart "
         "or its last consumer deletes",
         "declare the queue as durable, and neither auto-delete nor exclusive"),
+    [LQ_LINT_REFUSED] =
+        ROW("LQ063", "refused", ERROR, BROKER,
+            "a broker of the version that was asked for refuses an exchange, "
+            "queue, binding or policy",
+            "change or remove it before this is deployed or imported there"),
+    [LQ_LINT_REFUSED_BY_NEWEST] =
+        ROW("LQ064", "refused-by-newest", NOTE, BROKER,
+            "the newest RabbitMQ refuses an object of a definitions file",
+            "change it before an upgrade, or name your version with "
+            "'--broker-version'"),
+    [LQ_LINT_FILE_WARNING] =
+        ROW("LQ065", "file-warning", WARNING, BROKER,
+            "a line of a definitions file is ignored, or may not do what it "
+            "says",
+            "correct the line, or ignore the finding if it is meant"),
+    [LQ_LINT_HEADER_IGNORED] =
+        ROW("LQ066", "header-ignored", WARNING, BROKER,
+            "a binding of a headers exchange names a header that begins with "
+            "x-, which the broker does not compare",
+            "set x-match to all-with-x or any-with-x"),
 };
 
 const struct lq_lint_rule *lq_lint_rule(enum lq_lint_code code)

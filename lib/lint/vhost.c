@@ -5,8 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-_Static_assert(LQ_LINT_CODE_COUNT <= 64, "each code needs a bit of `reported`");
-
 /* For codes whose own advice speaks of entries. */
 static const char *const advice[LQ_LINT_CODE_COUNT] = {
     [LQ_LINT_LOSS_FULL_MAIN] =
@@ -84,6 +82,22 @@ static const char *find_acceptance(const struct lq_vhost_lint *lint,
     return text;
 }
 
+void lq_vhost_add(struct lq_vhost_lint *lint, struct lq_lint_finding finding)
+{
+    const enum lq_lint_code code = finding.code;
+    struct lq_lint_finding *const slot =
+        lq_array_push(&lint->findings, lint->graph->arena);
+
+    finding.field = LQ_FIELD_COUNT;
+    finding.advice = advice[code] ? advice[code] : lq_lint_rule(code)->advice;
+    finding.reason =
+        find_acceptance(lint, code, finding.queue ? finding.queue : "");
+    finding.order = lint->findings.count;
+    if (slot) {
+        *slot = finding;
+    }
+}
+
 static void add_finding(struct lq_vhost_lint *lint, const char *queue,
                         enum lq_lint_code code, const char *text)
 {
@@ -92,26 +106,19 @@ static void add_finding(struct lq_vhost_lint *lint, const char *queue,
         lint->places && queue ? lint->places[lq_graph_node(lint->graph, queue) -
                                              lint->graph->nodes]
                               : &file;
-    struct lq_lint_finding *const finding =
-        place ? lq_array_push(&lint->findings, lint->graph->arena) : NULL;
 
-    if (finding) {
-        *finding = (struct lq_lint_finding){
-            .code = code,
-            .place = *place,
-            .queue = queue,
-            .field = LQ_FIELD_COUNT,
-            .text = text,
-            .advice = advice[code] ? advice[code] : lq_lint_rule(code)->advice,
-            .reason = find_acceptance(lint, code, queue ? queue : ""),
-            .order = lint->findings.count};
+    if (place) {
+        lq_vhost_add(lint, (struct lq_lint_finding){.code = code,
+                                                    .place = *place,
+                                                    .queue = queue,
+                                                    .text = text});
     }
 }
 
 bool lq_vhost_reported(const struct lq_vhost_lint *lint,
                        const struct lq_queue_node *node, enum lq_lint_code code)
 {
-    return (lint->reported[node - lint->graph->nodes] >> code) & 1U;
+    return lint->reported[node - lint->graph->nodes][code];
 }
 
 void lq_vhost_report(struct lq_vhost_lint *lint,
@@ -125,7 +132,7 @@ void lq_vhost_report(struct lq_vhost_lint *lint,
     if (lq_vhost_reported(lint, node, code)) {
         return;
     }
-    lint->reported[node - lint->graph->nodes] |= (uint64_t)1 << code;
+    lint->reported[node - lint->graph->nodes][code] = true;
     va_start(args, format);
     text = lq_vformat(arena, format, args);
     va_end(args);
@@ -166,17 +173,16 @@ static int compare_findings(const void *left, const void *right)
 {
     const struct lq_lint_finding *const a = left;
     const struct lq_lint_finding *const b = right;
-    int order = 0;
+    int order = (a->queue == NULL) - (b->queue == NULL);
 
-    if (!a->queue || !b->queue) {
-        return (a->order > b->order) - (a->order < b->order);
+    if (a->queue && b->queue) {
+        order = strcmp(a->queue, b->queue);
+        order = order ? order
+                      : (int)lq_lint_rule(b->code)->severity -
+                            (int)lq_lint_rule(a->code)->severity;
+        order = order ? order : (int)a->code - (int)b->code;
     }
-    order = strcmp(a->queue, b->queue);
-    if (order == 0) {
-        order = (int)lq_lint_rule(b->code)->severity -
-                (int)lq_lint_rule(a->code)->severity;
-    }
-    return order ? order : (int)a->code - (int)b->code;
+    return order ? order : (a->order > b->order) - (a->order < b->order);
 }
 
 static void find_places(struct lq_vhost_lint *lint)
@@ -216,6 +222,7 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
     }
     lq_vhost_check_policies(lint);
     lq_vhost_check_intent(lint);
+    lq_vhost_check_objects(lint);
     if (unverified) {
         add_finding(lint, NULL, LQ_LINT_VERSION_NOT_SHOWN, unverified);
     }

@@ -24,15 +24,17 @@ struct lq_vhost_lint {
     const struct lq_queue_graph *graph; /* the report points into it */
     const struct lq_matcher *matcher;
     struct lq_version version;
+    struct lq_version asked;  /* by the user; `version` may be the source's */
     const char *file;         /* of the definitions; NULL: from a broker */
     struct lq_array accepted; /* struct lq_accepted */
     /* That the graph was made from, or NULL. Only queues that its definitions
      * files define are reported. */
     const struct lq_topology *input;
+    struct lq_array warnings; /* struct lq_diag, about lines of those files */
     /* Private to this folder. */
     const struct lq_place **places; /* with `input`, for each queue; or NULL */
     struct lq_array findings;       /* struct lq_lint_finding */
-    uint64_t *reported;             /* for each queue, a bit for each code */
+    bool (*reported)[LQ_LINT_CODE_COUNT]; /* for each queue */
 };
 
 /* Runs all checks, in the arena of the graph. LQ_OK or LQ_NOMEM. */
@@ -44,6 +46,9 @@ enum lq_status lq_lint_merge(const struct lq_lint_report *entries,
                              struct lq_lint_report *report) LQ_CHECK;
 
 /* The rest is private to this folder. */
+
+/* Adds a finding, of which `code`, `place`, `queue` and `text` are set. */
+void lq_vhost_add(struct lq_vhost_lint *lint, struct lq_lint_finding finding);
 
 /* Whether a queue has a finding with that code. */
 bool lq_vhost_reported(const struct lq_vhost_lint *lint,
@@ -79,6 +84,7 @@ void lq_vhost_check_routes(struct lq_vhost_lint *lint,
 void lq_vhost_check_settings(struct lq_vhost_lint *lint,
                              const struct lq_queue_node *node);
 void lq_vhost_check_policies(struct lq_vhost_lint *lint);
+void lq_vhost_check_objects(struct lq_vhost_lint *lint);
 
 /* Runs after the other checks, and does not repeat their findings. */
 void lq_vhost_check_intent(struct lq_vhost_lint *lint);

@@ -151,14 +151,25 @@ enum lq_status lq_live_add_plain(struct lq_live *live, const char *name,
     return lq_live_add_exchange(live, item);
 }
 
+static const struct {
+    const char *name;
+    const char *type;
+} reserved[] = {{"", "direct"},           {"amq.direct", "direct"},
+                {"amq.fanout", "fanout"}, {"amq.headers", "headers"},
+                {"amq.match", "headers"}, {"amq.topic", "topic"}};
+
+const char *lq_predeclared_type(const char *exchange)
+{
+    for (size_t i = 0; i < sizeof(reserved) / sizeof(reserved[0]); ++i) {
+        if (lq_str_equal(reserved[i].name, exchange)) {
+            return reserved[i].type;
+        }
+    }
+    return NULL;
+}
+
 enum lq_status lq_live_add_reserved(struct lq_live *live)
 {
-    static const struct {
-        const char *name;
-        const char *type;
-    } reserved[] = {{"", "direct"},           {"amq.direct", "direct"},
-                    {"amq.fanout", "fanout"}, {"amq.headers", "headers"},
-                    {"amq.match", "headers"}, {"amq.topic", "topic"}};
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0;

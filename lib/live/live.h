@@ -130,6 +130,7 @@ struct lq_live {
     bool shows_internal; /* an exchange was listed with that member */
     const char *const *exchange_types;   /* up to a NULL; NULL: unknown */
     enum lq_live_flag permits_transient; /* non-exclusive queues */
+    enum lq_live_flag permits_locator;   /* queue-master-locator */
     struct lq_array exchanges;           /* all five: pointers, see ..._at() */
     struct lq_array queues;
     struct lq_array bindings;
@@ -176,6 +177,9 @@ bool lq_live_arguments_equal(const struct lq_live_arguments *a,
  * they are there already. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_live_add_reserved(struct lq_live *live) LQ_CHECK;
+
+/* The type of an exchange that every virtual host has; NULL for any other. */
+const char *lq_predeclared_type(const char *exchange);
 
 /* The same; bindings have no names. LQ_OK or LQ_NOMEM. */
 enum lq_status lq_live_add_binding(struct lq_live *live,

@@ -59,14 +59,17 @@ static void visit_limits(const json_t *element, void *data)
 static void visit_feature(const json_t *element, void *data)
 {
     struct lq_live *const live = data;
+    enum lq_live_flag permitted = LQ_LIVE_UNKNOWN;
 
-    if (!member_is(element, "name", "transient_nonexcl_queues")) {
-        return;
-    }
     if (member_is(element, "state", "permitted")) {
-        live->permits_transient = LQ_LIVE_YES;
+        permitted = LQ_LIVE_YES;
     } else if (member_is(element, "state", "denied")) {
-        live->permits_transient = LQ_LIVE_NO;
+        permitted = LQ_LIVE_NO;
+    }
+    if (member_is(element, "name", "transient_nonexcl_queues")) {
+        live->permits_transient = permitted;
+    } else if (member_is(element, "name", "queue_master_locator")) {
+        live->permits_locator = permitted;
     }
 }
 

@@ -4,6 +4,7 @@
 #include "compare/answer.h"
 #include "compare/compare.h"
 #include "migrate/temporary.h"
+#include "model/violations.h"
 #include "policy/settings.h"
 
 #include <string.h>
@@ -237,29 +238,26 @@ static void check_queue(const struct checker *checker,
 }
 
 /* A queue whose replacement the broker refuses must not be deleted. */
-static void check_quorum_ttl(const struct checker *checker)
+static void check_refusals(const struct checker *checker)
 {
     const struct lq_steps *const steps = &checker->migration->steps;
     const struct lq_version broker =
         lq_version_of(checker->about->live->version);
 
-    if (lq_broker_may(broker, LQ_DOES_QUORUM_MESSAGE_TTL)) {
-        return;
-    }
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_queue *const queue = lq_step_at(steps, i)->queue;
-        struct lq_queue_limits limits = {.quorum = false};
+        struct lq_arena *const arena = checker->diags->arena;
+        struct lq_array violations = {0};
+        const char *text = NULL;
 
         if (queue && !lq_is_temporary(queue->name)) {
-            limits = lq_limits_of_planned(queue, NULL, checker->diags->arena);
+            violations = lq_queue_violations(broker, queue,
+                                             lq_queue_type_name(queue), arena);
         }
-        if (limits.quorum && limits.ttl_millis != LQ_UNLIMITED) {
-            (void)lq_error(
-                checker->diags, NULL,
-                "queue '%s': quorum queues of RabbitMQ %u.%u have no message "
-                "TTL: upgrade the broker, or use classic queues",
-                shown(checker, lq_step_at(steps, i)->name), broker.major,
-                broker.minor);
+        text = lq_violations_text(&violations, arena);
+        if (text) {
+            (void)lq_error(checker->diags, NULL, "queue '%s': %s",
+                           shown(checker, lq_step_at(steps, i)->name), text);
             return;
         }
     }
@@ -289,7 +287,7 @@ void lq_migration_check(const struct lq_migration_input *about,
     check_findings(&checker, &migration->diff);
     check_findings(&checker, &migration->extras);
     check_bindings(&checker);
-    check_quorum_ttl(&checker);
+    check_refusals(&checker);
     for (size_t i = 0; i < migration->replaced.count; ++i) {
         check_queue(&checker, items[i]);
     }

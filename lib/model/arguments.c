@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -89,21 +88,13 @@ static bool is_known(struct lq_version broker, const char *key)
     return false;
 }
 
-const char *lq_refused_argument(struct lq_version broker, const char *type,
-                                const struct lq_queue *queue)
+bool lq_is_of_other_type(struct lq_version broker, const char *type,
+                         const char *key)
 {
-    for (size_t i = 0; i < queue->argument_count; ++i) {
-        const char *const key = queue->arguments[i].key;
-
-        if (!lq_queue_knows(broker, type, key) && is_known(broker, key)) {
-            return key;
-        }
-    }
-    return NULL;
+    return !lq_queue_knows(broker, type, key) && is_known(broker, key);
 }
 
-/* Whether a list such as "a, b" has a word. */
-static bool is_listed(const char *list, const char *word)
+bool lq_is_listed(const char *list, const char *word)
 {
     while (*list) {
         const size_t length = strcspn(list, ",");
@@ -118,86 +109,7 @@ static bool is_listed(const char *list, const char *word)
 
 bool lq_is_builtin_exchange_type(const char *type)
 {
-    return is_listed("direct, fanout, headers, topic", type);
-}
-
-/* The values of an argument. A policy has the same key without "x-". */
-struct value_rule {
-    const char *key;
-    unsigned owners; /* enum lq_argument_owner */
-    enum lq_argument_type type;
-    int64_t least;
-    int64_t most;
-    const char *words; /* of a string; NULL: any */
-};
-
-#define BOTH (LQ_OF_QUEUE | LQ_OF_POLICY)
-#define INTEGER(least, most) LQ_INT64, least, most, NULL
-#define FROM(least) INTEGER(least, INT64_MAX)
-#define STRING(words) LQ_LONGSTR, 0, 0, words
-#define TEN_YEARS_MILLIS INT64_C(315360000000)
-
-static const struct value_rule value_rules[] = {
-    {"alternate-exchange", LQ_OF_EXCHANGE | LQ_OF_POLICY, STRING(NULL)},
-    {"ha-mode", LQ_OF_POLICY, STRING("all, exactly, nodes")},
-    {"ha-sync-mode", LQ_OF_POLICY, STRING("automatic, manual")},
-    {"x-consumer-timeout", BOTH, FROM(0)},
-    {"x-dead-letter-exchange", BOTH, STRING(NULL)},
-    {"x-dead-letter-routing-key", BOTH, STRING(NULL)},
-    {"x-dead-letter-strategy", BOTH, STRING("at-most-once, at-least-once")},
-    {"x-delayed-retry-max", BOTH, FROM(0)},
-    {"x-delayed-retry-min", BOTH, FROM(0)},
-    {"x-delayed-type", LQ_OF_EXCHANGE, STRING(NULL)},
-    {"x-delivery-limit", BOTH, FROM(INT64_MIN)},
-    {"x-expires", LQ_OF_QUEUE, INTEGER(1, TEN_YEARS_MILLIS)},
-    {"x-expires", LQ_OF_POLICY, FROM(1)},
-    {"x-initial-cluster-size", BOTH, FROM(1)},
-    {"x-match", LQ_OF_BINDING, STRING("all, any, all-with-x, any-with-x")},
-    {"x-max-age", BOTH, STRING(NULL)},
-    {"x-max-in-memory-bytes", BOTH, FROM(0)},
-    {"x-max-in-memory-length", BOTH, FROM(0)},
-    {"x-max-length", BOTH, FROM(0)},
-    {"x-max-length-bytes", BOTH, FROM(0)},
-    {"x-max-priority", LQ_OF_QUEUE, INTEGER(0, 255)},
-    {"x-message-ttl", LQ_OF_QUEUE, INTEGER(0, TEN_YEARS_MILLIS)},
-    {"x-message-ttl", LQ_OF_POLICY, FROM(0)},
-    {"x-overflow", BOTH,
-     STRING("drop-head, reject-publish, reject-publish-dlx")},
-    {"x-queue-leader-locator", BOTH,
-     STRING("client-local, balanced, random, least-leaders, min-masters")},
-    {"x-queue-master-locator", BOTH, STRING(NULL)},
-    {"x-queue-mode", BOTH, STRING("default, lazy")},
-    {"x-queue-type", LQ_OF_QUEUE, STRING("classic, quorum, stream")},
-    {"x-queue-version", BOTH, INTEGER(1, 2)},
-    {"x-quorum-initial-group-size", LQ_OF_QUEUE, FROM(1)},
-    {"x-single-active-consumer", LQ_OF_QUEUE, LQ_BOOL, 0, 1, NULL},
-    {"x-stream-filter-size-bytes", BOTH, INTEGER(16, 255)},
-    {"x-stream-max-segment-size-bytes", BOTH, FROM(0)},
-};
-
-static const struct value_rule *find_rule(const char *key,
-                                          enum lq_argument_owner owner)
-{
-    for (size_t i = 0; i < sizeof(value_rules) / sizeof(*value_rules); ++i) {
-        const struct value_rule *const rule = &value_rules[i];
-        const bool bare = owner == LQ_OF_POLICY && *rule->key == 'x';
-
-        if ((rule->owners & owner) &&
-            lq_str_equal(rule->key + (bare ? 2 : 0), key)) {
-            return rule;
-        }
-    }
-    return NULL;
-}
-
-bool lq_has_unknown_key(const struct lq_policy *policy)
-{
-    for (size_t i = 0; i < policy->key_count; ++i) {
-        if (!find_rule(policy->keys[i].key, LQ_OF_POLICY)) {
-            return true;
-        }
-    }
-    return false;
+    return lq_is_listed("direct, fanout, headers, topic", type);
 }
 
 uint64_t lq_max_age_seconds(const char *text)
@@ -211,44 +123,4 @@ uint64_t lq_max_age_seconds(const char *text)
         return 0;
     }
     return strtoull(text, NULL, 10) * seconds[unit - units];
-}
-
-static const char *string_fault(const struct value_rule *rule, const char *text,
-                                struct lq_arena *arena)
-{
-    if (lq_str_equal(rule->key, "x-max-age")) {
-        return text && lq_max_age_seconds(text) > 0
-                   ? NULL
-                   : "a string such as '7D', in Y, M, D, h, m or s";
-    }
-    if (!rule->words) {
-        return text ? NULL : "a string";
-    }
-    return text && is_listed(rule->words, text)
-               ? NULL
-               : lq_format(arena, "one of %s", rule->words);
-}
-
-const char *lq_argument_fault(const struct lq_argument *argument,
-                              enum lq_argument_owner owner,
-                              struct lq_arena *arena)
-{
-    const struct value_rule *const rule = find_rule(argument->key, owner);
-
-    if (!rule) {
-        return NULL;
-    }
-    if (rule->type == LQ_LONGSTR) {
-        return string_fault(
-            rule, argument->type == LQ_LONGSTR ? argument->text : NULL, arena);
-    }
-    if (argument->type != rule->type) {
-        return rule->type == LQ_BOOL ? "true or false" : "an integer";
-    }
-    if (argument->number < rule->least) {
-        return lq_format(arena, "at least %" PRId64, rule->least);
-    }
-    return argument->number > rule->most
-               ? lq_format(arena, "at most %" PRId64, rule->most)
-               : NULL;
 }

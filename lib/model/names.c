@@ -1,5 +1,6 @@
 #include "model/names.h"
 
+#include "base/ascii.h"
 #include "base/text.h"
 
 #include <inttypes.h>
@@ -188,6 +189,29 @@ bool lq_name_is_road(const char *exchange)
 bool lq_name_is_reserved(const char *name)
 {
     return strncmp(name, "amq.", 4) == 0;
+}
+
+/* Whether `open` is followed by `close`. */
+static bool encloses(const char *text, const char *open, const char *close)
+{
+    const char *const start = strstr(text, open);
+
+    return start && strstr(start + strlen(open), close);
+}
+
+bool lq_has_template(const char *text)
+{
+    for (const char *at = strpbrk(text, "$%"); at; at = strpbrk(at + 1, "$%")) {
+        const bool is_variable = at[1] >= 'A' && at[1] <= 'Z';
+
+        if (at[1] == '(' ||
+            (is_variable && (*at == '$' || strchr(at + 1, '%')))) {
+            return true;
+        }
+    }
+    return *text == '$' || encloses(text, "{", "}") ||
+           encloses(text, "<%", ">") ||
+           (*text == '<' && lq_ascii_has_suffix(text, ">"));
 }
 
 bool lq_name_ends(const char *name, const char *suffix, size_t *length)

@@ -80,6 +80,12 @@ bool lq_name_is_road(const char *exchange);
 /* Whether a name begins with "amq.", as only those of a broker's own do. */
 bool lq_name_is_reserved(const char *name);
 
+/*
+ * Whether a name has a variable of Helm, Jinja, ERB, Python, make, the shell or
+ * cmd, or is a <placeholder>.
+ */
+bool lq_has_template(const char *text);
+
 /* Whether a name ends in a suffix; if so, sets `length` to what precedes it. */
 bool lq_name_ends(const char *name, const char *suffix, size_t *length);
 

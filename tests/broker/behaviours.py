@@ -236,6 +236,41 @@ def errors_need_latin_1():
     raise AssertionError
 
 
+def policies_by_queue_type():
+    body = {"pattern": "^$", "apply-to": "streams", "definition": {"max-age": "1D"}}
+    return bool(api(f"policies/{VHOST}/{NAME}", body))
+
+
+def stream_filters():
+    return policy({"stream-filter-size-bytes": 32})
+
+
+def target_group_size():
+    return policy({"target-group-size": 3})
+
+
+def classic_version_1():
+    return declare("classic", queue_version=1)
+
+
+def denies_deprecated():
+    return not policy({"queue-master-locator": "client-local"})
+
+
+def limits_binding_keys():
+    declare("classic")
+    try:
+        channel.queue_bind(NAME, "amq.topic", "#.a.#.b.#")
+    except pika.exceptions.ChannelClosedByBroker:
+        return True
+    return False
+
+
+def limits_pattern_length():
+    body = {"pattern": "a" * 1025, "definition": {"max-length": 1}}
+    return not api(f"policies/{VHOST}/{NAME}", body)
+
+
 def lists_quorum_status():
     return "Raft State" in str(api(f"queues/quorum/{VHOST}/clock/status"))
 

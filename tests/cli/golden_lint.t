@@ -54,7 +54,7 @@ jq -r '.runs[0].tool.driver.rules[].id' "$out_file" >all
 # The codes of --all-queues need no entry, and have their inputs elsewhere.
 is "$({
     find "$data" -mindepth 1 -maxdepth 1 -printf '%f\n'
-    grep -ohE 'LQ0(4[7-9]|[56][0-9])' "$root"/tests/{cli/lint-,dlq/}all-queues.t
+    grep -ohE 'LQ0(4[7-9]|[56][0-9])' "$root"/tests/{{cli/lint-,dlq/}all-queues,cli/lint-definitions}.t
 } | sort -u)" \
     "$(<all)" 'every code has inputs, and nothing else does'
 is "$(grep -oE '^\.It Cm LQ[0-9]{3} [a-z-]+' "$root/man/lilyq-lint.7" |
@@ -74,7 +74,8 @@ declare -A shown_by=([transient-deprecated]=transient-main
 for slug in dead-letter-{unroutable,cycle} delivery-limit-drops queue-expires \
     {at-least-once,delayed-retry}-ignored messages-discarded \
     waiting-{drops-head,consumed} dead-letter-{queue-unfed,copies} \
-    misspelt-argument policy-outranked delay-fans-out transient-dead-letter-queue; do
+    misspelt-argument policy-outranked delay-fans-out transient-dead-letter-queue \
+    header-ignored; do
     shown_by[$slug]=any-topology
 done
 while read -r slug; do
@@ -85,7 +86,7 @@ done < <(awk '/^\.It Cm LQ/ { slug = $4 } /^Shown on/ { print slug }' \
 is "$(awk '/^\.It Cm LQ/ { if (code) print code; code = $3 }
     /^Shown on/ { code = "" } /^\.Sh EXAMPLES/ && code { print code }' \
     "$root/man/lilyq-lint.7" | paste -s -d ' ')" \
-    'LQ011 LQ020 LQ021 LQ023 LQ026 LQ027 LQ028 LQ029 LQ030 LQ031 LQ032 LQ044 LQ045 LQ046 LQ056' \
+    'LQ011 LQ020 LQ021 LQ023 LQ026 LQ027 LQ028 LQ029 LQ030 LQ031 LQ032 LQ044 LQ045 LQ046 LQ056 LQ063 LQ064 LQ065' \
     'only findings about the input and its limits, or about too old a version, are not shown'
 
 done_testing

@@ -145,4 +145,20 @@ amqp-consume -u "amqp://$BROKER_USER:$BROKER_PASSWORD@${url#*@}" -q work.dlq -c 
     -- sh -c 'cat; false' >/dev/null
 holds gone 'and goes when a consumer leaves without acknowledging it' work.dlq
 
+declare_topology <<END
+exchange failed headers
+queue work dead-letter-exchange=failed
+queue late
+queue exact
+END
+for binding in late:all exact:all-with-x; do
+    api POST "bindings/$vhost/e/failed/q/${binding%:*}" "{\"arguments\":
+        {\"x-match\": \"${binding#*:}\", \"x-first-death-reason\": \"expired\"}}"
+done
+has "$(findings)" LQ066:late 'lint finds a header that is not compared'
+hasnt "$(findings)" LQ066:exact 'and not with all-with-x'
+messages publish '' work 1 >/dev/null
+is "$(messages see work 1 drop)" 1 'a message is rejected'
+holds '1 0' 'and only that binding takes it for an expired one' late exact
+
 done_testing

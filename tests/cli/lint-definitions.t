@@ -1,0 +1,68 @@
+#!/bin/bash
+#
+# lilyq lint on the objects of a definitions file.
+
+# shellcheck source=tests/lib/tap.sh
+. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+
+# finds 'STATUS CODE:LINE...' NAME [ARGUMENT...]
+finds() {
+    run "$lilyq" lint -o json "${@:3}"
+    is "$status$(jq -j '.findings[] | select(.ignored == null) |
+        " \(.code):\(.line)"' "$out_file")" "$1" "$2"
+}
+
+cat >old.json <<'END'
+{"rabbit_version": "3.8.0",
+ "queues": [{"name": "a", "arguments": {"x-queue-version": 1}},
+            {"name": "b", "durable": false}],
+ "bindings": [{"source": "amq.topic", "destination": "a", "destination_type": "queue", "routing_key": "#.a.#.b.#"}],
+ "policies": [{"name": "p", "pattern": "^z", "apply-to": "classic_queues",
+               "definition": {"ha-mode": "exactly", "ha-params": 2}}]}
+END
+finds 0 'a version that takes it all has no finding' --broker-version 3.13 old.json
+finds '3 LQ063:5' 'an older one lacks the scope' --broker-version 3.10 old.json
+finds '3 LQ063:5 LQ063:5' '4.2 refuses each mirroring key' --broker-version 4.2 old.json
+finds '3 LQ063:2 LQ063:4 LQ063:3 LQ063:5 LQ063:5' 'and 4.3 more' \
+    --broker-version 4.3 old.json
+has "$out" "'x-queue-version' must be at least 2 on RabbitMQ 4.3, not 1" 'with the cause'
+finds '0 LQ064:2 LQ064:4 LQ064:3 LQ064:5 LQ064:5 LQ029:null' \
+    "without a version these are notes, whatever the file's own" old.json
+finds '3 LQ063:null LQ063:null' 'an export is checked before an upgrade too' \
+    --all-queues --definitions old.json --broker-version 4.2
+finds '0 LQ029:null' 'but not for its own broker' --all-queues --definitions old.json
+for format in text junit github sarif; do
+    run "$lilyq" lint -o "$format" --broker-version 4.3 old.json
+    is "$(grep -oE "x-queue-version|at most two|transient_non|ha-mode|ha-params" \
+        "$out_file" | sort -u | wc -l)" 5 "$format has all of them"
+done
+
+cat >warned.json <<'END'
+{"users": [{"name": "app"}],
+ "queues": [{"name": "a", "auto-delete": true},
+            {"name": "b", "arguments": {"x-queue-type": "stream", "x-max-priority": 5}},
+            {"name": "c", "arguments": {"x-consumer-timeout": "5"}}],
+ "policies": [{"name": "p", "pattern": "^z", "definition": {"message_ttl": 5}},
+              {"name": "q", "pattern": "^z[\\w-.]", "definition": {"expires": 5}}]}
+END
+run "$lilyq" plan warned.json
+is "$status $(grep -cE '^warned.json:[2-6]: warning' <<<"$err")" '0 5' 'plan warns of five lines'
+finds '3 LQ065:2 LQ065:3 LQ065:4 LQ065:5 LQ065:6' 'each is a finding' \
+    --fail-on warning warned.json
+unlike "$err" 'json:[0-9]' 'and not a warning as well'
+has "$err" 'not managed by lilyq: users' 'what is about no line stays one'
+finds '3 LQ063:3 LQ065:2 LQ065:4 LQ065:5 LQ065:6' 'what a version refuses is told once' \
+    --broker-version 4.2 warned.json
+finds 0 'both can be accepted' --broker-version 4.2 --ignore LQ065 --ignore LQ063:b warned.json
+
+cat >headers.json <<'END'
+{"queues": [{"name": "a"}],
+ "bindings": [{"source": "amq.match", "destination": "a", "arguments": {"x-kind": 1}},
+   {"source": "amq.match", "destination": "a", "arguments": {"x-kind": 2, "x-match": "any"}},
+   {"source": "amq.match", "destination": "a", "arguments": {"x-kind": 3, "x-match": "any-with-x"}},
+   {"source": "amq.match", "destination": "a", "arguments": {"kind": 4, "x-match": "all"}},
+   {"source": "amq.topic", "destination": "a", "arguments": {"x-kind": 5}}]}
+END
+finds '0 LQ066:2 LQ066:3' 'a header with x- needs its own way to match' headers.json
+
+done_testing
