@@ -24,9 +24,12 @@ const char *lq_json_describe(const json_t *value, struct lq_arena *arena)
     if (json_is_array(value) || json_is_object(value)) {
         return container_name(json_typeof(value));
     }
-    return text
-               ? lq_format(arena, "'%s'", lq_excerpt(arena, text, strlen(text)))
-               : lq_json_canonical(value, arena);
+    /* a part of a known password would no longer be masked */
+    if (text && lq_may_hold_secret(text, strlen(text))) {
+        return "a string";
+    }
+    return text ? lq_format(arena, "'%s'", printable(text, arena))
+                : lq_json_canonical(value, arena);
 }
 
 /* Returns the steps from one value to another, as ".a[3]", or NULL. */
