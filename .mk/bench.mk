@@ -4,10 +4,30 @@ BENCH_RUNS ?= 11
 BENCH_BROKER_RUNS ?= 5
 BENCH_PROGRAMS := $(addprefix $(BUILD)/bench/,time_process phases sync take)
 
-.PHONY: bench bench-plan bench-broker
+# The commit whose instructions are the baseline, and where it is built.
+LAST_RELEASE := 59e909c8
+RELEASE_TREE := $(BUILD)/release-$(LAST_RELEASE)
 
-bench: bench-plan ## run bench-plan, then bench-broker
+.PHONY: bench bench-instructions bench-plan bench-broker
+
+bench: bench-instructions ## run bench-instructions, bench-plan and bench-broker
+	$(MAKE) bench-plan
 	$(MAKE) bench-broker
+
+# A shallow clone or an archive has no earlier release to build.
+bench-instructions: ## count instructions of plan, lint and diff against the last release
+	.mk/packages $(BENCH_PACKAGES)
+	@if git cat-file -e $(LAST_RELEASE) 2>/dev/null; then \
+		$(MAKE) -j$(JOBS) $(BUILD)/lilyq $(RELEASE_TREE)/build/lilyq && \
+		tests/bench/instructions $(BUILD)/lilyq $(RELEASE_TREE)/build/lilyq; \
+	else \
+		echo 'not counted: this needs a clone that has commit $(LAST_RELEASE)'; \
+	fi
+
+$(RELEASE_TREE)/build/lilyq:
+	mkdir -p $(RELEASE_TREE)
+	git archive $(LAST_RELEASE) | tar -x -C $(RELEASE_TREE)
+	$(MAKE) -C $(RELEASE_TREE) BUILD=build build/lilyq >/dev/null
 
 bench-plan: ## measure planning: time, memory, the split in phases
 	.mk/packages $(BENCH_PACKAGES)

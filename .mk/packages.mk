@@ -16,7 +16,7 @@ LINT_NEW_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev libjansson-dev clang clang-
 DEB_PACKAGES := $(BUILD_PACKAGES) build-essential debhelper
 DEB_LINT_PACKAGES := $(DEB_PACKAGES) lintian
 FUZZ_PACKAGES := $(BUILD_PACKAGES) clang libclang-rt-dev
-BENCH_PACKAGES := $(BUILD_PACKAGES) jq python3
+BENCH_PACKAGES := $(BUILD_PACKAGES) git jq python3 valgrind
 BENCH_BROKER_PACKAGES := $(BENCH_PACKAGES) rabbitmq-server curl openssl \
 	python3-jsonschema python3-pika time
 # Node.js from other sources includes npm, and conflicts with Debian's.
