@@ -343,7 +343,9 @@ static enum lq_status begin(struct lq_steps_job *job)
     /* a node that has lost its peers notices at this first write */
     if (status == LQ_OK && own->migration.replaced.count > 0) {
         status = lq_members_require(
-            &job->session, &(struct lq_members_check){.need = LQ_NEED_WHOLE});
+            &job->session,
+            &(struct lq_members_check){.need = LQ_NEED_WHOLE,
+                                       .wait_millis = LQ_MEMBERS_WAIT_MILLIS});
     }
     if (status == LQ_OK) {
         status = lq_preflight_transient(&job->session, &own->migration);

@@ -146,7 +146,8 @@ static enum lq_status replace_member(struct lq_session *session,
 
 struct members_wait {
     const struct lq_members_check *check;
-    uint64_t until; /* of lq_now_millis() */
+    uint64_t until;       /* of lq_now_millis() */
+    const char *minority; /* what the last reading showed of one, or NULL */
     bool may_repair;
     bool over;
 };
@@ -162,6 +163,10 @@ static enum lq_status advance(struct lq_session *session,
     const char *queue = NULL;
     const bool met = meets(&cluster->partition, check->need);
 
+    wait->minority =
+        cluster->partition.state == LQ_CLUSTER_MINORITY
+            ? lq_partition_text(&cluster->partition, session->diags->arena)
+            : NULL;
     /* Mnesia does not heal by waiting */
     if ((!met || count_degraded(cluster, check, &queue) > 0) &&
         (met || !cluster->partition.split) && lq_now_millis() < wait->until) {
@@ -201,6 +206,10 @@ enum lq_status lq_members_require(struct lq_session *session,
             status = advance(session, &cluster, &wait);
         }
         lq_arena_free(&scratch);
+    }
+    /* with pause_minority, such a node stops during the wait */
+    if (status == LQ_LOST && wait.minority) {
+        (void)lq_session_refuse(session, "just before, %s", wait.minority);
     }
     return status;
 }
