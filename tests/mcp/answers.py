@@ -97,7 +97,20 @@ def refuses_without_shell_advice(shop):
             server.call("list", "LILYQ_MANAGEMENT_URL")
 
 
-CASES = {refuses_a_work_queue: API, warns_of_a_queue_of_unknown_purpose: BOTH,
+def fails_beside_another_reader(shop):
+    shop.put(2)
+    other = shop.vhost.connect()
+    other.queue_declare("lilyq.lock.dead", exclusive=True)
+    other.basic_get("dead")
+    with Server(shop) as server:
+        server.call("list", "others hold messages", queue="dead")
+        server.call("list", "others hold messages", queue="dead", groupBy="reason")
+        server.call("inspect", "others hold messages", queue="dead", messageId="1")
+    other.connection.close()
+
+
+CASES = {fails_beside_another_reader: BOTH,
+         refuses_a_work_queue: API, warns_of_a_queue_of_unknown_purpose: BOTH,
          previews_with_queue_reasons_and_warnings: BOTH, admits_copies_in_a_preview: API,
          says_that_failures_may_follow: API, takes_null_for_an_optional_argument: API,
          refuses_without_shell_advice: BOTH}
