@@ -1,5 +1,6 @@
-# Entries are judged together, so the hook reads lilyq.ini or lily.toml, or the
-# files that `args` names, and not only those that a commit changes.
+# Entries are judged together, so the hook reads lilyq.ini, lily.toml or else
+# definitions.json, or the files that `args` names, and not only those that a
+# commit changes.
 - id: lilyq-lint
   name: lilyq lint
   description: finds queue entries that are wrong, lose messages or stall

@@ -279,12 +279,29 @@ static bool fits_entries(const struct invocation *invocation)
                            "needs '--management-url' or '--definitions'"));
 }
 
+/* Whether an option asks for a broker, an export or a form of input. */
+static bool names_source(const struct invocation *invocation)
+{
+    for (size_t i = 0; connection_only_options[i]; ++i) {
+        if (option_text(invocation, connection_only_options[i])) {
+            return true;
+        }
+    }
+    return option_text(invocation, &all_option) ||
+           option_text(invocation, &option_definitions) ||
+           option_text(invocation, &option_management_url) ||
+           option_text(invocation, &option_input);
+}
+
 static enum exit_code run_command(struct invocation *invocation)
 {
     struct lilyq_lint_options wanted = {0};
     struct lilyq_policy_options policies;
     enum exit_code code = EXIT_DONE;
 
+    if (!names_source(invocation)) {
+        input_default_to_definitions(invocation);
+    }
     if (!is_consistent(invocation) || !read_quantities(invocation, &wanted) ||
         policy_options_read(invocation, &policies) != EXIT_DONE) {
         return EXIT_INVALID;

@@ -18,6 +18,7 @@
 
 #define DEFAULT_FILE "lilyq.ini"
 #define FRAMEWORK_FILE "lily.toml"
+#define DEFINITIONS_FILE "definitions.json"
 #define ENVIRONMENT_VARIABLE "LILYQ_ENV"
 #define FIRST_CAPACITY ((size_t)64 * 1024)
 
@@ -348,6 +349,45 @@ static void add_framework_file(const struct invocation *invocation,
                        " has some: name one file or both",
                        words_shown(invocation->arena, framework_file()));
     }
+}
+
+/* Whether a file has entries, or else definitions. Reports nothing. */
+static bool file_has(const char *file, bool entries)
+{
+    struct lilyq *const run = lilyq_new();
+    const char *definitions = NULL;
+    bool found = false;
+
+    if (run && exists(file) &&
+        lilyq_load_file(run, file, LILYQ_INPUT_AUTO) == LILYQ_OK) {
+        (void)lilyq_get_info_text(run, LILYQ_INFO_DEFINITIONS_FILE,
+                                  &definitions);
+        found = entries ? lilyq_name_at(run, LILYQ_NAME_QUEUE, 0) != NULL
+                        : definitions != NULL;
+    }
+    lilyq_free(run);
+    return found;
+}
+
+void input_default_to_definitions(struct invocation *invocation)
+{
+    static char own[] = DEFAULT_FILE;
+    static char definitions[] = DEFINITIONS_FILE;
+    static char *files[] = {definitions, own};
+    struct options *const given = &invocation->options;
+
+    if (given->operand_count > 0 || !file_has(definitions, false)) {
+        return;
+    }
+    if (file_has(own, true) || has_framework_file()) {
+        report_warning(&invocation->reporter,
+                       DEFINITIONS_FILE " is not checked: name it");
+        return;
+    }
+    report_note(&invocation->reporter,
+                "no entries here: checking " DEFINITIONS_FILE);
+    given->operands = files;
+    given->operand_count = exists(own) ? 2 : 1;
 }
 
 static bool default_exists(const struct invocation *invocation)

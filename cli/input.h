@@ -115,4 +115,10 @@ enum exit_code input_answer(struct invocation *invocation, const char *key,
 /* Shows the problems of the run that the user has not seen yet. */
 void input_show_problems(struct invocation *invocation);
 
+/*
+ * If no file is named and definitions.json is here, names it in place of the
+ * default entries; if there are some, warns that it is left out.
+ */
+void input_default_to_definitions(struct invocation *invocation);
+
 #endif

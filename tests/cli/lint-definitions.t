@@ -65,4 +65,15 @@ cat >headers.json <<'END'
 END
 finds '0 LQ066:2 LQ066:3' 'a header with x- needs its own way to match' headers.json
 
+echo '{"queues": [{"name": "q", "arguments": {"x-max-length": "many"}}]}' >definitions.json
+reserve_port
+run env LILYQ_MANAGEMENT_URL="http://$closed" "$lilyq" lint
+like "$status $err" '^2 .*definitions.json:1: ' 'without entries, definitions.json is checked'
+echo '[broker]' >lilyq.ini
+run "$lilyq" lint
+like "$status $err" '^2 .*definitions.json:1: ' 'beside settings too'
+"$lilyq" init >lilyq.ini
+run "$lilyq" lint
+like "$status $err" '^0 .*definitions.json is not checked' 'and beside entries it is named'
+
 done_testing
