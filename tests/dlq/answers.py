@@ -70,11 +70,12 @@ def marks_an_inferred_origin(shop):
     assert "orders (2 inferred)" in shop.run(f"{show} --group-by origin")
     assert shop.run(f"{show} --group-by reason").count("orders (inferred)") == 1
     document = validate(json.loads(shop.run(f"{show} --group-by origin -o json")), "groups")
-    assert [(each["key"], each["origin_inferred"]) for each in document["groups"]] == [("orders", 2)]
+    (group,) = document["groups"]
+    assert (group["key"], group["origin_inferred"]) == ("orders", 2)
     for options, status, says, count in (
             ("-n --to-queue orders", 3, "", 0),
             ("-n --save-selection s", 3, "to queue 'orders' (2 by an inferred origin)", 2),
-            ("--selection s", 0, "the origin of 2 of 3 messages for queue 'orders' is inferred", 2)):
+            ("--selection s", 0, "origin of 2 of 3 messages for queue 'orders' is inferred", 2)):
         assert shop.replay(options, status, says)["destinations"][0]["origin_inferred"] == count
 
 
@@ -99,7 +100,8 @@ def continues_a_selection_after_a_bounce(shop):
     shop.replay("-n --save-selection s --canary 1 --canary-wait 2m", 3)
     for left in 5, 4:  # a new bounce stops it again, and is counted alone
         report = replay_to_broken_consumer(shop)
-        assert (report["stop"], report["letters"]["bounces"], report["left"]) == ("bounced", 1, left)
+        assert (report["stop"], report["left"]) == ("bounced", left)
+        assert report["letters"]["bounces"] == 1
     report = shop.replay("--selection s --canary 1 --canary-wait 1s")
     assert (report["letters"]["done"], report["letters"]["bounces"]) == (4, 0)
     assert shop.counts("dead", "billing") == [2, 4]

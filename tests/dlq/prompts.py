@@ -36,7 +36,8 @@ def question(shop, command):
     with subprocess.Popen(
             [os.environ["LILYQ"], *command.split(), "--no-color", "--connect-timeout=300"],
             cwd=shop.directory, env=environment,
-            stdin=theirs, stdout=theirs, stderr=theirs) as process, open(ours, "r+b", 0) as terminal:
+            stdin=theirs, stdout=theirs, stderr=theirs) as process, \
+            open(ours, "r+b", 0) as terminal:
         os.close(theirs)
         shown = b""
         try:

@@ -35,7 +35,8 @@ def previews_with_queue_reasons_and_warnings(shop):
         preview = server.call("retry", queue="dead")
         assert preview["queue"] == "dead" and "replacedByCopies" not in preview
         assert preview["untrusted"]["reasons"] == [
-            {"reason": "timeout after <n> ms", "messages": 2}, {"reason": "rejected", "messages": 1}]
+            {"reason": "timeout after <n> ms", "messages": 2},
+            {"reason": "rejected", "messages": 1}]
         assert any("1 message not returned" in each for each in preview["warnings"])
         preview = server.call("discard", queue="dead", reason="timeout after <n> ms")
         assert preview["count"] == 2

@@ -7,7 +7,8 @@ import subprocess
 
 import broker
 
-SHELL_TEXT = re.compile(r"(^|[\s'(])(--[a-z]|-[a-z]\b)|'lilyq |lilyq dlq|rabbitmq(ctl|admin|-queues)")
+SHELL_TEXT = re.compile(
+    r"(^|[\s'(])(--[a-z]|-[a-z]\b)|'lilyq |lilyq dlq|rabbitmq(ctl|admin|-queues)")
 
 
 def has_null(value):
