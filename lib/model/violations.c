@@ -121,6 +121,21 @@ static bool is_type(const char *type, const char *name)
     return type && lq_str_equal(type, name);
 }
 
+static const char *find_integer_fault(const struct value_rule *rule,
+                                      const struct lq_argument *value,
+                                      struct lq_arena *arena)
+{
+    if (value->type != LQ_INT64 && value->type != LQ_INT32) {
+        return "an integer";
+    }
+    if (value->number < rule->least) {
+        return lq_format(arena, "at least %" PRId64, rule->least);
+    }
+    return value->number > rule->most
+               ? lq_format(arena, "at most %" PRId64, rule->most)
+               : NULL;
+}
+
 /* Returns what a value must be, such as "at least 1"; NULL if it is that. */
 static const char *find_fault(const struct value_rule *rule,
                               const struct lq_argument *value,
@@ -146,15 +161,7 @@ static const char *find_fault(const struct value_rule *rule,
     case AN_INTEGER:
         break;
     }
-    if (value->type != LQ_INT64 && value->type != LQ_INT32) {
-        return "an integer";
-    }
-    if (value->number < rule->least) {
-        return lq_format(arena, "at least %" PRId64, rule->least);
-    }
-    return value->number > rule->most
-               ? lq_format(arena, "at most %" PRId64, rule->most)
-               : NULL;
+    return find_integer_fault(rule, value, arena);
 }
 
 /* What the rows of a key say about a value. */

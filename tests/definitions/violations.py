@@ -82,7 +82,8 @@ def queues():
         return {"durable": True, "auto_delete": False, "arguments": arguments, **flags}
 
     for key, (own, values) in KEYS.items():
-        for value in values + ANY:
+        # before 4.0, each bad one costs the connection and some seconds
+        for value in values + ([5] if key == "queue-master-locator" else ANY):
             yield queue(own, {"x-" + key: value})
         for kind in sorted({"classic", "quorum", "stream"} - {own}):
             yield queue(kind, {"x-" + key: values[0]})
@@ -240,7 +241,7 @@ def compare(broker, kind, items):
     wrong = {"plan": [], "lint": [], "apply": []}
     refused = [item for item in items if not broker.accepts(kind, item)]
     for start in range(0, len(items), BATCH):
-        batch = items[start : start + BATCH]
+        batch = items[start:][:BATCH]
         invalid = named(batch, lilyq(kind, batch, "plan").stderr)
         wrong["plan"] += without(invalid, refused)
         if not (batch := without(batch, invalid)):
