@@ -315,8 +315,7 @@ static enum lq_status lock(struct lq_dlq_job *job)
                            : status;
 }
 
-static enum lq_status open_targets(struct lq_dlq_job *job,
-                                   const struct lq_queue_graph *graph)
+static enum lq_status open_targets(struct lq_dlq_job *job)
 {
     const struct lq_entry *const entry = job->logical->entry;
     const bool replays = job->verb == LQ_VERB_REPLAY;
@@ -324,7 +323,7 @@ static enum lq_status open_targets(struct lq_dlq_job *job,
     if (!job->targets) {
         return LQ_OK;
     }
-    lq_targets_init(job->targets, &job->session, graph,
+    lq_targets_init(job->targets, &job->session, job->session.graph,
                     replays ? job->queue.name : NULL);
     if (lq_dlq_has_entry(job->logical)) {
         return lq_targets_plan(job->targets,
@@ -451,16 +450,15 @@ static bool checks_go_on(const struct lq_dlq_job *job, enum lq_status status)
 
 /* Reads the routes, and checks that a queue without an entry is no work queue.
  */
-static enum lq_status open_graph(struct lq_dlq_job *job,
-                                 const struct lq_queue_graph **out)
+static enum lq_status open_graph(struct lq_dlq_job *job)
 {
     const char *const name = job->logical->dead_letter_queue;
-    const enum lq_status status = lq_routing_open(&job->session, out);
+    const enum lq_status status = lq_routing_open(&job->session);
 
     if (status != LQ_OK || lq_dlq_has_entry(job->logical)) {
         return status;
     }
-    job->graph = *out;
+    job->graph = job->session.graph;
     if (job->verb == LQ_VERB_RESTORE) {
         return LQ_OK;
     }
@@ -473,7 +471,6 @@ static enum lq_status open_graph(struct lq_dlq_job *job,
 
 static enum lq_status look(struct lq_dlq_job *job)
 {
-    const struct lq_queue_graph *graph = NULL;
     enum lq_status status = read_choice(job);
 
     if (status == LQ_OK) {
@@ -483,13 +480,13 @@ static enum lq_status look(struct lq_dlq_job *job)
         status = open_session(job);
     }
     if (status == LQ_OK) {
-        status = open_graph(job, &graph);
+        status = open_graph(job);
     }
     if (status == LQ_OK) {
         status = open_queue(job);
     }
     if (checks_go_on(job, status)) {
-        status = lq_worse(status, open_targets(job, graph));
+        status = lq_worse(status, open_targets(job));
     }
     if (job->verb == LQ_VERB_RESTORE) {
         return status == LQ_OK ? read_source(job) : status;

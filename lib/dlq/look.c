@@ -146,7 +146,8 @@ enum lq_status lq_look_run(struct lq_look *look)
         status = lq_dlq_check_migration(&look->session, look->logical);
     }
     if (status == LQ_OK && !lq_dlq_has_entry(look->logical)) {
-        status = lq_routing_open(&look->session, &look->graph);
+        status = lq_routing_open(&look->session);
+        look->graph = look->session.graph;
     }
     if (status == LQ_OK && look->checks_name) {
         status = lq_work_queue_refuse(&look->session, look->graph,

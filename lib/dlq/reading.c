@@ -13,7 +13,7 @@
 /* Only a quorum queue passes a delivery count on to its dead letters. */
 static bool may_inherit_counts(const struct lq_browse *browse)
 {
-    const struct lq_queue_graph *const graph = browse->session->routes;
+    const struct lq_queue_graph *const graph = browse->session->graph;
     const struct lq_queue_node *const node =
         graph ? lq_graph_node(graph, browse->queue->name) : NULL;
 
@@ -85,6 +85,7 @@ enum lq_status lq_reading_collect(struct lq_browse *browse)
     struct lq_session *const session = browse->session;
     enum lq_status status = check_room(browse);
 
+    browse->marks = true;
     if (status == LQ_OK) {
         status = lq_browse_collect(browse);
     }

@@ -19,8 +19,8 @@ struct lq_short_text lq_short_text_of(struct lq_bytes bytes)
     return out;
 }
 
-static bool reaches_only(const void *graph, const struct lq_message *message,
-                         const char *queue)
+static bool reaches_only(const struct lq_queue_graph *graph,
+                         const struct lq_message *message, const char *queue)
 {
     const struct lq_short_text exchange = lq_short_text_of(message->exchange);
     const struct lq_short_text key = lq_short_text_of(message->routing_key);
@@ -30,16 +30,14 @@ static bool reaches_only(const void *graph, const struct lq_message *message,
            lq_routing_reaches_only(graph, exchange.text, key.text, queue);
 }
 
-enum lq_status lq_routing_open(struct lq_session *session,
-                               const struct lq_queue_graph **out)
+enum lq_status lq_routing_open(struct lq_session *session)
 {
     struct lq_arena *const arena = session->diags->arena;
     struct lq_queue_graph *graph = NULL;
     struct lq_pcre *pcre = NULL;
     enum lq_status status = LQ_OK;
 
-    *out = NULL;
-    if (!session->surveyed) {
+    if (!session->surveyed || session->graph) {
         return LQ_OK;
     }
     graph = lq_alloc(arena, sizeof(*graph));
@@ -50,8 +48,7 @@ enum lq_status lq_routing_open(struct lq_session *session,
         status = lq_queue_graph_build(&session->live, &matcher, arena, graph);
     }
     lq_pcre_close(pcre);
-    *out = status == LQ_OK ? graph : NULL;
-    session->routes = *out;
+    session->graph = status == LQ_OK ? graph : NULL;
     session->reaches_only = reaches_only;
     return status;
 }

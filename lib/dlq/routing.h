@@ -7,11 +7,10 @@
 #include "transfer/session.h"
 
 /*
- * Also gives the session its `routes`. `*out` is NULL for a session without the
- * API. LQ_OK or LQ_NOMEM.
+ * Gives the session its `graph`, unless it has one or lacks the API. LQ_OK or
+ * LQ_NOMEM.
  */
-enum lq_status lq_routing_open(struct lq_session *session,
-                               const struct lq_queue_graph **out) LQ_CHECK;
+enum lq_status lq_routing_open(struct lq_session *session) LQ_CHECK;
 
 /* Whether a route is known to reach that queue alone. `graph` may be NULL. */
 bool lq_routing_reaches_only(const struct lq_queue_graph *graph,

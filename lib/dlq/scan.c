@@ -72,13 +72,11 @@ static enum lq_status note(const struct lq_letter *letter, struct lq_map *known,
 
 enum lq_status lq_scan_run(struct lq_look *look, struct lq_scan *out)
 {
-    const struct lq_queue_graph *graph = NULL;
     struct lq_map known;
     /* copies keep their route, from which a replay may need the origin */
-    const enum lq_status routed =
-        look->session.routes || lq_dlq_has_entry(look->logical)
-            ? LQ_OK
-            : lq_routing_open(&look->session, &graph);
+    const enum lq_status routed = lq_dlq_has_entry(look->logical)
+                                      ? LQ_OK
+                                      : lq_routing_open(&look->session);
     enum lq_status status = routed == LQ_OK ? lq_look_at(look) : routed;
 
     if (status == LQ_OK) {

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "transfer/copy_marks.h"
 #include "transfer/order.h"
 #include "transfer/requeue.h"
 #include "transfer/room.h"
@@ -64,12 +65,35 @@ static bool wants_more(const struct lq_browse *browse)
     return !browse->enough && browse->failure == LQ_OK;
 }
 
+/* Offers a message to the caller as it was before any copy. */
+static enum lq_status offer(struct lq_browse *browse,
+                            const struct lq_delivery *delivery)
+{
+    struct lq_delivery original = *delivery;
+    enum lq_choice choice = LQ_CHOICE_PASS;
+    struct lq_arena scratch;
+    enum lq_status status = LQ_OK;
+
+    lq_arena_init(&scratch);
+    if (browse->marks) {
+        (void)lq_copy_unmark(browse->queue->name, &original.message, &scratch);
+    }
+    status = scratch.failed
+                 ? LQ_NOMEM
+                 : browse->choose(browse->data, &original.message, &choice);
+    browse->enough = choice == LQ_CHOICE_ENOUGH;
+    if (status == LQ_OK && choice != LQ_CHOICE_PASS) {
+        status = keep(browse, &original);
+    }
+    lq_arena_free(&scratch);
+    return status;
+}
+
 static void handle_delivery(struct lq_browse *browse,
                             const struct lq_delivery *delivery)
 {
     const int64_t count = lq_delivery_count(delivery);
     const size_t copies_held = browse->rescue.copies_held;
-    enum lq_choice choice = LQ_CHOICE_PASS;
 
     ++browse->looked;
     browse->last_redelivered = delivery->redelivered;
@@ -78,13 +102,8 @@ static void handle_delivery(struct lq_browse *browse,
     }
     browse->failure =
         lq_worse(browse->failure, lq_rescue_note(&browse->rescue, delivery));
-    if (!wants_more(browse) || browse->rescue.copies_held > copies_held) {
-        return;
-    }
-    browse->failure = browse->choose(browse->data, &delivery->message, &choice);
-    browse->enough = choice == LQ_CHOICE_ENOUGH;
-    if (browse->failure == LQ_OK && choice != LQ_CHOICE_PASS) {
-        browse->failure = keep(browse, delivery);
+    if (wants_more(browse) && browse->rescue.copies_held == copies_held) {
+        browse->failure = offer(browse, delivery);
     }
 }
 
@@ -414,6 +433,7 @@ static void begin(struct lq_browse *browse)
     lq_array_init(&browse->chosen, sizeof(struct lq_held));
     lq_rescue_init(&browse->rescue, browse->session, browse->queue,
                    browse->consumer);
+    browse->rescue.marks = browse->marks;
     browse->rescue.room =
         browse->room.known ? browse->room.value : LQ_UNLIMITED;
     browse->spill.diags = browse->session->diags;
@@ -489,6 +509,7 @@ enum lq_status lq_browse_follow(struct lq_browse *browse)
 {
     enum lq_status status = LQ_OK;
 
+    browse->marks = true;
     begin(browse);
     browse->follows = true;
     status = subscribe(browse, LQ_PREFETCH_MAX);

@@ -34,6 +34,7 @@ struct lq_browse {
     bool busy;      /* another run has the lock, and may hold messages */
     size_t first;   /* first prefetch, if that may be enough; 0: a default */
     struct lq_count room; /* of lq_room_read(); zeroed: unknown */
+    bool marks;    /* as in struct lq_rescue; `choose` sees the originals */
     bool in_steps; /* hold no more at a time than `room` has copies for */
     /* Results. */
     bool out_of_room; /* reading was refused for that, without an error */

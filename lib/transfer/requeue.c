@@ -1,8 +1,7 @@
 #include "transfer/requeue.h"
 
 #include "base/clock.h"
-#include "base/text.h"
-#include "letter/properties.h"
+#include "transfer/copy_marks.h"
 #include "transfer/room.h"
 
 #include <poll.h>
@@ -22,24 +21,11 @@ static uint64_t ttl_of(struct lq_rescue *rescue,
                        const struct lq_rescue_item *item)
 {
     const uint64_t of_queue = rescue->queue->limits.ttl_millis;
-    struct lq_properties properties;
     struct lq_message message;
-    uint64_t own = LQ_UNLIMITED;
 
-    if (lq_rescue_read(rescue, item, &message) &&
-        lq_properties_read(message.properties, &properties)) {
-        const struct lq_bytes text =
-            lq_property_text(&properties, LQ_EXPIRATION);
-        char digits[UINT8_MAX + 1] = "";
-
-        if (text.length > 0) {
-            memcpy(digits, text.at, text.length);
-        }
-        if (lq_parse_u64(digits, &own) != LQ_NUMBER_OK) {
-            own = LQ_UNLIMITED;
-        }
-    }
-    return own < of_queue ? own : of_queue;
+    return lq_rescue_read(rescue, item, &message)
+               ? lq_message_ttl(&message, of_queue)
+               : of_queue;
 }
 
 /* The number of requeued messages with a TTL below `millis`. */

@@ -5,21 +5,28 @@
 #include "base/sha256.h"
 #include "base/text.h"
 #include "letter/digest.h"
+#include "letter/letter.h"
 #include "letter/properties.h"
 #include "model/names.h"
 #include "model/table.h"
+#include "transfer/copy_marks.h"
 #include "transfer/inspect.h"
 #include "transfer/mover.h"
 #include "transfer/republish.h"
 #include "transfer/room.h"
 
 #include <inttypes.h>
+#include <poll.h>
 #include <stdlib.h>
 
 #define WINDOW 256
 #define ROUTE_TEXT (2 * UINT8_MAX + 32)
 #define SMALL_BYTES 4096 /* assumed within max_message_size */
 #define TOPICS_MAX 16    /* that are tried in turn, by a connection each */
+/* For a new exchange to reach the node that the publisher connects to. */
+#define EXCHANGE_TRIES 4
+#define EXCHANGE_PAUSE_MILLIS 250
+#define DEATH_TIME_MILLIS 1000 /* x-death has whole seconds */
 
 /* The copies under way. */
 struct rescue_run {
@@ -31,6 +38,8 @@ struct rescue_run {
     bool keeps_key;    /* `route` takes each message's own key */
     size_t roomless;   /* messages that are left out, as they would not fit */
     bool keeps_routes; /* those of deliveries that lead to the queue alone */
+    bool by_exchanges; /* and the others' keys, by lq_copy_exchange() */
+    struct lq_array declared; /* const char *: those exchanges */
 };
 
 static const char *shown(const struct lq_rescue *rescue, const char *text)
@@ -88,6 +97,7 @@ static bool is_copy_of(struct lq_rescue *rescue,
     const struct lq_republish how = {.user =
                                          rescue->session->connection.username};
     char digests[2][LQ_SHA256_TEXT];
+    struct lq_message delivered = *message;
     struct lq_message copy;
     struct lq_arena scratch;
     bool same = false;
@@ -97,9 +107,11 @@ static bool is_copy_of(struct lq_rescue *rescue,
         return false;
     }
     lq_arena_init(&scratch);
+    (void)lq_copy_unmark(rescue->queue->name, &delivered, &scratch);
+    (void)lq_copy_unmark(rescue->queue->name, &copy, &scratch);
     (void)lq_republish(&how, &copy, &scratch);
     same = lq_digest(&copy, &scratch, digests[0]) == LQ_OK &&
-           lq_digest(message, &scratch, digests[1]) == LQ_OK &&
+           lq_digest(&delivered, &scratch, digests[1]) == LQ_OK &&
            lq_str_equal(digests[0], digests[1]);
     lq_arena_free(&scratch);
     return same;
@@ -190,7 +202,11 @@ static void note_growth(struct lq_rescue *rescue,
 {
     if (item->count > rescue->queue->rules.delivery_limit &&
         lq_copies_may_displace(rescue->queue)) {
-        item->growth = (uint32_t)lq_copy_growth(message);
+        item->growth =
+            (uint32_t)(lq_copy_growth(message) +
+                       (rescue->marks
+                            ? lq_copy_mark_bytes(rescue->queue->name, message)
+                            : 0));
         rescue->growth_due += item->growth;
         if (item->growth > rescue->growth_most) {
             rescue->growth_most = item->growth;
@@ -351,21 +367,118 @@ const struct lq_live_binding *lq_rescue_route(const struct lq_session *session,
                : NULL;
 }
 
-/* Gives a message the exchange and the key of its copy. */
-static void route_copy(const struct rescue_run *run, struct lq_message *message)
+/* Whether a message's own route is known to lead to the queue alone. */
+static bool has_private_route(const struct rescue_run *run,
+                              const struct lq_message *message)
 {
     const struct lq_session *const session = run->rescue->session;
     const char *const queue = run->rescue->queue->name;
+    const struct lq_live_binding *const route = run->route;
 
-    if (run->as_delivered ||
-        (run->keeps_routes &&
-         session->reaches_only(session->routes, message, queue))) {
-        return;
+    if (message->exchange.length == 0) {
+        return lq_bytes_equal(message->routing_key, lq_bytes_of(queue));
     }
-    message->exchange = lq_bytes_of(run->route ? run->route->source : "");
-    if (!(run->route && run->keeps_key)) {
-        message->routing_key =
-            lq_bytes_of(run->route ? run->route->routing_key : queue);
+    if (session->graph) {
+        return session->reaches_only(session->graph, message, queue);
+    }
+    return route &&
+           lq_bytes_equal(message->exchange, lq_bytes_of(route->source)) &&
+           (run->keeps_key || lq_bytes_equal(message->routing_key,
+                                             lq_bytes_of(route->routing_key)));
+}
+
+/*
+ * Makes a delivered message, in `scratch`, its original again, and returns that
+ * with the exchange and the key of its copy. `*expires_at` is as in its marks.
+ */
+static struct lq_message route_copy(const struct rescue_run *run,
+                                    struct lq_message *message,
+                                    struct lq_arena *scratch,
+                                    int64_t *expires_at)
+{
+    const char *const queue = run->rescue->queue->name;
+    const struct lq_message delivered = *message;
+    struct lq_message copy;
+
+    *expires_at =
+        run->rescue->marks ? lq_copy_unmark(queue, message, scratch) : 0;
+    copy = *message;
+    if (run->as_delivered) { /* any publisher can write marks */
+        copy.exchange = lq_copy_exchange_source(delivered.exchange);
+        copy.routing_key = delivered.routing_key;
+        return copy;
+    }
+    if (run->keeps_routes && has_private_route(run, message)) {
+        return copy;
+    }
+    copy.exchange = lq_bytes_of(
+        run->by_exchanges ? lq_copy_exchange(queue, message->exchange, scratch)
+                          : "");
+    if (copy.exchange.length == 0) {
+        copy.exchange = lq_bytes_of(run->route ? run->route->source : "");
+        if (!(run->route && run->keeps_key)) {
+            copy.routing_key =
+                lq_bytes_of(run->route ? run->route->routing_key : queue);
+        }
+    }
+    return copy;
+}
+
+/* Reads the route of a listed message's copy into `scratch`. */
+static bool read_route(const struct rescue_run *run, size_t index,
+                       struct lq_arena *scratch, struct lq_message *out)
+{
+    struct lq_message message;
+    int64_t expires_at = 0;
+
+    if (!lq_rescue_read(run->rescue, run->items[index], &message)) {
+        return false;
+    }
+    *out = route_copy(run, &message, scratch, &expires_at);
+    return true;
+}
+
+/*
+ * When a message that was never copied expires; 0: unknown. Its x-death may be
+ * of any age, unless only dead-lettering can have taken it past the limit.
+ */
+static int64_t expiry_of(const struct lq_rescue *rescue,
+                         const struct lq_rescue_item *item,
+                         const struct lq_message *message, uint64_t ttl)
+{
+    struct lq_letter letter;
+
+    lq_letter_read(message, "", &letter);
+    return rescue->queue->cost.kind == LQ_COST_FREE &&
+                   item->count > rescue->queue->rules.delivery_limit &&
+                   letter.age_source == LQ_AGE_X_DEATH && ttl < INT64_MAX / 2
+               ? letter.died_millis + DEATH_TIME_MILLIS + (int64_t)ttl
+               : 0;
+}
+
+/* Records in a copy what it lacks of its original, if that fits a frame. */
+static void mark_copy(const struct lq_rescue *rescue,
+                      struct lq_rescue_item *item, struct lq_copy_marks marks,
+                      struct lq_message *copy, struct lq_arena *scratch)
+{
+    const struct lq_message *const original = marks.original;
+    const uint64_t ttl =
+        lq_message_ttl(original, rescue->queue->limits.ttl_millis);
+    const int64_t known = marks.expires_at > 0
+                              ? marks.expires_at
+                              : expiry_of(rescue, item, original, ttl);
+    struct lq_message marked = *copy;
+
+    marks.expires_at = lq_copy_deadline(ttl, known, marks.now);
+    item->restarts = marks.expires_at > known;
+    if (lq_bytes_equal(lq_copy_exchange_source(copy->exchange),
+                       original->exchange) &&
+        lq_bytes_equal(copy->routing_key, original->routing_key)) {
+        marks.original = NULL;
+    }
+    lq_copy_mark(&marks, &marked, scratch);
+    if (lq_consumer_fits(rescue->session->consumer, &marked)) {
+        *copy = marked;
     }
 }
 
@@ -376,14 +489,21 @@ static enum lq_status prepare(void *data, size_t index,
     struct lq_rescue *const rescue = run->rescue;
     const struct lq_republish how = {.user =
                                          rescue->session->connection.username};
+    struct lq_message original;
+    struct lq_copy_marks marks = {.queue = rescue->queue->name,
+                                  .original = &original,
+                                  .now = lq_unix_millis()};
 
-    if (!lq_rescue_read(rescue, run->items[index], out)) {
+    if (!lq_rescue_read(rescue, run->items[index], &original)) {
         return LQ_IO;
     }
-    lq_message_copy(out, scratch);
-    route_copy(run, out);
+    lq_message_copy(&original, scratch);
     if (!scratch->failed) {
+        *out = route_copy(run, &original, scratch, &marks.expires_at);
         (void)lq_republish(&how, out, scratch);
+    }
+    if (!scratch->failed && rescue->marks) {
+        mark_copy(rescue, run->items[index], marks, out, scratch);
     }
     return lq_arena_status(scratch, LQ_OK);
 }
@@ -430,6 +550,7 @@ static enum lq_status ack(void *data, size_t first, size_t count)
         rescue->room -= rescue->room == LQ_UNLIMITED ? 0 : item->growth;
         ++rescue->copied;
         rescue->altered += is_altered(rescue, item);
+        rescue->restarted += item->restarts;
         status = lq_worse(status,
                           lq_consumer_ack(rescue->consumer, item->tag, false));
     }
@@ -523,18 +644,21 @@ static void name_topic(const struct lq_message *message, char out[ROUTE_TEXT])
                    text_of(message->exchange));
 }
 
-/* A denial of a later copy loses the confirms of those before it. */
-static bool is_first_denied(const struct rescue_run *run)
+/*
+ * Whether the first copy met a denial or a missing exchange. If a later one
+ * does, the confirms of those before it are lost.
+ */
+static bool is_first_refused(const struct rescue_run *run)
 {
-    const char *const reason = is_denied(run) ? run->mover.reason : NULL;
+    const char *const reason = run->mover.reason;
     char topic[ROUTE_TEXT];
     struct lq_message message;
 
     if (!reason || run->mover.counts.confirmed > 0 ||
-        !lq_rescue_read(run->rescue, run->items[0], &message)) {
+        !(is_denied(run) || strstr(reason, "NOT_FOUND")) ||
+        !read_route(run, 0, run->mover.arena, &message)) {
         return false;
     }
-    route_copy(run, &message);
     name_topic(&message, topic);
     return !strstr(reason, "access to topic '") || strstr(reason, topic);
 }
@@ -556,7 +680,7 @@ static void publish_copies(struct rescue_run *run)
         status = lq_mover_run(&run->mover);
     }
     rescue->doubtful +=
-        is_first_denied(run)
+        is_first_refused(run)
             ? 0
             : counts->doubtful + counts->confirmed - counts->acked;
     lq_publisher_close(run->mover.publisher);
@@ -613,18 +737,101 @@ static void cut_at_new_resource(struct rescue_run *run, struct lq_map *used,
 {
     char name[ROUTE_TEXT];
     struct lq_message message;
+    struct lq_arena scratch;
 
-    for (size_t i = 0; i < run->mover.count &&
-                       lq_rescue_read(run->rescue, run->items[i], &message);
-         ++i) {
-        route_copy(run, &message);
+    lq_arena_init(&scratch);
+    for (size_t i = 0;
+         i < run->mover.count && read_route(run, i, &scratch, &message); ++i) {
         name_resource(run, &message, by_topic, name);
         if (i == 0) {
             (void)lq_map_keep(used, lq_strdup(used->arena, name), used);
         } else if (!lq_map_get(used, name)) {
             run->mover.count = i;
         }
+        lq_arena_free(&scratch);
+        lq_arena_init(&scratch);
     }
+    lq_arena_free(&scratch);
+}
+
+static bool request(struct lq_session *session, struct lq_request asked)
+{
+    struct lq_answer answer = {.kind = LQ_UNSENT};
+
+    lq_stages_add(&session->stages, asked, &answer);
+    return lq_stages_run(&session->stages, false) == LQ_OK &&
+           answer.kind == LQ_DONE;
+}
+
+/* The exchange of lq_copy_exchange() that the first copy takes, or NULL. */
+static const char *first_exchange(const struct rescue_run *run)
+{
+    struct lq_message copy;
+
+    return read_route(run, 0, run->mover.arena, &copy) &&
+                   lq_copy_exchange_source(copy.exchange).length <
+                       copy.exchange.length
+               ? lq_strndup(run->mover.arena, text_of(copy.exchange),
+                            copy.exchange.length)
+               : NULL;
+}
+
+/* False if the user may not. */
+static bool declare_exchange(struct rescue_run *run, const char *name)
+{
+    struct lq_session *const session = run->rescue->session;
+    const struct lq_exchange exchange = {.name = name, .for_replay = true};
+    const struct lq_binding binding = {.source = name,
+                                       .destination = run->rescue->queue->name,
+                                       .routing_key = ""};
+    const char **slot = NULL;
+
+    if (!request(session, (struct lq_request){LQ_DECLARE_EXCHANGE,
+                                              {.exchange = &exchange}})) {
+        return false;
+    }
+    slot = lq_array_push(&run->declared, run->mover.arena);
+    if (slot) {
+        *slot = name;
+    }
+    return request(session,
+                   (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}});
+}
+
+static void delete_exchanges(const struct rescue_run *run)
+{
+    const char *const *const names = run->declared.items;
+
+    for (size_t i = 0; i < run->declared.count; ++i) {
+        const struct lq_exchange exchange = {.name = names[i]};
+
+        (void)request(
+            run->rescue->session,
+            (struct lq_request){LQ_DELETE_EXCHANGE, {.exchange = &exchange}});
+    }
+}
+
+/*
+ * Publishes the listed copies, of which the first needs a new exchange. Gives
+ * up such exchanges if they fail. Returns whether to go on with what is left.
+ */
+static bool publish_by_exchange(struct rescue_run *run, const char *name,
+                                size_t *failures)
+{
+    if (!declare_exchange(run, name)) {
+        run->by_exchanges = false;
+        return true;
+    }
+    publish_copies(run);
+    if (run->mover.counts.acked == run->mover.count) {
+        return true;
+    }
+    if (run->mover.stop != LILYQ_DLQ_UNROUTED && !is_first_refused(run)) {
+        return false;
+    }
+    run->by_exchanges = !is_denied(run) && ++*failures < EXCHANGE_TRIES;
+    (void)poll(NULL, 0, run->by_exchanges ? EXCHANGE_PAUSE_MILLIS : 0);
+    return true;
 }
 
 /*
@@ -635,21 +842,29 @@ static bool try_own_routes(struct rescue_run *run)
 {
     struct lq_map used;
     size_t rounds = 0;
-    bool left = true;
+    size_t failures = 0;
+    bool goes_on = true;
 
     lq_map_init(&used, run->mover.arena);
     run->keeps_routes = true;
-    do {
+    run->by_exchanges = run->rescue->marks;
+    while (goes_on && list_copies(run) > 0) {
+        const char *const exchange = first_exchange(run);
+
         cut_at_new_resource(run, &used, rounds++ < TOPICS_MAX);
-        publish_copies(run);
-        if (run->mover.counts.acked < run->mover.count) {
-            left = is_denied(run) || run->mover.stop == LILYQ_DLQ_UNROUTED;
-            break;
+        if (exchange) {
+            goes_on = publish_by_exchange(run, exchange, &failures);
+        } else {
+            publish_copies(run);
+            goes_on = run->mover.counts.acked == run->mover.count;
         }
-        left = list_copies(run) > 0;
-    } while (left);
+    }
     run->keeps_routes = false;
-    return left && list_copies(run) > 0;
+    run->by_exchanges = false;
+    delete_exchanges(run);
+    return !goes_on &&
+           (is_denied(run) || run->mover.stop == LILYQ_DLQ_UNROUTED) &&
+           list_copies(run) > 0;
 }
 
 /*
@@ -665,7 +880,8 @@ static void try_routes(struct rescue_run *run)
                        : lq_rescue_route(rescue->session, rescue->queue->name);
     run->keeps_key = !fixed && run->route &&
                      takes_any_key(&rescue->session->live, run->route);
-    if (!fixed && rescue->session->routes && !try_own_routes(run)) {
+    if (!fixed && (rescue->marks || rescue->session->graph) &&
+        !try_own_routes(run)) {
         return;
     }
     publish_copies(run);
@@ -697,6 +913,12 @@ static void report_copies(const struct lq_rescue *rescue)
                    "or had the header CC renamed; earlier journals and "
                    "selections may not find these",
                    rescue->altered);
+    }
+    if (rescue->restarted > 0) {
+        lq_warning(diags, NULL,
+                   "%zu of them start their TTL anew, as their time of arrival "
+                   "is unknown; further copies will not",
+                   rescue->restarted);
     }
     if (rescue->as_delivered) {
         lq_warning(diags, NULL,
@@ -737,6 +959,7 @@ void lq_rescue_copy(struct lq_rescue *rescue)
     const size_t copied = rescue->copied;
     size_t due = 0;
 
+    lq_array_init(&run.declared, sizeof(const char *));
     find_max_body(rescue);
     due = list_copies(&run);
     if (due > 0) {

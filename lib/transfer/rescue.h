@@ -35,6 +35,7 @@ struct lq_rescue_item {
     bool is_copy;      /* of an earlier item */
     bool copy_held;    /* its copy is a later item */
     bool settled;      /* acknowledged */
+    bool restarts;     /* its copy's TTL */
     bool replaced;     /* by a copy */
     bool saved;        /* offered to the file */
 };
@@ -56,13 +57,14 @@ struct lq_rescue {
     bool
         by_name; /* the surveyed bindings may be out of date: do not use them */
     const struct lq_live_binding *route; /* the only one to use, or NULL */
-    uint64_t room;        /* bytes that copies may still add, or LQ_UNLIMITED */
-    uint64_t growth_due;  /* bytes that those yet to be made will add */
-    uint64_t growth_most; /* that any one has added, or will */
-    size_t copied;        /* by lq_rescue_copy() */
-    size_t uncopied;      /* endangered messages that its last call left */
-    bool full;            /* because the queue rejected a copy */
-    size_t deleted;       /* by the broker; set by lq_rescue_finish() */
+    bool marks;    /* copies get those of copy_marks.h: only lilyq reads them */
+    uint64_t room; /* bytes that copies may still add, or LQ_UNLIMITED */
+    uint64_t growth_due;   /* bytes that those yet to be made will add */
+    uint64_t growth_most;  /* that any one has added, or will */
+    size_t copied;         /* by lq_rescue_copy() */
+    size_t uncopied;       /* endangered messages that its last call left */
+    bool full;             /* because the queue rejected a copy */
+    size_t deleted;        /* by the broker; set by lq_rescue_finish() */
     struct lq_array items; /* struct lq_rescue_item, by delivery tag */
     struct lq_spill spill;
     bool spill_failed;  /* further messages take memory: stop reading */
@@ -78,6 +80,7 @@ struct lq_rescue {
     bool due;           /* a message near the limit was delivered */
     bool all_due;       /* and not past it: reads have raised its count */
     size_t altered;     /* copies that lack a property of their original */
+    size_t restarted;   /* copies whose TTL starts anew */
     uint64_t max_body;  /* that the broker accepts, as far as it was asked */
     const char *reason; /* the broker's, for `uncopied`; or NULL */
     size_t doubtful;    /* copies that may exist beside their originals */

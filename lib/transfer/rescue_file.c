@@ -1,6 +1,7 @@
 #include "transfer/rescue_file.h"
 
 #include "letter/line.h"
+#include "transfer/copy_marks.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -60,14 +61,16 @@ static bool write_line(const struct lq_rescue_file *file,
 void lq_rescue_file_add(struct lq_rescue_file *file,
                         const struct lq_message *message)
 {
+    struct lq_message original = *message;
     struct lq_arena scratch;
 
     if (!file->path) {
         create(file);
     }
     lq_arena_init(&scratch);
+    (void)lq_copy_unmark(file->queue, &original, &scratch);
     file->failed =
-        file->failed || !file->stream || !write_line(file, message, &scratch);
+        file->failed || !file->stream || !write_line(file, &original, &scratch);
     file->count += !file->failed;
     lq_arena_free(&scratch);
 }

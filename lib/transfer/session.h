@@ -10,11 +10,14 @@
 
 struct lq_private_copy;
 
+struct lq_queue_graph;
+
 /* What the user can do about a run that failed. NULL: does not apply. */
 struct lq_run_remedy {
     const char *options;     /* that lift its refusals, as words of a shell */
     const char *policy;      /* a command that lifts the delivery limit */
     const char *rescue_file; /* has the messages that the broker deleted */
+    size_t duplicates;       /* that copies may have left, in any queue */
     size_t rescue_count;     /* messages in it */
 };
 
@@ -57,10 +60,10 @@ struct lq_session {
     size_t liftable;              /* those of them that `remedy.options` lift */
     struct lq_run_remedy remedy;
     /* Set by a caller who can follow the routes of `live`; else NULL. */
-    const void *routes;
+    const struct lq_queue_graph *graph;
     /* Whether a message's exchange and key lead to that queue alone. */
-    bool (*reaches_only)(const void *routes, const struct lq_message *message,
-                         const char *queue);
+    bool (*reaches_only)(const struct lq_queue_graph *graph,
+                         const struct lq_message *message, const char *queue);
 };
 
 /*
