@@ -23,7 +23,9 @@
 /* Before 4.1, a closed channel requeues in order for up to 32 consumers. */
 #define ORDERED_BATCHES 28
 #define ACKS_IN_FLIGHT 16 /* that a channel surely passes on at once */
-#define COPY_ROUNDS 4     /* while endangered messages keep arriving */
+/* Unread messages that a small read holds at most, to put copies in order. */
+#define ORDER_HOLD_MOST 500
+#define COPY_ROUNDS 4 /* while endangered messages keep arriving */
 
 static size_t least(size_t a, size_t b)
 {
@@ -93,10 +95,13 @@ static void handle_delivery(struct lq_browse *browse,
                             const struct lq_delivery *delivery)
 {
     const int64_t count = lq_delivery_count(delivery);
+    const int64_t requeues = lq_requeue_count(delivery);
     const size_t copies_held = browse->rescue.copies_held;
 
     ++browse->looked;
     browse->last_redelivered = delivery->redelivered;
+    browse->alike = requeues == browse->last_requeues ? browse->alike + 1 : 1;
+    browse->last_requeues = requeues;
     if (count > browse->highest_count) {
         browse->highest_count = count;
     }
@@ -252,8 +257,8 @@ static bool must_continue(const struct lq_browse *browse)
 }
 
 /*
- * As many messages as arrive in BATCH_MILLIS. When no more are wanted, a few
- * suffice to find one that was never requeued, and the next read is shorter.
+ * As many messages as arrive in BATCH_MILLIS. When no more are wanted, those up
+ * to the first that was never requeued.
  */
 static size_t next_size(const struct lq_browse *browse, size_t size,
                         uint64_t began)
@@ -261,7 +266,9 @@ static size_t next_size(const struct lq_browse *browse, size_t size,
     const uint64_t took = lq_now_millis() - began + 1;
     const size_t most = (size_t)(size * BATCH_MILLIS / took) + 1;
 
-    return wants_more(browse) ? most : least(most, browse->looked / 2 + 1);
+    return wants_more(browse)
+               ? most
+               : lq_order_search_size(browse->last_requeues, browse->alike);
 }
 
 /* Fits the size of a batch to the queue, of which `left` messages are unread.
@@ -356,7 +363,7 @@ static enum lq_status check_head(struct lq_browse *browse, bool *more)
             : lq_is_near_limit(rules, count);
 
     if (status != LQ_OK || count == 0 || count > rules->delivery_limit ||
-        !exhausted) {
+        !exhausted || browse->session->spend_delivery) {
         return status;
     }
     browse->halted = true;
@@ -396,18 +403,21 @@ static size_t step_size(const struct lq_browse *browse)
 }
 
 /*
- * The broker deletes each message past the limit that is read and not copied.
- * So the first ones are copied at once, and reading ends if that fails.
+ * The broker deletes each message at the limit that is read and not copied. So
+ * the first ones are copied at once, and reading ends if that fails.
  */
 static enum lq_status check_copies(struct lq_browse *browse)
 {
     const struct lq_queue_info *const queue = browse->queue;
+    const int64_t most =
+        queue->rules.delivery_limit -
+        (queue->cost.kind == LQ_COST_SPENT && queue->rules.delivery_limit > 0);
     struct lq_rescue *const rescue = &browse->rescue;
 
-    if (!browse->read_only || browse->session->spend_delivery ||
-        !has_limit(queue) ||
-        browse->highest_count <= queue->rules.delivery_limit ||
-        rescue->copied > 0 || is_room_unknown(browse)) {
+    if (!browse->read_only || !has_limit(queue) ||
+        (browse->session->spend_delivery && !queue->rules.limit_known) ||
+        browse->highest_count <= most || rescue->copied > 0 ||
+        is_room_unknown(browse)) {
         return LQ_OK;
     }
     lq_rescue_copy(rescue);
@@ -416,13 +426,12 @@ static enum lq_status check_copies(struct lq_browse *browse)
     }
     return lq_session_refuse(
         browse->session,
-        "stopped reading queue '%s', whose messages are past the delivery "
-        "limit%s; "
-        "remove the limit, or read as a user who may publish to the queue",
+        "stopped reading queue '%s', whose messages have reached the delivery "
+        "limit%s; remove the limit, or read as a user who may publish to the "
+        "queue",
         queue->name,
-        queue->rules.limit_known
-            ? ""
-            : " (assumed: if there is none, use '--spend-delivery')");
+        queue->rules.limit_known ? ""
+                                 : " (assumed without '--management-url')");
 }
 
 static void begin(struct lq_browse *browse)
@@ -452,11 +461,11 @@ static enum lq_status read_batches(struct lq_browse *browse)
     enum lq_status status = LQ_OK;
 
     browse->rescue.originals = browse->ready;
-    if (browse->read_only && !browse->session->spend_delivery &&
-        !browse->queue->single_active && has_limit(browse->queue) &&
-        must_continue(browse)) {
+    if (browse->read_only && !browse->queue->single_active &&
+        has_limit(browse->queue) && must_continue(browse)) {
         status = check_head(browse, &more);
-        size -= size > 1;
+        size = wants_more(browse) ? size - (size > 1)
+                                  : next_size(browse, size, browse->began);
     }
     while (status == LQ_OK && more && must_continue(browse)) {
         const uint64_t began = lq_now_millis();
@@ -672,6 +681,18 @@ static enum lq_status copy_endangered(struct lq_browse *browse)
     return status;
 }
 
+/*
+ * Where reads count, copies are due again and again. Putting them in order
+ * would make every later read hold, and then copy, the whole queue.
+ */
+static bool leaves_copies_at_tail(const struct lq_browse *browse)
+{
+    return browse->may_rotate && browse->enough &&
+           browse->queue->cost.kind == LQ_COST_SPENT &&
+           browse->rescue.copies_held == 0 &&
+           unread(browse) > ORDER_HOLD_MOST && unread(browse) > browse->looked;
+}
+
 /* `*out`: how many more to hold, so that no copy is behind a later message. */
 static enum lq_status count_overtakers(struct lq_browse *browse, size_t *out)
 {
@@ -681,7 +702,11 @@ static enum lq_status count_overtakers(struct lq_browse *browse, size_t *out)
     enum lq_status status = LQ_OK;
 
     *out = 0;
-    if (waiting > 0 && rescue->copies_held == 0 && !can_hold_copies(browse)) {
+    if (waiting > 0 && leaves_copies_at_tail(browse)) {
+        browse->rescue.at_tail = true;
+        browse->reordered = true;
+    } else if (waiting > 0 && rescue->copies_held == 0 &&
+               !can_hold_copies(browse)) {
         *out = unread(browse);
         browse->reordered |= rescue->mixed;
     } else if (waiting > 0) {

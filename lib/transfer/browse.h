@@ -34,8 +34,9 @@ struct lq_browse {
     bool busy;      /* another run has the lock, and may hold messages */
     size_t first;   /* first prefetch, if that may be enough; 0: a default */
     struct lq_count room; /* of lq_room_read(); zeroed: unknown */
-    bool marks;    /* as in struct lq_rescue; `choose` sees the originals */
-    bool in_steps; /* hold no more at a time than `room` has copies for */
+    bool marks;      /* as in struct lq_rescue; `choose` sees the originals */
+    bool may_rotate; /* copies may stay at the tail of a long queue */
+    bool in_steps;   /* hold no more at a time than `room` has copies for */
     /* Results. */
     bool out_of_room; /* reading was refused for that, without an error */
     struct lq_spill spill;
@@ -49,6 +50,8 @@ struct lq_browse {
     size_t requested;      /* deliveries that the broker may have sent */
     int64_t highest_count; /* x-delivery-count */
     bool last_redelivered;
+    int64_t last_requeues;  /* of the last delivery */
+    size_t alike;           /* deliveries in a row with that count */
     bool revoked;           /* the broker has requeued the messages */
     enum lq_status failure; /* after which no more are wanted */
     uint64_t acked_to;      /* all tags up to it are acknowledged */

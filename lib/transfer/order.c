@@ -28,6 +28,14 @@ struct order_run {
     size_t lowest;  /* index that is not requeued */
 };
 
+size_t lq_order_search_size(int64_t requeues, size_t alike)
+{
+    /* each of those reads went one message further than the one before it */
+    const size_t known = requeues > 1 ? (size_t)requeues : 1;
+
+    return known > alike / 2 ? known : alike / 2;
+}
+
 bool lq_order_needs_copies(const struct lq_rescue *rescue)
 {
     const size_t *const copies = rescue->copies.items;

@@ -11,6 +11,14 @@
 #include "transfer/rescue.h"
 
 /*
+ * How many more messages to read in search of the first that was never
+ * requeued. The last one read was requeued `requeues` times, as were the
+ * `alike` last ones. Each message read beyond it must be held by every later
+ * read too.
+ */
+size_t lq_order_search_size(int64_t requeues, size_t alike);
+
+/*
  * Whether an unsettled message belongs behind a copy that is not held, or the
  * queue may sort such copies by priority.
  */

@@ -47,7 +47,7 @@ static const char *shown(const struct lq_rescue *rescue, const char *text)
     return lq_printable(rescue->session->diags->arena, text, strlen(text));
 }
 
-int64_t lq_delivery_count(const struct lq_delivery *delivery)
+static int64_t count_in(const struct lq_delivery *delivery, const char *header)
 {
     struct lq_properties properties;
     struct lq_field field;
@@ -56,11 +56,23 @@ int64_t lq_delivery_count(const struct lq_delivery *delivery)
     return delivery->redelivered &&
                    lq_properties_read(delivery->message.properties,
                                       &properties) &&
-                   lq_fields_find(properties.parts[LQ_HEADERS],
-                                  "x-delivery-count", &field) &&
+                   lq_fields_find(properties.parts[LQ_HEADERS], header,
+                                  &field) &&
                    lq_field_integer(&field, &count)
                ? count
                : 0;
+}
+
+int64_t lq_delivery_count(const struct lq_delivery *delivery)
+{
+    return count_in(delivery, "x-delivery-count");
+}
+
+int64_t lq_requeue_count(const struct lq_delivery *delivery)
+{
+    const int64_t acquired = count_in(delivery, "x-acquired-count");
+
+    return acquired > 0 ? acquired : lq_delivery_count(delivery);
 }
 
 void lq_rescue_init(struct lq_rescue *rescue, struct lq_session *session,
@@ -904,7 +916,9 @@ static void report_copies(const struct lq_rescue *rescue)
             "republished %s to %squeue '%s' to reset the delivery count, as "
             "the broker deletes messages at the delivery limit",
             lq_counted(diags->arena, rescue->copied, "message"),
-            rescue->scope == LQ_RESCUE_NEAR_LIMIT ? "the end of " : "",
+            rescue->scope == LQ_RESCUE_NEAR_LIMIT || rescue->at_tail
+                ? "the end of "
+                : "",
             shown(rescue, rescue->queue->name));
     }
     if (rescue->altered > 0) {
@@ -926,6 +940,8 @@ static void report_copies(const struct lq_rescue *rescue)
                    "took the route of the originals: any other queue on that "
                    "route got duplicates");
     }
+    rescue->session->remedy.duplicates +=
+        rescue->doubtful + (rescue->as_delivered ? rescue->copied : 0);
     if (rescue->doubtful > 0) {
         lq_warning(diags, NULL, "up to %s may be duplicated",
                    lq_counted(diags->arena, rescue->doubtful, "message"));

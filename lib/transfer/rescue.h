@@ -68,6 +68,7 @@ struct lq_rescue {
     struct lq_array items; /* struct lq_rescue_item, by delivery tag */
     struct lq_spill spill;
     bool spill_failed;  /* further messages take memory: stop reading */
+    bool at_tail;       /* the reader leaves the copies there */
     size_t copies_held; /* copies that were delivered in turn */
     /* For LQ_REQUEUE_SHORT and LQ_REQUEUE_DISPLACED: */
     size_t missing;       /* messages that did not come back */
@@ -101,6 +102,9 @@ enum lq_requeue_end {
 
 /* The x-delivery-count of a redelivered message, else 0. */
 int64_t lq_delivery_count(const struct lq_delivery *delivery);
+
+/* The same with requeues that do not count towards the limit. */
+int64_t lq_requeue_count(const struct lq_delivery *delivery);
 
 /* Returns the item of an index below `items.count`. */
 static inline struct lq_rescue_item *
