@@ -151,18 +151,21 @@ static enum lq_status check_copies(struct lq_session *session,
                                    const struct lq_logical *logical,
                                    const struct lq_queue_info *queue)
 {
-    const int64_t limit = queue->rules.delivery_limit;
+    const bool may_be_limited =
+        lq_is_limited(&queue->rules) ||
+        (queue->cost.kind == LQ_COST_SPENT && !queue->rules.limit_known);
     const char *obstacle = NULL;
     const enum lq_status status =
-        queue->stats.ready > 0 && limit >= 0 && limit < LQ_HIGH_LIMIT
+        queue->stats.ready > 0 && may_be_limited
             ? lq_access_copy(session, logical, &obstacle)
             : LQ_OK;
 
     if (status != LQ_OK || !obstacle) {
         return status;
     }
-    return lq_session_refuse_unless(
-        session, ACCEPT_RISK,
+    /* no option is offered: this user could not restore what it deletes */
+    return lq_session_refuse(
+        session,
         "reading queue '%s' would delete any message that has reached its "
         "delivery limit, as %s; %s",
         queue->name, obstacle, lq_dlq_explain_limit(session, queue));
@@ -211,8 +214,8 @@ static void check_auto_delete(struct lq_session *session,
                               const struct lq_queue_info *queue)
 {
     if (queue->auto_delete == LQ_LIVE_UNKNOWN && queue->stats.ready > 0) {
-        (void)lq_session_refuse_unless(
-            session, ACCEPT_RISK,
+        (void)lq_session_refuse(
+            session,
             "reading deletes an auto-delete queue, and this user lacks the "
             "configure permission to check queue '%s' over AMQP; "
             "'--management-url' shows it",

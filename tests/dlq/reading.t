@@ -194,8 +194,9 @@ if at_least 4.0; then
     allow "$BROKER_USER" '' '' '.*'
     dlq show "$name"
     like "$err" 'auto-delete.*may not publish copies' 'a refusal lists every obstacle'
-    follow_advice
-    exits 0 'and ends with a command that works'
+    hasnt "$err" --spend-delivery 'and offers no read that this user could not undo'
+    dlq show --spend-delivery "$name"
+    exits 0 'though the option lifts them'
     dlq show -m "$name"
     eval "node_ctl $(sed -n 's/^  rabbitmqctl //p' <<<"$err")" >/dev/null
     deadline=$((SECONDS + patience))
@@ -205,9 +206,11 @@ if at_least 4.0; then
     exits 0 'the suggested policy lets a viewer read'
     is "$(api GET "policies/$vhost" | jq -c 'map(.name) | sort')" '["bound","hidden"]' \
         'and competes with no policy'
-    url=${url/@/:$BROKER_PASSWORD@} dlq show "$name"
-    has "$err" 'with the password in LILYQ_PASSWORD' 'a suggested command has no password'
     allow "$BROKER_USER" '.*' '.*' '.*'
+    new_queue none quorum '"x-delivery-limit":0'
+    messages put none 1
+    url=${url/@/:$BROKER_PASSWORD@} dlq discard --dlq none --expect 2
+    has "$err" 'with the password in LILYQ_PASSWORD' 'a suggested command has no password'
 fi
 
 new_queue errors classic
