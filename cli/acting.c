@@ -580,7 +580,11 @@ static enum exit_code act(struct invocation *invocation,
         return code;
     }
     options->consent = ask;
-    interrupt_catch(&invocation->reporter);
+    if (options->dry_run) {
+        interrupt_catch_read(&invocation->reporter);
+    } else {
+        interrupt_catch(&invocation->reporter);
+    }
     watch_begin(&question.watch, invocation);
     question.watch.rated = true;
     status = acting->act(invocation->run, &target.connection, options,

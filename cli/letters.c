@@ -281,7 +281,7 @@ enum exit_code letters_look(struct invocation *invocation,
     if (code != EXIT_DONE) {
         return code;
     }
-    interrupt_catch(&invocation->reporter);
+    interrupt_catch_read(&invocation->reporter);
     watch_begin(&watch, invocation);
     status = lilyq_dlq_look(invocation->run, &target.connection, asked,
                             &watch.hooks, out);

@@ -139,16 +139,34 @@ static void remember(int number)
     errno = error;
 }
 
-static void catch_signal(int number, int flags)
+/* A second signal ends a read, which may be between a copy and its ack. */
+static void remember_or_end(int number)
+{
+    if (!came) {
+        remember(number);
+        return;
+    }
+    say("lilyq: ended at once; if it was copying messages of a quorum queue, "
+        "some may now be duplicated\n");
+    (void)signal(number, SIG_DFL);
+    (void)raise(number);
+}
+
+static void catch_by(int number, int flags, void (*handler)(int))
 {
     struct sigaction action = {.sa_handler = SIG_DFL};
 
     if (sigaction(number, NULL, &action) || action.sa_handler == SIG_IGN) {
         return; /* whoever started the program wants it so */
     }
-    action = (struct sigaction){.sa_handler = remember, .sa_flags = flags};
+    action = (struct sigaction){.sa_handler = handler, .sa_flags = flags};
     (void)sigemptyset(&action.sa_mask);
     (void)sigaction(number, &action, NULL);
+}
+
+static void catch_signal(int number, int flags)
+{
+    catch_by(number, flags, remember);
 }
 
 static void prepare(const struct reporter *reporter)
@@ -163,6 +181,14 @@ void interrupt_catch(const struct reporter *reporter)
     catch_signal(SIGINT, (int)SA_RESETHAND);
     catch_signal(SIGTERM, (int)SA_RESETHAND);
     catch_signal(SIGHUP, 0); /* a closed terminal may send it twice */
+}
+
+void interrupt_catch_read(const struct reporter *reporter)
+{
+    prepare(reporter);
+    catch_by(SIGINT, 0, remember_or_end);
+    catch_by(SIGTERM, 0, remember_or_end);
+    catch_signal(SIGHUP, 0);
 }
 
 void interrupt_hold(const struct reporter *reporter)

@@ -43,6 +43,9 @@ enum exit_code watch_outcome(struct invocation *invocation, struct watch *watch,
  */
 void interrupt_catch(const struct reporter *reporter);
 
+/* The same for a read: the second signal warns of duplicates, even if quiet. */
+void interrupt_catch_read(const struct reporter *reporter);
+
 /*
  * The same, but no later signal ends the program either, nor does the end of
  * its terminal: for commands that must take something away at their end.
