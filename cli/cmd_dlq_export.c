@@ -20,8 +20,9 @@ static enum exit_code print(struct invocation *invocation)
     const struct lilyq_sink sink = output_sink(&output);
     const enum lilyq_status status =
         lilyq_render_letters(invocation->run, LILYQ_LETTERS_LINES, true, &sink);
+    const enum exit_code code = rendering_end(invocation, status, &output);
 
-    return rendering_end(invocation, status, &output);
+    return code == EXIT_DONE && status != LILYQ_OK ? EXIT_FAILED : code;
 }
 
 static enum exit_code save(struct invocation *invocation, const char *path)

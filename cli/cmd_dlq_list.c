@@ -84,12 +84,18 @@ static enum exit_code count(struct invocation *invocation,
             LILYQ_OK) {
         return command_out_of_memory(invocation);
     }
-    interrupt_catch(&invocation->reporter);
+    if (asked.scan > 0) {
+        interrupt_catch_read(&invocation->reporter);
+    } else {
+        interrupt_catch(&invocation->reporter);
+    }
     watch_begin(&watch, invocation);
     status = lilyq_dlq_list(invocation->run, &target.connection, &asked,
                             &watch.hooks, out);
     code = letters_outcome(invocation, &watch, status, out->declined, "listed");
-    remedy_report(invocation, NULL);
+    if (code != EXIT_DONE) {
+        remedy_report(invocation, NULL);
+    }
     return code;
 }
 
@@ -165,6 +171,49 @@ static bool is_alarming(const struct invocation *invocation,
             stock->oldest_millis > longest);
 }
 
+static size_t info_count(const struct invocation *invocation,
+                         enum lilyq_info info)
+{
+    int64_t count = 0;
+
+    (void)lilyq_get_info_number(invocation->run, info, &count);
+    return count > 0 ? (size_t)count : 0;
+}
+
+/* Says which scans lack messages, and returns what that means for the run. */
+static enum exit_code judge_scans(const struct invocation *invocation)
+{
+    const size_t refused = info_count(invocation, LILYQ_INFO_UNSCANNED_COUNT);
+    const size_t incomplete =
+        info_count(invocation, LILYQ_INFO_INCOMPLETE_SCAN_COUNT);
+    const bool needed =
+        refused > 0 && option_text(invocation, &fail_older_option);
+
+    if (incomplete > 0) {
+        report_error(
+            &invocation->reporter,
+            "the scan could not see all messages of %s: others hold some, or "
+            "the read failed",
+            words_count(invocation->arena, incomplete, "dead-letter queue"));
+    }
+    if (needed) {
+        report_error(
+            &invocation->reporter,
+            "'--fail-older' could not check %s, as reading was refused%s",
+            words_count(invocation->arena, refused, "dead-letter queue"),
+            invocation->reporter.quiet ? "; without '-q', lilyq says why" : "");
+    }
+    if (incomplete > 0 || needed || !invocation->reporter.quiet) {
+        remedy_report(invocation, NULL);
+    } else {
+        remedy_report_duplicates(invocation);
+    }
+    if (incomplete > 0) {
+        return EXIT_FAILED;
+    }
+    return needed ? EXIT_CONFLICT : EXIT_DONE;
+}
+
 /* Without an entry file, a named broker is listed as a whole. */
 static enum exit_code read_input(struct invocation *invocation)
 {
@@ -201,10 +250,11 @@ static enum exit_code run_command(struct invocation *invocation)
     report_total(invocation, &stock);
     report_scope(invocation);
     input_tell_left_out(invocation, "listed");
+    code = judge_scans(invocation);
     if (is_alarming(invocation, &stock, longest)) {
         return EXIT_DRIFT;
     }
-    return is_complete(invocation, &stock) ? EXIT_DONE : EXIT_FAILED;
+    return is_complete(invocation, &stock) ? code : EXIT_FAILED;
 }
 
 const struct command cmd_dlq_list = {

@@ -159,6 +159,19 @@ static const char *info_text(const struct invocation *invocation,
     return text;
 }
 
+void remedy_report_duplicates(const struct invocation *invocation)
+{
+    int64_t count = 0;
+
+    (void)lilyq_get_info_number(invocation->run, LILYQ_INFO_DUPLICATE_COUNT,
+                                &count);
+    if (count > 0 && invocation->reporter.quiet) {
+        report_error(&invocation->reporter,
+                     "copying may have duplicated up to %s",
+                     words_count(invocation->arena, (size_t)count, "message"));
+    }
+}
+
 /* The line break in each message keeps a terminal's width from wrapping it. */
 void remedy_report(const struct invocation *invocation, const char *queue)
 {
@@ -168,15 +181,19 @@ void remedy_report(const struct invocation *invocation, const char *queue)
     const char *const added = info_text(invocation, LILYQ_INFO_REMEDY_OPTIONS);
     const char *const operand = queue ? queue : "";
 
+    remedy_report_duplicates(invocation);
     if (policy) {
         report_error(reporter,
                      "an administrator can lift the delivery limit:\n  %s",
                      policy);
     }
     if (file) {
-        report_error(reporter, "to restore the messages%s:\n  %s",
-                     password_note(invocation),
-                     restore_command(invocation, file, operand));
+        report_error(
+            reporter,
+            "to restore the messages, as a user who may publish to the "
+            "queue%s:\n  %s",
+            password_note(invocation),
+            restore_command(invocation, file, operand));
     } else if (added) {
         report_error(reporter, "to accept the above and go ahead%s:\n  %s",
                      password_note(invocation),

@@ -26,4 +26,8 @@ const char *remedy_command(const struct invocation *invocation,
  */
 void remedy_report(const struct invocation *invocation, const char *queue);
 
+/* The part of remedy_report() that even a quiet run which succeeds must tell.
+ */
+void remedy_report_duplicates(const struct invocation *invocation);
+
 #endif

@@ -198,6 +198,12 @@ enum lilyq_info {
     LILYQ_INFO_RESCUE_COUNT,
     /* number: the policies that lilyq_plan() took from definitions files */
     LILYQ_INFO_DEFINED_POLICY_COUNT,
+    /* number: the messages that the copies of a read may have duplicated */
+    LILYQ_INFO_DUPLICATE_COUNT,
+    /* number: the queues that the last list did not scan, as a precaution */
+    LILYQ_INFO_UNSCANNED_COUNT,
+    /* number: the queues of which its scan could not see all messages */
+    LILYQ_INFO_INCOMPLETE_SCAN_COUNT,
 };
 
 /*
@@ -1060,7 +1066,8 @@ enum lilyq_letters_format {
 
 /*
  * Writes the letters that the last lilyq_dlq_look() chose. Lines have their
- * bodies in any case, the other formats with `bodies`.
+ * bodies in any case, the other formats with `bodies`. After writing lines,
+ * LILYQ_REFUSED if others held letters that may belong among them.
  */
 LILYQ_API enum lilyq_status
 lilyq_render_letters(struct lilyq *run, enum lilyq_letters_format format,
@@ -1076,7 +1083,8 @@ struct lilyq_exported {
  * Adds the letters that the last lilyq_dlq_look() chose to a file, as
  * LILYQ_LETTERS_LINES, except those that it already has: this continues an
  * interrupted export. Only its owner may read a new file. LILYQ_OK;
- * LILYQ_INVALID (the file has something else in it), LILYQ_IO or LILYQ_NOMEM.
+ * LILYQ_REFUSED as above; LILYQ_INVALID (the file has something else in it),
+ * LILYQ_IO or LILYQ_NOMEM.
  */
 LILYQ_API enum lilyq_status lilyq_export_letters(struct lilyq *run,
                                                  const char *path,

@@ -126,19 +126,6 @@ static enum lq_status list_asked(struct listing *listing)
     return status;
 }
 
-/* Looks at letters of one queue. */
-static enum lq_status scan(struct lilyq *run, struct lq_look *look,
-                           struct lq_stock *row)
-{
-    struct lq_scan *const found = lq_alloc(&run->arena, sizeof(*found));
-
-    look->logical = row->logical
-                        ? row->logical
-                        : lq_dlq_describe(row->queue, row->type, &run->arena);
-    row->scan = found;
-    return found && look->logical ? lq_scan_run(look, found) : LQ_NOMEM;
-}
-
 /* Looks at letters of each queue that has some, by the same connections. */
 static enum lq_status scan_all(const struct listing *listing, bool *declined)
 {
@@ -152,23 +139,11 @@ static enum lq_status scan_all(const struct listing *listing, bool *declined)
                     .spend_delivery = listing->options->spend_delivery},
         .limit = listing->options->scan,
     };
-    enum lq_status status = LQ_OK;
+    const enum lq_status status =
+        lq_scan_all(&look, run->stocks.rows, run->stocks.count);
 
-    for (size_t i = 0; i < run->stocks.count && status == LQ_OK; ++i) {
-        const char *const type = run->stocks.rows[i].type;
-
-        if (run->stocks.rows[i].ready.value > 0 &&
-            !(type && lq_str_equal(type, "stream"))) {
-            status =
-                look.session.consumer ? LQ_OK : lq_session_open(&look.session);
-            if (status == LQ_OK) {
-                status = scan(run, &look, &run->stocks.rows[i]);
-            }
-        }
-    }
-    lq_session_close(&look.session);
     run->remedy = lq_session_remedy(&look.session);
-    *declined = look.session.refused > 0;
+    *declined = status != LQ_OK && look.session.refused > 0;
     return status;
 }
 

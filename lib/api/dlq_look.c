@@ -119,6 +119,22 @@ enum lilyq_status lilyq_dlq_look(struct lilyq *run,
     return lq_session_end(run, first, status);
 }
 
+/* An export stands for all that it selects, unless its limit was reached. */
+static enum lq_status check_complete(struct lilyq *run)
+{
+    const struct lq_look *const look = run->look;
+
+    if (!look->incomplete || look->browse.enough) {
+        return LQ_OK;
+    }
+    (void)lq_error(&run->diags, NULL,
+                   "the export has %s, and may be incomplete: others hold "
+                   "messages of queue '%s'; run it again when they are done",
+                   lq_counted(&run->arena, lq_look_count(look), "message"),
+                   shown(run, look->queue.name));
+    return LQ_REFUSED;
+}
+
 /* Whether there is something to write, with its bodies if those are wanted. */
 static enum lq_status check_look(struct lilyq *run, bool bodies)
 {
@@ -196,6 +212,9 @@ enum lilyq_status lilyq_render_letters(struct lilyq *run,
     if (status == LQ_OK) {
         status = render(run, format, bodies, lq_session_sink(run, sink));
     }
+    if (status == LQ_OK && exports) {
+        status = check_complete(run);
+    }
     return lq_session_end(run, first, status);
 }
 
@@ -237,6 +256,9 @@ enum lilyq_status lilyq_export_letters(struct lilyq *run, const char *path,
     }
     if (status == LQ_OK) {
         status = save(run, path, out);
+    }
+    if (status == LQ_OK) {
+        status = check_complete(run);
     }
     return lq_session_end(run, first, status);
 }

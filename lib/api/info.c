@@ -51,6 +51,32 @@ static int64_t rescue_count(const struct lilyq *run)
     return (int64_t)run->remedy.rescue_count;
 }
 
+static int64_t duplicate_count(const struct lilyq *run)
+{
+    return (int64_t)run->remedy.duplicates;
+}
+
+static int64_t unscanned_count(const struct lilyq *run)
+{
+    int64_t count = 0;
+
+    for (size_t i = 0; run->listed && i < run->stocks.count; ++i) {
+        count += run->stocks.rows[i].scan && run->stocks.rows[i].scan->refusal;
+    }
+    return run->listed ? count : -1;
+}
+
+static int64_t incomplete_scan_count(const struct lilyq *run)
+{
+    int64_t count = 0;
+
+    for (size_t i = 0; run->listed && i < run->stocks.count; ++i) {
+        count +=
+            run->stocks.rows[i].scan && run->stocks.rows[i].scan->incomplete;
+    }
+    return run->listed ? count : -1;
+}
+
 static int64_t neighbour_count(const struct lilyq *run)
 {
     return run->compared ? (int64_t)run->drift.neighbours.findings.count : -1;
@@ -114,6 +140,9 @@ static const struct info_getter getters[] = {
     [LILYQ_INFO_REMEDY_POLICY] = {.text = remedy_policy},
     [LILYQ_INFO_RESCUE_FILE] = {.text = rescue_file},
     [LILYQ_INFO_RESCUE_COUNT] = {.number = rescue_count},
+    [LILYQ_INFO_DUPLICATE_COUNT] = {.number = duplicate_count},
+    [LILYQ_INFO_UNSCANNED_COUNT] = {.number = unscanned_count},
+    [LILYQ_INFO_INCOMPLETE_SCAN_COUNT] = {.number = incomplete_scan_count},
     [LILYQ_INFO_NEIGHBOUR_COUNT] = {.number = neighbour_count},
     [LILYQ_INFO_ROLLBACK] = {.text = rollback},
     [LILYQ_INFO_DEFINITIONS_FILE] = {.text = definitions_file},

@@ -1,9 +1,12 @@
 #include "dlq/look.h"
 
+#include "base/text.h"
 #include "dlq/queue.h"
 #include "dlq/reading.h"
 #include "dlq/work_queue.h"
 #include "letter/replay.h"
+
+#include <string.h>
 
 /* A replay's id has as many bytes as this one. */
 #define ANY_ID "00000000-0000-0000-0000-000000000000"
@@ -80,59 +83,132 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     return lq_arena_status(&look->scratch, LQ_OK);
 }
 
-/* Whoever wants to change something meanwhile is told of the lock. */
-static enum lq_status lock(struct lq_session *session, const char *queue,
-                           bool *busy)
+static void tell_of_others(const struct lq_look *look)
 {
-    const struct lilyq_hooks *const hooks = session->hooks;
-    const enum lq_status status =
-        lq_session_try_lock(session, queue, "somebody who looks", busy);
+    const struct lq_session *const session = &look->session;
+    const char *const name = look->queue.name;
+    const char *const shown =
+        lq_printable(session->diags->arena, name, strlen(name));
 
-    if (*busy && hooks->notice) {
-        hooks->notice(
-            hooks->data,
+    if (look->browse.busy && session->hooks->notice) {
+        session->hooks->notice(
+            session->hooks->data,
             lq_format(session->diags->arena,
                       "somebody else is working on queue '%s': the messages "
                       "that they hold are not shown",
-                      queue));
+                      shown));
+    } else if (look->incomplete &&
+               !(session->lock && look->queue.stats.consumers > 0)) {
+        /* lq_browse_collect() warns of consumers */
+        lq_warning(session->diags, NULL,
+                   "somebody holds messages of queue '%s': they are left out",
+                   shown);
+    }
+}
+
+/* Locks the queue if it can, and learns about it and its other readers. */
+static enum lq_status open_queue(struct lq_look *look, bool *busy)
+{
+    struct lq_session *const session = &look->session;
+    struct lq_holders others = {.queue = &look->queue,
+                                .unacked = look->unacked};
+    enum lq_status status = lq_session_try_lock(
+        session, look->logical->dead_letter_queue, "somebody who looks", busy);
+
+    if (status == LQ_OK) {
+        status = lq_dlq_open(session, look->logical, &look->queue);
+    }
+    if (status == LQ_OK && look->scans) {
+        status = lq_reading_check_ttl(session, &look->queue);
+    }
+    others.busy = *busy;
+    if (status == LQ_OK) {
+        status = lq_reading_find_holders(session, &others, &look->incomplete);
+    }
+    /* they may have requeued messages since the queue was counted */
+    if (status == LQ_OK && !look->incomplete &&
+        (*busy || look->queue.stats.consumers > 0)) {
+        status = lq_dlq_open(session, look->logical, &look->queue);
     }
     return status;
 }
 
-/* Chooses letters, and puts all of them back. */
-static enum lq_status look_into(struct lq_look *look)
+/* Messages that were counted and not delivered have expired, or were held. */
+static enum lq_status check_missed(struct lq_look *look)
 {
-    const enum lq_status collected = lq_reading_collect(&look->browse);
-    const enum lq_status released = lq_browse_requeue(&look->browse);
-
-    look->queue.stats.ready = look->browse.ready;
-    return collected == LQ_OK ? released : collected;
-}
-
-enum lq_status lq_look_at(struct lq_look *look)
-{
-    struct lq_session *const session = &look->session;
+    struct lq_queue_info now = look->queue;
+    const struct lq_holders others = {.queue = &now};
     enum lq_status status = LQ_OK;
 
-    lq_arena_init(&look->scratch);
-    /* a block that stays when a letter is done with */
-    (void)lq_alloc(&look->scratch, 1);
+    if (look->incomplete || look->browse.enough ||
+        look->examined >= look->queue.stats.ready) {
+        return LQ_OK;
+    }
+    status = lq_queue_stats_read(&look->session, now.name, &now.stats);
+    look->incomplete = now.stats.ready > look->examined;
+    return status == LQ_OK && !look->incomplete
+               ? lq_reading_find_holders(&look->session, &others,
+                                         &look->incomplete)
+               : status;
+}
+
+/* Chooses letters, and puts all of them back. */
+static enum lq_status look_into(struct lq_look *look, bool busy)
+{
+    enum lq_status collected = LQ_OK;
+    enum lq_status released = LQ_OK;
+
     lq_array_init(&look->results, sizeof(struct look_result));
     look->examined = 0;
     look->refused = 0;
-    look->browse = (struct lq_browse){.session = session,
+    look->browse = (struct lq_browse){.session = &look->session,
                                       .queue = &look->queue,
                                       .choose = choose,
                                       .data = look,
                                       .bodiless = look->bodiless,
                                       .read_only = true,
+                                      .may_rotate = true,
+                                      .busy = busy,
                                       .first = look->limit};
-    status = lq_dlq_open(session, look->logical, &look->queue);
-    if (status == LQ_OK) {
-        status = lock(session, look->queue.name, &look->browse.busy);
+    collected = lq_reading_collect(&look->browse);
+    released = lq_browse_requeue(&look->browse);
+    look->queue.stats.ready = look->browse.ready;
+    return collected == LQ_OK ? released : collected;
+}
+
+/*
+ * If copies have moved the first messages to the tail, the next command takes
+ * others for the first. So those are the ones to show.
+ */
+static enum lq_status look_at_first(struct lq_look *look, bool busy)
+{
+    const struct lq_select unused = look->select;
+    enum lq_status status = look_into(look, busy);
+
+    if (status == LQ_OK && look->browse.rescue.at_tail && !look->scans &&
+        look->examined == lq_look_count(look)) {
+        lq_look_close(look);
+        look->select = unused;
+        status = look_into(look, busy);
     }
+    return status == LQ_OK ? check_missed(look) : status;
+}
+
+enum lq_status lq_look_at(struct lq_look *look)
+{
+    bool busy = false;
+    enum lq_status status = LQ_OK;
+
+    lq_arena_init(&look->scratch);
+    /* a block that stays when a letter is done with */
+    (void)lq_alloc(&look->scratch, 1);
+    look->queue = (struct lq_queue_info){.name = NULL};
+    look->browse = (struct lq_browse){.session = NULL};
+    look->incomplete = false;
+    status = open_queue(look, &busy);
     if (status == LQ_OK) {
-        status = look_into(look);
+        status = look_at_first(look, busy);
+        tell_of_others(look);
     }
     lq_arena_free(&look->scratch);
     return status;

@@ -16,10 +16,12 @@ struct lq_look {
     struct lq_select select;
     const char *origin_header; /* for lq_origin_use_header() */
 
-    bool checks_name; /* refuse a work queue */
-    bool checks_only; /* and then read nothing */
-    bool bodiless;    /* keep no bodies, but their lengths */
-    size_t limit;     /* letters to choose at most; 0: all that are meant */
+    bool checks_name;        /* refuse a work queue */
+    bool checks_only;        /* and then read nothing */
+    bool bodiless;           /* keep no bodies, but their lengths */
+    bool scans;              /* a look that is repeated, and may be left out */
+    struct lq_count unacked; /* of a classic queue, if the caller knows them */
+    size_t limit; /* letters to choose at most; 0: all that are meant */
     /* set by each look */
     const struct lq_queue_graph *graph; /* NULL: the bindings are unknown */
     struct lq_queue_info queue;
@@ -27,6 +29,7 @@ struct lq_look {
     struct lq_arena scratch;
     struct lq_array results; /* struct look_result of each chosen letter */
     size_t examined;         /* messages that were tested against `select` */
+    bool incomplete;         /* others held messages, which it could not see */
     size_t refused;          /* chosen ones that would be refused again */
 };
 

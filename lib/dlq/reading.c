@@ -99,3 +99,49 @@ enum lq_status lq_reading_collect(struct lq_browse *browse)
         "and their copies, which are larger, would exceed its byte limit; %s",
         browse->queue->name, lq_dlq_explain_limit(session, browse->queue));
 }
+
+enum lq_status lq_reading_check_ttl(struct lq_session *session,
+                                    const struct lq_queue_info *queue)
+{
+    if (queue->cost.kind != LQ_COST_SPENT || !lq_is_limited(&queue->rules) ||
+        queue->limits.ttl_millis == LQ_UNLIMITED || queue->stats.ready == 0 ||
+        session->spend_delivery) {
+        return LQ_OK;
+    }
+    return lq_session_refuse(
+        session,
+        "each read of queue '%s' counts towards its delivery limit, and the "
+        "copies that reset the count would outlive its TTL; %s",
+        queue->name, lq_dlq_explain_limit(session, queue));
+}
+
+enum lq_status lq_reading_find_holders(struct lq_session *session,
+                                       const struct lq_holders *signs,
+                                       bool *found)
+{
+    const bool quorum = signs->queue->rules.type == LQ_QUORUM;
+    const bool consumed = signs->queue->stats.consumers > 0;
+    struct lq_depth depth = lq_depth_of(signs->queue->name);
+    struct lq_count unacked = signs->unacked;
+    enum lq_status status = LQ_OK;
+
+    *found = signs->busy || consumed;
+    if (!session->surveyed) {
+        return LQ_OK;
+    }
+    /* a quorum queue counts all who hold a message as consumers */
+    if (quorum && (!consumed || signs->busy)) {
+        *found = consumed;
+        return LQ_OK;
+    }
+    if (quorum) {
+        status = lq_depth_wait(session, &depth, 1, LQ_DEPTH_FRESH,
+                               LQ_DEPTH_TIMEOUT_MILLIS);
+        unacked = depth.fresh ? depth.unacked : (struct lq_count){false, 0};
+    } else if (!unacked.known || *found) {
+        status = lq_depth_read(session, &depth, 1);
+        unacked = depth.unacked;
+    }
+    *found = unacked.known ? unacked.value > 0 : *found;
+    return status;
+}

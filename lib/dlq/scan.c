@@ -2,11 +2,15 @@
 
 #include "base/map.h"
 #include "base/text.h"
+#include "dlq/access.h"
 #include "dlq/queue.h"
 #include "dlq/routing.h"
+#include "dlq/stock.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+#define RESOURCE_LOCKED 405
 
 static int by_count(const void *a, const void *b)
 {
@@ -70,20 +74,11 @@ static enum lq_status note(const struct lq_letter *letter, struct lq_map *known,
     return LQ_OK;
 }
 
-enum lq_status lq_scan_run(struct lq_look *look, struct lq_scan *out)
+static enum lq_status sum_up(struct lq_look *look, struct lq_scan *out)
 {
     struct lq_map known;
-    /* copies keep their route, from which a replay may need the origin */
-    const enum lq_status routed = lq_dlq_has_entry(look->logical)
-                                      ? LQ_OK
-                                      : lq_routing_open(&look->session);
-    enum lq_status status = routed == LQ_OK ? lq_look_at(look) : routed;
+    enum lq_status status = LQ_OK;
 
-    if (status == LQ_OK) {
-        status = lq_session_unlock(&look->session);
-    }
-    *out = (struct lq_scan){.source = LQ_AGE_UNKNOWN};
-    lq_array_init(&out->reasons, sizeof(struct lq_reason *));
     lq_map_init(&known, look->session.diags->arena);
     for (size_t i = 0; i < lq_look_count(look) && status == LQ_OK; ++i) {
         struct lq_letter letter;
@@ -93,10 +88,145 @@ enum lq_status lq_scan_run(struct lq_look *look, struct lq_scan *out)
             status = note(&letter, &known, out);
         }
     }
-    lq_look_close(look);
     if (out->reasons.count > 0) {
         qsort(out->reasons.items, out->reasons.count,
               sizeof(struct lq_reason *), by_count);
     }
+    return status;
+}
+
+/* Whether a look was refused as a precaution, and has cost no message. */
+static bool was_declined(const struct lq_look *look, size_t refused_before)
+{
+    const struct lq_browse *const browse = &look->browse;
+
+    return look->session.refused > refused_before && look->queue.stats.exists &&
+           (browse->batches == 0 || browse->halted) &&
+           browse->rescue.deleted == 0;
+}
+
+/* Makes warnings of the errors since `before`, and returns the first. */
+static const char *demote_errors(struct lq_diags *diags,
+                                 const struct lq_diags *before)
+{
+    struct lq_diag *const items = diags->items.items;
+    const char *first = NULL;
+
+    for (size_t i = before->items.count; i < diags->items.count; ++i) {
+        if (items[i].severity == LQ_ERROR) {
+            items[i].severity = LQ_WARNING;
+            first = first ? first : items[i].text;
+        }
+    }
+    diags->error_count = before->error_count;
+    return first ? first : "";
+}
+
+/* Keeps the commands that lift the limits of earlier queues, too. */
+static void add_policies(struct lq_session *session, const char *earlier)
+{
+    if (earlier && session->remedy.policy != earlier) {
+        session->remedy.policy = lq_format(session->diags->arena, "%s\n  %s",
+                                           earlier, session->remedy.policy);
+    }
+}
+
+static enum lq_status read_queue(struct lq_look *look, struct lq_scan *out)
+{
+    struct lq_session *const session = &look->session;
+    const struct lq_diags before = *session->diags;
+    const size_t refused = session->refused;
+    const char *const policies = session->remedy.policy;
+    enum lq_status status = lq_look_at(look);
+
+    add_policies(session, policies);
+    out->incomplete = look->incomplete;
+    if (status == LQ_OK) {
+        status = sum_up(look, out);
+    } else if (status == LQ_REFUSED && !lq_session_is_cancelled(session)) {
+        status = LQ_OK;
+        if (was_declined(look, refused)) {
+            out->refusal = demote_errors(session->diags, &before);
+        } else { /* the next queue gets new connections */
+            out->incomplete = true;
+            lq_session_close(session);
+            session->graph = NULL;
+        }
+    }
+    lq_look_close(look);
+    return status == LQ_OK ? lq_session_unlock(session) : status;
+}
+
+/* A classic queue does not show over AMQP that a run holds its messages. */
+static enum lq_status is_locked(struct lq_session *session, const char *queue,
+                                bool *locked)
+{
+    const struct lq_queue lock = {.name = lq_session_lock_name(session, queue)};
+    struct lq_answer answer;
+    const enum lq_status status = lq_access_request(
+        session, (struct lq_request){LQ_CHECK_QUEUE, {.queue = &lock}},
+        &answer);
+
+    *locked = answer.code == RESOURCE_LOCKED;
+    return status;
+}
+
+static enum lq_status scan_queue(struct lq_look *look, struct lq_stock *row)
+{
+    struct lq_arena *const arena = look->session.diags->arena;
+    struct lq_scan *const scan = lq_alloc(arena, sizeof(*scan));
+    const bool classic = row->type && lq_str_equal(row->type, "classic");
+    enum lq_status status = LQ_OK;
+
+    look->logical = row->logical
+                        ? row->logical
+                        : lq_dlq_describe(row->queue, row->type, arena);
+    if (!scan || !look->logical) {
+        return LQ_NOMEM;
+    }
+    scan->source = LQ_AGE_UNKNOWN;
+    lq_array_init(&scan->reasons, sizeof(struct lq_reason *));
+    if (row->ready.value == 0 && !row->unacked.known) {
+        status =
+            is_locked(&look->session, lq_stock_queue(row), &scan->incomplete);
+        scan->incomplete |= row->consumers.value > 0;
+        row->scan = scan->incomplete ? scan : NULL;
+        return status;
+    }
+    row->scan = scan;
+    look->unacked = classic ? row->unacked : (struct lq_count){false, 0};
+    /* copies keep their route, from which a replay may need the origin */
+    if (!row->logical) {
+        status = lq_routing_open(&look->session);
+    }
+    return status == LQ_OK ? read_queue(look, scan) : status;
+}
+
+static bool may_have_messages(const struct lq_stock *row)
+{
+    return !row->missing && row->ready.known &&
+           !(row->type && lq_str_equal(row->type, "stream")) &&
+           (row->ready.value > 0 || row->unacked.value > 0 ||
+            !row->unacked.known);
+}
+
+enum lq_status lq_scan_all(struct lq_look *look, struct lq_stock *rows,
+                           size_t count)
+{
+    enum lq_status status = LQ_OK;
+
+    look->scans = true;
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        if (!may_have_messages(&rows[i])) {
+            continue;
+        }
+        if (!look->session.consumer) {
+            status = lq_session_open(&look->session);
+        }
+        if (status == LQ_OK) {
+            status = scan_queue(look, &rows[i]);
+        }
+    }
+    lq_session_close(&look->session);
     return status;
 }

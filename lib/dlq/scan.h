@@ -15,13 +15,20 @@ struct lq_scan {
     size_t undated;
     enum lq_age_source source; /* of the next; LQ_AGE_UNKNOWN: none has one */
     int64_t oldest_millis;     /* the earliest death, since 1970 */
-    struct lq_array reasons;   /* struct lq_reason *, the most frequent first */
+    bool incomplete;           /* others held messages, or the read failed */
+    const char *refusal; /* why the queue was not read, printable; or NULL */
+    struct lq_array reasons; /* struct lq_reason *, the most frequent first */
 };
 
+struct lq_stock;
+
 /*
- * Looks at the letters that `look` asks for, at its open session, and forgets
- * them. The status of lq_look_at(), LQ_IO or LQ_NOMEM.
+ * Gives each row that has messages its `scan`. Of `look`, the caller sets the
+ * limit, and what lq_session_open() needs; the session is closed again. A queue
+ * that is refused, or whose read fails, does not stop the others. The status of
+ * lq_look_run() otherwise.
  */
-enum lq_status lq_scan_run(struct lq_look *look, struct lq_scan *out) LQ_CHECK;
+enum lq_status lq_scan_all(struct lq_look *look, struct lq_stock *rows,
+                           size_t count) LQ_CHECK;
 
 #endif

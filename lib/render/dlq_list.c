@@ -108,6 +108,12 @@ static const char *note_text(struct lq_arena *arena, const struct lq_stock *row)
     if (row->refusal) {
         return row->refusal;
     }
+    if (row->scan && row->scan->refusal) {
+        return "not scanned";
+    }
+    if (row->scan && row->scan->incomplete) {
+        return "scan incomplete";
+    }
     if (row->former) {
         return "former dead-letter queue";
     }
@@ -129,7 +135,7 @@ static const char *oldest_text(struct lq_arena *arena,
 {
     const int64_t age = scan ? list->now_millis - scan->oldest_millis : 0;
 
-    if (!scan) {
+    if (!scan || scan->looked == 0) {
         return LQ_CELL_UNKNOWN;
     }
     return scan->source == LQ_AGE_UNKNOWN
@@ -300,12 +306,18 @@ static void write_scan(struct lq_json *json, const struct lq_scan *scan)
         scan ? scan->reasons.items : NULL;
     char time[LQ_TIME_TEXT];
 
-    if (!scan) {
+    if (scan && scan->refusal) {
+        lq_json_text(json, "scan_refusal", scan->refusal);
+    }
+    if (!scan || scan->refusal) {
         lq_json_null(json, "scan");
         return;
     }
     lq_json_object_begin(json, "scan");
     lq_json_count(json, "letters", scan->looked);
+    if (scan->incomplete) {
+        lq_json_bool(json, "incomplete", true);
+    }
     lq_json_count(json, "undated", scan->undated);
     lq_json_text_or_null(json, "oldest_died_at",
                          scan->source != LQ_AGE_UNKNOWN &&
