@@ -459,7 +459,7 @@ void lq_letters_json_begin(struct lq_json *json, const char *format,
     lq_json_text(json, "dead_letter_queue", look->logical->dead_letter_queue);
     lq_json_count(json, "ready", look->queue.stats.ready);
     lq_json_bool(json, "truncated", lq_look_is_truncated(look));
-    lq_json_bool(json, "incomplete", look->browse.busy);
+    lq_json_bool(json, "incomplete", look->incomplete);
 }
 
 enum lq_status lq_letters_json_render(const struct lq_letters *letters,
