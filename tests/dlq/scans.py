@@ -1,0 +1,83 @@
+"""Cases of scans.t. Arguments select cases by name."""
+
+import json
+import sys
+
+import pika
+
+import broker
+from shop import API, BOTH, run_cases, validate
+
+LONG = 700  # messages
+SMALL = 100  # that a read of 10 may hold
+
+
+def put_numbered(shop, queue, count):
+    for number in range(count):
+        shop.channel.basic_publish("", queue, str(number),
+                                   pika.BasicProperties(message_id=str(number)))
+
+
+def await_listed(shop, count):
+    """Wait until `dlq list` counts so many messages."""
+    broker.wait_until(lambda: count == sum(row["ready"] or 0 for row in json.loads(
+        shop.run("dlq list -o json"))["queues"]), "the list is up to date")
+
+
+def small_reads_stay_small(shop):
+    shop.declare("long", queue_type="quorum", delivery_limit=20)
+    put_numbered(shop, "long", LONG)
+    for _ in range(19):  # before 4.3, the last one makes copies
+        shown = json.loads(shop.run("dlq show --dlq long --limit 10 -o json"))["letters"]
+    found = shop.take("long")
+    assert sum(method.redelivered for method, _, _ in found) < SMALL
+    assert sorted(int(body) for _, _, body in found) == list(range(LONG))
+    assert [each["message_id"] for each in shown] == [body.decode() for _, _, body in found[:10]]
+
+
+def a_refused_queue_hides_no_other(shop):
+    shop.channel.queue_declare("brief.dlq", durable=True, auto_delete=True)
+    shop.declare("aging.dlq", queue_type="quorum", delivery_limit=20, message_ttl=86400000)
+    for queue in "brief.dlq", "aging.dlq", "dead":
+        shop.put(2, queue)
+    await_listed(shop, 6)
+    listed = validate(json.loads(shop.run("dlq list --scan 5 -o json", says="auto-delete")), "list")
+    refused = {row["name"] for row in listed["queues"] if "scan_refusal" in row}
+    assert refused == {"brief.dlq"} | ({"aging.dlq"} if broker.version() < (4, 3) else set())
+    assert all(row["ready"] == len("ab") for row in listed["queues"])
+    assert all(bool(row["scan"]) != (row["name"] in refused) for row in listed["queues"])
+    shop.run("dlq list -q --scan 5 --fail-older 1d", 4, "could not check")
+
+
+def an_export_beside_a_reader_fails(shop):
+    shop.put(3)
+    holder = shop.vhost.connect()
+    holder.queue_declare("lilyq.lock.dead", exclusive=True)
+    held = holder.basic_get("dead")[0]
+    exported = shop.run("dlq export -q --dlq dead", 1, "may be incomplete")
+    assert len(exported.splitlines()) == len("ab")
+    shop.run("dlq export -q --dlq dead --limit 1")
+    if shop.managed:
+        shop.run("dlq list -q --scan 1", 1, "could not see all")
+    holder.basic_nack(held.delivery_tag)
+    holder.queue_delete("lilyq.lock.dead")
+    shop.wait_for(3)
+    assert len(shop.run("dlq export -q --dlq dead").splitlines()) == len("abc")
+    broker.disconnect(holder)
+
+
+def an_idle_consumer_hides_nothing(shop):
+    shop.declare("watched", queue_type="quorum")
+    shop.channel.basic_consume("watched", print)
+    assert not shop.run("dlq export --dlq watched")
+
+
+CASES = {
+    small_reads_stay_small: API,
+    a_refused_queue_hides_no_other: API,
+    an_export_beside_a_reader_fails: BOTH,
+    an_idle_consumer_hides_nothing: API,
+}
+
+if __name__ == "__main__":
+    raise SystemExit(run_cases(CASES, sys.argv[1:]))
