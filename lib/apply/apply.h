@@ -113,11 +113,9 @@ struct lq_policy_job {
     const struct lq_own_policies *policies;
     struct lq_policy_step *steps;
     struct lq_outcome *outcomes;
-    const char *version; /* of the broker; NULL: not known */
-    bool conflict;       /* something is in the way of one */
-    /* of definitions files; they stand for the first of `policies` */
-    const struct lq_policy *defined;
-    size_t defined_count;
+    const char *version;  /* of the broker; NULL: not known */
+    bool conflict;        /* something is in the way of one */
+    size_t defined_count; /* the first of `policies` are of definitions files */
 };
 
 /*

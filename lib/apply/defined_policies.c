@@ -11,7 +11,7 @@
 void lq_policy_job_refuse(struct lq_policy_job *job, size_t index,
                           const char *reason, const char *advice)
 {
-    const struct lq_policy *const policy = &job->defined[index];
+    const struct lq_policy *const policy = &job->policies->list[index];
 
     lq_error(job->diags, policy->place, "policy '%s': %s; %s", policy->name,
              reason, advice);
@@ -54,8 +54,7 @@ static enum lq_status prepend(struct lq_policy_job *job,
     const size_t first = plan->policy_count;
     const size_t count = first + job->policies->count;
     struct lq_own_policies *const all = lq_alloc(arena, sizeof(*all));
-    struct lq_own_policy *const list =
-        lq_alloc_array(arena, count, sizeof(*list));
+    struct lq_policy *const list = lq_alloc_array(arena, count, sizeof(*list));
     struct lq_policy_step *const steps =
         lq_alloc_array(arena, count, sizeof(*steps));
     struct lq_outcome *const outcomes =
@@ -65,7 +64,7 @@ static enum lq_status prepend(struct lq_policy_job *job,
         return LQ_NOMEM;
     }
     for (size_t i = 0; i < first; ++i) {
-        list[i].name = plan->policies[i].name;
+        list[i] = plan->policies[i];
     }
     for (size_t i = first; i < count; ++i) {
         list[i] = job->policies->list[i - first];
@@ -76,7 +75,6 @@ static enum lq_status prepend(struct lq_policy_job *job,
     job->policies = all;
     job->steps = steps;
     job->outcomes = outcomes;
-    job->defined = plan->policies;
     job->defined_count = first;
     return LQ_OK;
 }
@@ -120,7 +118,7 @@ static void judge(struct lq_policy_job *job, size_t index,
                   const struct lq_live *live, bool may_update)
 {
     struct lq_arena *const arena = job->diags->arena;
-    const struct lq_policy *const policy = &job->defined[index];
+    const struct lq_policy *const policy = &job->policies->list[index];
     const char *const refusal = find_refusal(policy, live, arena);
     struct lq_policy_step *const step = &job->steps[index];
 
@@ -143,7 +141,7 @@ static void check_name(struct lq_policy_job *job, size_t index)
 {
     for (size_t i = job->defined_count; i < job->policies->count; ++i) {
         if (lq_str_equal(job->policies->list[i].name,
-                         job->defined[index].name)) {
+                         job->policies->list[index].name)) {
             lq_policy_job_refuse(job, index,
                                  "the entries have a policy of that name",
                                  "remove it from the definitions file");

@@ -147,17 +147,14 @@ static const char *path_of(const struct lq_policy_job *job, const char *policy)
 
 /* Sets the policy at `index`, or a copy of it, and records the outcome. */
 static enum lq_status put(struct lq_policy_job *job, size_t index,
-                          const struct lq_own_policy *policy,
+                          const struct lq_policy *policy,
                           struct lq_management *management,
                           struct lq_diags *errors)
 {
     struct lq_arena *const arena = job->diags->arena;
     const char *const path = path_of(job, policy->name);
     const char *const body =
-        index < job->defined_count
-            ? lq_json_print(lq_policy_json(&job->defined[index]), JSON_COMPACT,
-                            arena)
-            : lq_policy_body(policy, arena);
+        lq_json_print(lq_policy_json(policy), JSON_COMPACT, arena);
     struct lq_response response;
     enum lq_status status = lq_arena_status(arena, LQ_OK);
 
@@ -181,10 +178,10 @@ static enum lq_status put(struct lq_policy_job *job, size_t index,
  * between leaving one and entering the next: a moment without at-least-once is
  * enough for the broker to discard the dead letters that the queue holds.
  */
-static struct lq_own_policy handover_of(const struct lq_policy_job *job,
-                                        size_t index)
+static struct lq_policy handover_of(const struct lq_policy_job *job,
+                                    size_t index)
 {
-    struct lq_own_policy copy = job->policies->list[index];
+    struct lq_policy copy = job->policies->list[index];
 
     copy.name = lq_policy_name(job->diags->arena, job->policies->name,
                                copy.kind, HANDOVER_INDEX + index);
@@ -199,7 +196,7 @@ static enum lq_status set(struct lq_policy_job *job, size_t index,
     enum lq_status status = LQ_OK;
 
     if (job->steps[index].handover) {
-        const struct lq_own_policy copy = handover_of(job, index);
+        const struct lq_policy copy = handover_of(job, index);
 
         status = put(job, index, &copy, management, errors);
     }
@@ -264,7 +261,7 @@ static enum lq_status validate(struct lq_policy_job *job, size_t index,
                                struct lq_diags *errors)
 {
     struct lq_arena *const arena = job->diags->arena;
-    const struct lq_policy *const policy = &job->defined[index];
+    const struct lq_policy *const policy = &job->policies->list[index];
     json_t *const keys =
         lq_json_with(lq_arguments_json(policy->keys, policy->key_count),
                      BARRIER_KEY, json_true());
@@ -310,7 +307,8 @@ static enum lq_status validate_all(struct lq_policy_job *job,
     for (size_t i = 0;
          job->version && i < job->defined_count && status == LQ_OK; ++i) {
         if (job->steps[i].need != LQ_POLICY_KEEP &&
-            lq_policy_depends_on_setup(&job->defined[i], job->diags->arena)) {
+            lq_policy_depends_on_setup(&job->policies->list[i],
+                                       job->diags->arena)) {
             status = validate(job, i, management, errors);
         }
     }

@@ -101,11 +101,11 @@ static void add_spans(struct risk_search *search,
     }
     for (size_t i = 0; i < job->defined_count; ++i) {
         struct policy_span *const replaced =
-            lq_map_get(&by_name, job->defined[i].name);
+            lq_map_get(&by_name, job->policies->list[i].name);
         const struct lq_live_policy *const policy =
             job->steps[i].need == LQ_POLICY_KEEP
                 ? NULL
-                : lq_live_policy_of(&job->defined[i], search->arena);
+                : lq_live_policy_of(&job->policies->list[i], search->arena);
 
         if (policy) {
             add_span(search, policy, i + 1);
@@ -524,7 +524,7 @@ enum lq_status lq_policy_risks(const struct lq_policy_job *job,
     add_spans(&search, job);
     if (!arena->failed && search.span_count > live->policies.count) {
         const struct lq_live future = lq_live_with_policies(
-            live, job->defined, job->defined_count, arena);
+            live, job->policies->list, job->defined_count, arena);
 
         check_queues(&search, &future);
     }

@@ -194,7 +194,7 @@ static void add_meeting(struct policy_checker *checker,
 
 /* One that is missing, which is right on an old broker. */
 static void check_missing(const struct policy_checker *checker,
-                          const struct lq_own_policy *policy)
+                          const struct lq_policy *policy)
 {
     const struct lq_argument *const key = &policy->keys[0];
     const struct lq_side_value wanted =

@@ -27,7 +27,7 @@ enum lq_step_kind {
 
 #define LQ_STEP_KIND_COUNT (LQ_STEP_SET_POLICY + 1)
 
-struct lq_own_policy;
+struct lq_policy;
 
 struct lq_step {
     enum lq_step_kind kind;
@@ -56,7 +56,7 @@ struct lq_step {
     /* the temporary queue of a replaced queue, or the reverse; else NULL */
     const char *partner;
     const struct lq_queue *replacement; /* of a deleted queue, or NULL */
-    const struct lq_own_policy *policy; /* to be set, else NULL */
+    const struct lq_policy *policy; /* to be set, else NULL */
     uint64_t max_length;   /* of the target of a move with a `partner` */
     uint64_t delay_millis; /* of a bucket that drains */
 };

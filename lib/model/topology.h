@@ -86,7 +86,16 @@ struct lq_binding {
  */
 #define LQ_FROM_ENTRY(object) ((object)->place == NULL)
 
-/* A policy of a definitions file. */
+/* What a policy is for. All but the first kind are lilyq's own. */
+enum lq_policy_kind {
+    LQ_POLICY_DEFINED,       /* whatever its definitions file says */
+    LQ_POLICY_AT_LEAST_ONCE, /* quorum queues with a dead-letter target */
+    LQ_POLICY_DLQ,           /* quorum DLQs */
+    LQ_POLICY_DLQ_CLASSIC,   /* classic DLQs */
+    LQ_POLICY_NATIVE_RETRY   /* a queue beside v2: policy/native_retry.h */
+};
+
+/* A policy that a broker should have. */
 struct lq_policy {
     const char *name;
     const char *pattern;
@@ -94,7 +103,10 @@ struct lq_policy {
     int64_t priority;
     const struct lq_argument *keys; /* of its definition */
     size_t key_count;
-    const struct lq_place *place;
+    const struct lq_place *place; /* in a definitions file, or NULL */
+    enum lq_policy_kind kind;
+    const struct lq_queue *const *queues; /* all that an own policy matches */
+    size_t queue_count;
 };
 
 /* The delays one attempt may take: lower, nominal, upper less repeats. */
@@ -159,7 +171,10 @@ struct lq_topology {
     const struct lq_place *default_place; /* where it is given */
     const struct lq_policy *policies;     /* the greatest priority first */
     size_t policy_count;
-    bool skips_policies; /* those of the files were left out */
+    /* Those that the files list. They are expected, but never set. */
+    const struct lq_policy *operator_policies;
+    size_t operator_policy_count;
+    bool skips_policies; /* the files' policies were left out */
 };
 
 /* The part of a topology that entries expand to. */

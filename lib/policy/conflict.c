@@ -2,32 +2,13 @@
 
 #include "base/buffer.h"
 #include "base/text.h"
+#include "live/planned.h"
 #include "model/names.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 /* What a broker has once the policies of a plan are set. */
-
-static struct lq_live_arguments keys_as_live(const struct lq_own_policy *policy,
-                                             struct lq_arena *arena)
-{
-    struct lq_live_arguments out = {.known = true};
-
-    out.items = lq_alloc_array(arena, policy->key_count, sizeof(*out.items));
-    for (size_t i = 0; out.items && i < policy->key_count; ++i) {
-        const struct lq_argument *const key = &policy->keys[i];
-        const bool is_text = key->type == LQ_LONGSTR;
-
-        out.items[out.count++] = (struct lq_live_argument){
-            .key = key->key,
-            .type = is_text ? LQ_LIVE_STRING : LQ_LIVE_INTEGER,
-            .text =
-                is_text ? key->text : lq_format(arena, "%" PRId64, key->number),
-            .number = key->number};
-    }
-    return out;
-}
 
 static void add_copy(struct lq_live *live, struct lq_array *policies,
                      const struct lq_live_policy *policy)
@@ -72,17 +53,14 @@ enum lq_status lq_policy_future_init(struct lq_policy_future *future,
     future->now =
         lq_alloc_array(arena, own->count, sizeof(struct lq_live_policy *));
     for (size_t i = 0; future->now && i < own->count; ++i) {
-        const struct lq_own_policy *const policy = &own->list[i];
+        const struct lq_policy *const policy = &own->list[i];
+        const struct lq_live_policy *const then =
+            lq_live_policy_of(policy, arena);
 
         (void)lq_map_keep(&future->own, policy->name, &future->now[i]);
-        /* this also orders its keys, as those of the broker are */
-        add_copy(&future->others, &made,
-                 &(struct lq_live_policy){.name = policy->name,
-                                          .pattern = policy->pattern,
-                                          .scope = LQ_LIVE_QUEUES,
-                                          .priority = policy->priority,
-                                          .definition =
-                                              keys_as_live(policy, arena)});
+        if (then) {
+            add_copy(&future->others, &made, then);
+        }
     }
     future->then = made.items;
     sift(future, live);
@@ -228,7 +206,8 @@ static void tell_rival(struct lq_judge *judge, const struct lq_meeting *met,
         judge, met->own,
         lq_format(judge->diags->arena,
                   "the policy '%s' of priority %.15g %s for queue %s, and not "
-                  "this one of priority %u; use a higher '--priority', or "
+                  "this one of priority %" PRId64
+                  "; use a higher '--priority', or "
                   "exclude those queues from the other policy's pattern",
                   words->other, met->other->priority,
                   met->kind == LQ_POLICY_RIVAL ? "would be in force"
@@ -420,7 +399,7 @@ static bool has_update(const struct lq_judge *judge)
     return false;
 }
 
-static enum lq_target target_of_policy(const struct lq_own_policy *policy)
+static enum lq_target target_of_policy(const struct lq_policy *policy)
 {
     return policy->kind == LQ_POLICY_DLQ_CLASSIC ? LQ_TARGET_CLASSIC
                                                  : LQ_TARGET_QUORUM;
@@ -455,7 +434,7 @@ static void note_move(const struct lq_judge *judge, const char *queue,
 static void judge_moves(const struct lq_judge *judge)
 {
     for (size_t i = 0; i < judge->own->count; ++i) {
-        const struct lq_own_policy *const policy = &judge->own->list[i];
+        const struct lq_policy *const policy = &judge->own->list[i];
 
         for (size_t at = 0; at < policy->queue_count; ++at) {
             const char *const queue = policy->queues[at]->name;
@@ -500,7 +479,7 @@ static void judge_queue(struct lq_judge *judge, size_t index,
 static void judge_queues(struct lq_judge *judge)
 {
     for (size_t i = 0; i < judge->own->count; ++i) {
-        const struct lq_own_policy *const policy = &judge->own->list[i];
+        const struct lq_policy *const policy = &judge->own->list[i];
 
         for (size_t at = 0; at < policy->queue_count; ++at) {
             judge_queue(judge, i, policy->queues[at]);

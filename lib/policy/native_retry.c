@@ -90,6 +90,7 @@ static void find_names(struct lq_native_retry *retry,
 
     retry->queue = names[0];
     retry->policy.kind = LQ_POLICY_NATIVE_RETRY;
+    retry->policy.apply_to = "queues";
     retry->policy.priority = wants->priority;
     retry->policy.name =
         lq_format(arena, LQ_OWN_POLICY_PREFIX "%s%snative-%s",

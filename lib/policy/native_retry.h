@@ -13,7 +13,7 @@
 struct lq_native_retry {
     const struct lq_logical *logical;
     const char *queue;
-    struct lq_own_policy policy; /* its `queues` is empty: none is of v2 */
+    struct lq_policy policy; /* its `queues` is empty: none is of v2 */
 };
 
 struct lq_native_retries {

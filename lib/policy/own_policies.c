@@ -1,6 +1,5 @@
 #include "policy/own_policies.h"
 
-#include "base/buffer.h"
 #include "base/pattern.h"
 #include "base/text.h"
 
@@ -8,7 +7,13 @@
 
 #define NAME_MAX_BYTES 100
 
-/* The word of one of the first LQ_POLICY_KIND_COUNT kinds. */
+/* The kinds of policies that entries may have. */
+static const enum lq_policy_kind kinds[] = {
+    LQ_POLICY_AT_LEAST_ONCE, LQ_POLICY_DLQ, LQ_POLICY_DLQ_CLASSIC};
+
+#define KIND_COUNT (sizeof(kinds) / sizeof(kinds[0]))
+
+/* The word of one of these kinds. */
 static const char *word_of(enum lq_policy_kind kind)
 {
     switch (kind) {
@@ -18,6 +23,7 @@ static const char *word_of(enum lq_policy_kind kind)
         return "dlq";
     case LQ_POLICY_DLQ_CLASSIC:
     case LQ_POLICY_NATIVE_RETRY:
+    case LQ_POLICY_DEFINED:
         break;
     }
     return "dlq-classic";
@@ -90,8 +96,8 @@ bool lq_own_policies_had(const struct lq_own_policies *policies,
     if (policies->name) {
         rest = after("-", rest ? after(policies->name, rest) : NULL);
     }
-    for (size_t i = 0; rest && i < LQ_POLICY_KIND_COUNT; ++i) {
-        const char *const number = after(word_of((enum lq_policy_kind)i), rest);
+    for (size_t i = 0; rest && i < KIND_COUNT; ++i) {
+        const char *const number = after(word_of(kinds[i]), rest);
 
         if (number &&
             (!*number || (*number == '-' && number[1] &&
@@ -149,7 +155,7 @@ static const char *fit(const struct lq_queue *const *queues, size_t count,
  * the longest pattern tried has twice as many as fit.
  */
 static void fit_policy(const struct lq_queue *const *queues, size_t count,
-                       struct lq_arena *arena, struct lq_own_policy *policy)
+                       struct lq_arena *arena, struct lq_policy *policy)
 {
     size_t fits = 0;
     size_t too_many = count + 1;
@@ -174,7 +180,7 @@ static void fit_policy(const struct lq_queue *const *queues, size_t count,
 struct policy_builder {
     const struct lq_policy_wants *wants;
     struct lq_arena *arena;
-    struct lq_array policies; /* struct lq_own_policy */
+    struct lq_array policies; /* struct lq_policy */
 };
 
 /* The queues of one kind, and the keys that their policies have. */
@@ -201,6 +207,7 @@ static bool is_of(const struct lq_queue *queue, enum lq_policy_kind kind)
     case LQ_POLICY_DLQ_CLASSIC:
         return !quorum && is_dlq;
     case LQ_POLICY_NATIVE_RETRY:
+    case LQ_POLICY_DEFINED:
         break;
     }
     return false;
@@ -330,7 +337,7 @@ static void add_policies(struct policy_builder *builder,
     size_t done = 0;
 
     for (size_t index = 0; done < count && !builder->arena->failed; ++index) {
-        struct lq_own_policy *const policy =
+        struct lq_policy *const policy =
             lq_array_push(&builder->policies, builder->arena);
 
         if (!policy) {
@@ -340,6 +347,7 @@ static void add_policies(struct policy_builder *builder,
         policy->kind = list->kind;
         policy->name = lq_policy_name(builder->arena, builder->wants->name,
                                       list->kind, index);
+        policy->apply_to = "queues";
         policy->priority = builder->wants->priority;
         policy->keys = list->keys.items;
         policy->key_count = list->keys.count;
@@ -356,10 +364,9 @@ enum lq_status lq_own_policies_build(const struct lq_topology *topology,
     struct policy_builder builder = {.wants = wants, .arena = diags->arena};
     const enum lq_status status = lq_policy_name_check(wants->name, diags);
 
-    lq_array_init(&builder.policies, sizeof(struct lq_own_policy));
-    for (unsigned kind = 0; kind < LQ_POLICY_KIND_COUNT && status == LQ_OK;
-         ++kind) {
-        struct queue_group list = {.kind = (enum lq_policy_kind)kind};
+    lq_array_init(&builder.policies, sizeof(struct lq_policy));
+    for (unsigned kind = 0; kind < KIND_COUNT && status == LQ_OK; ++kind) {
+        struct queue_group list = {.kind = kinds[kind]};
 
         find_keys(&list, wants, diags->arena);
         if (list.keys.count > 0) {
@@ -372,35 +379,14 @@ enum lq_status lq_own_policies_build(const struct lq_topology *topology,
     return lq_arena_status(diags->arena, status);
 }
 
-void lq_json_own_policy(struct lq_json *json,
-                        const struct lq_own_policy *policy)
+void lq_json_own_policy(struct lq_json *json, const struct lq_policy *policy)
 {
     lq_json_text(json, "pattern", policy->pattern);
-    lq_json_text(json, "apply-to", "queues");
-    lq_json_count(json, "priority", policy->priority);
+    lq_json_text(json, "apply-to", policy->apply_to);
+    lq_json_count(json, "priority", (uint64_t)policy->priority);
     lq_json_object_begin(json, "definition");
     for (size_t i = 0; i < policy->key_count; ++i) {
         lq_json_argument(json, &policy->keys[i]);
     }
     lq_json_object_end(json);
-}
-
-static int keep(void *data, const char *bytes, size_t length)
-{
-    lq_buffer_add_bytes(data, bytes, length);
-    return 0;
-}
-
-const char *lq_policy_body(const struct lq_own_policy *policy,
-                           struct lq_arena *arena)
-{
-    struct lq_buffer buffer;
-    const struct lilyq_sink sink = {keep, &buffer};
-    struct lq_json json;
-
-    lq_buffer_init(&buffer, arena);
-    lq_json_begin(&json, &sink);
-    lq_json_own_policy(&json, policy);
-    lq_arena_note(arena, lq_json_end(&json));
-    return lq_buffer_text(&buffer);
 }

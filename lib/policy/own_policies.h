@@ -9,32 +9,13 @@
 /* What the name of each begins with. */
 #define LQ_OWN_POLICY_PREFIX "lilyq-"
 
-/* What an own policy is for. */
-enum lq_policy_kind {
-    LQ_POLICY_AT_LEAST_ONCE, /* quorum queues with a dead-letter target */
-    LQ_POLICY_DLQ,           /* quorum DLQs */
-    LQ_POLICY_DLQ_CLASSIC,   /* classic DLQs */
-    LQ_POLICY_NATIVE_RETRY   /* a queue beside v2: policy/native_retry.h */
-};
-
 /*
- * A policy to set on the broker. It applies to "queues", since RabbitMQ before
- * 3.12 knows no finer word; its pattern matches queues of one type only.
+ * Own policies apply to "queues", since RabbitMQ before 3.12 knows no finer
+ * word; each pattern matches queues of one type only.
  */
-struct lq_own_policy {
-    enum lq_policy_kind kind;
-    const char *name;
-    const char *pattern;
-    unsigned priority;
-    const struct lq_argument *keys; /* of its definition */
-    size_t key_count;
-    const struct lq_queue *const *queues; /* that it matches */
-    size_t queue_count;
-};
-
 struct lq_own_policies {
     const char *name; /* part of their names, or NULL */
-    const struct lq_own_policy *list;
+    const struct lq_policy *list;
     size_t count;
 };
 
@@ -88,9 +69,6 @@ bool lq_own_policies_had(const struct lq_own_policies *policies,
 /* Whether the topology has a quorum DLQ that lilyq-dlq could be for. */
 bool lq_has_quorum_dlq(const struct lq_topology *topology);
 
-/* Kinds of policies that a topology may have, from 0. */
-#define LQ_POLICY_KIND_COUNT 3
-
 /*
  * "lilyq-NAME-KIND-2", where the first of a kind has no number, and `name` may
  * be NULL.
@@ -99,11 +77,6 @@ const char *lq_policy_name(struct lq_arena *arena, const char *name,
                            enum lq_policy_kind kind, size_t index);
 
 /* Writes the members that the API takes for a policy. */
-void lq_json_own_policy(struct lq_json *json,
-                        const struct lq_own_policy *policy);
-
-/* The same as a document. */
-const char *lq_policy_body(const struct lq_own_policy *policy,
-                           struct lq_arena *arena);
+void lq_json_own_policy(struct lq_json *json, const struct lq_policy *policy);
 
 #endif

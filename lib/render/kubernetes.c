@@ -98,7 +98,7 @@ static void begin_named(struct manifests *manifests, const char *kind,
     lq_json_text(&manifests->json, "name", name);
 }
 
-static void write_policy(void *to, const struct lq_own_policy *policy)
+static void write_policy(void *to, const struct lq_policy *policy)
 {
     struct manifests *const manifests = to;
     struct lq_json *const json = &manifests->json;
@@ -106,7 +106,7 @@ static void write_policy(void *to, const struct lq_own_policy *policy)
     begin_named(manifests, "Policy", policy->name);
     lq_json_text(json, "pattern", policy->pattern);
     lq_json_text(json, "applyTo", "queues");
-    lq_json_count(json, "priority", policy->priority);
+    lq_json_count(json, "priority", (uint64_t)policy->priority);
     lq_json_object_begin(json, "definition");
     for (size_t i = 0; i < policy->key_count; ++i) {
         lq_json_argument(json, &policy->keys[i]);

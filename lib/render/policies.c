@@ -13,7 +13,7 @@ static size_t count_of(const struct lq_policy_set *set)
     return set->is_native ? set->native.count : set->own.count;
 }
 
-static const struct lq_own_policy *policy_at(const struct lq_policy_set *set,
+static const struct lq_policy *policy_at(const struct lq_policy_set *set,
                                              size_t index)
 {
     return set->is_native ? &set->native.list[index].policy
@@ -22,7 +22,7 @@ static const struct lq_own_policy *policy_at(const struct lq_policy_set *set,
 
 /* The members that a policy has in a definitions file. */
 static void write_policy(struct lq_json *json,
-                         const struct lq_own_policy *policy, const char *vhost)
+                         const struct lq_policy *policy, const char *vhost)
 {
     lq_json_object_begin(json, NULL);
     lq_json_text(json, "vhost", vhost);
@@ -259,7 +259,7 @@ static void write_terms(struct lq_writer *writer, const char *margin)
 
 /* Writes the definition as JSON, in a single-quoted word. */
 static void write_definition(struct lq_writer *writer,
-                             const struct lq_own_policy *policy)
+                             const struct lq_policy *policy)
 {
     json_t *const definition =
         lq_arguments_json(policy->keys, policy->key_count);
@@ -276,12 +276,12 @@ static void write_definition(struct lq_writer *writer,
 }
 
 static void shell_policy(struct lq_writer *writer,
-                         const struct lq_own_policy *policy, const char *vhost)
+                         const struct lq_policy *policy, const char *vhost)
 {
     lq_write_text(writer, "rabbitmqctl set_policy ");
     lq_shell_vhost(writer, vhost);
     lq_write_text(writer, " --apply-to queues --priority ");
-    lq_write_number(writer, policy->priority);
+    lq_write_number(writer, (uint64_t)policy->priority);
     lq_write_text(writer, " \\\n    ");
     lq_shell_word(writer, policy->name);
     lq_write_text(writer, " \\\n    ");
@@ -294,7 +294,7 @@ static void shell_policy(struct lq_writer *writer,
 static void write_comments(struct lq_writer *writer,
                            const struct lq_policy_set *set, size_t index)
 {
-    const struct lq_own_policy *const policy = policy_at(set, index);
+    const struct lq_policy *const policy = policy_at(set, index);
 
     if (set->is_native) {
         write_native(writer, &set->native.list[index], "# ");
@@ -332,11 +332,11 @@ static void write_value(struct lq_writer *writer, const struct lq_argument *key)
 }
 
 static void write_head(struct lq_writer *writer,
-                       const struct lq_own_policy *policy)
+                       const struct lq_policy *policy)
 {
     lq_write_shown(writer, policy->name);
     lq_write_text(writer, " (priority ");
-    lq_write_number(writer, policy->priority);
+    lq_write_number(writer, (uint64_t)policy->priority);
     lq_write_texts(writer, "): ", purpose_of(policy->kind), "\n", NULL);
     for (size_t i = 0; i < policy->key_count; ++i) {
         write_value(writer, &policy->keys[i]);
@@ -347,7 +347,7 @@ static void write_head(struct lq_writer *writer,
 }
 
 static void write_queues(struct lq_writer *writer,
-                         const struct lq_own_policy *policy)
+                         const struct lq_policy *policy)
 {
     lq_write_text(writer, "  for ");
     lq_write_number(writer, policy->queue_count);
@@ -367,7 +367,7 @@ enum lq_status lq_policies_text_render(const struct lq_policy_set *set,
 
     lq_writer_init(&writer, sink);
     for (size_t i = 0; i < count_of(set); ++i) {
-        const struct lq_own_policy *const policy = policy_at(set, i);
+        const struct lq_policy *const policy = policy_at(set, i);
 
         lq_write_text(&writer, i > 0 ? "\n" : "");
         write_head(&writer, policy);

@@ -85,7 +85,7 @@ static void end_resource(struct configuration *configuration)
 }
 
 /* The provider takes the values as texts, and makes numbers of them again. */
-static void write_policy(void *to, const struct lq_own_policy *policy)
+static void write_policy(void *to, const struct lq_policy *policy)
 {
     struct configuration *const configuration = to;
     struct lq_json *const json = &configuration->json;
@@ -94,7 +94,7 @@ static void write_policy(void *to, const struct lq_own_policy *policy)
     lq_json_object_begin(json, "policy");
     write_text(configuration, "pattern", policy->pattern);
     lq_json_text(json, "apply_to", "queues");
-    lq_json_count(json, "priority", policy->priority);
+    lq_json_count(json, "priority", (uint64_t)policy->priority);
     lq_json_object_begin(json, "definition");
     for (size_t i = 0; i < policy->key_count; ++i) {
         lq_json_argument(json, &policy->keys[i]);

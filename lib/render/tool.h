@@ -29,7 +29,7 @@ const char *lq_label(struct lq_arena *arena, const struct lq_label_rule *rule,
 
 /* How a format writes a resource of each kind; `to` is where. */
 struct lq_tool_format {
-    void (*policy)(void *to, const struct lq_own_policy *policy);
+    void (*policy)(void *to, const struct lq_policy *policy);
     void (*exchange)(void *to, const struct lq_exchange *exchange);
     void (*queue)(void *to, const struct lq_queue *queue);
     void (*binding)(void *to, const struct lq_binding *binding);

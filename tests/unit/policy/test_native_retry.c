@@ -3,7 +3,7 @@
 #include "../limit.h"
 #include "../plan/plan_fixture.h"
 
-static const struct lq_argument *key_of(const struct lq_own_policy *policy,
+static const struct lq_argument *key_of(const struct lq_policy *policy,
                                         const char *key)
 {
     for (size_t i = 0; i < policy->key_count; ++i) {
@@ -14,7 +14,7 @@ static const struct lq_argument *key_of(const struct lq_own_policy *policy,
     return NULL;
 }
 
-static void assert_number(const struct lq_own_policy *policy, const char *key,
+static void assert_number(const struct lq_policy *policy, const char *key,
                           int64_t number)
 {
     const struct lq_argument *const held = key_of(policy, key);
@@ -24,7 +24,7 @@ static void assert_number(const struct lq_own_policy *policy, const char *key,
     assert_true(held->number == number);
 }
 
-static void assert_text(const struct lq_own_policy *policy, const char *key,
+static void assert_text(const struct lq_policy *policy, const char *key,
                         const char *text)
 {
     const struct lq_argument *const held = key_of(policy, key);
@@ -51,7 +51,7 @@ static void puts_the_whole_entry_into_a_policy(void **state)
     struct fixture *const fixture = *state;
     struct lq_entry entry = retrying_at(1, "a.b");
     struct lq_native_retries retries;
-    const struct lq_own_policy *policy = NULL;
+    const struct lq_policy *policy = NULL;
 
     entry.dead_letter_routing_key = "dead";
     entry.message_ttl_ms = 86400000;

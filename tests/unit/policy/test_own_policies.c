@@ -37,7 +37,7 @@ static struct lq_own_policies build(struct fixture *fixture,
     return policies;
 }
 
-static void assert_text_key(const struct lq_own_policy *policy, size_t index,
+static void assert_text_key(const struct lq_policy *policy, size_t index,
                             const char *key, const char *text)
 {
     assert_true(index < policy->key_count);
@@ -46,7 +46,7 @@ static void assert_text_key(const struct lq_own_policy *policy, size_t index,
     assert_string_equal(policy->keys[index].text, text);
 }
 
-static void assert_number_key(const struct lq_own_policy *policy, size_t index,
+static void assert_number_key(const struct lq_policy *policy, size_t index,
                               const char *key, int64_t number)
 {
     assert_true(index < policy->key_count);
@@ -210,7 +210,7 @@ static void assert_covered(const struct lq_own_policies *policies,
     size_t next = 0;
 
     for (size_t i = 0; i < policies->count; ++i) {
-        const struct lq_own_policy *const policy = &policies->list[i];
+        const struct lq_policy *const policy = &policies->list[i];
 
         assert_true(strlen(policy->pattern) <= LQ_PATTERN_MAX_LENGTH);
         assert_true(policy->queue_count > 0);

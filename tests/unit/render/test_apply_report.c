@@ -311,7 +311,7 @@ static void the_document_names_every_ending(void **state)
     }
 }
 
-static const struct lq_own_policy policy_list[] = {
+static const struct lq_policy policy_list[] = {
     {.name = "lilyq-a"}, {.name = "lilyq-b"}, {.name = "lilyq-c"}};
 static const struct lq_own_policies policies = {NULL, policy_list, 3};
 

@@ -11,10 +11,11 @@ static const struct lq_argument keys[] = {
     {.key = "delivery-limit", .type = LQ_INT64, .number = -1},
 };
 
-static const struct lq_own_policy list[] = {
-    {LQ_POLICY_AT_LEAST_ONCE, "lilyq-at-least-once", "^(it's|\\xC3\\xA9)$", 0,
-     keys, 2, both, 2},
-    {LQ_POLICY_DLQ, "lilyq-dlq", "^(a)$", 12, keys + 1, 1, both, 1},
+static const struct lq_policy list[] = {
+    {"lilyq-at-least-once", "^(it's|\\xC3\\xA9)$", "queues", 0, keys, 2, NULL,
+     LQ_POLICY_AT_LEAST_ONCE, both, 2},
+    {"lilyq-dlq", "^(a)$", "queues", 12, keys + 1, 1, NULL, LQ_POLICY_DLQ, both,
+     1},
 };
 
 static struct lq_policy_set set_in(const char *vhost)
