@@ -95,28 +95,39 @@ static enum lq_status set_policies(void *data)
     return status == LQ_OK ? connected : status;
 }
 
-/* Prepares the policies, which are set before anything is declared, so that no
- * queue ever exists without them. */
+static enum lq_status set_late_policies(void *data)
+{
+    struct job *const job = data;
+
+    return lq_policy_job_set_late(&job->setting);
+}
+
+/* Finds out which policies to set, when, and whether that is safe. */
 static enum lq_status judge_policies(struct job *job,
                                      const struct lilyq_connection *connection)
 {
+    struct lq_policy_job *const setting = &job->setting;
     enum lq_status status = LQ_OK;
 
-    job->setting.topology = job->run->topology;
-    job->setting.diags = &job->run->diags;
-    job->setting.route = &job->route;
-    job->setting.hooks = job->hooks;
+    setting->topology = job->run->topology;
+    setting->diags = &job->run->diags;
+    setting->route = &job->route;
+    setting->hooks = job->hooks;
     job->options.before = set_policies;
     job->options.before_data = job;
     if (!job->plan->entries) {
-        return lq_policy_job_compare(&job->setting, &job->wants, &job->live);
+        return lq_policy_job_compare(setting, &job->wants, &job->live);
     }
-    status = lq_policy_job_compare_defined(&job->setting, job->plan,
-                                           job->policies ? &job->wants : NULL,
-                                           &job->live);
-    return status == LQ_OK
-               ? lq_policy_guard(&job->setting, &job->live, connection)
-               : status;
+    status = lq_policy_job_compare_defined(
+        setting, job->plan, job->policies ? &job->wants : NULL, &job->live);
+    if (status == LQ_OK) {
+        status = lq_policy_job_plan(setting, job->plan, &job->live);
+    }
+    job->options.after_routes =
+        setting->order.writes ? set_late_policies : NULL;
+    job->options.routes = &setting->order.routes;
+    return status == LQ_OK ? lq_policy_guard(setting, &job->live, connection)
+                           : status;
 }
 
 /* Policies need a preflight, and an API to set them. */

@@ -67,6 +67,53 @@ static enum lq_status end_dry_run(struct lq_job *job, enum lq_status status)
     return status;
 }
 
+/* Keeps a missing object from being declared, or ends that. */
+static void hold_back(struct lq_outcome *outcome, bool held)
+{
+    if (outcome->result == (held ? LQ_NOT_DONE : LQ_PENDING)) {
+        outcome->result = held ? LQ_PENDING : LQ_NOT_DONE;
+    }
+}
+
+/* Holds back all that is not part of the routes; NULL: holds back nothing. */
+static void hold_back_others(const struct lq_job *job,
+                             const struct lq_policy_routes *routes)
+{
+    const struct lq_topology *const plan = job->plan;
+    const struct lq_apply_report *const report = job->report;
+
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        hold_back(&report->exchanges[i],
+                  routes &&
+                      !lq_map_get(&routes->exchanges, plan->exchanges[i].name));
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        hold_back(&report->queues[i],
+                  routes && !lq_map_get(&routes->queues, plan->queues[i].name));
+    }
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        hold_back(&report->bindings[i],
+                  routes && !lq_map_get(&routes->exchanges,
+                                        plan->bindings[i].source));
+    }
+}
+
+static enum lq_status declare_routes(struct lq_job *job)
+{
+    const struct lq_apply_options *const options = job->options;
+    enum lq_status status = LQ_OK;
+
+    hold_back_others(job, options->routes);
+    status = lq_job_declare(job);
+    hold_back_others(job, NULL);
+    return status == LQ_OK ? options->after_routes(options->before_data)
+                           : status;
+}
+
+/*
+ * An apply compares; sets the policies that need no new route; declares the
+ * routes of the others; sets those; and declares the rest.
+ */
 static enum lq_status run_stages(struct lq_job *job)
 {
     const struct lq_apply_options *const options = job->options;
@@ -78,6 +125,9 @@ static enum lq_status run_stages(struct lq_job *job)
     if (status == LQ_OK && options->mode == LILYQ_PREFLIGHT &&
         options->before) {
         status = options->before(options->before_data);
+    }
+    if (status == LQ_OK && options->after_routes) {
+        status = declare_routes(job);
     }
     return status == LQ_OK ? lq_job_declare(job) : status;
 }

@@ -1,6 +1,7 @@
 #ifndef LQ_APPLY_APPLY_H
 #define LQ_APPLY_APPLY_H
 
+#include "apply/policy_order.h"
 #include "base/diag.h"
 #include "broker/broker.h"
 #include "broker/http/management.h"
@@ -82,7 +83,13 @@ struct lq_apply_options {
      * conflicts; any status but LQ_OK ends the run. May be NULL.
      */
     enum lq_status (*before)(void *data);
-    void *before_data;
+    /*
+     * Called after `before`, once what is missing of `routes` is declared, and
+     * before the rest is. May be NULL.
+     */
+    enum lq_status (*after_routes)(void *data);
+    const struct lq_policy_routes *routes;
+    void *before_data; /* for both */
     struct lilyq_hooks hooks;
 };
 
@@ -116,6 +123,8 @@ struct lq_policy_job {
     const char *version;  /* of the broker; NULL: not known */
     bool conflict;        /* something is in the way of one */
     size_t defined_count; /* the first of `policies` are of definitions files */
+    /* set by lq_policy_job_plan(); without it, they are set as listed */
+    struct lq_policy_order order;
 };
 
 /*
@@ -130,11 +139,23 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
                                      const struct lq_live *live) LQ_CHECK;
 
 /*
+ * After the comparison: chooses the order of the writes on a broker that holds
+ * `live`, and is to get `plan`. LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
+                                  const struct lq_topology *plan,
+                                  const struct lq_live *live) LQ_CHECK;
+
+/*
  * Creates and updates policies one by one, up to the first failure; with a
- * conflict it does nothing. LQ_OK, LQ_REFUSED (a conflict, a failure or a
- * stop), LQ_LOST, LQ_INVALID, LQ_IO or LQ_NOMEM.
+ * conflict it does nothing. It leaves out those that wait for their routes.
+ * LQ_OK, LQ_REFUSED (a conflict, a failure or a stop), LQ_LOST, LQ_INVALID,
+ * LQ_IO or LQ_NOMEM.
  */
 enum lq_status lq_policy_job_set(struct lq_policy_job *job) LQ_CHECK;
+
+/* The same for those that have waited. */
+enum lq_status lq_policy_job_set_late(struct lq_policy_job *job) LQ_CHECK;
 
 /* Marks the policies that would be set as pending. */
 void lq_policy_job_leave_pending(struct lq_policy_job *job);

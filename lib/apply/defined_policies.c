@@ -23,29 +23,6 @@ void lq_policy_job_refuse(struct lq_policy_job *job, size_t index,
     job->conflict = true;
 }
 
-struct lq_live lq_live_with_policies(const struct lq_live *live,
-                                     const struct lq_policy *list, size_t count,
-                                     struct lq_arena *arena)
-{
-    const struct lq_topology policies = {.policies = list,
-                                         .policy_count = count};
-    struct lq_live_policy *const *const items = live->policies.items;
-    struct lq_live defined;
-    struct lq_live future = *live;
-    struct lq_map names;
-
-    lq_arena_note(arena, lq_live_of(&policies, arena, &defined));
-    names = lq_policy_index(&defined, arena);
-    future.policies = defined.policies;
-    for (size_t i = 0; i < live->policies.count; ++i) {
-        if (!lq_map_get(&names, items[i]->name)) {
-            lq_arena_note(
-                arena, lq_live_add_policy(&future, &future.policies, items[i]));
-        }
-    }
-    return future;
-}
-
 /* Puts the policies of the files before those that the job has. */
 static enum lq_status prepend(struct lq_policy_job *job,
                               const struct lq_topology *plan)

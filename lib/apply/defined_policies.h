@@ -18,9 +18,4 @@ enum lq_status lq_policy_job_compare_defined(
 void lq_policy_job_refuse(struct lq_policy_job *job, size_t index,
                           const char *reason, const char *advice);
 
-/* What the broker holds once these policies are set. It borrows from `live`. */
-struct lq_live lq_live_with_policies(const struct lq_live *live,
-                                     const struct lq_policy *list, size_t count,
-                                     struct lq_arena *arena);
-
 #endif

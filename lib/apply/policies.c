@@ -2,6 +2,7 @@
 
 #include "apply/defined_policies.h"
 #include "broker/url.h"
+#include "live/planned.h"
 #include "model/violations.h"
 #include "policy/pcre.h"
 #include "policy/retained.h"
@@ -176,16 +177,29 @@ static enum lq_status put(struct lq_policy_job *job, size_t index,
 /*
  * Policies are set one at a time. A copy with the former pattern covers a queue
  * between leaving one and entering the next: a moment without at-least-once is
- * enough for the broker to discard the dead letters that the queue holds.
+ * enough for the broker to discard the dead letters that the queue holds, and
+ * one without a dead-letter exchange to drop what is rejected meanwhile.
  */
 static struct lq_policy handover_of(const struct lq_policy_job *job,
                                     size_t index)
 {
+    struct lq_arena *const arena = job->diags->arena;
+    const struct lq_live_policy *const replaced = job->steps[index].replaced;
     struct lq_policy copy = job->policies->list[index];
 
-    copy.name = lq_policy_name(job->diags->arena, job->policies->name,
-                               copy.kind, HANDOVER_INDEX + index);
     copy.pattern = job->steps[index].handover;
+    if (!replaced) {
+        copy.name = lq_policy_name(arena, job->policies->name, copy.kind,
+                                   HANDOVER_INDEX + index);
+        return copy;
+    }
+    copy.name = lq_format(arena, LQ_OWN_POLICY_PREFIX "former-%s", copy.name);
+    if (replaced->scope != LQ_LIVE_OTHERS) {
+        copy.apply_to = lq_live_scope_words[replaced->scope];
+    }
+    copy.priority = (int64_t)replaced->priority;
+    copy.keys = lq_planned_table_of(&replaced->definition, arena);
+    copy.key_count = copy.keys ? replaced->definition.count : 0;
     return copy;
 }
 
@@ -315,45 +329,65 @@ static enum lq_status validate_all(struct lq_policy_job *job,
     return status == LQ_OK && job->conflict ? LQ_REFUSED : status;
 }
 
+/* The writes from `first` up to `end`, in the order in which they are made. */
+struct write_range {
+    size_t first;
+    size_t end;
+};
+
+static size_t count_writes(const struct lq_policy_job *job)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < job->policies->count; ++i) {
+        count += job->steps[i].need != LQ_POLICY_KEEP;
+    }
+    return count;
+}
+
+/* The index of the policy that is written at a position. */
+static size_t index_at(const struct lq_policy_job *job, size_t position)
+{
+    size_t index = 0;
+
+    if (job->order.writes) {
+        return (size_t)(job->order.writes[position]->wanted -
+                        job->policies->list);
+    }
+    while (job->steps[index].need == LQ_POLICY_KEEP || position-- > 0) {
+        ++index;
+    }
+    return index;
+}
+
 static enum lq_status set_all(struct lq_policy_job *job,
+                              struct write_range range,
                               struct lq_management *management,
                               struct lq_diags *errors)
 {
-    enum lq_status status = validate_all(job, management, errors);
+    enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < job->policies->count && status == LQ_OK; ++i) {
-        if (job->steps[i].need == LQ_POLICY_KEEP) {
-            continue;
-        }
-        status = is_stopped(job) ? LQ_REFUSED : set(job, i, management, errors);
+    for (size_t i = range.first; i < range.end && status == LQ_OK; ++i) {
+        status = is_stopped(job)
+                     ? LQ_REFUSED
+                     : set(job, index_at(job, i), management, errors);
     }
-    for (size_t i = 0; i < job->policies->count && status == LQ_OK; ++i) {
-        if (job->steps[i].handover) {
-            status = delete_handover(job, i, management);
+    /* the least priority first, so that no other copy comes into force */
+    for (size_t i = range.end; i > range.first && status == LQ_OK; --i) {
+        if (job->steps[index_at(job, i - 1)].handover) {
+            status = delete_handover(job, index_at(job, i - 1), management);
         }
     }
     return status;
 }
 
-static bool is_done(const struct lq_policy_job *job)
-{
-    for (size_t i = 0; i < job->policies->count; ++i) {
-        if (job->steps[i].need != LQ_POLICY_KEEP) {
-            return false;
-        }
-    }
-    return true;
-}
-
-enum lq_status lq_policy_job_set(struct lq_policy_job *job)
+static enum lq_status write_policies(struct lq_policy_job *job,
+                                     struct write_range range, bool validates)
 {
     struct lq_management *management = NULL;
     struct lq_diags errors; /* without the name of the policy */
     enum lq_status status = LQ_OK;
 
-    if (job->conflict || is_done(job)) {
-        return job->conflict ? LQ_REFUSED : LQ_OK;
-    }
     lq_diags_init(&errors, job->diags->arena);
     job->management.stop = job->hooks->stop;
     job->management.data = job->hooks->data;
@@ -361,10 +395,34 @@ enum lq_status lq_policy_job_set(struct lq_policy_job *job)
     status = lq_management_open(&job->management, job->diags, &management);
     if (status == LQ_OK) {
         lq_management_tell(management, &errors);
-        status = set_all(job, management, &errors);
+        status = validates ? validate_all(job, management, &errors) : LQ_OK;
+    }
+    if (status == LQ_OK) {
+        status = set_all(job, range, management, &errors);
     }
     lq_management_close(management);
     return status;
+}
+
+enum lq_status lq_policy_job_set(struct lq_policy_job *job)
+{
+    const size_t count = count_writes(job);
+    const struct write_range early = {
+        0, job->order.writes ? job->order.early_count : count};
+
+    if (job->conflict || count == 0) {
+        return job->conflict ? LQ_REFUSED : LQ_OK;
+    }
+    return write_policies(job, early, true);
+}
+
+enum lq_status lq_policy_job_set_late(struct lq_policy_job *job)
+{
+    const struct write_range late = {job->order.early_count, count_writes(job)};
+
+    return job->order.writes && late.first < late.end
+               ? write_policies(job, late, false)
+               : LQ_OK;
 }
 
 void lq_policy_job_leave_pending(struct lq_policy_job *job)

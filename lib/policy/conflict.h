@@ -21,6 +21,7 @@ struct lq_policy_step {
     /* LQ_POLICY_UPDATE: its present pattern, if the update drops a queue that a
        later policy takes over; else NULL */
     const char *handover;
+    const struct lq_live_policy *replaced; /* with a file's `handover` */
     /* a queue would get a policy of another kind than it has now, and this is
        one of the two */
     bool reassigns;

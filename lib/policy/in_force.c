@@ -32,9 +32,53 @@ static const struct {
     {"target-group-size", false, true, LQ_DOES_ALWAYS},
 };
 
+enum lq_target lq_target_of_type(const char *type)
+{
+    if (type && lq_str_equal(type, "stream")) {
+        return LQ_TARGET_STREAM;
+    }
+    return type && lq_str_equal(type, "quorum") ? LQ_TARGET_QUORUM
+                                                : LQ_TARGET_CLASSIC;
+}
+
+/* The versions agree on these keys of a stream's policy. */
+static enum lq_match is_supported_by_streams(const char *key)
+{
+    static const struct {
+        const char *key;
+        enum lq_match supported;
+    } known[] = {
+        {"dead-letter-exchange", LQ_MATCH_NO},
+        {"dead-letter-routing-key", LQ_MATCH_NO},
+        {"delivery-limit", LQ_MATCH_NO},
+        {"expires", LQ_MATCH_NO},
+        {"ha-mode", LQ_MATCH_NO},
+        {"initial-cluster-size", LQ_MATCH_YES},
+        {"max-age", LQ_MATCH_YES},
+        {"max-length", LQ_MATCH_NO},
+        {"max-length-bytes", LQ_MATCH_YES},
+        {"message-ttl", LQ_MATCH_NO},
+        {"overflow", LQ_MATCH_NO},
+        {"queue-leader-locator", LQ_MATCH_YES},
+        {"queue-mode", LQ_MATCH_NO},
+        {"stream-filter-size-bytes", LQ_MATCH_YES},
+        {"stream-max-segment-size-bytes", LQ_MATCH_YES},
+    };
+
+    for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); ++i) {
+        if (lq_str_equal(known[i].key, key)) {
+            return known[i].supported;
+        }
+    }
+    return LQ_MATCH_UNKNOWN;
+}
+
 static enum lq_match is_supported(const char *key, enum lq_target target,
                                   struct lq_version broker)
 {
+    if (target == LQ_TARGET_STREAM) {
+        return is_supported_by_streams(key);
+    }
     for (size_t i = 0; i < sizeof(restricted) / sizeof(restricted[0]); ++i) {
         const enum lq_behaviour needs = restricted[i].needs;
 
@@ -67,6 +111,7 @@ static bool is_in_scope(enum lq_live_scope scope, enum lq_target target)
     case LQ_LIVE_QUORUM_QUEUES:
         return target == LQ_TARGET_QUORUM;
     case LQ_LIVE_STREAMS:
+        return target == LQ_TARGET_STREAM;
     case LQ_LIVE_OTHERS:
         break;
     }

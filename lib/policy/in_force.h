@@ -25,9 +25,17 @@ struct lq_matcher {
 };
 
 /* What a policy may apply to. */
-enum lq_target { LQ_TARGET_EXCHANGE, LQ_TARGET_CLASSIC, LQ_TARGET_QUORUM };
+enum lq_target {
+    LQ_TARGET_EXCHANGE,
+    LQ_TARGET_CLASSIC,
+    LQ_TARGET_QUORUM,
+    LQ_TARGET_STREAM
+};
 
-#define LQ_TARGET_COUNT 3
+#define LQ_TARGET_COUNT 4
+
+/* For a queue of a type such as "quorum"; NULL counts as classic. */
+enum lq_target lq_target_of_type(const char *type);
 
 static inline enum lq_target lq_target_of(enum lq_queue_type type)
 {

@@ -131,14 +131,14 @@ static void keeps_to_the_scope_of_a_policy(void **state)
 {
     static const struct {
         enum lq_live_scope scope;
-        bool found[LQ_TARGET_COUNT]; /* exchange, classic, quorum */
+        bool found[LQ_TARGET_COUNT]; /* exchange, classic, quorum, stream */
     } cases[] = {
-        {LQ_LIVE_ALL, {true, true, true}},
+        {LQ_LIVE_ALL, {true, true, true, true}},
         {LQ_LIVE_EXCHANGES, {true, false, false}},
-        {LQ_LIVE_QUEUES, {false, true, true}},
+        {LQ_LIVE_QUEUES, {false, true, true, true}},
         {LQ_LIVE_CLASSIC_QUEUES, {false, true, false}},
         {LQ_LIVE_QUORUM_QUEUES, {false, false, true}},
-        {LQ_LIVE_STREAMS, {false, false, false}},
+        {LQ_LIVE_STREAMS, {false, false, false, true}},
         {LQ_LIVE_OTHERS, {false, false, false}},
     };
 
@@ -147,7 +147,7 @@ static void keeps_to_the_scope_of_a_policy(void **state)
             struct scene scene;
 
             open_scene(&scene, *state);
-            add_policy(&scene.live, "a ", 0, "expires=1")->scope =
+            add_policy(&scene.live, "a ", 0, "max-length-bytes=1")->scope =
                 cases[i].scope;
             find(&scene, (enum lq_target)target, "q");
             assert_int_equal(scene.found.policy.policy != NULL,

@@ -1,0 +1,327 @@
+#include "policy/transition.h"
+
+#include "live/planned.h"
+
+#include <math.h>
+
+struct lq_live lq_live_with_policies(const struct lq_live *live,
+                                     const struct lq_policy *list, size_t count,
+                                     struct lq_arena *arena)
+{
+    const struct lq_topology policies = {.policies = list,
+                                         .policy_count = count};
+    struct lq_live_policy *const *const items = live->policies.items;
+    struct lq_live defined;
+    struct lq_live future = *live;
+    struct lq_map names;
+
+    lq_arena_note(arena, lq_live_of(&policies, arena, &defined));
+    names = lq_policy_index(&defined, arena);
+    future.arena = arena;
+    future.policies = defined.policies;
+    for (size_t i = 0; i < live->policies.count; ++i) {
+        if (!lq_map_get(&names, items[i]->name)) {
+            lq_arena_note(
+                arena, lq_live_add_policy(&future, &future.policies, items[i]));
+        }
+    }
+    return future;
+}
+
+/* Adds what `to` lacks. A binding that both have does no harm twice. */
+static void add_objects(struct lq_live *to, const struct lq_live *from)
+{
+    struct lq_live_exchange *const *const exchanges = from->exchanges.items;
+    struct lq_live_queue *const *const queues = from->queues.items;
+
+    for (size_t i = 0; i < from->exchanges.count; ++i) {
+        if (!lq_live_exchange(to, exchanges[i]->name)) {
+            lq_arena_note(to->arena, lq_live_add_exchange(to, exchanges[i]));
+        }
+    }
+    for (size_t i = 0; i < from->queues.count; ++i) {
+        if (!lq_live_queue(to, queues[i]->name)) {
+            lq_arena_note(to->arena, lq_live_add_queue(to, queues[i]));
+        }
+    }
+    for (size_t i = 0; i < from->bindings.count; ++i) {
+        struct lq_live_binding *const copy = lq_alloc(to->arena, sizeof(*copy));
+
+        if (copy) {
+            *copy = *lq_live_binding_at(from, i);
+            copy->next = NULL;
+            lq_arena_note(to->arena, lq_live_add_binding(to, copy));
+        }
+    }
+}
+
+static void find_after(struct lq_transition *transition,
+                       const struct lq_topology *plan)
+{
+    const struct lq_live *const before = transition->before;
+    struct lq_arena *const arena = transition->arena;
+    struct lq_policy *const list =
+        lq_alloc_array(arena, transition->write_count, sizeof(*list));
+    struct lq_live planned;
+    struct lq_live all;
+
+    lq_arena_note(arena, lq_live_of(plan, arena, &planned));
+    if (arena->failed) {
+        return;
+    }
+    for (size_t i = 0; before->default_queue_type && i < plan->queue_count;
+         ++i) {
+        if (!lq_queue_type_name(&plan->queues[i])) {
+            lq_live_queue(&planned, plan->queues[i].name)->type =
+                before->default_queue_type;
+        }
+    }
+    for (size_t i = 0; i < transition->write_count; ++i) {
+        list[i] = *transition->writes[i].wanted;
+    }
+    lq_live_init(&all, before->vhost, arena);
+    all.version = before->version;
+    all.default_queue_type = before->default_queue_type;
+    all.parts = before->parts;
+    all.policies = before->policies;
+    all.operator_policies = before->operator_policies;
+    add_objects(&all, before);
+    add_objects(&all, &planned);
+    transition->after =
+        lq_live_with_policies(&all, list, transition->write_count, arena);
+}
+
+/* A policy of some state, ready to match. */
+struct compiled_policy {
+    const struct lq_live_policy *policy;
+    struct lq_policy_write *write;
+    bool is_new;
+    void *pattern; /* the matcher's; NULL: it cannot be matched */
+};
+
+struct candidate_search {
+    struct lq_transition *transition;
+    struct lq_policies present;
+    struct lq_array
+        compiled;          /* struct compiled_policy; those of writes first */
+    size_t written_count;  /* of those */
+    struct lq_array found; /* struct lq_candidate, of the current object */
+};
+
+static void compile(struct candidate_search *search,
+                    struct compiled_policy item)
+{
+    const struct lq_matcher *const matcher = search->transition->matcher;
+    struct lq_arena *const arena = search->transition->arena;
+    struct compiled_policy *const slot =
+        item.policy ? lq_array_push(&search->compiled, arena) : NULL;
+
+    if (slot) {
+        *slot = item;
+        lq_arena_note(arena,
+                      matcher->compile(matcher->context, item.policy->pattern,
+                                       &slot->pattern));
+    }
+}
+
+static void compile_all(struct candidate_search *search)
+{
+    struct lq_transition *const transition = search->transition;
+    const struct lq_array *const present = &transition->before->policies;
+    const struct lq_map index =
+        lq_policy_index(transition->before, transition->arena);
+    struct lq_map written;
+
+    lq_map_init(&written, transition->arena);
+    for (size_t i = 0; i < transition->write_count; ++i) {
+        struct lq_policy_write *const write = &transition->writes[i];
+
+        write->replaced = lq_map_get(&index, write->wanted->name);
+        write->set_in = write->replaced_in = LQ_FINAL_STATE;
+        lq_array_init(&write->objects, sizeof(struct lq_affected *));
+        (void)lq_map_keep(&written, write->wanted->name, write);
+        compile(search, (struct compiled_policy){
+                            lq_live_policy_of(write->wanted, transition->arena),
+                            write, true, NULL});
+        compile(search,
+                (struct compiled_policy){write->replaced, write, false, NULL});
+    }
+    search->written_count = search->compiled.count;
+    for (size_t i = 0; i < present->count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(present, i);
+
+        if (!lq_map_get(&written, policy->name)) {
+            compile(search, (struct compiled_policy){.policy = policy});
+        }
+    }
+}
+
+static void add_candidate(struct candidate_search *search,
+                          struct lq_candidate candidate)
+{
+    struct lq_candidate *const slot =
+        lq_array_push(&search->found, search->transition->arena);
+
+    if (slot) {
+        *slot = candidate;
+    }
+}
+
+/* Adds the policies from `first` up to `end` that may match an object. */
+static void match(struct candidate_search *search,
+                  const struct lq_affected *object, size_t first, size_t end)
+{
+    const struct lq_transition *const transition = search->transition;
+    const struct lq_matcher *const matcher = transition->matcher;
+    const struct compiled_policy *const items = search->compiled.items;
+
+    for (size_t i = first; i < end; ++i) {
+        enum lq_match found = LQ_MATCH_UNKNOWN;
+        enum lq_match applies = LQ_MATCH_NO;
+
+        if (items[i].pattern) {
+            lq_arena_note(transition->arena,
+                          matcher->match(matcher->context, items[i].pattern,
+                                         object->name, &found));
+        }
+        if (found != LQ_MATCH_NO) {
+            applies = lq_policy_applies(transition->before, items[i].policy,
+                                        object->facts.target);
+        }
+        if (applies != LQ_MATCH_NO) {
+            add_candidate(
+                search, (struct lq_candidate){
+                            items[i].policy, items[i].write, items[i].is_new,
+                            applies == LQ_MATCH_YES && found == LQ_MATCH_YES});
+        }
+    }
+}
+
+static void add_to(struct lq_array *objects, struct lq_affected *object,
+                   struct lq_arena *arena)
+{
+    struct lq_affected **const slot = lq_array_push(objects, arena);
+
+    if (slot) {
+        *slot = object;
+    }
+}
+
+/* Stores an object with the candidates that were found for it. */
+static void keep(struct candidate_search *search, struct lq_affected object)
+{
+    struct lq_transition *const transition = search->transition;
+    struct lq_affected *const kept = lq_alloc(transition->arena, sizeof(*kept));
+    const struct lq_candidate *const found = search->found.items;
+
+    if (transition->arena->failed) {
+        return;
+    }
+    *kept = object;
+    kept->candidates = found;
+    kept->candidate_count = search->found.count;
+    add_to(&transition->objects, kept, transition->arena);
+    for (size_t i = 0; found[i].write; ++i) {
+        if (i == 0 || found[i].write != found[i - 1].write) {
+            add_to(&transition->writes[found[i].write - transition->writes]
+                        .objects,
+                   kept, transition->arena);
+        }
+    }
+}
+
+static void check_object(struct candidate_search *search, const char *name,
+                         enum lq_target target,
+                         const struct lq_live_arguments *arguments)
+{
+    struct lq_affected object = {
+        .name = name,
+        .facts = {.broker = lq_version_of(search->present.live->version),
+                  .target = target,
+                  .arguments = arguments,
+                  .policies_known = true}};
+
+    lq_array_init(&search->found, sizeof(struct lq_candidate));
+    match(search, &object, 0, search->written_count);
+    if (search->found.count == 0) {
+        return;
+    }
+    match(search, &object, search->written_count, search->compiled.count);
+    add_candidate(search, (struct lq_candidate){.certain = true});
+    lq_arena_note(search->transition->arena,
+                  lq_policies_find(&search->present, target, name,
+                                   &object.facts.in_force));
+    keep(search, object);
+}
+
+enum lq_status lq_transition_init(struct lq_transition *transition,
+                                  const struct lq_topology *plan)
+{
+    const struct lq_live *const live = transition->before;
+    const struct lq_live_exchange *const *const exchanges =
+        live->exchanges.items;
+    struct lq_arena *const arena = transition->arena;
+    struct candidate_search search = {.transition = transition};
+
+    lq_array_init(&transition->objects, sizeof(struct lq_affected *));
+    lq_array_init(&search.compiled, sizeof(struct compiled_policy));
+    lq_arena_note(arena, lq_policies_init(&search.present, live,
+                                          transition->matcher, arena));
+    compile_all(&search);
+    for (size_t i = 0; i < live->queues.count && !arena->failed; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        check_object(&search, queue->name, lq_target_of_type(queue->type),
+                     &queue->arguments);
+    }
+    /* the default exchange takes no policy */
+    for (size_t i = 0; i < live->exchanges.count && !arena->failed; ++i) {
+        if (*exchanges[i]->name) {
+            check_object(&search, exchanges[i]->name, LQ_TARGET_EXCHANGE,
+                         &exchanges[i]->arguments);
+        }
+    }
+    transition->after = *live;
+    if (transition->objects.count > 0) {
+        find_after(transition, plan);
+    }
+    return lq_arena_status(arena, LQ_OK);
+}
+
+static bool exists_in(const struct lq_candidate *candidate, size_t state)
+{
+    if (!candidate->write) {
+        return true;
+    }
+    return candidate->is_new ? candidate->write->set_in <= state
+                             : state < candidate->write->replaced_in;
+}
+
+static double priority_of(const struct lq_candidate *candidate)
+{
+    return candidate->policy ? candidate->policy->priority : -HUGE_VAL;
+}
+
+bool lq_may_be_in_force(const struct lq_affected *object,
+                        const struct lq_candidate *candidate, size_t state)
+{
+    bool may = exists_in(candidate, state);
+
+    for (size_t i = 0; may && i < object->candidate_count; ++i) {
+        const struct lq_candidate *const other = &object->candidates[i];
+
+        may = !other->certain || !exists_in(other, state) ||
+              priority_of(other) <= priority_of(candidate);
+    }
+    return may;
+}
+
+struct lq_queue_facts lq_facts_under(const struct lq_affected *object,
+                                     const struct lq_candidate *candidate)
+{
+    struct lq_queue_facts facts = object->facts;
+
+    facts.in_force.policy = (struct lq_winner){.policy = candidate->policy};
+    return facts;
+}
