@@ -140,7 +140,8 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
 
 /*
  * After the comparison: chooses the order of the writes on a broker that holds
- * `live`, and is to get `plan`. LQ_OK or LQ_NOMEM.
+ * `live`, and is to get `plan`. Warns where a file's policy displaces another,
+ * or is outranked. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
                                   const struct lq_topology *plan,

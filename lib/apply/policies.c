@@ -185,21 +185,14 @@ static struct lq_policy handover_of(const struct lq_policy_job *job,
 {
     struct lq_arena *const arena = job->diags->arena;
     const struct lq_live_policy *const replaced = job->steps[index].replaced;
-    struct lq_policy copy = job->policies->list[index];
+    struct lq_policy copy = replaced ? lq_planned_policy_of(replaced, arena)
+                                     : job->policies->list[index];
 
     copy.pattern = job->steps[index].handover;
-    if (!replaced) {
-        copy.name = lq_policy_name(arena, job->policies->name, copy.kind,
-                                   HANDOVER_INDEX + index);
-        return copy;
-    }
-    copy.name = lq_format(arena, LQ_OWN_POLICY_PREFIX "former-%s", copy.name);
-    if (replaced->scope != LQ_LIVE_OTHERS) {
-        copy.apply_to = lq_live_scope_words[replaced->scope];
-    }
-    copy.priority = (int64_t)replaced->priority;
-    copy.keys = lq_planned_table_of(&replaced->definition, arena);
-    copy.key_count = copy.keys ? replaced->definition.count : 0;
+    copy.name =
+        replaced ? lq_format(arena, LQ_OWN_POLICY_PREFIX "former-%s", copy.name)
+                 : lq_policy_name(arena, job->policies->name, copy.kind,
+                                  HANDOVER_INDEX + index);
     return copy;
 }
 

@@ -2,7 +2,10 @@
 
 #include "apply/apply.h"
 
+#include "base/text.h"
 #include "policy/pcre.h"
+
+#include <string.h>
 
 static void list_writes(const struct lq_policy_job *job,
                         struct lq_transition *transition)
@@ -32,6 +35,91 @@ static void add_handovers(const struct lq_policy_job *job,
     }
 }
 
+/* Notes which policies a new one takes the place of on an object. */
+static void find_displaced(const struct lq_policy_job *job,
+                           const struct lq_affected *object,
+                           const struct lq_candidate *added,
+                           struct lq_array *meetings)
+{
+    for (size_t i = 0; i < object->candidate_count; ++i) {
+        const struct lq_candidate *const other = &object->candidates[i];
+        const struct lq_meeting met = {
+            .kind = lq_may_be_in_force(object, other, LQ_FINAL_STATE)
+                        ? LQ_POLICY_MAYBE
+                        : LQ_POLICY_DISPLACED,
+            .other = other->policy,
+            .own = (size_t)(added->write->wanted - job->policies->list),
+            .queue = object->name,
+            .of_exchanges = object->facts.target == LQ_TARGET_EXCHANGE};
+
+        if (other->policy && lq_may_be_in_force(object, other, 0) &&
+            !lq_policy_is_same(other->policy, added->policy)) {
+            lq_meet(meetings, &met, job->diags->arena);
+        }
+    }
+}
+
+/* Names the policies of others that those of the files take the place of. */
+static void warn_displaced(const struct lq_policy_job *job,
+                           const struct lq_transition *transition)
+{
+    struct lq_array meetings;
+    struct lq_map wanted;
+
+    lq_array_init(&meetings, sizeof(struct lq_meeting));
+    lq_map_init(&wanted, transition->arena);
+    for (size_t i = 0; i < transition->objects.count; ++i) {
+        const struct lq_affected *const object =
+            lq_affected_at(&transition->objects, i);
+
+        for (const struct lq_candidate *at = object->candidates; at->write;
+             ++at) {
+            if (at->is_new && at->write->wanted->kind == LQ_POLICY_DEFINED &&
+                lq_may_be_in_force(object, at, LQ_FINAL_STATE)) {
+                find_displaced(job, object, at, &meetings);
+            }
+        }
+    }
+    for (size_t i = 0; i < job->policies->count; ++i) {
+        (void)lq_map_keep(&wanted, job->policies->list[i].name, &job->steps[i]);
+    }
+    for (size_t i = 0; i < meetings.count; ++i) {
+        const struct lq_meeting *const met =
+            (const struct lq_meeting *)meetings.items + i;
+
+        if (!lq_map_get(&wanted, met->other->name)) {
+            lq_warn_displaced(&job->policies->list[met->own], met, job->diags);
+        }
+    }
+}
+
+/* Setting such a policy does no harm, but neither does it do its job. */
+static void warn_outranked(const struct lq_topology *plan,
+                           const struct lq_transition *transition,
+                           struct lq_diags *diags)
+{
+    struct lq_arena *const arena = diags->arena;
+    const struct lq_array meetings = lq_meetings_outranked(
+        plan, transition->before, transition->matcher, arena);
+
+    for (size_t i = 0; i < meetings.count; ++i) {
+        const struct lq_meeting *const met =
+            (const struct lq_meeting *)meetings.items + i;
+        const struct lq_policy *const policy = &plan->policies[met->own];
+
+        lq_warning(
+            diags, policy->place,
+            "policy '%s': policy '%s' of priority %.15g %s in force instead "
+            "for %s; raise the priority in the file, or narrow the other "
+            "policy's pattern",
+            policy->name,
+            lq_printable(arena, met->other->name, strlen(met->other->name)),
+            met->other->priority,
+            met->kind == LQ_POLICY_RIVAL ? "is" : "may be",
+            lq_meeting_objects(met, arena));
+    }
+}
+
 static enum lq_status plan_writes(struct lq_policy_job *job,
                                   const struct lq_topology *plan,
                                   struct lq_transition *transition)
@@ -43,6 +131,7 @@ static enum lq_status plan_writes(struct lq_policy_job *job,
     }
     if (status == LQ_OK) {
         add_handovers(job, transition);
+        warn_displaced(job, transition);
     }
     return status;
 }
@@ -62,6 +151,7 @@ enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
     status = lq_arena_status(arena, lq_pcre_open(arena, &pcre));
     if (status == LQ_OK) {
         matcher = lq_pcre_matcher(pcre);
+        warn_outranked(plan, &transition, job->diags);
         status = transition.write_count > 0
                      ? plan_writes(job, plan, &transition)
                      : LQ_OK;

@@ -60,8 +60,9 @@ static enum lq_status add_policies(const struct lq_topology *plan,
         matcher = lq_pcre_matcher(pcre);
         status = lq_diff_shadowed(plan, live, &matcher, arena, diff);
     }
-    if (status == LQ_OK && own) {
-        const struct lq_policy_case about = {plan, own, live, &matcher};
+    if (status == LQ_OK && own && lq_has_v2_part(plan)) {
+        const struct lq_policy_case about = {lq_v2_part(plan), own, live,
+                                             &matcher};
 
         status = lq_diff_own_policies(&about, arena, diff);
     }
@@ -104,8 +105,7 @@ static bool is_all_planned(const struct lq_topology *plan,
 }
 
 /* What the source does not show of definitions; the checks of v2 add it too. */
-static void add_unseen(const struct lq_topology *plan,
-                       const struct lq_live *live, struct lq_arena *arena,
+static void add_unseen(const struct lq_live *live, struct lq_arena *arena,
                        struct lq_diff *diff)
 {
     const struct lq_differ differ = {
@@ -113,9 +113,6 @@ static void add_unseen(const struct lq_topology *plan,
 
     if (!lq_live_has(live, LQ_LIVE_HAS_BINDINGS)) {
         lq_differ_add(&differ, LQ_EXTRAS_NOT_SEEN);
-    }
-    if (!lq_live_has(live, LQ_LIVE_HAS_POLICIES) && plan->policy_count > 0) {
-        lq_differ_add(&differ, LQ_POLICIES_NOT_SEEN);
     }
 }
 
@@ -130,10 +127,11 @@ enum lq_status lq_diff_complete(const struct lq_topology *plan,
 
     if (lq_has_v2_part(plan)) {
         status = exact ? LQ_OK : lq_diff_unexpected(entries, live, arena, diff);
-        status = status == LQ_OK ? add_policies(entries, live, own, arena, diff)
-                                 : status;
     } else {
-        add_unseen(plan, live, arena, diff);
+        add_unseen(live, arena, diff);
+    }
+    if (status == LQ_OK) {
+        status = add_policies(plan, live, own, arena, diff);
     }
     if (status != LQ_OK) {
         return status;

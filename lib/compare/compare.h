@@ -141,6 +141,10 @@ enum lq_status lq_diff_unexpected(const struct lq_topology *plan,
  * - alternate-exchange of an exchange: messages without a queue are then no
  *   longer returned to their publisher.
  *
+ * An object of a definitions file is expected to have what the files' policies
+ * and operator policies give it. One of those policies that another outranks
+ * there has a finding too.
+ *
  * Keys that only harden or place a queue do not count: dead-letter-strategy, a
  * greater delivery-limit, delayed-retry-…, and those of replicas, leaders,
  * memory and files. Nor does a message-ttl or delivery-limit of a DLQ by a

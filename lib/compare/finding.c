@@ -424,6 +424,10 @@ static const struct finding_row rows[] = {
                            true, UPDATE},
     [LQ_POLICY_ORPHANED] = {"policy-orphaned", LILYQ_UNEXPECTED,
                             LQ_REMEDY_LEAVE, false, LEFT},
+    [LQ_POLICY_SHADOWED] =
+        {"policy-shadowed", LILYQ_SHADOWED, LQ_REMEDY_LEAVE, true,
+         "only one policy is in force for an object: raise the priority in the "
+         "file, or narrow the other policy's pattern"},
     [LQ_EXCHANGE_UNDEFINED] = {"exchange-undefined", LILYQ_UNEXPECTED,
                                LQ_REMEDY_LEAVE, false, UNDEFINED},
     [LQ_QUEUE_UNDEFINED] = {"queue-undefined", LILYQ_UNEXPECTED,

@@ -100,6 +100,7 @@ enum lq_finding_code {
     LQ_POLICY_CREATED,
     LQ_POLICY_CHANGED,
     LQ_POLICY_ORPHANED,
+    LQ_POLICY_SHADOWED, /* another one is in force for the file's objects */
     /* these four may be a neighbour's */
     LQ_EXCHANGE_UNDEFINED,
     LQ_QUEUE_UNDEFINED,
@@ -136,7 +137,7 @@ struct lq_finding {
                          binding's destination */
     const struct lq_binding *binding; /* when the resource is one, else NULL */
     const struct lq_queue *declared;  /* a planned queue; else NULL */
-    bool to_exchange; /* the binding's destination is an exchange */
+    bool to_exchange; /* the binding's destination, or `queue`, is one */
     /*
      * The logical queue that it belongs to; if it is not planned, the one whose
      * name or exchange it has, or that it concerns. NULL: the virtual host.

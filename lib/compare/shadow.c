@@ -1,6 +1,7 @@
 #include "compare/compare.h"
 
 #include "base/text.h"
+#include "live/planned.h"
 #include "policy/own_policies.h"
 #include "policy/settings.h"
 
@@ -18,7 +19,8 @@ static bool is_always(const struct lq_queue_facts *facts,
 static bool is_own(const struct lq_queue_facts *facts,
                    const struct lq_setting *value)
 {
-    return facts->planned->role == LQ_ROLE_DEAD_LETTER &&
+    return (facts->planned->role == LQ_ROLE_DEAD_LETTER ||
+            !facts->planned->logical) &&
            value->source == LQ_SET_BY_POLICY &&
            strncmp(value->policy->name, LQ_OWN_POLICY_PREFIX,
                    strlen(LQ_OWN_POLICY_PREFIX)) == 0;
@@ -62,7 +64,7 @@ static bool is_too_short_for_work(const struct lq_queue_facts *facts,
 {
     const struct lq_queue *const queue = facts->planned;
 
-    return queue->role == LQ_ROLE_MAIN &&
+    return queue->logical && queue->role == LQ_ROLE_MAIN &&
            value->value->type == LQ_LIVE_INTEGER &&
            (value->value->number < 0 ||
             (uint64_t)value->value->number <
@@ -103,6 +105,7 @@ static const struct key keys[] = {
     {"expires", is_always, removes_always},
     {"max-length", is_always, drops_head},
     {"max-length-bytes", is_always, drops_head},
+    {"max-age", is_always, removes_always},
     {"overflow", is_other_overflow, removes_always},
     {"dead-letter-exchange", is_always, NULL},
     {"dead-letter-routing-key", is_key_in_use, NULL},
@@ -128,6 +131,7 @@ static bool is_known(const char *key)
         "ha-promote-on-shutdown",
         "ha-sync-batch-size",
         "ha-sync-mode",
+        "initial-cluster-size",
         "max-in-memory-bytes",
         "max-in-memory-length",
         "queue-leader-locator",
@@ -135,6 +139,7 @@ static bool is_known(const char *key)
         "queue-mode",
         "queue-version",
         "stream-filter-size-bytes",
+        "stream-max-segment-size-bytes",
         "target-group-size",
     };
     bool known = false;
@@ -260,8 +265,14 @@ static const struct effect_words *words_of(const struct lq_finding *finding)
 {
     static const struct effect_words other =
         WORDS("the value in force is not as planned", KEEP_OFF);
+    static const struct effect_words defined =
+        WORDS("what is in force is not what the file says",
+              "exclude it from that policy, or add the policy to the file");
     const struct effect_words *found = &other;
 
+    if (finding->place) {
+        return &defined;
+    }
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); ++i) {
         if (finding->field && lq_str_equal(rows[i].key, finding->field) &&
             (finding->removes || !rows[i].removes)) {
@@ -292,7 +303,28 @@ struct shadow {
     struct lq_differ differ;
     struct lq_policies policies;
     struct lq_array said; /* struct said */
+    /* What the definitions files expect on their own objects. */
+    struct lq_policies defined;
+    struct lq_map defined_names;
 };
+
+/* Whether the object at hand and a policy both come from definitions files. */
+static bool is_defined(const struct shadow *shadow,
+                       const struct lq_live_policy *policy, bool by_operator)
+{
+    const struct lq_array *const listed =
+        &shadow->defined.live->operator_policies;
+
+    if (!policy || !shadow->differ.about.place) {
+        return false;
+    }
+    for (size_t i = 0; by_operator && i < listed->count; ++i) {
+        if (lq_str_equal(lq_live_policy_at(listed, i)->name, policy->name)) {
+            return true;
+        }
+    }
+    return !by_operator && lq_map_get(&shadow->defined_names, policy->name);
+}
 
 /* Whether there is a policy, and this was not yet said of it. */
 static bool is_news(struct shadow *shadow, const struct lq_live_policy *policy,
@@ -331,14 +363,19 @@ static void add_unknown_keys(struct shadow *shadow,
 static void add_doubts(struct shadow *shadow, const struct lq_winner *winner,
                        bool by_operator)
 {
+    const bool expected = is_defined(shadow, winner->policy, by_operator);
+
     shadow->differ.about.by_operator = by_operator;
-    if (is_news(shadow, winner->doubtful, LQ_POLICY_DOUBTFUL)) {
+    if (!is_defined(shadow, winner->doubtful, by_operator) &&
+        is_news(shadow, winner->doubtful, LQ_POLICY_DOUBTFUL)) {
         lq_differ_add(&shadow->differ, LQ_POLICY_DOUBTFUL);
     }
-    if (is_news(shadow, winner->rival, LQ_POLICY_TIED)) {
+    if (!((expected || !winner->policy) &&
+          is_defined(shadow, winner->rival, by_operator)) &&
+        is_news(shadow, winner->rival, LQ_POLICY_TIED)) {
         lq_differ_add(&shadow->differ, LQ_POLICY_TIED);
     }
-    if (is_news(shadow, winner->policy, LQ_POLICY_KEY_NOT_KNOWN)) {
+    if (!expected && is_news(shadow, winner->policy, LQ_POLICY_KEY_NOT_KNOWN)) {
         add_unknown_keys(shadow, winner->policy);
     }
 }
@@ -355,46 +392,95 @@ static void find_in_force(struct shadow *shadow, enum lq_target target,
 }
 
 static void add(struct shadow *shadow, enum lq_finding_code code,
-                const char *key, const struct lq_argument *planned,
+                const char *key, const struct lq_side_value *wanted,
                 const struct lq_setting *value)
 {
-    const struct lq_side_value wanted =
-        planned ? lq_planned_value(planned, shadow->differ.arena) : lq_no_value;
     struct lq_side_value found = lq_actual_value(value->value);
 
-    if (lq_str_equal(found.text, "reject-publish-dlx")) {
+    if (!shadow->differ.about.place &&
+        lq_str_equal(found.text, "reject-publish-dlx")) {
         found = lq_text_value("drop-head");
     }
     shadow->differ.about.policy = value->policy;
     shadow->differ.about.by_operator =
         value->source == LQ_SET_BY_OPERATOR_POLICY;
-    lq_differ_add_field(&shadow->differ, code, key, &wanted, &found);
+    lq_differ_add_field(&shadow->differ, code, key, wanted, &found);
+}
+
+/* The facts of the object at hand under the policies that are meant for it. */
+static struct lq_queue_facts expected_facts(const struct shadow *shadow,
+                                            struct lq_queue_facts facts)
+{
+    facts.in_force = (struct lq_in_force){0};
+    if (shadow->differ.about.place) {
+        lq_arena_note(shadow->differ.arena,
+                      lq_policies_find(&shadow->defined, facts.target,
+                                       shadow->differ.about.name,
+                                       &facts.in_force));
+    }
+    return facts;
+}
+
+/*
+ * Whether a policy puts another value in force than the expected one. Where a
+ * file's own policy differs, that has a finding of its own.
+ */
+static bool is_changed(const struct shadow *shadow,
+                       const struct lq_setting *value,
+                       const struct lq_setting *expected)
+{
+    return value->policy &&
+           !(value->source == LQ_SET_BY_POLICY &&
+             is_defined(shadow, value->policy, false)) &&
+           !(expected->value &&
+             lq_str_equal(expected->value->text, value->value->text));
+}
+
+static void check_key(struct shadow *shadow, const struct key *key,
+                      const struct lq_queue_facts *actual,
+                      const struct lq_queue_facts *expected)
+{
+    const struct lq_argument *const argument =
+        lq_argument_of_key(actual->planned, key->name);
+    const struct lq_setting value = lq_setting_of(actual, key->name);
+    const struct lq_setting meant = lq_setting_of(expected, key->name);
+    const bool stated = shadow->differ.about.place &&
+                        (meant.policy || (argument && !value.text));
+    struct lq_side_value wanted = lq_no_value;
+
+    if (!is_changed(shadow, &value, &meant) ||
+        !(stated || key->shadows(actual, &value))) {
+        return;
+    }
+    if (meant.policy) {
+        wanted = lq_actual_value(meant.value);
+    } else if (argument) {
+        wanted = lq_planned_value(argument, shadow->differ.arena);
+    }
+    shadow->differ.about.removes = key->removes && key->removes(actual);
+    add(shadow, LQ_QUEUE_SHADOWED, key->name, &wanted, &value);
 }
 
 static void check_queue(struct shadow *shadow, const struct lq_queue *queue)
 {
-    struct lq_queue_facts planned = {
-        .broker = lq_version_of(shadow->policies.live->version),
+    const struct lq_live *const live = shadow->policies.live;
+    struct lq_queue_facts actual = {
+        .broker = lq_version_of(live->version),
         .planned = queue,
-        .target = lq_target_of(queue->logical->entry->queue_type)};
-    const struct lq_in_force *const in_force = &planned.in_force;
+        .target = queue->logical
+                      ? lq_target_of(queue->logical->entry->queue_type)
+                      : lq_target_on(live, queue)};
+    struct lq_queue_facts expected;
 
     shadow->differ.about = lq_about_queue(queue);
-    find_in_force(shadow, planned.target, &planned.in_force);
-    if (!in_force->policy.policy && !in_force->operator_policy.policy) {
+    find_in_force(shadow, actual.target, &actual.in_force);
+    if (!actual.in_force.policy.policy &&
+        !actual.in_force.operator_policy.policy) {
         return;
     }
+    expected = expected_facts(shadow, actual);
     for (size_t i = 0; i < KEY_COUNT; ++i) {
-        const struct key *const key = &keys[i];
-        const struct lq_argument *const argument =
-            lq_argument_of_key(queue, key->name);
-        const struct lq_setting value = lq_setting_of(&planned, key->name);
-
-        if (value.policy && key->shadows(&planned, &value)) {
-            shadow->differ.about.removes =
-                key->removes && key->removes(&planned);
-            add(shadow, LQ_QUEUE_SHADOWED, key->name, argument, &value);
-        }
+        check_key(shadow, &keys[i], &actual, &expected);
     }
 }
 
@@ -402,32 +488,74 @@ static void check_exchange(struct shadow *shadow,
                            const struct lq_exchange *exchange)
 {
     static const char key[] = "alternate-exchange";
-    struct lq_queue_facts facts = {.target = LQ_TARGET_EXCHANGE};
+    const struct lq_live_arguments arguments = lq_live_table_of(
+        exchange->arguments, exchange->argument_count, shadow->differ.arena);
+    struct lq_queue_facts facts = {.target = LQ_TARGET_EXCHANGE,
+                                   .arguments = &arguments};
     struct lq_setting value;
+    struct lq_setting meant;
 
     shadow->differ.about = lq_about_exchange(exchange);
     find_in_force(shadow, LQ_TARGET_EXCHANGE, &facts.in_force);
     value = lq_setting_of(&facts, key);
-    if (value.value) {
-        add(shadow, LQ_EXCHANGE_SHADOWED, key, NULL, &value);
+    facts = expected_facts(shadow, facts);
+    meant = lq_setting_of(&facts, key);
+    if (is_changed(shadow, &value, &meant)) {
+        const struct lq_side_value wanted =
+            meant.value ? lq_actual_value(meant.value) : lq_no_value;
+
+        add(shadow, LQ_EXCHANGE_SHADOWED, key, &wanted, &value);
     }
 }
 
+/* Without the files' policies, nothing says what their objects should have. */
 static void check_all(struct shadow *shadow, const struct lq_topology *plan)
 {
     for (size_t i = 0; i < plan->exchange_count; ++i) {
-        if (plan->exchanges[i].ownership != LQ_EXTERNAL) {
-            check_exchange(shadow, &plan->exchanges[i]);
+        const struct lq_exchange *const exchange = &plan->exchanges[i];
+
+        if (exchange->ownership != LQ_EXTERNAL &&
+            !(exchange->place && plan->skips_policies)) {
+            check_exchange(shadow, exchange);
         }
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        if (lq_owner(plan->queues[i].logical) != LQ_EXTERNAL) {
-            check_queue(shadow, &plan->queues[i]);
+        const struct lq_queue *const queue = &plan->queues[i];
+
+        if (lq_queue_owner(queue) != LQ_EXTERNAL &&
+            !(queue->place && plan->skips_policies)) {
+            check_queue(shadow, queue);
         }
     }
 }
 
-static bool is_anything_managed(const struct lq_topology *plan)
+/* Adds the policies of the files that another one outranks. */
+static void add_outranked(struct lq_differ differ,
+                          const struct lq_topology *plan,
+                          const struct lq_matcher *matcher)
+{
+    const struct lq_array meetings =
+        lq_meetings_outranked(plan, differ.live, matcher, differ.arena);
+
+    for (size_t i = 0; i < meetings.count; ++i) {
+        const struct lq_meeting *const met =
+            (const struct lq_meeting *)meetings.items + i;
+
+        differ.about =
+            (struct lq_finding){.resource = LQ_POLICY,
+                                .name = plan->policies[met->own].name,
+                                .place = plan->policies[met->own].place,
+                                .policy = met->other,
+                                .queue = met->queue,
+                                .queue_count = met->count,
+                                .to_exchange = met->of_exchanges};
+        if (met->kind == LQ_POLICY_RIVAL) {
+            lq_differ_add(&differ, LQ_POLICY_SHADOWED);
+        }
+    }
+}
+
+static bool manages_entries(const struct lq_topology *plan)
 {
     for (size_t i = 0; i < plan->logical_count; ++i) {
         if (lq_owner(&plan->logicals[i]) != LQ_EXTERNAL) {
@@ -438,7 +566,7 @@ static bool is_anything_managed(const struct lq_topology *plan)
 }
 
 /* One finding for each kind of policies that the source does not show. */
-static void add_unseen(struct lq_differ *differ)
+static void add_unseen(struct lq_differ *differ, bool operator_too)
 {
     const struct lq_live *const live = differ->live;
 
@@ -447,7 +575,7 @@ static void add_unseen(struct lq_differ *differ)
     if (!lq_live_has(live, LQ_LIVE_HAS_POLICIES)) {
         lq_differ_add(differ, LQ_POLICIES_NOT_SEEN);
     }
-    if (!lq_live_has(live, LQ_LIVE_HAS_OPERATOR_POLICIES)) {
+    if (operator_too && !lq_live_has(live, LQ_LIVE_HAS_OPERATOR_POLICIES)) {
         lq_differ_add(differ, LQ_OPERATOR_POLICIES_NOT_SEEN);
     }
 }
@@ -459,16 +587,24 @@ enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
 {
     struct shadow shadow = {
         .differ = {.live = live, .arena = arena, .diff = diff}};
-    enum lq_status status = LQ_OK;
+    const struct lq_live defined = lq_live_as_defined(live, plan, arena);
 
     lq_array_init(&shadow.said, sizeof(struct said));
-    if (!is_anything_managed(plan)) {
-        return LQ_OK;
+    if (manages_entries(plan) || plan->policy_count > 0) {
+        add_unseen(&shadow.differ,
+                   manages_entries(plan) || plan->operator_policy_count > 0);
     }
-    add_unseen(&shadow.differ);
-    status = lq_policies_init(&shadow.policies, live, matcher, arena);
-    if (status == LQ_OK && !lq_policies_none(&shadow.policies)) {
+    if (live->policies.count + live->operator_policies.count == 0) {
+        return lq_arena_status(arena, LQ_OK);
+    }
+    shadow.defined_names = lq_policy_index(&defined, arena);
+    lq_arena_note(arena,
+                  lq_policies_init(&shadow.policies, live, matcher, arena));
+    lq_arena_note(arena,
+                  lq_policies_init(&shadow.defined, &defined, matcher, arena));
+    if (!arena->failed) {
         check_all(&shadow, plan);
+        add_outranked(shadow.differ, plan, matcher);
     }
-    return lq_arena_status(arena, status);
+    return lq_arena_status(arena, LQ_OK);
 }

@@ -160,6 +160,7 @@ enum lq_status lq_definitions_plan(const struct lq_definitions_input *input,
     chosen = choose_vhost(input, &objects, diags, &plan->vhost);
     if (chosen) {
         lq_objects_set_types(&objects, diags, plan);
+        lq_objects_set_operator_policies(&objects, diags->arena, plan);
     }
     /* the change from a former version may well be to correct it */
     if (!input->earlier) {

@@ -6,6 +6,7 @@
 #include "base/map.h"
 #include "definitions/definitions.h"
 #include "json/scan.h"
+#include "json/stream.h"
 
 enum lq_object_kind {
     LQ_OBJECT_EXCHANGE,
@@ -46,6 +47,7 @@ struct lq_objects {
     size_t count;               /* that were read */
     bool incomplete;            /* some could not be read */
     const char *original_vhost; /* of the export of a single vhost, or NULL */
+    struct lq_object *operator_policies;
     struct lq_default_type *default_types; /* in input order */
     struct lq_default_type *last_default_type;
 };
@@ -60,6 +62,16 @@ void lq_objects_read(const struct lq_json_source *file, struct lq_diags *diags,
  */
 void lq_objects_set_types(const struct lq_objects *objects,
                           struct lq_diags *diags, struct lq_topology *plan);
+
+/* operator_policy.c: notes a parameter if it is a valid operator policy. */
+void lq_objects_note_parameter(struct lq_objects *objects,
+                               const struct lq_json_element *element,
+                               struct lq_arena *arena);
+
+/* operator_policy.c: gives `plan` those of its vhost. */
+void lq_objects_set_operator_policies(const struct lq_objects *objects,
+                                      struct lq_arena *arena,
+                                      struct lq_topology *plan);
 
 /* check.c: reports what a broker would refuse about each object by itself. */
 void lq_objects_check(const struct lq_objects *objects, struct lq_diags *diags);

@@ -314,6 +314,9 @@ static enum lq_status take_element(void *data,
     if (list < LQ_OBJECT_KINDS) {
         return add_object(reader, element, (enum lq_object_kind)list);
     }
+    if (list < LIST_COUNT && lq_str_equal(lists[list], "parameters")) {
+        lq_objects_note_parameter(reader->objects, element, reader->arena);
+    }
     if (list == LIST_VHOSTS) {
         note_default_type(reader, element->value,
                           lq_json_get_text(element->value, "name", ""),

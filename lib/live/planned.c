@@ -119,6 +119,25 @@ struct lq_live_policy *lq_live_policy_of(const struct lq_policy *policy,
     return item;
 }
 
+struct lq_policy lq_planned_policy_of(const struct lq_live_policy *policy,
+                                      struct lq_arena *arena)
+{
+    const struct lq_argument *const keys =
+        lq_planned_table_of(&policy->definition, arena);
+    const bool fits = policy->priority > (double)INT64_MIN &&
+                      policy->priority < (double)INT64_MAX;
+
+    return (struct lq_policy){
+        .name = policy->name,
+        .pattern = policy->pattern,
+        .apply_to = policy->scope == LQ_LIVE_OTHERS
+                        ? "?"
+                        : lq_live_scope_words[policy->scope],
+        .priority = fits ? (int64_t)policy->priority : INT64_MAX,
+        .keys = keys,
+        .key_count = keys ? policy->definition.count : 0};
+}
+
 static struct lq_live_binding live_binding_of(const struct lq_binding *binding,
                                               struct lq_arena *arena)
 {

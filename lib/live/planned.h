@@ -25,6 +25,10 @@ struct lq_binding *lq_planned_binding_of(const struct lq_live_binding *binding,
 struct lq_live_policy *lq_live_policy_of(const struct lq_policy *policy,
                                          struct lq_arena *arena);
 
+/* The reverse; a fraction of its priority is lost. */
+struct lq_policy lq_planned_policy_of(const struct lq_live_policy *policy,
+                                      struct lq_arena *arena);
+
 /*
  * Returns a text that is equal for two bindings if they have the same ends,
  * routing key and arguments.

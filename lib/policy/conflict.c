@@ -1,6 +1,5 @@
 #include "policy/conflict.h"
 
-#include "base/buffer.h"
 #include "base/text.h"
 #include "live/planned.h"
 #include "model/names.h"
@@ -89,13 +88,6 @@ bool lq_policy_is_own(const struct lq_policy_future *future,
     return lq_map_get(&future->own, policy->name) != NULL;
 }
 
-bool lq_policy_is_same(const struct lq_live_policy *a,
-                       const struct lq_live_policy *b)
-{
-    return a->definition.known && b->definition.known &&
-           lq_live_arguments_equal(&a->definition, &b->definition);
-}
-
 /* "pattern, priority" */
 static const char *add_word(struct lq_arena *arena, const char *words,
                             bool differs, const char *word)
@@ -149,7 +141,7 @@ struct lq_policy_step lq_policy_need(const struct lq_policy_future *future,
 struct meeting_words {
     const char *own;
     const char *other;
-    const char *queues; /* "'q' and 3 others" */
+    const char *queues; /* "queue 'q' and 3 others" */
 };
 
 static const char *printable(const char *text, struct lq_arena *arena)
@@ -161,29 +153,10 @@ static void find_words(const struct lq_judge *judge,
                        const struct lq_meeting *met, struct meeting_words *out)
 {
     struct lq_arena *const arena = judge->diags->arena;
-    const char *const queue = printable(met->queue, arena);
 
     out->own = judge->own->list[met->own].name;
     out->other = printable(met->other->name, arena);
-    out->queues = met->count == 1
-                      ? lq_format(arena, "'%s'", queue)
-                      : lq_format(arena, "'%s' and %zu other%s", queue,
-                                  met->count - 1, met->count == 2 ? "" : "s");
-}
-
-/* The keys of a policy as "a, b". */
-static const char *keys_of(const struct lq_live_policy *policy,
-                           struct lq_arena *arena)
-{
-    struct lq_buffer buffer;
-
-    lq_buffer_init(&buffer, arena);
-    for (size_t i = 0; i < policy->definition.count; ++i) {
-        lq_buffer_add(&buffer, i > 0 ? ", " : "");
-        lq_buffer_add(&buffer,
-                      printable(policy->definition.items[i].key, arena));
-    }
-    return lq_buffer_text(&buffer);
+    out->queues = lq_meeting_objects(met, arena);
 }
 
 /* Adds a text to the conflicts of a policy, and to the errors. */
@@ -205,7 +178,7 @@ static void tell_rival(struct lq_judge *judge, const struct lq_meeting *met,
     add_conflict(
         judge, met->own,
         lq_format(judge->diags->arena,
-                  "the policy '%s' of priority %.15g %s for queue %s, and not "
+                  "the policy '%s' of priority %.15g %s for %s, and not "
                   "this one of priority %" PRId64
                   "; use a higher '--priority', or "
                   "exclude those queues from the other policy's pattern",
@@ -222,7 +195,7 @@ static void tell_stranger(struct lq_judge *judge, const struct lq_meeting *met,
         judge, met->own,
         lq_format(
             judge->diags->arena,
-            "also in force for queue %s, which the plan does not have; use "
+            "also in force for %s, which the plan does not have; use "
             "'--policy-name' if the queue belongs to another topology, else "
             "delete the queue first with 'lilyq prune --against'",
             words->queues));
@@ -231,11 +204,10 @@ static void tell_stranger(struct lq_judge *judge, const struct lq_meeting *met,
 static void tell_leftover(const struct lq_judge *judge,
                           const struct meeting_words *words)
 {
-    lq_warning(
-        judge->diags, NULL,
-        "policy '%s' is no longer in force for queue %s, which the plan no "
-        "longer has: empty the queue before its target is full",
-        words->own, words->queues);
+    lq_warning(judge->diags, NULL,
+               "policy '%s' is no longer in force for %s, which the plan no "
+               "longer has: empty the queue before its target is full",
+               words->own, words->queues);
 }
 
 /* Whether a policy by itself makes a queue hold dead letters for a target. */
@@ -251,8 +223,6 @@ static bool holds_dead_letters(const struct lq_live_policy *policy)
 static void tell_displaced(struct lq_judge *judge, const struct lq_meeting *met,
                            const struct meeting_words *words)
 {
-    const char *const keys = keys_of(met->other, judge->diags->arena);
-
     if (judge->own->list[met->own].kind == LQ_POLICY_DLQ &&
         holds_dead_letters(met->other)) {
         add_conflict(
@@ -260,15 +230,12 @@ static void tell_displaced(struct lq_judge *judge, const struct lq_meeting *met,
             lq_format(
                 judge->diags->arena,
                 "would end the at-least-once dead-lettering of policy '%s' for "
-                "queue %s, which discards held messages; exclude those queues "
+                "%s, which discards held messages; exclude those queues "
                 "from that policy once they hold none",
                 words->other, words->queues));
         return;
     }
-    lq_warning(judge->diags, NULL,
-               "policy '%s' replaces '%s' for queue %s, where these "
-               "keys of the latter are no longer in force: %s",
-               words->own, words->other, words->queues, keys);
+    lq_warn_displaced(&judge->own->list[met->own], met, judge->diags);
 }
 
 static void tell(struct lq_judge *judge, const struct lq_meeting *met)
@@ -320,26 +287,6 @@ static void tell_all(struct lq_judge *judge)
     }
 }
 
-/* Counts a queue where two policies meet. */
-static void meet(struct lq_judge *judge, const struct lq_meeting *met)
-{
-    struct lq_meeting *const items = judge->meetings.items;
-    struct lq_meeting *slot = NULL;
-
-    for (size_t i = 0; i < judge->meetings.count; ++i) {
-        if (items[i].other == met->other && items[i].own == met->own &&
-            items[i].kind == met->kind) {
-            ++items[i].count;
-            return;
-        }
-    }
-    slot = lq_array_push(&judge->meetings, judge->diags->arena);
-    if (slot) {
-        *slot = *met;
-        slot->count = 1;
-    }
-}
-
 /* The policies in force for a queue; operator policies do not matter here. */
 static struct lq_winner winner_of(const struct lq_judge *judge,
                                   const struct lq_policies *policies,
@@ -350,33 +297,6 @@ static struct lq_winner winner_of(const struct lq_judge *judge,
     lq_arena_note(judge->diags->arena,
                   lq_policies_find(policies, target, queue, &in_force));
     return in_force.policy;
-}
-
-/* Whether a foreign policy keeps ours from being in force. */
-static bool is_in_the_way(const struct lq_live_policy *other,
-                          const struct lq_live_policy *own)
-{
-    return other && (other->priority > own->priority ||
-                     (other->priority == own->priority &&
-                      !lq_policy_is_same(other, own)));
-}
-
-/* The policy that keeps ours from being in force, or NULL. */
-static const struct lq_live_policy *rival_of(const struct lq_winner *others,
-                                             const struct lq_live_policy *own,
-                                             enum lq_meeting_kind *kind)
-{
-    *kind = LQ_POLICY_MAYBE;
-    if (is_in_the_way(others->doubtful, own)) {
-        return others->doubtful;
-    }
-    if (is_in_the_way(others->policy, own)) {
-        if (others->policy->priority > own->priority) {
-            *kind = LQ_POLICY_RIVAL;
-        }
-        return others->policy;
-    }
-    return is_in_the_way(others->rival, own) ? others->rival : NULL;
 }
 
 /* The index of a policy of ours that the broker has. */
@@ -462,7 +382,7 @@ static void judge_queue(struct lq_judge *judge, size_t index,
         winner_of(judge, &judge->others, target, queue->name);
     struct lq_meeting met = {.own = index, .queue = queue->name};
 
-    met.other = rival_of(&others, own, &met.kind);
+    met.other = lq_rival_of(&others, own, &met.kind);
     if (!met.other && others.policy &&
         others.policy->priority < own->priority) {
         met.kind = LQ_POLICY_DISPLACED;
@@ -472,7 +392,7 @@ static void judge_queue(struct lq_judge *judge, size_t index,
         }
     }
     if (met.other) {
-        meet(judge, &met);
+        lq_meet(&judge->meetings, &met, judge->diags->arena);
     }
 }
 
@@ -517,7 +437,7 @@ static void judge_stranger(struct lq_judge *judge,
     if (met.other && lq_policy_is_own(&judge->future, met.other)) {
         met.own = index_of(judge, met.other);
         if (judge->out[met.own].need == LQ_POLICY_UPDATE) {
-            meet(judge, &met);
+            lq_meet(&judge->meetings, &met, judge->diags->arena);
         }
     }
 }

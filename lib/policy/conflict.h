@@ -3,7 +3,7 @@
 #define LQ_POLICY_CONFLICT_H
 
 #include "model/own.h"
-#include "policy/in_force.h"
+#include "policy/meeting.h"
 #include "policy/own_policies.h"
 
 enum lq_policy_need {
@@ -52,10 +52,6 @@ enum lq_status lq_policy_future_live(const struct lq_live *live,
                                      struct lq_arena *arena,
                                      struct lq_live *out) LQ_CHECK;
 
-/* Whether the definitions of both are known and equal. */
-bool lq_policy_is_same(const struct lq_live_policy *a,
-                       const struct lq_live_policy *b);
-
 /* Whether a policy of the broker has the name of one of the plan's. */
 bool lq_policy_is_own(const struct lq_policy_future *future,
                       const struct lq_live_policy *policy);
@@ -90,24 +86,7 @@ enum lq_status lq_own_policies_judge(const struct lq_policy_case *about,
                                      struct lq_diags *diags,
                                      struct lq_policy_step *out) LQ_CHECK;
 
-/* How a policy of the plan meets one of the broker. */
-enum lq_meeting_kind {
-    LQ_POLICY_RIVAL,     /* the other will be in force for a planned queue */
-    LQ_POLICY_MAYBE,     /* the other may be in force for one */
-    LQ_POLICY_STRANGER,  /* it has our name, for a queue that is not planned */
-    LQ_POLICY_LEFTOVER,  /* the same, but the plan once had that queue */
-    LQ_POLICY_DISPLACED, /* the other will no longer be in force */
-};
-
-struct lq_meeting {
-    enum lq_meeting_kind kind;
-    const struct lq_live_policy *other;
-    size_t own;        /* the index of the plan's policy */
-    const char *queue; /* the first queue where they meet */
-    size_t count;      /* of queues */
-};
-
-/* The search for these meetings. */
+/* The search for where the plan's own policies meet the broker's. */
 struct lq_judge {
     const struct lq_own_policies *own;
     const struct lq_live *live;

@@ -206,6 +206,10 @@ struct lq_setting lq_setting_of(const struct lq_queue_facts *facts,
     const char *const key = policy_key(argument);
     const struct lq_setting policy = from_policies(facts, key);
 
+    if (facts->target == LQ_TARGET_STREAM) {
+        return policy.source == LQ_SET_BY_NOTHING ? choose(own, policy)
+                                                  : policy;
+    }
     if (is(key, "delivery-limit")) {
         return quorum ? delivery_limit(facts, own, policy) : ignored;
     }

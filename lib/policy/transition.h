@@ -32,6 +32,7 @@ struct lq_candidate {
 struct lq_affected {
     const char *name;
     struct lq_queue_facts facts; /* in state 0 */
+    /* those with a `write` come first, and the absence of any last */
     const struct lq_candidate *candidates;
     size_t candidate_count;
 };

@@ -214,8 +214,10 @@ static void write_finding(struct diff_document *document,
         write_value(document, "actual", &finding->actual);
     }
     if (finding->queue) {
-        write_text(document, "queue", finding->queue);
-        lq_json_count(json, "queues", finding->queue_count);
+        write_text(document, finding->to_exchange ? "exchange" : "queue",
+                   finding->queue);
+        lq_json_count(json, finding->to_exchange ? "exchanges" : "queues",
+                      finding->queue_count);
     }
     if (finding->policy) {
         write_policy(document, finding);

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "live/live.h"
+#include "policy/meeting.h"
 #include "render/text.h"
 
 #include <inttypes.h>
@@ -215,25 +216,14 @@ static const char *field_detail(const struct lq_finding *finding,
                      plan);
 }
 
-/* "queue 'a' and 2 others" */
-static const char *queues_text(const struct lq_finding *finding,
-                               struct lq_arena *arena)
-{
-    const char *const queue = shown(finding->queue, arena);
-    const size_t others = finding->queue_count - 1;
-
-    if (others == 0) {
-        return lq_format(arena, "queue '%s'", queue);
-    }
-    return lq_format(arena, "queue '%s' and %zu other%s", queue, others,
-                     others == 1 ? "" : "s");
-}
-
 /* Of a policy of ours that meets another one. */
 static const char *meeting_detail(const struct lq_finding *finding,
                                   struct lq_arena *arena)
 {
-    const char *const queues = queues_text(finding, arena);
+    const struct lq_meeting met = {.queue = finding->queue,
+                                   .count = finding->queue_count,
+                                   .of_exchanges = finding->to_exchange};
+    const char *const queues = lq_meeting_objects(&met, arena);
     const char *const other =
         finding->policy ? shown(finding->policy->name, arena) : "";
 

@@ -89,6 +89,7 @@ static const char *const code_names[CODE_COUNT] = {
     "policy-created",
     "policy-changed",
     "policy-orphaned",
+    "policy-shadowed",
     "exchange-undefined",
     "queue-undefined",
     "binding-undefined",

@@ -1,0 +1,61 @@
+/* The operator policies among the parameters of an export. */
+
+#include "definitions/object.h"
+
+#include "base/text.h"
+#include "live/object.h"
+#include "live/planned.h"
+
+void lq_objects_note_parameter(struct lq_objects *objects,
+                               const struct lq_json_element *element,
+                               struct lq_arena *arena)
+{
+    const char *const vhost = lq_json_get_text(element->value, "vhost", NULL);
+    const struct lq_live_policy *found = NULL;
+    struct lq_object *object = NULL;
+    struct lq_diags ignored;
+    struct lq_live live;
+    struct lq_intake intake = {
+        .live = &live, .check = {.diags = &ignored, .element = element}};
+
+    lq_diags_init(&ignored, arena);
+    lq_live_init(&live, vhost, arena);
+    if (json_is_object(element->value)) {
+        lq_take_parameter(&intake, element->value);
+    }
+    if (live.operator_policies.count == 0 || !lq_check_ok(&intake.check)) {
+        return;
+    }
+    found = lq_live_policy_at(&live.operator_policies, 0);
+    object = found->scope == LQ_LIVE_OTHERS ? NULL
+                                            : lq_alloc(arena, sizeof(*object));
+    if (object) {
+        object->kind = LQ_OBJECT_POLICY;
+        object->vhost = vhost ? lq_strdup(arena, vhost) : NULL;
+        object->as.policy = lq_planned_policy_of(found, arena);
+        object->next = objects->operator_policies;
+        objects->operator_policies = object;
+    }
+}
+
+void lq_objects_set_operator_policies(const struct lq_objects *objects,
+                                      struct lq_arena *arena,
+                                      struct lq_topology *plan)
+{
+    struct lq_array list;
+
+    lq_array_init(&list, sizeof(struct lq_policy));
+    for (const struct lq_object *at = objects->operator_policies; at;
+         at = at->next) {
+        const bool fits = !at->vhost || !plan->vhost || plan->portable ||
+                          lq_str_equal(at->vhost, plan->vhost);
+        struct lq_policy *const slot =
+            fits ? lq_array_push(&list, arena) : NULL;
+
+        if (slot) {
+            *slot = at->as.policy;
+        }
+    }
+    plan->operator_policies = list.items;
+    plan->operator_policy_count = list.count;
+}
