@@ -11,6 +11,7 @@ static const struct {
 } kept[] = {
     {"alerts", "o", "output"},
     {"apply", "c", "connect-timeout"},
+    {"apply", "e", "env"},
     {"apply", "no-c", "no-color"},
     {"apply", "no-p", "no-preflight"},
     {"apply", "o", "output"},

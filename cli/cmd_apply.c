@@ -47,12 +47,20 @@ static const struct option_row no_confirm_option = {
     .name = "no-confirm",
     .help = "do not ask, even if [broker] confirm wants it"};
 
+static const struct option_row expect_option = {
+    .name = "expect",
+    .kind = OPTION_TEXT,
+    .metavar = "COUNT",
+    .help = "agree that new policies drop so many messages, or a range such as "
+            "0-500"};
+
 static const struct option_row *const options[] = {
     &format_option,   &option_input,       &option_env, &option_only,
     &option_policies, &option_no_policies, NULL};
 static const struct option_row *const apply_options[] = {
-    &dry_run_option, &no_preflight_option, &max_in_flight_option, &pause_option,
-    &fail_option,    &confirm_option,      &no_confirm_option,    NULL};
+    &dry_run_option,    &no_preflight_option, &max_in_flight_option,
+    &pause_option,      &fail_option,         &confirm_option,
+    &no_confirm_option, &expect_option,       NULL};
 
 /* "3 exchanges, 5 queues, 5 bindings", counted in one way */
 static const char *counted(struct lq_arena *arena,
@@ -568,6 +576,11 @@ static enum exit_code apply_input(struct invocation *invocation,
 
     if (code != EXIT_DONE || !allows_preflight(invocation, policies)) {
         return EXIT_INVALID;
+    }
+    if (lilyq_set_option_text(invocation->run, LILYQ_OPTION_EXPECT_DROPPED,
+                              option_text(invocation, &expect_option)) !=
+        LILYQ_OK) {
+        return command_out_of_memory(invocation);
     }
     code = find_consent(invocation, &asks);
     if (code == EXIT_DONE) {

@@ -454,11 +454,12 @@ static const char *find_advice(const struct command *command,
         !lq_str_equal(option, "--auto-approve")) {
         return NULL;
     }
-    if (find_row(command, "expect")) {
-        return "'--expect COUNT' answers the question, and '--dry-run' counts";
+    if (find_row(command, "no-confirm")) {
+        return "'--no-confirm' skips the question";
     }
-    return find_row(command, "no-confirm") ? "'--no-confirm' skips the question"
-                                           : "it asks nothing";
+    return find_row(command, "expect")
+               ? "'--expect COUNT' answers the question, and '--dry-run' counts"
+               : "it asks nothing";
 }
 
 /* `option` has its dashes, and is printable. */

@@ -144,6 +144,9 @@ enum lilyq_option {
     /* text: "first" refuses a LILYQ_OPTION_DLQ that is a work queue; with
      * "only", lilyq_dlq_look() checks that and reads nothing */
     LILYQ_OPTION_CHECK_DLQ,
+    /* text: how many messages the policies of lilyq_apply() may drop, as a
+     * number or a range such as "0-500" */
+    LILYQ_OPTION_EXPECT_DROPPED,
 };
 
 /*

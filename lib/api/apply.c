@@ -3,6 +3,7 @@
 #include "api/policy_guard.h"
 #include "apply/apply.h"
 #include "apply/defined_policies.h"
+#include "base/text.h"
 #include "broker/route.h"
 #include "compare/amqp.h"
 #include "compare/unfinished.h"
@@ -12,6 +13,7 @@
 #include "render/apply.h"
 
 #include <assert.h>
+#include <string.h>
 
 /* An apply under way. */
 struct job {
@@ -115,19 +117,41 @@ static enum lq_status judge_policies(struct job *job,
     setting->hooks = job->hooks;
     job->options.before = set_policies;
     job->options.before_data = job;
-    if (!job->plan->entries) {
-        return lq_policy_job_compare(setting, &job->wants, &job->live);
-    }
-    status = lq_policy_job_compare_defined(
-        setting, job->plan, job->policies ? &job->wants : NULL, &job->live);
+    status = job->plan->entries
+                 ? lq_policy_job_compare_defined(
+                       setting, job->plan, job->policies ? &job->wants : NULL,
+                       &job->live)
+                 : lq_policy_job_compare(setting, &job->wants, &job->live);
     if (status == LQ_OK) {
         status = lq_policy_job_plan(setting, job->plan, &job->live);
     }
-    job->options.after_routes =
-        setting->order.writes ? set_late_policies : NULL;
-    job->options.routes = &setting->order.routes;
-    return status == LQ_OK ? lq_policy_guard(setting, &job->live, connection)
-                           : status;
+    if (setting->order.early_count < setting->order.count) {
+        job->options.after_routes = set_late_policies;
+        job->options.routes = &setting->order.routes;
+    }
+    return status == LQ_OK ? lq_policy_guard(setting, connection) : status;
+}
+
+/* Reads "90", or a range such as "0-500". */
+static enum lq_status read_consent(struct lilyq *run,
+                                   struct lq_drop_consent *out)
+{
+    const char *const text = lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED);
+    const char *const dash = text ? strchr(text, '-') : NULL;
+    const char *const least =
+        dash ? lq_strndup(&run->arena, text, (size_t)(dash - text)) : text;
+
+    out->given = text != NULL;
+    if (!text ||
+        (lq_parse_u64(least, &out->least) == LQ_NUMBER_OK &&
+         lq_parse_u64(dash ? dash + 1 : text, &out->most) == LQ_NUMBER_OK &&
+         out->least <= out->most)) {
+        return LQ_OK;
+    }
+    return lq_error(&run->diags, NULL,
+                    "'--expect' must be a number of messages, or a range such "
+                    "as 0-500, not '%s'",
+                    lq_printable(&run->arena, text, strlen(text)));
 }
 
 /* Policies need a preflight, and an API to set them. */
@@ -211,8 +235,11 @@ static enum lq_status prepare(struct job *job,
 {
     const bool managed = lq_has_management(connection) &&
                          job->options.mode != LILYQ_NO_PREFLIGHT;
-    enum lq_status status = read_policies(job, connection);
+    enum lq_status status = read_consent(job->run, &job->setting.consent);
 
+    if (status == LQ_OK) {
+        status = read_policies(job, connection);
+    }
     if (status == LQ_OK && !managed) {
         status = check_amqp_suffices(job);
     }

@@ -1,23 +1,77 @@
 #include "api/policy_guard.h"
 
 #include "apply/defined_policies.h"
-#include "apply/policy_risk.h"
+#include "apply/policy_loss.h"
+#include "base/text.h"
 #include "live/source.h"
 #include "transfer/depth.h"
 
-/* The default of collect_statistics_interval. */
-#define STATISTICS_MILLIS 5000
+#include <inttypes.h>
+
+/* The default of collect_statistics_interval, and a stream's; with a margin. */
+#define STATISTICS_MILLIS 6000
 
 /* How often to ask, a second apart, for statistics that have caught up. */
-#define SIZE_ATTEMPTS 12
+#define STATISTICS_ATTEMPTS 12
 
-/* The queues at risk, while they are counted. */
+/* A queue at risk, while it is counted. */
+struct counted_queue {
+    struct lq_queue_contents contents; /* first: the map of these has both */
+    const struct lq_live_queue *queue;
+    struct lq_depth *depth;
+    bool needs_size;
+};
+
 struct risk_count {
     struct lq_session session;
-    const struct lq_policy_risk *risks;
-    size_t count;
-    struct lq_map depths; /* struct lq_depth, by queue */
+    struct lq_array queues; /* struct counted_queue * */
+    struct lq_map by_name;  /* the same */
 };
+
+static struct counted_queue *queue_at(const struct risk_count *count,
+                                      size_t index)
+{
+    return ((struct counted_queue *const *)count->queues.items)[index];
+}
+
+static bool is_stream(const struct counted_queue *item)
+{
+    return lq_target_of_type(item->queue->type) == LQ_TARGET_STREAM;
+}
+
+static void add_queue(struct risk_count *count,
+                      const struct lq_live_queue *queue, bool needs_size)
+{
+    struct lq_arena *const arena = count->session.diags->arena;
+    struct counted_queue *item = lq_map_get(&count->by_name, queue->name);
+
+    if (!item) {
+        struct counted_queue **const slot =
+            lq_array_push(&count->queues, arena);
+
+        item = lq_alloc(arena, sizeof(*item));
+        if (!slot || !item) {
+            return;
+        }
+        *slot = item;
+        item->queue = queue;
+        (void)lq_map_keep(&count->by_name, queue->name, item);
+    }
+    item->needs_size |= needs_size;
+}
+
+static void list_queues(struct risk_count *count, const struct lq_array *risks)
+{
+    const struct lq_policy_risk *const items = risks->items;
+
+    lq_array_init(&count->queues, sizeof(struct counted_queue *));
+    lq_map_init(&count->by_name, count->session.diags->arena);
+    for (size_t i = 0; i < risks->count; ++i) {
+        for (size_t j = 0; j < items[i].part_count; ++j) {
+            add_queue(count, items[i].parts[j].queue, items[i].in_bytes);
+        }
+    }
+}
 
 /* AMQP refuses to count an exclusive queue, which is always classic. */
 static struct lq_depth exclusive_depth(const struct lq_map *totals,
@@ -34,27 +88,40 @@ static struct lq_depth exclusive_depth(const struct lq_map *totals,
                  (found.messages.known && found.messages.value == 0)};
 }
 
+/* A queue that had messages a moment ago is not empty, whatever its count. */
+static struct lq_queue_contents contents_of(const struct lq_depth *depth)
+{
+    if (depth->empty) {
+        return (struct lq_queue_contents){.counted = true};
+    }
+    return (struct lq_queue_contents){
+        .counted = depth->fresh && (depth->classic || depth->held.known),
+        .messages = depth->total.value + (depth->fresh && !depth->total.value),
+        .held = depth->held.value};
+}
+
+/* The totals have no count for a stream. */
 static enum lq_status read_depths(struct risk_count *count)
 {
     struct lq_session *const session = &count->session;
-    struct lq_depth *const depths =
-        lq_alloc_array(session->diags->arena, count->count, sizeof(*depths));
-    size_t shared = 0;               /* these come first, */
-    size_t exclusive = count->count; /* and these last */
+    struct lq_depth *const depths = lq_alloc_array(
+        session->diags->arena, count->queues.count, sizeof(*depths));
+    size_t shared = 0; /* these come first, */
+    size_t others =
+        count->queues.count; /* and streams and exclusive ones last */
     struct lq_map totals;
     enum lq_status status =
         depths ? lq_totals_read(session->management, session->live.vhost,
                                 session->diags, &totals)
                : LQ_NOMEM;
 
-    for (size_t i = 0; status == LQ_OK && i < count->count; ++i) {
-        const struct lq_live_queue *const queue = count->risks[i].queue;
-        const bool locked = queue->exclusive == LQ_LIVE_YES;
-        struct lq_depth *const depth = &depths[locked ? --exclusive : shared++];
+    for (size_t i = 0; status == LQ_OK && i < count->queues.count; ++i) {
+        struct counted_queue *const item = queue_at(count, i);
+        const bool locked = item->queue->exclusive == LQ_LIVE_YES;
 
-        *depth = locked ? exclusive_depth(&totals, queue->name)
-                        : lq_depth_of(queue->name);
-        (void)lq_map_keep(&count->depths, queue->name, depth);
+        item->depth = &depths[locked || is_stream(item) ? --others : shared++];
+        *item->depth = locked ? exclusive_depth(&totals, item->queue->name)
+                              : lq_depth_of(item->queue->name);
     }
     if (status == LQ_OK && shared > 0) {
         status = lq_depth_wait(session, depths, shared, LQ_DEPTH_FRESH,
@@ -64,98 +131,208 @@ static enum lq_status read_depths(struct risk_count *count)
         status = lq_depth_wait(session, depths, shared, LQ_DEPTH_DECIDED,
                                LQ_DEPTH_TIMEOUT_MILLIS);
     }
+    for (size_t i = 0; status == LQ_OK && i < count->queues.count; ++i) {
+        queue_at(count, i)->contents = contents_of(queue_at(count, i)->depth);
+    }
     return lq_arena_status(session->diags->arena, status);
 }
 
-/* The bytes of a queue, if its statistics cover as many messages as it has. */
-static struct lq_count size_of(const struct risk_count *count,
-                               const struct lq_depth *depth)
+static bool lacks_statistics(const struct counted_queue *item)
 {
-    const struct lq_live_queue *const queue =
-        lq_live_queue(&count->session.live, depth->queue);
-
-    if (!queue || !queue->counted || queue->bytes == 0 ||
-        queue->messages < depth->total.value) {
-        return (struct lq_count){false, 0};
-    }
-    return (struct lq_count){true, queue->bytes};
+    return is_stream(item) ? !item->contents.counted
+                           : item->needs_size && item->contents.messages > 0 &&
+                                 !item->contents.sized;
 }
 
-static bool lacks_size(const struct risk_count *count)
+static bool any_lacks_statistics(const struct risk_count *count)
 {
-    for (size_t i = 0; i < count->count; ++i) {
-        const struct lq_depth *const depth =
-            lq_map_get(&count->depths, count->risks[i].queue->name);
-
-        if (count->risks[i].measure == LQ_RISK_BYTES && !depth->empty &&
-            !size_of(count, depth).known) {
+    for (size_t i = 0; i < count->queues.count; ++i) {
+        if (lacks_statistics(queue_at(count, i))) {
             return true;
         }
     }
     return false;
 }
 
+/*
+ * AMQP has a stream's count of up to 5 seconds ago, and 0 before the first. The
+ * statistics confirm a 0, unless the broker keeps none; that shows by `last`.
+ */
+static enum lq_status count_stream(struct lq_session *session,
+                                   struct counted_queue *item, bool last)
+{
+    const struct lq_live_queue *const figures =
+        lq_live_queue(&session->live, item->queue->name);
+    const bool confirmed = figures && figures->counted;
+    struct lq_queue_stats stats;
+    const enum lq_status status =
+        lq_queue_stats_read(session, item->queue->name, &stats);
+    const uint64_t messages = confirmed && figures->messages > stats.ready
+                                  ? figures->messages
+                                  : stats.ready;
+
+    item->contents = (struct lq_queue_contents){
+        .counted = confirmed || messages > 0 || !stats.exists ||
+                   (last && figures && !figures->down),
+        .messages = messages};
+    item->depth->total = (struct lq_count){item->contents.counted, messages};
+    item->depth->empty = item->contents.counted && messages == 0;
+    return status;
+}
+
+/* Takes the bytes if the statistics cover as many messages as the queue has. */
+static void take_size(const struct lq_session *session,
+                      struct counted_queue *item)
+{
+    const struct lq_live_queue *const figures =
+        lq_live_queue(&session->live, item->queue->name);
+
+    if (figures && figures->counted &&
+        figures->messages >= item->depth->total.value &&
+        (figures->bytes > 0 || item->depth->total.value == 0)) {
+        item->contents.sized = true;
+        item->contents.bytes = figures->bytes;
+    }
+}
+
 /* Waits one interval of the statistics first, so that they are no older. */
-static enum lq_status read_sizes(struct risk_count *count)
+static enum lq_status read_statistics(struct risk_count *count)
 {
     struct lq_session *const session = &count->session;
     enum lq_status status = LQ_OK;
 
-    for (int i = 0; status == LQ_OK && i < SIZE_ATTEMPTS && lacks_size(count);
-         ++i) {
-        status = lq_session_sleep(session, i == 0 ? STATISTICS_MILLIS : 1000);
+    for (int attempt = 1; status == LQ_OK && attempt <= STATISTICS_ATTEMPTS &&
+                          any_lacks_statistics(count);
+         ++attempt) {
+        status =
+            lq_session_sleep(session, attempt == 1 ? STATISTICS_MILLIS : 1000);
         if (status == LQ_OK) {
             status = lq_live_count(&session->management_settings,
                                    session->diags, &session->live);
+        }
+        for (size_t i = 0; status == LQ_OK && i < count->queues.count; ++i) {
+            struct counted_queue *const item = queue_at(count, i);
+
+            if (is_stream(item)) {
+                status =
+                    count_stream(session, item, attempt == STATISTICS_ATTEMPTS);
+            } else {
+                take_size(session, item);
+            }
         }
     }
     return status;
 }
 
-static void judge(struct lq_policy_job *job, const struct risk_count *count,
-                  const struct lq_policy_risk *risk)
+/* ", and 100 messages on their way from queue 'delay'", or "" */
+static const char *arrivals_text(const struct risk_count *count,
+                                 const struct lq_policy_risk *risk)
+{
+    struct lq_arena *const arena = count->session.diags->arena;
+    struct lq_meeting sources = {.count = 0};
+    struct lq_loss sum = {.known = true};
+
+    for (size_t i = 1; i < risk->part_count; ++i) {
+        const struct lq_loss has =
+            lq_part_messages(&risk->parts[i], &count->by_name);
+
+        if ((has.messages > 0 || !has.known) && sources.count++ == 0) {
+            sources.queue = risk->parts[i].queue->name;
+        }
+        sum.known &= has.known;
+        sum.messages += has.messages;
+    }
+    if (sources.count == 0) {
+        return "";
+    }
+    return lq_format(arena, ", and %s on the way from %s",
+                     sum.known ? lq_counted(arena, sum.messages, "message")
+                               : "an unknown number",
+                     lq_meeting_objects(&sources, arena));
+}
+
+static const char *loss_text(const struct risk_count *count,
+                             const struct lq_queue_loss *loss)
+{
+    struct lq_arena *const arena = count->session.diags->arena;
+    const struct lq_policy_risk *const risk = loss->risk;
+    const struct counted_queue *const item =
+        lq_map_get(&count->by_name, risk->parts->queue->name);
+    const bool sure = loss->loss.known && loss->loss.messages > 0 &&
+                      !(risk->in_bytes && lacks_statistics(item));
+
+    return lq_format(
+        arena,
+        "the change of '%s' %s drop messages from queue '%s', which has %s%s",
+        risk->key, sure ? "would" : "may", item->queue->name,
+        lq_depth_text(item->depth, arena), arrivals_text(count, risk));
+}
+
+static const char *advice_for(struct lq_loss total,
+                              const struct lq_drop_consent *consent,
+                              struct lq_arena *arena)
+{
+    const char *const messages = lq_counted(arena, total.messages, "message");
+
+    if (!total.known) {
+        return "try again once the queues can be counted, or set the policy "
+               "by hand";
+    }
+    if (consent->given) {
+        return lq_format(arena,
+                         "up to %s in all, which is not what '--expect' says: "
+                         "give that number, or for queues in use a range such "
+                         "as '--expect 0-%" PRIu64 "'",
+                         messages, 2 * total.messages);
+    }
+    return lq_format(arena,
+                     "let the messages be consumed first, or agree to drop up "
+                     "to %s in all with '--expect %" PRIu64 "'",
+                     messages, total.messages);
+}
+
+static void judge(struct lq_policy_job *job, const struct risk_count *count)
 {
     struct lq_arena *const arena = job->diags->arena;
-    const struct lq_depth *const depth =
-        lq_map_get(&count->depths, risk->queue->name);
-    const struct lq_count measures[] = {[LQ_RISK_MESSAGES] = depth->total,
-                                        [LQ_RISK_BYTES] = size_of(count, depth),
-                                        [LQ_RISK_HELD] = depth->held};
-    const struct lq_count amount = measures[risk->measure];
+    const struct lq_drop_consent *const consent = &job->consent;
+    struct lq_array losses;
+    const struct lq_loss total =
+        lq_policy_losses(&job->risks, &count->by_name, arena, &losses);
+    const bool agreed = consent->given && total.known &&
+                        consent->least <= total.messages &&
+                        total.messages <= consent->most;
+    const char *const advice = advice_for(total, consent, arena);
 
-    if (depth->empty ||
-        (depth->fresh && amount.known && depth->total.value > 0 &&
-         amount.value <= risk->most)) {
-        return;
+    for (size_t i = 0; i < losses.count; ++i) {
+        const struct lq_queue_loss *const loss =
+            (const struct lq_queue_loss *)losses.items + i;
+        const struct lq_policy *const policy = loss->risk->policy;
+
+        if (agreed) {
+            lq_warning(job->diags, policy->place,
+                       "policy '%s': %s; '--expect' agrees to that",
+                       policy->name, loss_text(count, loss));
+        } else {
+            lq_policy_job_refuse(job, (size_t)(policy - job->policies->list),
+                                 loss_text(count, loss), advice);
+        }
     }
-    lq_policy_job_refuse(
-        job, risk->policy,
-        lq_format(
-            arena,
-            "the change of '%s' %s drop messages from queue '%s', which has %s",
-            risk->key, amount.value > risk->most ? "would" : "may",
-            depth->queue, lq_depth_text(depth, arena)),
-        "let the queue empty first, or set the policy by hand if that is "
-        "meant");
 }
 
 enum lq_status lq_policy_guard(struct lq_policy_job *job,
-                               const struct lq_live *live,
                                const struct lilyq_connection *connection)
 {
     struct risk_count count = {.session = {.settings = connection,
                                            .hooks = job->hooks,
                                            .diags = job->diags}};
-    struct lq_array risks;
-    enum lq_status status = lq_policy_risks(job, live, &risks);
+    enum lq_status status = LQ_OK;
 
-    if (status != LQ_OK || risks.count == 0) {
-        return status;
+    if (job->risks.count == 0) {
+        return LQ_OK;
     }
-    count.risks = risks.items;
-    count.count = risks.count;
-    lq_map_init(&count.depths, job->diags->arena);
-    status = lq_session_open(&count.session);
+    list_queues(&count, &job->risks);
+    status =
+        job->diags->arena->failed ? LQ_NOMEM : lq_session_open(&count.session);
     if (status == LQ_OK) {
         status = lq_session_open_management(&count.session);
     }
@@ -163,11 +340,11 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
         status = read_depths(&count);
     }
     if (status == LQ_OK) {
-        status = read_sizes(&count);
+        status = read_statistics(&count);
     }
-    for (size_t i = 0; status == LQ_OK && i < count.count; ++i) {
-        judge(job, &count, &count.risks[i]);
+    if (status == LQ_OK) {
+        judge(job, &count);
     }
     lq_session_close(&count.session);
-    return status;
+    return lq_arena_status(job->diags->arena, status);
 }

@@ -1,4 +1,4 @@
-/* Keeps the policies of definitions files from removing waiting messages. */
+/* Keeps new policies from removing messages that the user has not agreed to. */
 
 #ifndef LQ_API_POLICY_GUARD_H
 #define LQ_API_POLICY_GUARD_H
@@ -6,12 +6,13 @@
 #include "apply/apply.h"
 
 /*
- * Makes a conflict of each defined policy that would remove messages, or may as
- * far as can be counted. Connects only if a setting of an existing queue gets
- * stricter. LQ_OK even with conflicts; otherwise as in transfer/session.h.
+ * Counts the messages at the job's `risks`, and makes a conflict of each policy
+ * that would remove some, or may, unless the job's `consent` covers them all.
+ * Connects only if there are risks. LQ_OK even with conflicts; otherwise as in
+ * transfer/session.h.
  */
 enum lq_status
-lq_policy_guard(struct lq_policy_job *job, const struct lq_live *live,
+lq_policy_guard(struct lq_policy_job *job,
                 const struct lilyq_connection *connection) LQ_CHECK;
 
 #endif

@@ -108,6 +108,13 @@ enum lq_status lq_apply(struct lq_broker *broker,
                         struct lq_diags *diags,
                         struct lq_apply_report *out) LQ_CHECK;
 
+/* How many messages the user agrees that new policies drop. */
+struct lq_drop_consent {
+    bool given;
+    uint64_t least;
+    uint64_t most;
+};
+
 /* Policies to be set on a broker; results live in the arena of `diags`. */
 struct lq_policy_job {
     /* set by the caller */
@@ -116,6 +123,7 @@ struct lq_policy_job {
     const struct lq_route *route;
     const struct lilyq_hooks *hooks;
     struct lq_management_settings management;
+    struct lq_drop_consent consent;
     /* set by lq_policy_job_compare() */
     const struct lq_own_policies *policies;
     struct lq_policy_step *steps;
@@ -125,6 +133,7 @@ struct lq_policy_job {
     size_t defined_count; /* the first of `policies` are of definitions files */
     /* set by lq_policy_job_plan(); without it, they are set as listed */
     struct lq_policy_order order;
+    struct lq_array risks; /* struct lq_policy_risk */
 };
 
 /*
@@ -139,9 +148,9 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
                                      const struct lq_live *live) LQ_CHECK;
 
 /*
- * After the comparison: chooses the order of the writes on a broker that holds
- * `live`, and is to get `plan`. Warns where a file's policy displaces another,
- * or is outranked. LQ_OK or LQ_NOMEM.
+ * After the comparison: finds the order and the risks of the writes on a broker
+ * that holds `live`, and is to get `plan`. Warns where a file's policy
+ * displaces another, or is outranked. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
                                   const struct lq_topology *plan,

@@ -14,7 +14,7 @@ enum lq_status lq_policy_job_compare_defined(
     struct lq_policy_job *job, const struct lq_topology *plan,
     const struct lq_policy_wants *wants, const struct lq_live *live) LQ_CHECK;
 
-/* Reports a conflict of the defined policy at `index`, and notes the first. */
+/* Reports a conflict of the policy at `index`, and notes the first. */
 void lq_policy_job_refuse(struct lq_policy_job *job, size_t index,
                           const char *reason, const char *advice);
 

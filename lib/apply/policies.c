@@ -353,6 +353,42 @@ static size_t index_at(const struct lq_policy_job *job, size_t position)
     return index;
 }
 
+static double handover_priority(const struct lq_policy_job *job, size_t index)
+{
+    const struct lq_live_policy *const replaced = job->steps[index].replaced;
+
+    return replaced ? replaced->priority
+                    : (double)job->policies->list[index].priority;
+}
+
+/* Deletes the least priority first, so that no other copy comes into force. */
+static enum lq_status delete_handovers(const struct lq_policy_job *job,
+                                       struct write_range range,
+                                       struct lq_management *management)
+{
+    enum lq_status status = LQ_OK;
+
+    while (status == LQ_OK) {
+        size_t least = SIZE_MAX;
+
+        for (size_t i = range.first; i < range.end; ++i) {
+            const size_t index = index_at(job, i);
+
+            if (job->steps[index].handover &&
+                (least == SIZE_MAX || handover_priority(job, index) <
+                                          handover_priority(job, least))) {
+                least = index;
+            }
+        }
+        if (least == SIZE_MAX) {
+            break;
+        }
+        status = delete_handover(job, least, management);
+        job->steps[least].handover = NULL;
+    }
+    return status;
+}
+
 static enum lq_status set_all(struct lq_policy_job *job,
                               struct write_range range,
                               struct lq_management *management,
@@ -365,13 +401,7 @@ static enum lq_status set_all(struct lq_policy_job *job,
                      ? LQ_REFUSED
                      : set(job, index_at(job, i), management, errors);
     }
-    /* the least priority first, so that no other copy comes into force */
-    for (size_t i = range.end; i > range.first && status == LQ_OK; --i) {
-        if (job->steps[index_at(job, i - 1)].handover) {
-            status = delete_handover(job, index_at(job, i - 1), management);
-        }
-    }
-    return status;
+    return status == LQ_OK ? delete_handovers(job, range, management) : status;
 }
 
 static enum lq_status write_policies(struct lq_policy_job *job,

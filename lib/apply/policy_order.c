@@ -294,6 +294,7 @@ enum lq_status lq_policy_order_find(struct lq_transition *transition,
         lq_alloc_array(arena, count, sizeof(*ranked));
 
     *out = (struct lq_policy_order){
+        .count = count,
         .writes =
             lq_alloc_array(arena, count, sizeof(struct lq_policy_write *))};
     lq_map_init(&out->routes.exchanges, arena);

@@ -16,6 +16,7 @@ struct lq_policy_routes {
 
 struct lq_policy_order {
     struct lq_policy_write **writes; /* all, in the order to set them */
+    size_t count;
     size_t early_count; /* the others wait until `routes` are declared */
     struct lq_policy_routes routes;
 };

@@ -2,6 +2,7 @@
 
 #include "apply/apply.h"
 
+#include "apply/policy_risk.h"
 #include "base/text.h"
 #include "policy/pcre.h"
 
@@ -132,6 +133,7 @@ static enum lq_status plan_writes(struct lq_policy_job *job,
     if (status == LQ_OK) {
         add_handovers(job, transition);
         warn_displaced(job, transition);
+        status = lq_policy_risks(transition, &job->risks);
     }
     return status;
 }

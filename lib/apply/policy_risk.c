@@ -1,199 +1,59 @@
+/*
+ * Three questions find the risks:
+ *
+ * 1. Do a queue's own settings get stricter, or its dead-letter route worse?
+ * 2. Do messages that leave a queue by themselves expire into nothing sooner?
+ * 3. Do they now run into a queue that has a length limit?
+ */
+
 #include "apply/policy_risk.h"
 
-#include "apply/defined_policies.h"
 #include "base/text.h"
 #include "graph/graph.h"
-#include "live/planned.h"
-#include "model/arguments.h"
-#include "policy/pcre.h"
-#include "policy/settings.h"
+#include "policy/risk.h"
 
-#include <math.h>
+/* How many queues one search for a lifetime visits, and so its depth. */
+#define VISITS_MAX 256
 
-/* State 0 is the broker as it is; in state n, the first n policies are set. */
-#define NEVER SIZE_MAX
+/* The change that is to blame; `policy` is NULL if there is none. */
+struct risk_cause {
+    const struct lq_policy *policy;
+    const char *key;
+};
 
-/* A policy, or the absence of any, in the states in which it exists. */
-struct policy_span {
-    const struct lq_live_policy *policy; /* NULL: none is in force */
-    double priority;
-    size_t from;
-    size_t until;  /* the first state without it */
-    void *pattern; /* the matcher's; NULL: it cannot be matched */
-    enum lq_match on_streams;
-    bool certain; /* it matches the current queue beyond doubt */
+/* What the search keeps about a queue of the final state. */
+struct queue_state {
+    struct risk_cause change; /* of when and where its messages leave */
+    size_t seen_in;           /* the last list of sources that has it */
+    bool on_path;             /* of the current search for a lifetime */
 };
 
 struct risk_search {
-    const struct lq_live *live;
     struct lq_arena *arena;
-    struct lq_matcher matcher;
-    struct lq_policies present;
-    /* Policies precede declarations: both have the objects that exist now. */
-    struct lq_queue_graph now;
-    struct lq_queue_graph then; /* once all policies are set */
-    size_t rerouting_state;     /* the first in which an exchange has lost its
-                                   alternate exchange; or NEVER */
-    struct policy_span *spans;
-    size_t span_count;
+    struct lq_queue_graph before;
+    struct lq_queue_graph after;
+    struct queue_state *states;  /* parallel to the nodes of `after` */
+    struct risk_cause alternate; /* the first change of an alternate exchange */
+    bool flow_changes;           /* there is that, or the `change` of a queue */
+    size_t list_number;
+    struct lq_array sources; /* struct risk_source: the last list */
+    size_t visits;           /* that are left */
     struct lq_array *risks;
-    /* About the current queue. */
-    const struct lq_live_queue *queue;
-    bool is_stream;
-    struct lq_queue_facts facts;
-    struct policy_span *matches;
-    size_t match_count;
-    size_t first_risk;
-    size_t state;
-    bool dropped_head; /* the overflow may be drop-head just before `state` */
 };
 
-/* A stream ignores a policy that has a key of other queue types. */
-static enum lq_match applies_to_streams(const struct lq_live_policy *policy,
-                                        struct lq_arena *arena)
-{
-    const struct lq_version any = lq_version_of(NULL);
-
-    if (policy->scope != LQ_LIVE_ALL && policy->scope != LQ_LIVE_QUEUES &&
-        policy->scope != LQ_LIVE_STREAMS) {
-        return LQ_MATCH_NO;
-    }
-    for (size_t i = 0; i < policy->definition.count; ++i) {
-        if (!lq_queue_knows(
-                any, "stream",
-                lq_format(arena, "x-%s", policy->definition.items[i].key))) {
-            return LQ_MATCH_UNKNOWN; /* which keys, depends on the version */
-        }
-    }
-    return LQ_MATCH_YES;
-}
-
-static struct policy_span *add_span(struct risk_search *search,
-                                    const struct lq_live_policy *policy,
-                                    size_t from)
-{
-    struct policy_span *const span = &search->spans[search->span_count++];
-
-    *span = (struct policy_span){.policy = policy,
-                                 .priority = policy->priority,
-                                 .from = from,
-                                 .until = NEVER,
-                                 .on_streams =
-                                     applies_to_streams(policy, search->arena)};
-    lq_arena_note(search->arena,
-                  search->matcher.compile(search->matcher.context,
-                                          policy->pattern, &span->pattern));
-    return span;
-}
-
-static void add_spans(struct risk_search *search,
-                      const struct lq_policy_job *job)
-{
-    const struct lq_array *const present = &search->live->policies;
-    struct lq_map by_name;
-
-    lq_map_init(&by_name, search->arena);
-    for (size_t i = 0; i < present->count; ++i) {
-        const struct lq_live_policy *const policy =
-            lq_live_policy_at(present, i);
-
-        (void)lq_map_keep(&by_name, policy->name, add_span(search, policy, 0));
-    }
-    for (size_t i = 0; i < job->defined_count; ++i) {
-        struct policy_span *const replaced =
-            lq_map_get(&by_name, job->policies->list[i].name);
-        const struct lq_live_policy *const policy =
-            job->steps[i].need == LQ_POLICY_KEEP
-                ? NULL
-                : lq_live_policy_of(&job->policies->list[i], search->arena);
-
-        if (policy) {
-            add_span(search, policy, i + 1);
-        }
-        if (policy && replaced) {
-            replaced->until = i + 1;
-        }
-    }
-}
-
-static void match(struct risk_search *search, struct policy_span span)
-{
-    const enum lq_match applies =
-        search->is_stream ? span.on_streams
-                          : lq_policy_applies(search->live, span.policy,
-                                              search->facts.target);
-    enum lq_match found = LQ_MATCH_UNKNOWN;
-
-    if (applies == LQ_MATCH_NO) {
-        return;
-    }
-    if (span.pattern) {
-        lq_arena_note(search->arena, search->matcher.match(
-                                         search->matcher.context, span.pattern,
-                                         search->queue->name, &found));
-    }
-    if (found != LQ_MATCH_NO) {
-        span.certain = applies == LQ_MATCH_YES && found == LQ_MATCH_YES;
-        search->matches[search->match_count++] = span;
-    }
-}
-
-/* A state, and the priority that a policy needs to be in force in it. */
-struct policy_state {
-    size_t number;
-    double priority;
+/* A queue from which messages get to another without a consumer's doing. */
+struct risk_source {
+    const struct lq_queue_node *node;
+    struct risk_cause cause; /* the first change on the way */
 };
 
-static bool may_win(const struct policy_span *span, struct policy_state state)
+static struct queue_state *state_of(const struct risk_search *search,
+                                    const struct lq_queue_node *node)
 {
-    return span->from <= state.number && state.number < span->until &&
-           span->priority >= state.priority;
-}
+    const struct lq_queue_node *const after =
+        lq_graph_node(&search->after, node->queue->name);
 
-static struct policy_state state_of(const struct risk_search *search,
-                                    size_t number)
-{
-    struct policy_state state = {number, -HUGE_VAL};
-
-    for (size_t i = 0; i < search->match_count; ++i) {
-        if (search->matches[i].certain && may_win(&search->matches[i], state)) {
-            state.priority = search->matches[i].priority;
-        }
-    }
-    return state;
-}
-
-/* Keeps the strictest risk of each measure for a queue. */
-static void add_risk(struct risk_search *search, const char *key,
-                     enum lq_risk_measure measure, uint64_t most)
-{
-    struct lq_policy_risk *const risks = search->risks->items;
-    struct lq_policy_risk *risk = NULL;
-
-    for (size_t i = search->first_risk; i < search->risks->count; ++i) {
-        risk = risks[i].measure == measure ? &risks[i] : risk;
-    }
-    if (risk && risk->most <= most) {
-        return;
-    }
-    risk = risk ? risk : lq_array_push(search->risks, search->arena);
-    if (risk) {
-        *risk = (struct lq_policy_risk){search->queue, search->state - 1, key,
-                                        measure, most};
-    }
-}
-
-/* Where a queue sends its dead letters. */
-struct dead_letter_route {
-    const char *exchange; /* NULL: it drops them */
-    const char *key;      /* NULL: that of each message */
-};
-
-static struct dead_letter_route route_of(const struct lq_queue_facts *facts)
-{
-    return (struct dead_letter_route){
-        lq_setting_of(facts, "x-dead-letter-exchange").text,
-        lq_setting_of(facts, "x-dead-letter-routing-key").text};
+    return &search->states[after - search->after.nodes];
 }
 
 static bool is_same(const char *a, const char *b)
@@ -201,236 +61,374 @@ static bool is_same(const char *a, const char *b)
     return a && b ? lq_str_equal(a, b) : a == b;
 }
 
-static struct lq_routing follow(const struct risk_search *search,
-                                struct dead_letter_route route)
+/* In a delay queue without a TTL, each message has its own. */
+static bool expires_messages(const struct lq_queue_node *node)
 {
-    return route.exchange ? lq_router_route(search->then.router, route.exchange,
-                                            route.key ? LQ_EXACT_KEY(route.key)
-                                                      : LQ_ANY_KEY)
-                          : (struct lq_routing){.routed = LQ_MATCH_NO};
-}
-
-/* The most dead letters that a queue can keep, or make their sender hold. */
-static uint64_t room_in(const struct risk_search *search,
-                        const struct lq_live_queue *target, bool at_least_once)
-{
-    const struct lq_queue_limits limits =
-        lq_limits_of(&lq_graph_node(&search->then, target->name)->facts);
-
-    return at_least_once && !limits.drops_head ? LQ_UNLIMITED : limits.messages;
+    return node->ttl >= 0 || node->purpose == LQ_PURPOSE_WAITING;
 }
 
 /*
- * How many waiting messages a new dead-letter route is sure to keep. Even
- * without a TTL of the queue, each message may have its own.
+ * Finds which of the messages that a queue has now will leave by themselves.
+ * False if none will.
  */
-static uint64_t kept_by(const struct risk_search *search,
-                        struct dead_letter_route route,
-                        const struct lq_queue_limits *limits)
+static bool find_leaving(const struct risk_search *search, const char *queue,
+                         struct lq_risk_part *out)
 {
-    const struct lq_routing routing = follow(search, route);
-    const bool all_expire = limits->ttl_millis != LQ_UNLIMITED;
-    uint64_t most = 0;
+    const struct lq_queue_node *const node =
+        lq_graph_node(&search->before, queue);
+
+    if (!node || lq_queue_is(node, "stream")) {
+        return false;
+    }
+    *out = (struct lq_risk_part){node->queue, !expires_messages(node), true};
+    return !out->held_only || lq_limits_of(&node->facts).at_least_once;
+}
+
+static void add_source(struct risk_search *search,
+                       const struct lq_queue_node *node,
+                       struct risk_cause cause)
+{
+    struct queue_state *const state = state_of(search, node);
+    struct risk_source *const slot =
+        state->seen_in == search->list_number
+            ? NULL
+            : lq_array_push(&search->sources, search->arena);
+
+    if (slot) {
+        state->seen_in = search->list_number;
+        *slot = (struct risk_source){node, state->change.policy ? state->change
+                                                                : cause};
+    }
+}
+
+static const struct risk_source *source_at(const struct risk_search *search,
+                                           size_t index)
+{
+    return (const struct risk_source *)search->sources.items + index;
+}
+
+/*
+ * Lists in `sources` the queues that lead to a target, directly or through
+ * queues with a TTL. With `full`, the limits of the target, it leaves out the
+ * ways on which nothing is lost when that is full.
+ */
+static void list_sources(struct risk_search *search,
+                         const struct lq_queue_node *target,
+                         const struct lq_queue_limits *full)
+{
+    search->sources.count = 0;
+    state_of(search, target)->seen_in = ++search->list_number;
+    for (const struct lq_queue_edge *edge = target->in; edge;
+         edge = edge->next_in) {
+        if (!full ||
+            lq_loses_when_full(
+                full, lq_limits_of(&edge->from->facts).at_least_once)) {
+            add_source(search, edge->from, search->alternate);
+        }
+    }
+    for (size_t i = 0; i < search->sources.count; ++i) {
+        const struct risk_source source = *source_at(search, i);
+
+        for (const struct lq_queue_edge *edge = source.node->in;
+             edge && expires_messages(source.node); edge = edge->next_in) {
+            add_source(search, edge->from, source.cause);
+        }
+    }
+}
+
+/* Adds a risk of a queue and, with `arrivals`, of the last list of sources. */
+static struct lq_risk_part *add_risk(struct risk_search *search,
+                                     struct lq_policy_risk risk,
+                                     struct lq_risk_part own, bool arrivals)
+{
+    const size_t count = arrivals ? search->sources.count : 0;
+    struct lq_risk_part *const parts =
+        lq_alloc_array(search->arena, count + 1, sizeof(*parts));
+    struct lq_policy_risk *slot = NULL;
+
+    if (!parts) {
+        return NULL;
+    }
+    parts[0] = own;
+    risk.parts = parts;
+    risk.part_count = 1;
+    for (size_t i = 0; i < count; ++i) {
+        risk.part_count +=
+            find_leaving(search, source_at(search, i)->node->queue->name,
+                         &parts[risk.part_count]);
+    }
+    slot = own.at_risk || risk.part_count > 1
+               ? lq_array_push(search->risks, search->arena)
+               : NULL;
+    if (slot) {
+        *slot = risk;
+    }
+    return slot ? parts : NULL;
+}
+
+/* 1. A queue's own settings. */
+
+/* A queue that goes from one policy to another. */
+struct queue_change {
+    const struct lq_queue_node *node; /* in the final state */
+    const struct lq_policy *policy;
+    struct lq_queue_facts facts[2]; /* before and after */
+    struct lq_queue_limits before;
+    struct lq_queue_limits after;
+};
+
+/* Adds a risk of every message that a queue has, or with `arrivals` gets. */
+static void add_whole(struct risk_search *search,
+                      const struct queue_change *change, const char *key,
+                      bool arrivals)
+{
+    if (arrivals) {
+        list_sources(search, change->node, NULL);
+    }
+    add_risk(search,
+             (struct lq_policy_risk){.policy = change->policy, .key = key},
+             (struct lq_risk_part){change->node->queue, false, true}, arrivals);
+}
+
+static void add_limit(struct risk_search *search,
+                      const struct queue_change *change, bool in_bytes,
+                      bool drops)
+{
+    list_sources(search, change->node, &change->after);
+    add_risk(search,
+             (struct lq_policy_risk){.policy = change->policy,
+                                     .key = in_bytes ? "max-length-bytes"
+                                                     : "max-length",
+                                     .most = in_bytes ? change->after.bytes
+                                                      : change->after.messages,
+                                     .in_bytes = in_bytes},
+             (struct lq_risk_part){change->node->queue, false, drops}, true);
+}
+
+static const char *exchange_of(const struct lq_queue_facts *facts)
+{
+    return lq_setting_of(facts, "x-dead-letter-exchange").text;
+}
+
+static const char *key_of(const struct lq_queue_facts *facts)
+{
+    return lq_setting_of(facts, "x-dead-letter-routing-key").text;
+}
+
+/* Without a dead-letter routing key, a waiting message may have any. */
+static struct lq_routing follow(const struct lq_queue_graph *graph,
+                                const struct lq_queue_facts *facts)
+{
+    const char *const exchange = exchange_of(facts);
+    const char *const key = key_of(facts);
+
+    return exchange ? lq_router_route(graph->router, exchange,
+                                      key ? LQ_EXACT_KEY(key) : LQ_ANY_KEY)
+                    : (struct lq_routing){.routed = LQ_MATCH_NO};
+}
+
+/* Whether dead letters that were kept may now reach no other queue. */
+static bool loses_route(const struct risk_search *search,
+                        const struct queue_change *change)
+{
+    const bool was_kept =
+        exchange_of(&change->facts[0]) &&
+        (change->before.at_least_once ||
+         follow(&search->before, &change->facts[0]).routed != LQ_MATCH_NO);
+    const struct lq_routing routing = follow(&search->after, &change->facts[1]);
 
     for (size_t i = 0; routing.routed == LQ_MATCH_YES && i < routing.count;
          ++i) {
-        const struct lq_live_queue *const target = routing.items[i].queue;
-        const uint64_t room =
-            all_expire ? room_in(search, target, limits->at_least_once)
-                       : LQ_UNLIMITED;
-
         /* the broker drops a message that expires into its own queue */
-        if (target != search->queue && room > most) {
-            most = room;
+        if (routing.items[i].queue != change->node->queue) {
+            return false;
         }
     }
-    return most;
+    return was_kept;
 }
 
-static void compare_limits(struct risk_search *search,
-                           const struct lq_queue_limits *old,
-                           const struct lq_queue_limits *new)
+/* The key by which a dead-letter route changes, or NULL. */
+static const char *rerouted_by(const struct queue_change *change)
 {
-    if (new->ttl_millis < old->ttl_millis) {
-        add_risk(search, "message-ttl", LQ_RISK_MESSAGES, 0);
+    const char *const exchange = exchange_of(&change->facts[0]);
+
+    if (!is_same(exchange, exchange_of(&change->facts[1]))) {
+        return "dead-letter-exchange";
     }
-    if (new->expires_millis < old->expires_millis) {
-        add_risk(search, "expires", LQ_RISK_MESSAGES, 0);
-    }
-    /* a classic queue applies a new limit before a new overflow */
-    if (!new->drops_head && (new->quorum || !search->dropped_head)) {
-        return;
-    }
-    if (new->messages < (old->drops_head ? old->messages : LQ_UNLIMITED)) {
-        add_risk(search, "max-length", LQ_RISK_MESSAGES, new->messages);
-    }
-    if (new->bytes < (old->drops_head ? old->bytes : LQ_UNLIMITED)) {
-        add_risk(search, "max-length-bytes", LQ_RISK_BYTES, new->bytes);
-    }
+    return exchange && !is_same(key_of(&change->facts[0]),
+                                key_of(&change->facts[1]))
+               ? "dead-letter-routing-key"
+               : NULL;
 }
 
-static void compare_queue(struct risk_search *search,
-                          const struct lq_queue_facts *before,
-                          const struct lq_queue_facts *after)
+/* A limit for the reads of a DLQ is no threat while it is above the default. */
+static bool is_read_limit(const struct queue_change *change)
 {
-    const struct lq_queue_limits old = lq_limits_of(before);
-    const struct lq_queue_limits new = lq_limits_of(after);
-    const struct dead_letter_route from = route_of(before);
-    const struct dead_letter_route to = route_of(after);
-    const bool rerouted =
-        from.exchange &&
-        !(is_same(from.exchange, to.exchange) && is_same(from.key, to.key));
-    const uint64_t kept = rerouted ? kept_by(search, to, &new) : LQ_UNLIMITED;
+    const int64_t usual = lq_broker_default(change->facts[1].broker,
+                                            LQ_DEFAULT_OF_DELIVERY_LIMIT);
 
-    compare_limits(search, &old, &new);
-    if (kept != LQ_UNLIMITED) {
-        add_risk(search,
-                 is_same(from.exchange, to.exchange) ? "dead-letter-routing-key"
-                                                     : "dead-letter-exchange",
-                 LQ_RISK_MESSAGES, kept);
-    }
-    if (new.deliveries < old.deliveries &&
-        follow(search, to).routed == LQ_MATCH_NO) {
-        add_risk(search, "delivery-limit", LQ_RISK_MESSAGES, 0);
-    }
-    if (old.at_least_once && !new.at_least_once) {
-        add_risk(search, "dead-letter-strategy", LQ_RISK_HELD, 0);
-    }
+    return change->policy->kind == LQ_POLICY_DLQ && usual >= 0 &&
+           change->after.deliveries >= (uint64_t)usual;
 }
 
-/* A stream's retention by an argument such as "x-max-age": its policy wins. */
-static uint64_t retention(const struct lq_queue_facts *facts,
-                          const char *argument)
+static void check_limits(struct risk_search *search,
+                         const struct queue_change *change, unsigned risks)
 {
-    const struct lq_live_policy *const policy = facts->in_force.policy.policy;
-    const struct lq_live_argument *value =
-        policy ? lq_live_argument(&policy->definition, argument + 2) : NULL;
-
-    value = value ? value : lq_live_argument(facts->arguments, argument);
-    if (!value) {
-        return LQ_UNLIMITED;
+    if (risks & LQ_RISK_EXPIRES) {
+        add_whole(search, change, "expires", true);
     }
-    return value->type == LQ_LIVE_STRING ? lq_max_age_seconds(value->text)
-                                         : (uint64_t)value->number;
-}
-
-static void compare(struct risk_search *search, const struct policy_span *old,
-                    const struct policy_span *new)
-{
-    static const char *const retentions[] = {"x-max-age", "x-max-length-bytes",
-                                             NULL};
-    struct lq_queue_facts before = search->facts;
-    struct lq_queue_facts after = search->facts;
-
-    before.in_force.policy.policy = old->policy;
-    after.in_force.policy.policy = new->policy;
-    if (!search->is_stream) {
-        compare_queue(search, &before, &after);
-        return;
+    if (risks & (LQ_RISK_DROPS_OVER_LENGTH | LQ_RISK_REJECTS_OVER_LENGTH)) {
+        add_limit(search, change, false, risks & LQ_RISK_DROPS_OVER_LENGTH);
+    }
+    if (risks & (LQ_RISK_DROPS_OVER_BYTES | LQ_RISK_REJECTS_OVER_BYTES)) {
+        add_limit(search, change, true, risks & LQ_RISK_DROPS_OVER_BYTES);
     }
     /* a stream reports neither its size nor the age of its messages */
-    for (const char *const *key = retentions; *key; ++key) {
-        if (retention(&after, *key) < retention(&before, *key)) {
-            add_risk(search, *key + 2, LQ_RISK_MESSAGES, 0);
-        }
+    if (risks & (LQ_RISK_STREAM_AGE | LQ_RISK_STREAM_BYTES)) {
+        add_whole(search, change,
+                  risks & LQ_RISK_STREAM_AGE ? "max-age" : "max-length-bytes",
+                  false);
     }
 }
 
-static bool may_drop_head(const struct risk_search *search, size_t number)
+static void check_settings(struct risk_search *search,
+                           const struct queue_change *change)
 {
-    const struct policy_state state = state_of(search, number);
-    struct lq_queue_facts facts = search->facts;
+    const unsigned risks = lq_risks_between(&change->before, &change->after);
+    const char *const rerouted = rerouted_by(change);
 
-    for (size_t i = 0; i < search->match_count; ++i) {
-        facts.in_force.policy.policy = search->matches[i].policy;
-        if (may_win(&search->matches[i], state) &&
-            lq_limits_of(&facts).drops_head) {
-            return true;
-        }
+    check_limits(search, change, risks);
+    if (rerouted && loses_route(search, change)) {
+        add_whole(search, change, rerouted, true);
     }
-    return false;
+    if ((risks & LQ_RISK_DELIVERIES) && !is_read_limit(change) &&
+        follow(&search->after, &change->facts[1]).routed == LQ_MATCH_NO) {
+        add_whole(search, change, "delivery-limit", false);
+    }
+    if (risks & LQ_RISK_HELD) {
+        add_risk(search,
+                 (struct lq_policy_risk){.policy = change->policy,
+                                         .key = "dead-letter-strategy"},
+                 (struct lq_risk_part){change->node->queue, true, true}, false);
+    }
 }
 
-/* Compares whatever may be in force now with whatever may be in a state. */
-static void check_state(struct risk_search *search, size_t number)
+static void note_flow(struct risk_search *search,
+                      const struct queue_change *change)
 {
-    const struct policy_state now = state_of(search, 0);
-    const struct policy_state then = state_of(search, number);
+    const unsigned risks = lq_risks_between(&change->before, &change->after);
+    const char *key = rerouted_by(change);
 
-    search->state = number;
-    search->dropped_head = may_drop_head(search, number - 1);
-    for (size_t i = 0; i < search->match_count; ++i) {
-        const struct policy_span *const old = &search->matches[i];
+    if (!key && (risks & (LQ_RISK_TTL | LQ_RISK_HELD))) {
+        key = risks & LQ_RISK_TTL ? "message-ttl" : "dead-letter-strategy";
+    }
+    if (key) {
+        state_of(search, change->node)->change =
+            (struct risk_cause){change->policy, key};
+        search->flow_changes = true;
+    }
+}
 
-        for (size_t j = 0; may_win(old, now) && j < search->match_count; ++j) {
-            const struct policy_span *const new = &search->matches[j];
-            const bool same_tie = may_win(new, now) && may_win(old, then);
+static void compare_pair(struct risk_search *search,
+                         const struct lq_affected *object,
+                         const struct lq_candidate *old,
+                         const struct lq_candidate *new)
+{
+    static const char alternate[] = "alternate-exchange";
+    const struct lq_policy_write *const write =
+        new->is_new ? new->write : old->write;
+    struct queue_change change = {
+        .node = lq_graph_node(&search->after, object->name),
+        .policy = (write ? write : object->candidates->write)->wanted,
+        .facts = {lq_facts_under(object, old), lq_facts_under(object, new)}};
 
-            if (may_win(new, then) && !same_tie) {
-                compare(search, old, new);
+    if (object->facts.target != LQ_TARGET_EXCHANGE) {
+        change.before = lq_limits_of(&change.facts[0]);
+        change.after = lq_limits_of(&change.facts[1]);
+        note_flow(search, &change);
+        check_settings(search, &change);
+    } else if (!search->alternate.policy &&
+               !is_same(lq_setting_of(&change.facts[0], alternate).text,
+                        lq_setting_of(&change.facts[1], alternate).text)) {
+        search->alternate = (struct risk_cause){change.policy, alternate};
+        search->flow_changes = true;
+    }
+}
+
+/* Compares whatever may be in force now with whatever may be in the end. */
+static void check_object(struct risk_search *search,
+                         const struct lq_affected *object)
+{
+    for (size_t i = 0; i < object->candidate_count; ++i) {
+        const struct lq_candidate *const old = &object->candidates[i];
+        const bool was = lq_may_be_in_force(object, old, 0);
+        const bool stays =
+            was && lq_may_be_in_force(object, old, LQ_FINAL_STATE);
+
+        for (size_t j = 0; was && j < object->candidate_count; ++j) {
+            const struct lq_candidate *const new = &object->candidates[j];
+
+            if (lq_may_be_in_force(object, new, LQ_FINAL_STATE) &&
+                !(stays && lq_may_be_in_force(object, new, 0))) {
+                compare_pair(search, object, old, new);
             }
         }
     }
 }
 
-static const char *alternate_of(const struct lq_live_exchange *exchange,
-                                const struct lq_live_policy *policy)
-{
-    const struct lq_queue_facts facts = {.arguments = &exchange->arguments,
-                                         .in_force.policy.policy = policy};
+/* 2. Where messages end that leave a queue. */
 
-    return lq_setting_of(&facts, "alternate-exchange").text;
+static bool ends_key(const struct lq_queue_edge *edge)
+{
+    return !edge->next_out || edge->next_out->key.text != edge->key.text;
 }
 
-static const struct lq_live_policy *
-policy_of(const struct lq_live_exchange *exchange,
-          const struct lq_policies *policies, struct lq_arena *arena)
+/*
+ * How long the messages that leave a queue are kept, in milliseconds up to
+ * LQ_HARMLESS_MILLIS: by the best queue of the worst routing key. The broker
+ * drops a message that expires into a queue that it has expired from. Notes the
+ * first change on the way in `cause`.
+ */
+/* NOLINTNEXTLINE(misc-no-recursion): no deeper than VISITS_MAX */
+static uint64_t lifetime_after(struct risk_search *search,
+                               const struct lq_queue_node *node,
+                               struct risk_cause *cause)
 {
-    struct lq_in_force found = {0};
+    struct queue_state *const state = state_of(search, node);
+    uint64_t worst = node->out ? LQ_HARMLESS_MILLIS : 0;
+    uint64_t best = 0;
 
-    lq_arena_note(arena, lq_policies_find(policies, LQ_TARGET_EXCHANGE,
-                                          exchange->name, &found));
-    return found.policy.policy;
-}
+    *cause = cause->policy ? *cause : state->change;
+    state->on_path = true;
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        const struct lq_queue_node *const next = edge->to;
+        uint64_t kept =
+            next->ttl < 0 ? LQ_HARMLESS_MILLIS : (uint64_t)next->ttl;
 
-/* The state in which a policy of that name is set; NEVER for none. */
-static size_t state_of_policy(const struct risk_search *search,
-                              const struct lq_live_policy *policy)
-{
-    for (size_t i = search->live->policies.count;
-         policy && i < search->span_count; ++i) {
-        if (lq_str_equal(search->spans[i].policy->name, policy->name)) {
-            return search->spans[i].from;
+        if (state_of(search, next)->on_path) {
+            kept = 0;
+        } else if (kept < LQ_HARMLESS_MILLIS && search->visits > 0) {
+            --search->visits;
+            kept += lifetime_after(search, next, cause);
+        }
+        best = kept > best ? kept : best;
+        if (ends_key(edge)) {
+            worst = best < worst ? best : worst;
+            best = 0;
         }
     }
-    return NEVER;
+    state->on_path = false;
+    return worst;
 }
 
-static size_t find_rerouting_state(const struct risk_search *search)
+static uint64_t lifetime_of(struct risk_search *search,
+                            const struct lq_queue_node *node,
+                            struct risk_cause *cause)
 {
-    const struct lq_live_exchange *const *const exchanges =
-        search->live->exchanges.items;
-    struct lq_policies future;
-    size_t state = NEVER;
-
-    lq_arena_note(search->arena,
-                  lq_policies_init(&future, search->then.live, &search->matcher,
-                                   search->arena));
-    for (size_t i = 0; i < search->live->exchanges.count && state == NEVER &&
-                       !search->arena->failed;
-         ++i) {
-        const struct lq_live_policy *const old =
-            policy_of(exchanges[i], &search->present, search->arena);
-        const struct lq_live_policy *const new =
-            policy_of(exchanges[i], &future, search->arena);
-        const char *const alternate = alternate_of(exchanges[i], old);
-
-        if (alternate && !is_same(alternate, alternate_of(exchanges[i], new))) {
-            state = state_of_policy(search, new);
-            state = state == NEVER ? state_of_policy(search, old) : state;
-        }
-    }
-    return state;
+    *cause = (struct risk_cause){NULL, NULL};
+    search->visits = VISITS_MAX;
+    return lifetime_after(search, node, cause);
 }
 
 static size_t count_edges(const struct lq_queue_node *node)
@@ -445,89 +443,150 @@ static size_t count_edges(const struct lq_queue_node *node)
 }
 
 /* Dead letters may reach their queue only through an alternate exchange. */
-static void check_alternate(struct risk_search *search)
+static bool loses_alternate(const struct lq_queue_node *old,
+                            const struct lq_queue_node *new)
+{
+    return is_same(old->exchange, new->exchange) &&
+           new->routed != LQ_MATCH_YES &&
+           (count_edges(new) < count_edges(old) ||
+            (old->out && old->routed == LQ_MATCH_YES));
+}
+
+static void check_destinations(struct risk_search *search,
+                               const struct lq_queue_node *new)
 {
     const struct lq_queue_node *const old =
-        lq_graph_node(&search->now, search->queue->name);
-    const struct lq_queue_node *const new =
-        lq_graph_node(&search->then, search->queue->name);
+        lq_graph_node(&search->before, new->queue->name);
+    struct lq_risk_part own = {new->queue, false, true};
+    struct risk_cause cause = search->alternate;
 
-    if (new->routed != LQ_MATCH_YES && count_edges(new) < count_edges(old)) {
-        search->state = search->rerouting_state;
-        add_risk(search, "alternate-exchange", LQ_RISK_MESSAGES, 0);
+    if (!old) {
+        return;
+    }
+    if (!cause.policy || !loses_alternate(old, new)) {
+        const uint64_t before = lifetime_of(search, old, &cause);
+
+        if (!find_leaving(search, new->queue->name, &own) ||
+            lifetime_of(search, new, &cause) >= before) {
+            return;
+        }
+        cause = cause.policy ? cause : search->alternate;
+    }
+    if (cause.policy) {
+        add_risk(
+            search,
+            (struct lq_policy_risk){.policy = cause.policy, .key = cause.key},
+            own, false);
     }
 }
 
-static void check_queue(struct risk_search *search,
-                        const struct lq_live_queue *queue)
-{
-    search->queue = queue;
-    search->is_stream = queue->type && lq_str_equal(queue->type, "stream");
-    search->facts = lq_facts_of_live(queue, &search->present, search->arena);
-    search->first_risk = search->risks->count;
-    search->matches[0] =
-        (struct policy_span){.priority = -HUGE_VAL, .until = NEVER};
-    search->match_count = 1;
-    for (size_t i = 0; i < search->span_count; ++i) {
-        match(search, search->spans[i]);
-    }
-    for (size_t i = 0; i < search->match_count; ++i) {
-        const struct policy_span *const span = &search->matches[i];
+/* 3. What runs into a length limit. */
 
-        if (span->from > 0 || span->until != NEVER) {
-            check_state(search, span->from > 0 ? span->from : span->until);
+/* The change by which a queue gets messages that it did not get before. */
+static struct risk_cause find_new_source(struct risk_search *search,
+                                         const struct lq_queue_node *node,
+                                         const struct lq_queue_limits *limits)
+{
+    const struct lq_queue_node *const old =
+        lq_graph_node(&search->before, node->queue->name);
+    struct lq_array sources;
+    struct lq_risk_part part;
+
+    list_sources(search, node, limits);
+    sources = search->sources;
+    lq_array_init(&search->sources, sizeof(struct risk_source));
+    ++search->list_number;
+    if (old && sources.count > 0) {
+        const struct lq_queue_limits former = lq_limits_of(&old->facts);
+
+        list_sources(search, old, &former);
+    }
+    search->sources = sources;
+    for (size_t i = 0; i < sources.count; ++i) {
+        const struct risk_source *const source = source_at(search, i);
+
+        if (source->cause.policy &&
+            state_of(search, source->node)->seen_in != search->list_number &&
+            find_leaving(search, source->node->queue->name, &part)) {
+            return source->cause;
         }
     }
-    if (search->rerouting_state != NEVER) {
-        check_alternate(search);
+    return (struct risk_cause){NULL, NULL};
+}
+
+static bool is_limited(const struct lq_queue_limits *limits)
+{
+    return limits->messages != LQ_UNLIMITED || limits->bytes != LQ_UNLIMITED;
+}
+
+/* Whether a queue also dead-letters to one that keeps all that it gets. */
+static bool has_safe_copy(const struct lq_queue_node *node)
+{
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        const struct lq_queue_limits limits = lq_limits_of(&edge->to->facts);
+
+        if (edge->certain && edge->to != node && edge->to->ttl < 0 &&
+            !is_limited(&limits) && edge->key.text == node->out->key.text) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void check_room(struct risk_search *search,
+                       const struct lq_queue_node *node)
+{
+    const struct lq_queue_limits limits = lq_limits_of(&node->facts);
+    const uint64_t bounds[] = {limits.messages, limits.bytes};
+    struct risk_cause cause = {NULL, NULL};
+
+    if (is_limited(&limits) && !lq_queue_is(node, "stream")) {
+        cause = find_new_source(search, node, &limits);
+    }
+    for (size_t i = 0; cause.policy && i < 2; ++i) {
+        const struct lq_policy_risk risk = {cause.policy, cause.key, bounds[i],
+                                            i == 1,       NULL,      0};
+        const struct lq_risk_part own = {node->queue, false, limits.drops_head};
+        struct lq_risk_part *const parts =
+            bounds[i] != LQ_UNLIMITED ? add_risk(search, risk, own, true)
+                                      : NULL;
+        const struct lq_policy_risk *const risks = search->risks->items;
+
+        for (size_t at = 1;
+             parts && at < risks[search->risks->count - 1].part_count; ++at) {
+            parts[at].at_risk = !has_safe_copy(
+                lq_graph_node(&search->after, parts[at].queue->name));
+        }
     }
 }
 
-static void check_queues(struct risk_search *search,
-                         const struct lq_live *future)
+enum lq_status lq_policy_risks(const struct lq_transition *transition,
+                               struct lq_array *out)
 {
-    const struct lq_live *const live = search->live;
-    struct lq_arena *const arena = search->arena;
-
-    lq_arena_note(arena, lq_queue_graph_build(future, &search->matcher, arena,
-                                              &search->then));
-    search->rerouting_state = find_rerouting_state(search);
-    if (search->rerouting_state != NEVER) {
-        lq_arena_note(arena, lq_queue_graph_build(live, &search->matcher, arena,
-                                                  &search->now));
-    }
-    for (size_t i = 0; i < live->queues.count && !arena->failed; ++i) {
-        check_queue(search, lq_live_queue_at(live, i));
-    }
-}
-
-enum lq_status lq_policy_risks(const struct lq_policy_job *job,
-                               const struct lq_live *live, struct lq_array *out)
-{
-    struct lq_arena *const arena = job->diags->arena;
-    const size_t room = live->policies.count + job->defined_count + 1;
-    struct risk_search search = {
-        .live = live,
-        .arena = arena,
-        .spans = lq_alloc_array(arena, room, sizeof(struct policy_span)),
-        .matches = lq_alloc_array(arena, room, sizeof(struct policy_span)),
-        .risks = out};
-    struct lq_pcre *pcre = NULL;
+    struct lq_arena *const arena = transition->arena;
+    struct risk_search search = {.arena = arena, .risks = out};
 
     lq_array_init(out, sizeof(struct lq_policy_risk));
-    if (arena->failed || lq_pcre_open(arena, &pcre) != LQ_OK) {
+    lq_array_init(&search.sources, sizeof(struct risk_source));
+    if (transition->objects.count == 0) {
+        return LQ_OK;
+    }
+    if (lq_queue_graph_build(transition->before, transition->matcher, arena,
+                             &search.before) != LQ_OK ||
+        lq_queue_graph_build(&transition->after, transition->matcher, arena,
+                             &search.after) != LQ_OK) {
         return LQ_NOMEM;
     }
-    search.matcher = lq_pcre_matcher(pcre);
-    lq_arena_note(
-        arena, lq_policies_init(&search.present, live, &search.matcher, arena));
-    add_spans(&search, job);
-    if (!arena->failed && search.span_count > live->policies.count) {
-        const struct lq_live future = lq_live_with_policies(
-            live, job->policies->list, job->defined_count, arena);
-
-        check_queues(&search, &future);
+    search.states =
+        lq_alloc_array(arena, search.after.count, sizeof(*search.states));
+    for (size_t i = 0; i < transition->objects.count && !arena->failed; ++i) {
+        check_object(&search, lq_affected_at(&transition->objects, i));
     }
-    lq_pcre_close(pcre);
+    for (size_t i = 0;
+         search.flow_changes && i < search.after.count && !arena->failed; ++i) {
+        check_destinations(&search, &search.after.nodes[i]);
+        check_room(&search, &search.after.nodes[i]);
+    }
     return lq_arena_status(arena, LQ_OK);
 }

@@ -1,33 +1,35 @@
-/* Finds the queues from which new policies could remove messages. No I/O. */
+/* Finds the messages that new policies could remove. Does no I/O. */
 
 #ifndef LQ_APPLY_POLICY_RISK_H
 #define LQ_APPLY_POLICY_RISK_H
 
-#include "apply/apply.h"
+#include "policy/transition.h"
 
-/* What a queue must have too much of to lose messages. */
-enum lq_risk_measure {
-    LQ_RISK_MESSAGES,
-    LQ_RISK_BYTES,
-    LQ_RISK_HELD /* dead letters that wait for their target */
+/* A queue whose messages count towards a risk. */
+struct lq_risk_part {
+    const struct lq_live_queue *queue;
+    bool held_only; /* only the dead letters that wait for their target */
+    bool at_risk;   /* false: they only take up room */
 };
 
-/* A setting of an existing queue that becomes stricter. */
+/* Messages are lost if the parts together have more than `most`. */
 struct lq_policy_risk {
-    const struct lq_live_queue *queue;
-    size_t policy;   /* the index of the policy that causes it */
-    const char *key; /* of the setting */
-    enum lq_risk_measure measure;
-    uint64_t most; /* that the queue can keep */
+    const struct lq_policy *policy; /* that causes it */
+    const char *key;                /* of the setting that changes */
+    uint64_t most;
+    bool in_bytes; /* the unit of `most`; otherwise messages */
+    /* The queue that loses them, then those from which messages are on their
+       way to it. */
+    const struct lq_risk_part *parts;
+    size_t part_count;
 };
 
 /*
- * Lists the risks of the defined policies that a job is to set, for every queue
- * of the virtual host. Policies are set one at a time, so each state on the way
- * counts; so does each policy that may win a tie. LQ_OK or LQ_NOMEM.
+ * Lists the risks of a transition, as struct lq_policy_risk, for every queue of
+ * the virtual host. Each policy that may win a tie counts. The states in
+ * between do not: apply/policy_order.h. LQ_OK or LQ_NOMEM.
  */
-enum lq_status lq_policy_risks(const struct lq_policy_job *job,
-                               const struct lq_live *live,
+enum lq_status lq_policy_risks(const struct lq_transition *transition,
                                struct lq_array *out) LQ_CHECK;
 
 #endif

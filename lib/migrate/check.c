@@ -5,12 +5,9 @@
 #include "compare/compare.h"
 #include "migrate/temporary.h"
 #include "model/violations.h"
-#include "policy/settings.h"
+#include "policy/risk.h"
 
 #include <string.h>
-
-/* A TTL or expiry from this length on outlasts a migration. */
-#define HARMLESS_MILLIS 3600000
 
 struct checker {
     const struct lq_migration_input *about;
@@ -170,6 +167,7 @@ static void check_policies(const struct checker *checker,
         lq_limits_of_planned(queue, policies, checker->diags->arena);
     const struct lq_queue_limits planned = lq_limits_of_planned(
         item->planned[LQ_ORIGINAL], policies, checker->diags->arena);
+    const unsigned risks = lq_risks_between(&planned, &limits);
     const struct lq_live_policy *const doubtful =
         limits.in_force.policy.doubtful
             ? limits.in_force.policy.doubtful
@@ -180,14 +178,13 @@ static void check_policies(const struct checker *checker,
                    "policy '%s' may be in force for temporary queue '%s'",
                    shown(checker, doubtful->name), shown(checker, queue->name));
     }
-    if (limits.ttl_millis < HARMLESS_MILLIS &&
-        limits.ttl_millis < planned.ttl_millis) {
+    if (limits.ttl_millis < LQ_HARMLESS_MILLIS && (risks & LQ_RISK_TTL)) {
         refuse_policy(checker, queue, &limits, "message-ttl");
     }
-    if (limits.expires_millis < HARMLESS_MILLIS) {
+    if (limits.expires_millis < LQ_HARMLESS_MILLIS) {
         refuse_policy(checker, queue, &limits, "expires");
     }
-    if (limits.drops_head && !planned.drops_head) {
+    if (risks & LQ_RISK_OVERFLOW) {
         refuse_policy(checker, queue, &limits, "overflow");
     }
     if (limits.messages <= live->messages) {
@@ -209,14 +206,14 @@ static void check_new_policies(const struct checker *checker,
         lq_limits_of_live(live, policies, checker->diags->arena);
     const struct lq_queue_limits after =
         lq_limits_of_planned(queue, policies, checker->diags->arena);
+    const unsigned risks = lq_risks_between(&before, &after);
 
     if (queue->role == LQ_ROLE_DEAD_LETTER && live->messages > 0 &&
-        after.ttl_millis < HARMLESS_MILLIS &&
-        after.ttl_millis < before.ttl_millis) {
+        after.ttl_millis < LQ_HARMLESS_MILLIS && (risks & LQ_RISK_TTL)) {
         refuse_policy(checker, queue, &after, "message-ttl");
     }
-    if (after.expires_millis < HARMLESS_MILLIS &&
-        after.expires_millis < before.expires_millis) {
+    if (after.expires_millis < LQ_HARMLESS_MILLIS &&
+        (risks & LQ_RISK_EXPIRES)) {
         refuse_policy(checker, queue, &after, "expires");
     }
 }

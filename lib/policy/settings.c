@@ -1,6 +1,7 @@
 #include "policy/settings.h"
 
 #include "base/text.h"
+#include "model/arguments.h"
 
 #include <string.h>
 
@@ -238,6 +239,7 @@ struct lq_queue_limits lq_limits_of(const struct lq_queue_facts *facts)
     const bool quorum = facts->target == LQ_TARGET_QUORUM;
     const struct lq_setting overflow = lq_setting_of(facts, "x-overflow");
     const char *const retry = lq_setting_of(facts, "x-delayed-retry-type").text;
+    const char *const age = lq_setting_of(facts, "x-max-age").text;
     const bool rejects = is(overflow.text, "reject-publish") ||
                          (!quorum && is(overflow.text, "reject-publish-dlx"));
     struct lq_queue_facts listed = *facts;
@@ -245,6 +247,8 @@ struct lq_queue_limits lq_limits_of(const struct lq_queue_facts *facts)
         .known = overflow.known,
         .deliveries_known = lq_setting_of(facts, DELIVERY_LIMIT).known,
         .quorum = quorum,
+        .stream = facts->target == LQ_TARGET_STREAM,
+        .age_seconds = age ? lq_max_age_seconds(age) : LQ_UNLIMITED,
         .drops_head = !rejects,
         .at_least_once = quorum && rejects &&
                          is(lq_setting_of(facts, "x-dead-letter-strategy").text,

@@ -65,6 +65,7 @@ struct lq_queue_limits {
     bool known;            /* as in struct lq_setting */
     bool deliveries_known; /* the same for `deliveries` */
     bool quorum;
+    bool stream;
     bool drops_head;      /* when full, instead of rejecting a publish */
     bool at_least_once;   /* holds dead letters until their target takes them */
     bool delays_requeues; /* by delayed retry, even after a basic.nack */
@@ -72,6 +73,7 @@ struct lq_queue_limits {
     uint64_t bytes;
     uint64_t ttl_millis;
     uint64_t expires_millis;
+    uint64_t age_seconds; /* of a stream's messages */
     /* A report is seconds old, so a policy with a lower limit counts too. */
     uint64_t deliveries;
     struct lq_in_force in_force;

@@ -11,11 +11,9 @@
 #include "live/defaults.h"
 
 enum lq_status lq_policy_guard(struct lq_policy_job *job,
-                               const struct lq_live *live,
                                const struct lilyq_connection *connection)
 {
     (void)job;
-    (void)live;
     (void)connection;
     return LQ_OK;
 }
