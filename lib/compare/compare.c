@@ -60,7 +60,7 @@ static void compare_flag(const struct lq_differ *differ,
     }
 }
 
-/* The arguments of an exchange or queue, or the definition of a policy. */
+/* The arguments of an exchange or queue. */
 struct table_pair {
     const struct lq_argument *planned;
     size_t count;
@@ -298,39 +298,6 @@ enum lq_status lq_diff(const struct lq_topology *plan,
     }
     lq_diff_mark_reweighted(plan, live, arena, out);
     return lq_arena_status(arena, LQ_OK);
-}
-
-void lq_diff_policy(const struct lq_policy *planned,
-                    const struct lq_live_policy *actual, struct lq_arena *arena,
-                    struct lq_diff *diff)
-{
-    const enum lq_finding_code code = LQ_POLICY_DIFFERENT;
-    const struct lq_differ differ = {.arena = arena,
-                                     .diff = diff,
-                                     .about = {.resource = LQ_POLICY,
-                                               .name = planned->name,
-                                               .place = planned->place}};
-
-    if (!actual) {
-        lq_differ_add(&differ, LQ_POLICY_MISSING);
-        return;
-    }
-    compare_text(&differ, code, "pattern", planned->pattern, actual->pattern);
-    compare_text(&differ, code, "apply-to", planned->apply_to,
-                 actual->scope == LQ_LIVE_OTHERS
-                     ? "?"
-                     : lq_live_scope_words[actual->scope]);
-    if ((double)planned->priority != actual->priority) {
-        const struct lq_side_value wanted = {
-            lq_format(arena, "%" PRId64, planned->priority), "integer"};
-        const struct lq_side_value found = {
-            lq_format(arena, "%.17g", actual->priority), "integer"};
-
-        lq_differ_add_field(&differ, code, "priority", &wanted, &found);
-    }
-    compare_table(&differ,
-                  &(struct table_pair){planned->keys, planned->key_count,
-                                       &actual->definition, code, NULL, false});
 }
 
 /* A double holds every integer below this, and prints at most 17 digits. */

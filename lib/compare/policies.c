@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "model/names.h"
+#include "policy/difference.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -16,102 +17,70 @@ struct policy_checker {
 
 static struct lq_side_value value_of(const struct lq_live_argument *value)
 {
-    return value ? lq_actual_value(value) : lq_no_value;
-}
-
-static struct lq_side_value scope_value(enum lq_live_scope scope)
-{
-    return scope == LQ_LIVE_OTHERS ? (struct lq_side_value){"?", "unknown"}
-                                   : lq_text_value(lq_live_scope_words[scope]);
-}
-
-static struct lq_side_value priority_value(double priority,
-                                           struct lq_arena *arena)
-{
-    const bool whole = priority > -1e15 && priority < 1e15 &&
-                       !(priority < (double)(int64_t)priority) &&
-                       !(priority > (double)(int64_t)priority);
-
-    return (struct lq_side_value){lq_format(arena, "%.15g", priority),
-                                  whole ? "integer" : "number"};
-}
-
-/* Whether two texts are the same, or neither is there. */
-static bool is_same_text(const char *a, const char *b)
-{
-    return a && b ? lq_str_equal(a, b) : a == b;
-}
-
-static void compare_values(const struct policy_checker *checker,
-                           const char *field,
-                           const struct lq_side_value *planned,
-                           const struct lq_side_value *actual)
-{
-    const bool same = is_same_text(planned->text, actual->text) &&
-                      is_same_text(planned->type, actual->type);
-
-    if (!same) {
-        lq_differ_add_field(&checker->differ, checker->different, field,
-                            planned, actual);
-    }
-}
-
-static void compare_priority(const struct policy_checker *checker,
-                             double planned, double actual)
-{
-    struct lq_arena *const arena = checker->differ.arena;
-    const struct lq_side_value wanted = priority_value(planned, arena);
-    const struct lq_side_value found = priority_value(actual, arena);
-
-    compare_values(checker, "priority", &wanted, &found);
+    return value->text ? lq_actual_value(value) : lq_no_value;
 }
 
 /* Whether what it should be depends on a version that is unknown. */
 static bool depends_on_version(const struct policy_checker *checker,
                                const char *key)
 {
-    return !checker->differ.live->version &&
-           checker->different == LQ_OWN_POLICY_DIFFERENT &&
+    return checker->different == LQ_OWN_POLICY_DIFFERENT &&
+           !checker->differ.live->version &&
            lq_str_equal(key, "delivery-limit");
 }
 
-static void compare_key(const struct policy_checker *checker, const char *key,
-                        const struct lq_live_argument *planned,
-                        const struct lq_live_argument *actual)
+static enum lq_finding_code code_of(const struct policy_checker *checker,
+                                    const struct lq_policy_difference *found)
 {
-    const struct lq_side_value wanted = value_of(planned);
-    const struct lq_side_value found = value_of(actual);
-
-    if (depends_on_version(checker, key) &&
-        !is_same_text(wanted.text, found.text)) {
-        lq_differ_add_field(&checker->differ, LQ_OWN_POLICY_NOT_SEEN, key,
-                            &wanted, &found);
-        return;
+    if (found->part == LQ_POLICY_DEFINITION) {
+        return checker->different == LQ_POLICY_DIFFERENT
+                   ? LQ_PROPERTY_NOT_SEEN
+                   : LQ_OWN_POLICY_NOT_SEEN;
     }
-    compare_values(checker, key, &wanted, &found);
+    return depends_on_version(checker, found->field) ? LQ_OWN_POLICY_NOT_SEEN
+                                                     : checker->different;
 }
 
-static void compare_keys(const struct policy_checker *checker,
-                         const struct lq_live_arguments *planned,
-                         const struct lq_live_arguments *actual)
+static void add_differences(const struct policy_checker *checker,
+                            const struct lq_policy *wanted,
+                            const struct lq_live_policy *actual,
+                            bool any_pattern)
 {
-    if (!actual->known) {
-        lq_differ_add_field(&checker->differ, LQ_OWN_POLICY_NOT_SEEN,
-                            "definition", &lq_no_value, &lq_no_value);
-        return;
-    }
-    for (size_t i = 0; i < planned->count; ++i) {
-        const char *const key = planned->items[i].key;
+    const struct lq_array found =
+        lq_policy_differences(wanted, actual, checker->differ.arena);
+    const struct lq_policy_difference *const items = found.items;
 
-        compare_key(checker, key, &planned->items[i],
-                    lq_live_argument(actual, key));
-    }
-    for (size_t i = 0; i < actual->count; ++i) {
-        const char *const key = actual->items[i].key;
+    for (size_t i = 0; i < found.count; ++i) {
+        const struct lq_side_value planned = value_of(&items[i].wanted);
+        struct lq_side_value there = value_of(&items[i].actual);
 
-        if (!lq_live_argument(planned, key)) {
-            compare_key(checker, key, NULL, &actual->items[i]);
+        if (items[i].part == LQ_POLICY_APPLY_TO &&
+            actual->scope == LQ_LIVE_OTHERS) {
+            there.type = "unknown";
         }
+        if (items[i].part != LQ_POLICY_PATTERN || !any_pattern) {
+            lq_differ_add_field(&checker->differ, code_of(checker, &items[i]),
+                                items[i].field, &planned, &there);
+        }
+    }
+}
+
+void lq_diff_policy(const struct lq_policy *planned,
+                    const struct lq_live_policy *actual, struct lq_arena *arena,
+                    struct lq_diff *diff)
+{
+    const struct policy_checker checker = {
+        .differ = {.arena = arena,
+                   .diff = diff,
+                   .about = {.resource = LQ_POLICY,
+                             .name = planned->name,
+                             .place = planned->place}},
+        .different = LQ_POLICY_DIFFERENT};
+
+    if (actual) {
+        add_differences(&checker, planned, actual, false);
+    } else {
+        lq_differ_add(&checker.differ, LQ_POLICY_MISSING);
     }
 }
 
@@ -140,23 +109,6 @@ static bool has_same_effect(const struct lq_judge *judge, size_t index)
     return judge->out && (judge->out[index].need == LQ_POLICY_KEEP ||
                           (!judge->out[index].reassigns &&
                            lists_names(judge->future.now[index]->pattern)));
-}
-
-static void compare_policy(const struct policy_checker *checker, size_t index)
-{
-    const struct lq_live_policy *const then = checker->judge.future.then[index];
-    const struct lq_live_policy *const now = checker->judge.future.now[index];
-    const struct lq_side_value patterns[] = {lq_text_value(then->pattern),
-                                             lq_text_value(now->pattern)};
-    const struct lq_side_value scopes[] = {scope_value(then->scope),
-                                           scope_value(now->scope)};
-
-    if (!has_same_effect(&checker->judge, index)) {
-        compare_values(checker, "pattern", &patterns[0], &patterns[1]);
-    }
-    compare_values(checker, "apply-to", &scopes[0], &scopes[1]);
-    compare_priority(checker, then->priority, now->priority);
-    compare_keys(checker, &then->definition, &now->definition);
 }
 
 /* The first meeting that may make a policy another topology's, or NULL. */
@@ -218,7 +170,8 @@ static void check_policy(struct policy_checker *checker, size_t index)
     if (stranger) {
         add_meeting(checker, stranger, LQ_OWN_POLICY_SHARED);
     } else if (now) {
-        compare_policy(checker, index);
+        add_differences(checker, &judge->own->list[index], now,
+                        has_same_effect(judge, index));
     } else {
         check_missing(checker, &judge->own->list[index]);
     }

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "live/planned.h"
 #include "model/names.h"
+#include "policy/difference.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -88,51 +89,30 @@ bool lq_policy_is_own(const struct lq_policy_future *future,
     return lq_map_get(&future->own, policy->name) != NULL;
 }
 
-/* "pattern, priority" */
-static const char *add_word(struct lq_arena *arena, const char *words,
-                            bool differs, const char *word)
+/* What to do about a policy, apart from conflicts; `actual` may be NULL. */
+static struct lq_policy_step need_of(const struct lq_policy *wanted,
+                                     const struct lq_live_policy *actual,
+                                     struct lq_arena *arena)
 {
-    if (!differs) {
-        return words;
+    struct lq_policy_step step = {
+        .need = actual ? LQ_POLICY_KEEP : LQ_POLICY_CREATE, .change = ""};
+    const struct lq_array found =
+        actual ? lq_policy_differences(wanted, actual, arena)
+               : (struct lq_array){0};
+    const struct lq_policy_difference *const items = found.items;
+
+    for (size_t i = 0; i < found.count; ++i) {
+        const bool is_key = items[i].part == LQ_POLICY_KEY;
+
+        step.need = LQ_POLICY_UPDATE;
+        step.change =
+            lq_format(arena, "%s%s%s", step.change, i ? ", " : "differs in ",
+                      is_key ? "definition" : items[i].field);
+        if (is_key) {
+            break;
+        }
     }
-    return *words ? lq_format(arena, "%s, %s", words, word) : word;
-}
-
-/* lilyq used to end patterns with "$", which matches the same queues. */
-static bool is_same_pattern(const char *now, const char *planned)
-{
-    size_t length = 0;
-
-    return lq_str_equal(now, planned) ||
-           (lq_name_ends(planned, "\\z", &length) &&
-            strncmp(now, planned, length) == 0 &&
-            lq_str_equal(now + length, "$"));
-}
-
-struct lq_policy_step lq_policy_need(const struct lq_policy_future *future,
-                                     size_t index, struct lq_arena *arena)
-{
-    const struct lq_live_policy *const then = future->then[index];
-    const struct lq_live_policy *const now = future->now[index];
-    const char *words = "";
-
-    if (!now) {
-        return (struct lq_policy_step){.need = LQ_POLICY_CREATE, .change = ""};
-    }
-    words = add_word(arena, words,
-                     !is_same_pattern(now->pattern, then->pattern), "pattern");
-    words = add_word(arena, words, now->scope != then->scope, "apply-to");
-    words = add_word(arena, words,
-                     now->priority < then->priority ||
-                         now->priority > then->priority,
-                     "priority");
-    words = add_word(arena, words, !lq_policy_is_same(now, then), "definition");
-    if (words && !*words) {
-        return (struct lq_policy_step){.need = LQ_POLICY_KEEP, .change = ""};
-    }
-    return (struct lq_policy_step){
-        .need = LQ_POLICY_UPDATE,
-        .change = lq_format(arena, "differs in %s", words)};
+    return step;
 }
 
 /* Where policies meet, and what to say about it. */
@@ -515,7 +495,8 @@ enum lq_status lq_judge_find(struct lq_judge *judge,
         return status;
     }
     for (size_t i = 0; i < judge->own->count; ++i) {
-        judge->out[i] = lq_policy_need(&judge->future, i, arena);
+        judge->out[i] =
+            need_of(&judge->own->list[i], judge->future.now[i], arena);
     }
     judge_queues(judge);
     if (has_update(judge)) {

@@ -56,10 +56,6 @@ enum lq_status lq_policy_future_live(const struct lq_live *live,
 bool lq_policy_is_own(const struct lq_policy_future *future,
                       const struct lq_live_policy *policy);
 
-/* What to do about one of our policies, apart from conflicts. */
-struct lq_policy_step lq_policy_need(const struct lq_policy_future *future,
-                                     size_t index, struct lq_arena *arena);
-
 /* The policies of a plan, and the broker that they are for. */
 struct lq_policy_case {
     const struct lq_topology *plan;
