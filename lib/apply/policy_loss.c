@@ -72,10 +72,10 @@ static void add_distinct(const struct lq_policy_risk *risk,
         const struct lq_risk_part *const part = &risk->parts[i];
         const uint64_t messages =
             part->at_risk ? lq_part_messages(part, contents).messages : 0;
+        uint64_t *const zero =
+            messages > 0 ? lq_alloc(seen->arena, sizeof(*zero)) : NULL;
         uint64_t *const counted =
-            messages > 0 ? lq_map_keep(seen, part->queue->name,
-                                       lq_alloc(seen->arena, sizeof(*counted)))
-                         : NULL;
+            zero ? lq_map_keep(seen, part->queue->name, zero) : NULL;
 
         if (counted && messages > *counted) {
             *sum += messages - *counted;

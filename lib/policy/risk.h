@@ -10,7 +10,7 @@
  */
 #define LQ_HARMLESS_MILLIS 3600000
 
-/* A set of bits. tests/definitions/rules.py proves each on a broker. */
+/* A set of bits. */
 enum lq_risk {
     /* Later arrivals expire sooner. Waiting messages keep their expiry. */
     LQ_RISK_TTL = 1 << 0,

@@ -48,11 +48,11 @@ exits 0 "a NUL in a neighbour's argument key does not stop apply"
 refused 4 "queue 'other', which has 5" "$(policy p other 0 '"max-length": 4')" "${managed[@]}"
 refused 4 "messages from queue 'log'" "$(policy p log 0 '"max-age": "1s"')" "${managed[@]}"
 refused 4 "'delivery-limit' would" "$(policy p other 0 '"delivery-limit": 1')" "${managed[@]}"
-for key in message-ttl expires max-length-bytes; do
+for key in expires max-length-bytes; do
     refused 4 "drop messages from queue 'full'" "$(policy p full 0 "\"$key\": 9")" \
         "${managed[@]}" --policies
 done
-write "$(policy p mine 0 '"message-ttl": 1')"
+write "$(policy p mine 0 'expires: 1')"
 run pika 'channel.queue_declare("mine", exclusive=True)
 channel.basic_publish("", "mine", "")
 sys.exit(subprocess.call(sys.argv[2:]))' "$lilyq" apply --url "$url" "${managed[@]}" d.json

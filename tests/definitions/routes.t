@@ -30,4 +30,21 @@ write "$(policy p expiring 1 '"dead-letter-exchange": "topics", "dead-letter-rou
 apply d.json "${managed[@]}"
 exits 0 'a route through a wildcard is accepted'
 
+new_vhost
+jq -n '{queues: [{name: "work"}, {name: "waiting"}, {name: "delay", arguments: {
+    "x-message-ttl": 86400000, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "work"}}]}' \
+    >base.json
+apply base.json
+pika 'for queue in ["delay", "waiting"] * 5:
+    channel.basic_publish("", queue, "")'
+limit=$(policy p work 0 '"max-length": 2')
+refused 4 "'--expect 3'" "$limit" "${managed[@]}"
+refused 4 "not what '--expect' says" "$limit" "${managed[@]}" --expect 4
+refused 2 'must be a number' "$limit" "${managed[@]}" --expect 5-1
+write "$limit | $(policy ttl waiting 0 '"message-ttl": 1')"
+apply d.json "${managed[@]}" --expect 3
+exits 0 'the user can agree to the number, and a new TTL adds nothing to it'
+is "$(pika 'print(channel.queue_declare("waiting", passive=True).method.message_count)')" 5 \
+    'it does not expire the messages that wait'
+
 done_testing

@@ -1,0 +1,171 @@
+/* The messages that one new policy puts at risk, and their number. */
+#include "apply/policy_loss.h"
+
+#include "../policy/policy_fixture.h"
+#include "live/planned.h"
+
+#define TO(queue) " x-dead-letter-exchange= x-dead-letter-routing-key=" queue
+#define DELAY(queue) "x-message-ttl=9000" TO(queue)
+#define REROUTE "dead-letter-exchange= dead-letter-routing-key=c"
+#define REJECTS "x-overflow=reject-publish"
+#define QUEUE_COUNT 3
+#define UNKNOWN UINT64_MAX
+
+/* Queue "a" gets a policy. Each of "a", "b" and "c" has 10 messages of 10 B. */
+struct risk_case {
+    const char *type;
+    const char *arguments[QUEUE_COUNT];
+    const char *former; /* the definition of the policy now, or NULL */
+    const char *wanted;
+    uint64_t lost;
+};
+
+static const char *const names[] = {"a", "b", "c"};
+
+static void add_queues(struct lq_live *live, const struct risk_case *about)
+{
+    assert_int_equal(lq_live_add_reserved(live), LQ_OK);
+    for (size_t i = 0; i < QUEUE_COUNT; ++i) {
+        struct lq_live_queue *const queue =
+            lq_alloc(live->arena, sizeof(*queue));
+
+        assert_non_null(queue);
+        queue->name = names[i];
+        queue->type = about->type;
+        queue->arguments = definition_of(
+            live->arena, about->arguments[i] ? about->arguments[i] : "");
+        assert_int_equal(lq_live_add_queue(live, queue), LQ_OK);
+    }
+}
+
+static uint64_t lost_by(const struct risk_case *about, bool counted,
+                        struct lq_arena *arena)
+{
+    static const struct lq_topology plan;
+    const struct lq_matcher matcher = fake_matcher(arena);
+    const struct lq_policy wanted = lq_planned_policy_of(
+        &(struct lq_live_policy){"p", "a", LQ_LIVE_QUEUES, 0,
+                                 definition_of(arena, about->wanted)},
+        arena);
+    struct lq_queue_contents each = {counted, 10, 4, true, 100};
+    struct lq_policy_write write = {.wanted = &wanted};
+    struct lq_live live;
+    struct lq_transition transition = {.before = &live,
+                                       .matcher = &matcher,
+                                       .arena = arena,
+                                       .writes = &write,
+                                       .write_count = 1};
+    struct lq_map contents;
+    struct lq_array risks;
+    struct lq_array losses;
+    struct lq_loss total;
+
+    lq_live_init(&live, "/", arena);
+    live.parts = ~0U;
+    live.version = "4.2.5";
+    add_queues(&live, about);
+    if (about->former) {
+        add_policy(&live, "p a", 0, about->former);
+    }
+    lq_map_init(&contents, arena);
+    for (size_t i = 0; i < QUEUE_COUNT; ++i) {
+        assert_non_null(lq_map_keep(&contents, names[i], &each));
+    }
+    assert_int_equal(lq_transition_init(&transition, &plan), LQ_OK);
+    assert_int_equal(lq_policy_risks(&transition, &risks), LQ_OK);
+    total = lq_policy_losses(&risks, &contents, arena, &losses);
+    return total.known ? total.messages : UNKNOWN;
+}
+
+static void check(void **state, const struct risk_case *cases, size_t count)
+{
+    struct fixture *const fixture = *state;
+
+    for (size_t i = 0; i < count; ++i) {
+        const uint64_t lost = lost_by(&cases[i], true, &fixture->arena);
+
+        if (lost != cases[i].lost) {
+            fail_msg("case %zu loses %zu", i, (size_t)lost);
+        }
+    }
+}
+
+static void counts_the_messages_that_wait(void **state)
+{
+    static const struct risk_case cases[] = {
+        {"classic", {0}, NULL, "message-ttl=1", 0},
+        {"classic", {0}, NULL, "expires=1", 10},
+        {"classic", {0}, NULL, "max-length=10", 0},
+        {"classic", {0}, NULL, "max-length=3 expires=1", 10},
+        {"classic", {0}, NULL, "max-length-bytes=100", 0},
+        {"classic", {0}, NULL, "max-length-bytes=99", 10},
+        {"classic", {0}, NULL, "max-length=3 overflow=reject-publish", 7},
+        {"classic", {REJECTS}, NULL, "max-length=3", 0},
+        {"quorum", {0}, NULL, "max-length=3 overflow=reject-publish", 0},
+        {"quorum", {0}, NULL, "delivery-limit=1", 10},
+        {"quorum", {TO("b")}, NULL, "delivery-limit=1", 0},
+        {"quorum",
+         {REJECTS TO("b")},
+         "dead-letter-strategy=at-least-once",
+         "delivery-limit=30",
+         4},
+        {"stream", {0}, NULL, "max-age=7D", 10},
+        {"stream", {0}, "max-age=7D", "max-age=8D", 0},
+    };
+
+    check(state, cases, COUNT(cases));
+}
+
+static void counts_the_messages_on_their_way(void **state)
+{
+    static const struct risk_case cases[] = {
+        {"classic", {"", DELAY("a")}, NULL, "max-length=15", 5},
+        {"classic", {"", DELAY("a"), DELAY("b")}, NULL, "max-length=15", 15},
+        {"classic", {"", TO("a")}, NULL, "max-length=15", 0},
+        {"classic", {REJECTS, DELAY("a")}, NULL, "max-length=3", 10},
+        {"quorum", {REJECTS, DELAY("a")}, NULL, "max-length=3", 0},
+        {"classic", {"", DELAY("a")}, NULL, "message-ttl=1", 10},
+        {"classic", {"", DELAY("a")}, NULL, "message-ttl=86400000", 0},
+        {"classic", {TO("c"), DELAY("a")}, NULL, "message-ttl=1", 0},
+    };
+
+    check(state, cases, COUNT(cases));
+}
+
+static void follows_a_new_route(void **state)
+{
+    static const char ttl[] = "x-message-ttl=9000";
+    static const char to_b[] =
+        "dead-letter-exchange= dead-letter-routing-key=b";
+    static const struct risk_case cases[] = {
+        {"classic", {ttl}, to_b, REROUTE, 0},
+        {"classic", {ttl}, to_b, "max-length=99", 10},
+        {"classic", {ttl, "", "x-max-length=15"}, to_b, REROUTE, 5},
+        {"classic", {ttl, "", "x-max-length-bytes=150"}, to_b, REROUTE, 20},
+        /* the messages of both queues expire in a cycle */
+        {"classic", {ttl, "", DELAY("a")}, to_b, REROUTE, 20},
+    };
+
+    check(state, cases, COUNT(cases));
+}
+
+static void takes_no_uncounted_queue_for_empty(void **state)
+{
+    static const struct risk_case about = {
+        "classic", {0}, NULL, "max-length=99", 0};
+    struct fixture *const fixture = *state;
+
+    assert_int_equal(lost_by(&about, false, &fixture->arena), UNKNOWN);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(counts_the_messages_that_wait),
+        TEST(counts_the_messages_on_their_way),
+        TEST(follows_a_new_route),
+        TEST(takes_no_uncounted_queue_for_empty),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
