@@ -5,6 +5,7 @@
 #include "compare/compare.h"
 #include "migrate/temporary.h"
 #include "model/violations.h"
+#include "policy/own_policies.h"
 #include "policy/risk.h"
 
 #include <string.h>
@@ -13,6 +14,7 @@ struct checker {
     const struct lq_migration_input *about;
     const struct lq_migration *migration;
     struct lq_diags *diags;
+    const struct lq_policies *present; /* before the run; NULL: none */
 };
 
 static const char *shown(const struct checker *checker, const char *name)
@@ -131,6 +133,15 @@ static void check_delay(const struct checker *checker,
     }
 }
 
+/* Whether a setting comes from '--dlq-retention'. */
+static bool is_retention(const struct lq_setting *setting, const char *key)
+{
+    return setting->source == LQ_SET_BY_POLICY &&
+           lq_str_equal(key, "message-ttl") &&
+           strncmp(setting->policy->name, LQ_OWN_POLICY_PREFIX,
+                   strlen(LQ_OWN_POLICY_PREFIX)) == 0;
+}
+
 /* Refuses the value that a policy gives to a key of a new queue. */
 static void refuse_policy(const struct checker *checker,
                           const struct lq_queue *queue,
@@ -144,15 +155,18 @@ static void refuse_policy(const struct checker *checker,
 
     if (effective.policy) {
         (void)lq_error(checker->diags, NULL,
-                       "%s '%s' would set %s = %s for %squeue '%s': "
-                       "exclude that queue from the pattern",
+                       "%s '%s' would set %s = %s for %squeue '%s': %s",
                        effective.source == LQ_SET_BY_OPERATOR_POLICY
                            ? "operator policy"
                            : "policy",
                        shown(checker, effective.policy->name), key,
                        shown(checker, effective.value->text),
                        lq_is_temporary(queue->name) ? "temporary " : "",
-                       shown(checker, queue->name));
+                       shown(checker, queue->name),
+                       is_retention(&effective, key)
+                           ? "migrate without '--dlq-retention', and set that "
+                             "afterwards with 'lilyq apply'"
+                           : "exclude that queue from the pattern");
     }
 }
 
@@ -195,7 +209,10 @@ static void check_policies(const struct checker *checker,
     }
 }
 
-/* A queue of another type may come under a policy that deletes its messages. */
+/*
+ * A queue may come under a policy that deletes its messages: by its new type,
+ * or as the run sets one. A moved message gets the TTL of a new arrival.
+ */
 static void check_new_policies(const struct checker *checker,
                                const struct lq_replaced *item)
 {
@@ -203,7 +220,7 @@ static void check_new_policies(const struct checker *checker,
     const struct lq_live_queue *const live = item->live[LQ_ORIGINAL];
     const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
     const struct lq_queue_limits before =
-        lq_limits_of_live(live, policies, checker->diags->arena);
+        lq_limits_of_live(live, checker->present, checker->diags->arena);
     const struct lq_queue_limits after =
         lq_limits_of_planned(queue, policies, checker->diags->arena);
     const unsigned risks = lq_risks_between(&before, &after);
@@ -278,7 +295,13 @@ void lq_migration_check(const struct lq_migration_input *about,
                         const struct lq_migration *migration,
                         struct lq_diags *diags)
 {
-    const struct checker checker = {about, migration, diags};
+    struct lq_policies present;
+    const bool has_policies =
+        about->policies &&
+        lq_policies_init(&present, about->live, about->policies->matcher,
+                         diags->arena) == LQ_OK;
+    const struct checker checker = {about, migration, diags,
+                                    has_policies ? &present : NULL};
     struct lq_replaced *const *const items = migration->replaced.items;
 
     check_findings(&checker, &migration->diff);
