@@ -1,0 +1,52 @@
+#!/bin/bash
+#
+# A file's policies beside those of others, and '--dlq-retention' in a migration.
+
+# shellcheck source=tests/definitions/lib.sh
+. "${BASH_SOURCE[0]%/*}/lib.sh"
+
+# codes FILE: the findings of diff
+codes() {
+    "$lilyq" diff -q -o json --url "$url" "${managed[@]}" "$1" |
+        jq -r '[.findings[].code] | unique | join(" ")'
+}
+
+new_vhost
+jq -n '{exchanges: [{name: "in", type: "direct"}, {name: "rest", type: "fanout"}],
+        queues: [{name: "a"}, {name: "b"}]}' >base.json
+first=$(policy first '^a' 0 '"dead-letter-exchange": "rest", "max-length": 9')
+write "$first | $(policy second '^b' 0 '"dead-letter-exchange": "in"')"
+apply d.json "${managed[@]}"
+is "$status $(codes d.json)" '0 ' 'the policies of a file are no drift'
+
+write "$(policy first '^b' 0 '"max-length": 9') | $(policy second '^a' 0 '"max-length": 8')"
+apply d.json "${managed[@]}" --policies
+is "$status $(api GET "policies/$vhost" | jq -r '[.[].name] | sort | join(" ")')" \
+    '0 first second' 'two policies swap their queues, and no copy stays'
+
+api PUT "operator-policies/$vhost/cap" \
+    '{"pattern": "^a", "apply-to": "queues", "definition": {"max-length": 1}}'
+is "$(codes d.json)" queue-shadowed "an operator policy below the file's limit is drift"
+api GET "definitions/$vhost" >export.json
+is "$(codes export.json)" '' 'but not for an export that lists it'
+api DELETE "operator-policies/$vhost/cap"
+
+api PUT "policies/$vhost/theirs" \
+    '{"pattern": "^a", "priority": 1, "definition": {"dead-letter-exchange": "rest"}}'
+is "$(codes d.json)" 'policy-shadowed queue-shadowed' 'an outranked policy is drift'
+apply d.json "${managed[@]}"
+has "$status $err" "policy 'theirs' of priority 1 is in force instead" 'which apply names'
+write "$(policy top '^a' 2 '"max-length": 9')"
+apply d.json "${managed[@]}"
+has "$err" "policy 'top' replaces 'theirs' for queue 'a'" 'as it does a policy that it displaces'
+
+new_vhost
+queue work >lilyq.ini
+apply lilyq.ini
+pika 'channel.basic_publish("", "work.dlq.v2", "")'
+queue work | sed 's/dead_letter_max_messages = 500/dead_letter_max_messages = 600/' >lilyq.ini
+run "$lilyq" migrate --url "$url" "${managed[@]}" --no-confirm --policies --dlq-retention 1s lilyq.ini
+exits 4 'migrate does not move dead letters under a short retention'
+has "$err" "without '--dlq-retention'" 'and says how to go on'
+
+done_testing
