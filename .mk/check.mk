@@ -40,7 +40,9 @@ BROKER_SCRIPTS := $(wildcard tests/broker/*.t tests/dlq/*.t tests/migrate/*.t te
 BROKER_SCRIPTS += $(wildcard tests/definitions/*.t tests/mcp/*.t tests/release/*.t)
 # It starts a broker of its own, whose timers it changes.
 CONSERVATION_SCRIPT := tests/conservation/conservation.t
-BROKER_SCRIPTS += $(CONSERVATION_SCRIPT)
+# It raises alarms, so it does too.
+READS_SCRIPT := tests/conservation/reads.t
+BROKER_SCRIPTS += $(CONSERVATION_SCRIPT) $(READS_SCRIPT)
 CLUSTER_SCRIPTS := $(wildcard tests/cluster/*.t)
 BROKERS ?= 3.10 3.12 3.13 4.0 4.1 4.2 newest
 # The one that takes minutes starts first.
@@ -176,7 +178,7 @@ check-conservation: ## count messages in SCENARIOS=100 random states on BROKERS=
 	$(MAKE) -j$(JOBS) all
 	SEEDS=$(FIRST_SEED)-$$(($(FIRST_SEED) + $(SCENARIOS) - 1)) \
 		tests/broker/versions $(BUILD) $(BROKERS) -- \
-		-c -t $$((900 + 10 * $(SCENARIOS))) $(CONSERVATION_SCRIPT)
+		-c -t $$((900 + 10 * $(SCENARIOS))) $(CONSERVATION_SCRIPT) $(READS_SCRIPT)
 	tests/broker/versions $(BUILD) $(CLUSTER_BROKERS) -- -c -t 3600 tests/conservation/cluster.t
 
 # They mostly wait, so several run on one broker. Each version takes four minutes,
