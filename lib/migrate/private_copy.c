@@ -148,8 +148,8 @@ void lq_private_copy_report(const struct lq_private_copy *copy,
                        "'%s' has %s copy of the messages that moved for queue "
                        "'%s': delete it once they are consumed or the cluster "
                        "is known to be whole; if a node's restart loses them, "
-                       "declare the queue again and run:\n"
-                       "  lilyq dlq restore --expect %zu %s",
+                       "declare the queue again and run:"
+                       " lilyq dlq restore --expect %zu %s",
                        shown(arena, file->path),
                        file->failed ? "an incomplete" : "a",
                        shown(arena, file->queue), file->count,

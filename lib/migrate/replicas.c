@@ -70,8 +70,11 @@ enum lq_status lq_replicas_check(struct lq_session *session,
 
     *out = (struct lq_cluster){.nodes = 0};
     lq_map_init(&out->queues, arena);
-    if (status != LQ_OK || check.count == 0) {
+    if (status != LQ_OK) {
         return status;
+    }
+    if (check.count == 0) {
+        return lq_members_require_majority(session, NULL);
     }
     status = lq_session_open_management(session);
     if (status == LQ_OK) {

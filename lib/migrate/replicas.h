@@ -9,7 +9,7 @@
  * If the steps delete a queue, reads the cluster, and refuses unless it is
  * whole. Refuses too if a queue that they delete or move messages to has an
  * offline member, or would have one once it is declared. Decides on the
- * session's private copy.
+ * session's private copy. Other steps, or none, need only the majority.
  */
 enum lq_status lq_replicas_check(struct lq_session *session,
                                  const struct lq_steps *steps,

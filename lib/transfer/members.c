@@ -54,13 +54,13 @@ static enum lq_status refuse_partition(struct lq_session *session,
 {
     struct lq_arena *const arena = session->diags->arena;
 
-    return lq_session_refuse(session, "%s, and %s can then lose %s: %s",
-                             lq_partition_text(partition, arena),
-                             need == LQ_NEED_WHOLE
-                                 ? "deleting or replacing a queue"
-                                 : "moving messages to a queue",
-                             need == LQ_NEED_WHOLE ? "messages" : "them",
-                             lq_partition_advice(partition, arena));
+    return lq_session_refuse(
+        session, "%s, and %s: %s", lq_partition_text(partition, arena),
+        need == LQ_NEED_WHOLE
+            ? "deleting or replacing a queue can then lose messages"
+            : "the others may not know its queues",
+
+        lq_partition_advice(partition, arena));
 }
 
 enum lq_status lq_members_judge(struct lq_session *session,
