@@ -448,27 +448,64 @@ static void warn(const struct lq_cluster *cluster,
     }
 }
 
-enum lq_status lq_cluster_warn(const struct lq_management_settings *settings,
-                               const struct lq_topology *plan,
-                               const char *vhost, struct lq_diags *diags)
+/* Reads over a connection of its own, for a limited time, without errors. */
+static enum lq_status
+read_quietly(const struct lq_management_settings *settings, const char *vhost,
+             struct lq_arena *arena, struct lq_cluster *out)
 {
     const struct lq_cluster_query query = {.vhost = vhost, .partition = true};
     struct lq_management_settings brief = *settings;
     struct lq_management *management = NULL;
-    struct lq_cluster cluster = {.nodes = 0};
     struct lq_diags ignored;
     enum lq_status status = LQ_OK;
 
-    lq_diags_init(&ignored, diags->arena);
+    *out = (struct lq_cluster){.nodes = 0};
+    lq_diags_init(&ignored, arena);
     brief.peer.deadline = lq_connection_deadline(&settings->peer);
     if (lq_millis_until(brief.peer.deadline) > WARNING_MILLIS) {
         brief.peer.deadline = lq_now_millis() + WARNING_MILLIS;
     }
     status = lq_management_open(&brief, &ignored, &management);
     if (status == LQ_OK) {
-        status = lq_cluster_read(management, &query, &ignored, &cluster);
+        status = lq_cluster_read(management, &query, &ignored, out);
     }
     lq_management_close(management);
+    lq_arena_note(arena, status);
+    return status;
+}
+
+void lq_cluster_skip_minority(const struct lq_management_settings *settings,
+                              struct lq_diags *diags)
+{
+    struct lq_api_nodes *const nodes = settings->nodes;
+    const size_t first = nodes ? nodes->current : 0;
+
+    for (size_t i = 0; nodes && i + 1 < nodes->count; ++i) {
+        const size_t node = (first + i) % nodes->count;
+        struct lq_management_settings one = lq_management_at(settings, node);
+        struct lq_cluster cluster;
+        enum lq_status status = LQ_OK;
+
+        one.nodes = NULL; /* one that is down gets its warning from the read */
+        status = read_quietly(&one, NULL, diags->arena, &cluster);
+        if (cluster.partition.state == LQ_CLUSTER_MINORITY) {
+            lq_warning(diags, NULL, "%s; using the next management URL",
+                       lq_partition_text(&cluster.partition, diags->arena));
+            nodes->current = (node + 1) % nodes->count;
+        } else if (status != LQ_LOST) {
+            return;
+        }
+    }
+}
+
+enum lq_status lq_cluster_warn(const struct lq_management_settings *settings,
+                               const struct lq_topology *plan,
+                               const char *vhost, struct lq_diags *diags)
+{
+    struct lq_cluster cluster;
+    const enum lq_status status =
+        read_quietly(settings, vhost, diags->arena, &cluster);
+
     if (status != LQ_NOMEM && cluster.partition.state == LQ_CLUSTER_MINORITY) {
         (void)lq_error(diags, NULL,
                        "%s, and what it holds may be outdated: use a node of "

@@ -71,6 +71,13 @@ const char *lq_offline_text(const struct lq_cluster *cluster, const char *queue,
                             size_t count, struct lq_arena *arena);
 
 /*
+ * Moves a list of management URLs on, with a warning, while the current one is
+ * in a minority and another is left. A single URL takes no request.
+ */
+void lq_cluster_skip_minority(const struct lq_management_settings *settings,
+                              struct lq_diags *diags);
+
+/*
  * Warns of a partition, or of offline members of the plan's queues, present or
  * future. LQ_REFUSED, with an error, if the node that answers is in a minority,
  * as what it says may be outdated. An API that does not tell is no failure.

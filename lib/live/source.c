@@ -3,6 +3,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "broker/check.h"
+#include "live/cluster.h"
 #include "live/read.h"
 
 #include <string.h>
@@ -21,6 +22,7 @@ static enum lq_status ask(void *data)
 
     attempt->management.peer.deadline =
         lq_route_deadline(attempt->source->route);
+    lq_cluster_skip_minority(&attempt->management, attempt->diags);
     return lq_live_ask(&attempt->management, attempt->source->wants,
                        attempt->diags, attempt->live);
 }
