@@ -314,8 +314,9 @@ SLOW_CASES = (
 )
 
 
-def main(slow):
-    cases, failed = SLOW_CASES if slow else CASES, False
+def run_cases(cases):
+    """Run each case with a fixture of its own, and print TAP. Return whether one failed."""
+    failed = False
     print(f"1..{len(cases)}")
     for number, case in enumerate(cases, 1):
         name = f"{number} - {case.__name__.replace('_', ' ')}"
@@ -330,4 +331,4 @@ def main(slow):
 
 
 if __name__ == "__main__":
-    sys.exit(main("--slow" in sys.argv))
+    sys.exit(run_cases(SLOW_CASES if "--slow" in sys.argv else CASES))

@@ -1,0 +1,120 @@
+"""Commands whose connections reach different nodes. Start this program through balancer.t."""
+
+import contextlib
+import signal
+import sys
+
+import broker
+from balancer import balanced
+from cluster import (CUT_OFF, RECONNECT, VICTIM, await_whole, evaluate, has_khepri, lagging,
+                     on_node)
+from fixture import entry
+from members import NUMBERS, QUORUM, RAISED, UNBIND_JOBS, before, run_cases
+
+NAMES = [f"jobs{number}" for number in range(5)]
+# Longer than a run takes to connect. With Mnesia, every write waits for that node.
+LONG_LAG = 400 if has_khepri() else 20  # milliseconds
+
+
+@contextlib.contextmanager
+def queues_spread():
+    """Have the last node place the classic queues that it declares on any node."""
+    evaluate(VICTIM, 'application:set_env(rabbit, queue_leader_locator, <<"balanced">>).')
+    try:
+        yield
+    finally:
+        evaluate(VICTIM, "application:unset_env(rabbit, queue_leader_locator).")
+
+
+def api_of(node):
+    return "--management-url", f"http://{broker.HOST}:{broker.setting('API_PORT', node)}"
+
+
+def migrates_behind_a_balancer(test):
+    def plan(limit):
+        return "".join(entry(name, limit, retry_attempts=0) for name in NAMES)
+
+    test.run(plan(1000), "apply")
+    for name in NAMES:
+        # A new routing key makes the move bind again, while it publishes.
+        test.fill(NUMBERS[:20], key=name)
+        test.vhost.channel.queue_bind(name, "shop", f"{name}.former")
+        test.fill(NUMBERS[20:], key=f"{name}.former")
+        test.vhost.channel.queue_unbind(name, "shop", f"{name}.former")
+    for limit in 2000, 3000:  # the second finds queues on another node
+        with lagging(30), balanced(test.lilyq):
+            result = test.run(plan(limit), "migrate")
+        assert f"{len(NAMES) * len(NUMBERS)} messages moved" in result.last_line, result
+    for name in NAMES:
+        assert test.take(name) == NUMBERS, name
+
+
+def replays_through_a_new_exchange_behind_a_balancer(test):
+    channel = test.vhost.channel
+    for queue in "dead", *NAMES:
+        channel.queue_declare(queue, durable=True)
+    with lagging(LONG_LAG), balanced(test.lilyq):
+        for name in NAMES[:3]:
+            test.fill(NUMBERS, exchange="", key="dead")
+            test.lilyq.require("dlq", "replay", "--dlq", "dead", "--to-queue", name,
+                               "--expect", str(len(NUMBERS)), "--rate", "max",
+                               "--allow-no-consumer", "--journal", f"{name}.jsonl")
+    for name in NAMES[:3]:
+        assert test.take(name) == NUMBERS, name
+
+
+def applies_through_a_node_that_lags(test):
+    test.lilyq.node = VICTIM
+    with queues_spread(), lagging(LONG_LAG):
+        for retries in range(1, 5):  # each adds one queue
+            test.run(entry("mail", retry_attempts=retries), "apply")
+        test.run(entry(queue_type="quorum", retry_attempts=0), "apply", "--policies", *api_of(1))
+    evaluate(1, f"""{{ok, Queue}} = rabbit_amqqueue:lookup(
+        rabbit_misc:r(<<"{test.vhost.name}">>, queue, <<"jobs">>)),
+        <<"lilyq-at-least-once">> = rabbit_policy:name(Queue).""")
+
+
+def rolls_back_while_the_api_lags(test):
+    test.run(entry(retry_attempts=0), "apply")
+    test.fill(NUMBERS)
+
+    def interrupt():
+        test.lilyq.process.send_signal(signal.SIGINT)
+
+    with lagging(LONG_LAG), before(UNBIND_JOBS, interrupt) as link:
+        test.file.write_text(entry(limit=2000, retry_attempts=0))
+        result = test.lilyq.run("migrate", *api_of(VICTIM), port=link.port)
+    assert "the rest was rolled back" in result.last_line, result
+    test.assert_in_service()
+    assert test.take() == NUMBERS
+
+
+def rolls_back_through_the_next_url_when_its_node_is_cut_off(test):
+    test.run(QUORUM, "apply")
+    test.fill(NUMBERS)
+    with before(UNBIND_JOBS, lambda: evaluate(VICTIM, f"{CUT_OFF}."), node=VICTIM) as link:
+        urls = ",".join(f"amqp://{broker.setting('USER')}@{broker.HOST}:{port}/{test.vhost.name}"
+                        for port in (link.port, broker.setting("PORT")))
+        try:
+            result = test.run(RAISED, "migrate", "--url", urls, "--connect-timeout", "10",
+                              *api_of(1), status=5)
+        finally:
+            evaluate(VICTIM, f"{RECONNECT}.")
+            if not has_khepri():
+                on_node(VICTIM, "node_ctl stop_app && node_ctl start_app")
+            await_whole()
+    assert "every queue is in service" in result.last_line, result
+    assert ("shop", "jobs", "jobs") in test.vhost.topology().bindings
+    assert test.take() == NUMBERS
+
+
+CASES = (
+    migrates_behind_a_balancer,
+    replays_through_a_new_exchange_behind_a_balancer,
+    applies_through_a_node_that_lags,
+    rolls_back_while_the_api_lags,
+)
+SLOW_CASES = (rolls_back_through_the_next_url_when_its_node_is_cut_off,)
+
+if __name__ == "__main__":
+    sys.exit(run_cases(SLOW_CASES if "--slow" in sys.argv else CASES))
