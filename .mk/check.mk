@@ -89,7 +89,7 @@ QUICK_SAN := $(filter-out $(SLOW_SAN),$(SAN_TESTS))
 # The scripts whose results depend most on the broker's version, and a cluster.
 VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard dlq/origins \
 	dlq/incident definitions/oracle migrate/migrate mcp/tools broker/apply \
-	cluster/members broker/one-target)
+	cluster/members cluster/balancer broker/one-target)
 
 .PHONY: check check-brokers check-conservation check-faults check-frameworks check-hazards \
 	check-more check-san check-valgrind check-versions coverage plain-build san-build units

@@ -53,12 +53,13 @@ def replays_through_a_new_exchange_behind_a_balancer(test):
     channel = test.vhost.channel
     for queue in "dead", *NAMES:
         channel.queue_declare(queue, durable=True)
-    with lagging(LONG_LAG), balanced(test.lilyq):
-        for name in NAMES[:3]:
+    with lagging(LONG_LAG):
+        for first, name in zip(broker.nodes(), NAMES):  # one of them publishes where it lags
             test.fill(NUMBERS, exchange="", key="dead")
-            test.lilyq.require("dlq", "replay", "--dlq", "dead", "--to-queue", name,
-                               "--expect", str(len(NUMBERS)), "--rate", "max",
-                               "--allow-no-consumer", "--journal", f"{name}.jsonl")
+            with balanced(test.lilyq, first):
+                test.lilyq.require("dlq", "replay", "--dlq", "dead", "--to-queue", name,
+                                   "--expect", str(len(NUMBERS)), "--rate", "max",
+                                   "--allow-no-consumer", "--journal", f"{name}.jsonl")
     for name in NAMES[:3]:
         assert test.take(name) == NUMBERS, name
 

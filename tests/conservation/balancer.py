@@ -11,9 +11,9 @@ import relay
 class Balancer(relay.Relay):
     """Gives each new connection to the next node that takes it, as HAProxy does."""
 
-    def __init__(self, setting):
+    def __init__(self, setting, first):
         self._ports = [int(broker.setting(setting, node)) for node in broker.nodes()]
-        self._turns = itertools.count()
+        self._turns = itertools.count(first - 1)
         super().__init__(self._ports[0], relay.Link)
 
     def connect(self):
@@ -28,9 +28,9 @@ class Balancer(relay.Relay):
 
 
 @contextlib.contextmanager
-def balanced(lilyq):
-    """Let the program reach AMQP and the management API through balancers."""
-    with Balancer("PORT") as amqp, Balancer("API_PORT") as api:
+def balanced(lilyq, first=1):
+    """Let the program reach AMQP and the management API through balancers that begin at a node."""
+    with Balancer("PORT", first) as amqp, Balancer("API_PORT", first) as api:
         lilyq.ports = {"PORT": amqp.port, "API_PORT": api.port}
         try:
             yield
