@@ -155,7 +155,9 @@ static enum lq_status put(struct lq_policy_job *job, size_t index,
     struct lq_arena *const arena = job->diags->arena;
     const char *const path = path_of(job, policy->name);
     const char *const body =
-        lq_json_print(lq_policy_json(policy), JSON_COMPACT, arena);
+        policy->kind == LQ_POLICY_DEFINED
+            ? lq_json_print(lq_policy_json(policy), JSON_COMPACT, arena)
+            : lq_policy_body(policy, arena);
     struct lq_response response;
     enum lq_status status = lq_arena_status(arena, LQ_OK);
 

@@ -1,5 +1,6 @@
 #include "policy/own_policies.h"
 
+#include "base/buffer.h"
 #include "base/pattern.h"
 #include "base/text.h"
 
@@ -389,4 +390,24 @@ void lq_json_own_policy(struct lq_json *json, const struct lq_policy *policy)
         lq_json_argument(json, &policy->keys[i]);
     }
     lq_json_object_end(json);
+}
+
+static int keep(void *data, const char *bytes, size_t length)
+{
+    lq_buffer_add_bytes(data, bytes, length);
+    return 0;
+}
+
+const char *lq_policy_body(const struct lq_policy *policy,
+                           struct lq_arena *arena)
+{
+    struct lq_buffer buffer;
+    const struct lilyq_sink sink = {keep, &buffer};
+    struct lq_json json;
+
+    lq_buffer_init(&buffer, arena);
+    lq_json_begin(&json, &sink);
+    lq_json_own_policy(&json, policy);
+    lq_arena_note(arena, lq_json_end(&json));
+    return lq_buffer_text(&buffer);
 }

@@ -79,4 +79,8 @@ const char *lq_policy_name(struct lq_arena *arena, const char *name,
 /* Writes the members that the API takes for a policy. */
 void lq_json_own_policy(struct lq_json *json, const struct lq_policy *policy);
 
+/* The same as a document. */
+const char *lq_policy_body(const struct lq_policy *policy,
+                           struct lq_arena *arena);
+
 #endif
