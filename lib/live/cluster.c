@@ -14,6 +14,7 @@
 
 /* A node waits seven seconds for each peer that it cannot reach. */
 #define WARNING_MILLIS 45000
+#define STALLED_MILLIS 10000 /* a failure after so long is a sign of that */
 
 #define NODES_PATH "nodes?disable_stats=true&columns=name,running,being_drained"
 #define MEMBERS_QUERY                                                          \
@@ -502,10 +503,16 @@ enum lq_status lq_cluster_warn(const struct lq_management_settings *settings,
                                const struct lq_topology *plan,
                                const char *vhost, struct lq_diags *diags)
 {
+    struct lq_management_settings asked = *settings;
+    const uint64_t began = lq_now_millis();
     struct lq_cluster cluster;
-    const enum lq_status status =
-        read_quietly(settings, vhost, diags->arena, &cluster);
+    enum lq_status status = LQ_OK;
 
+    if (settings->nodes) { /* another node's verdict says nothing of this one */
+        asked = lq_management_at(settings, settings->nodes->current);
+        asked.nodes = NULL;
+    }
+    status = read_quietly(&asked, vhost, diags->arena, &cluster);
     if (status != LQ_NOMEM && cluster.partition.state == LQ_CLUSTER_MINORITY) {
         (void)lq_error(diags, NULL,
                        "%s, and what it holds may be outdated: use a node of "
@@ -516,6 +523,10 @@ enum lq_status lq_cluster_warn(const struct lq_management_settings *settings,
     }
     if (status == LQ_OK) {
         warn(&cluster, plan, diags);
+    } else if (status == LQ_LOST && lq_now_millis() - began >= STALLED_MILLIS) {
+        lq_warning(diags, NULL,
+                   "the management API does not say in time which nodes run; "
+                   "its node may be cut off, and what it holds outdated");
     }
     return status == LQ_NOMEM ? LQ_NOMEM : LQ_OK;
 }

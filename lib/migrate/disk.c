@@ -305,8 +305,9 @@ static void judge(struct lq_session *session, const struct lq_disk_needs *needs)
             (void)lq_session_refuse(
                 session,
                 "moving the messages takes up to about %s, and a disk alarm "
-                "would block all publishers: free some space, consume "
-                "messages, or migrate fewer entries at a time with '--only'",
+                "would block all publishers: free some space, lower "
+                "disk_free_limit, or move less at a time, with '--only' or by "
+                "consuming messages first",
                 node_text(node, arena));
         } else if (!node->known && node->needed >= LARGE_BYTES) {
             lq_warning(session->diags, NULL,
