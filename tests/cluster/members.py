@@ -8,7 +8,9 @@ import threading
 import traceback
 
 import broker
+import partitions
 import relay
+from before import before
 from cluster import VICTIM, follow_advice, on_node, signal_victim
 from cluster_trial import LOG_ENTRIES
 from fixture import entry, fixture
@@ -54,19 +56,6 @@ def node_returns():
         on_node(VICTIM, "node_ctl start_app")
 
 
-class Before(relay.Link):
-    """Takes the next of some actions before it forwards a request."""
-
-    def __init__(self, request, actions):
-        self.request = request
-        self.actions = actions
-
-    def forward(self, side, data):
-        if side == relay.CLIENT and self.actions and self.request in data:
-            self.actions.pop(0)()
-        super().forward(side, data)
-
-
 class StopsNewMember(relay.Link):
     """Stops a member of the replacement before lilyq learns that it is declared."""
 
@@ -80,10 +69,6 @@ class StopsNewMember(relay.Link):
             self.deleted = False
             stop_member(self.test)
         super().forward(side, data)
-
-
-def before(request, *actions, node=1):
-    return relay.Relay(broker.setting("PORT", node), Before, request, list(actions))
 
 
 def replica_risks(test, plan):
@@ -303,6 +288,10 @@ CASES = (
     deletes_no_queue_while_a_node_is_down,
     sees_a_stopped_member_on_a_running_node,
     counts_the_messages_of_a_stalled_leader,
+    partitions.keeps_a_copy_when_the_user_cannot_list_the_nodes,
+    partitions.trusts_no_node_that_is_cut_off,
+    partitions.moves_nothing_to_a_queue_that_only_a_minority_knows,
+    partitions.refuses_to_migrate_without_disk_space,
 )
 SLOW_CASES = (
     sees_that_a_sole_member_or_a_former_leader_is_offline,
