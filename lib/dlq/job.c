@@ -426,6 +426,7 @@ static enum lq_status read_queue(struct lq_dlq_job *job)
         .session = &job->session,
         .queue = &job->queue,
         .read_only = job->options.dry_run,
+        .requeues_some = !lq_preflight_takes_all(job),
         .choose = choose,
         .data = job,
         .first = job->options.letters ? job->options.letters->limit : 0,

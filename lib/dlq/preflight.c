@@ -467,6 +467,11 @@ static size_t predict_count(const struct lq_dlq_job *job)
     return asked->limit > 0 && asked->limit < ready ? asked->limit : ready;
 }
 
+bool lq_preflight_takes_all(const struct lq_dlq_job *job)
+{
+    return predict_count(job) == job->queue.stats.ready;
+}
+
 /* The queues that dead-letter into this one are the likely destinations. */
 static enum lq_status check_likely_targets(struct lq_dlq_job *job)
 {

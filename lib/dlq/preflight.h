@@ -14,6 +14,9 @@
  */
 enum lq_status lq_preflight_unread(struct lq_dlq_job *job) LQ_CHECK;
 
+/* Whether the job is known to choose every message of its queue. */
+bool lq_preflight_takes_all(const struct lq_dlq_job *job);
+
 /* Checks the chosen messages and their targets. */
 enum lq_status lq_preflight(struct lq_dlq_job *job) LQ_CHECK;
 

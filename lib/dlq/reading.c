@@ -9,6 +9,8 @@
 
 /* A read in steps needs room for one copy for so many messages, and two. */
 #define STEPS_MOST 1000
+/* A byte limit with so much for each message is assumed to be far off. */
+#define AMPLE_BYTES 1048576
 
 /* Only a quorum queue passes a delivery count on to its dead letters. */
 static bool may_inherit_counts(const struct lq_browse *browse)
@@ -37,8 +39,16 @@ static const char *find_shortage(const struct lq_browse *browse)
     const char *const marker = lq_rescue_marker(session, queue);
 
     if (!browse->room.known) {
-        return "only current statistics of the management API show whether "
-               "there is room for copies";
+        if (queue->limits.bytes / queue->stats.ready >= AMPLE_BYTES) {
+            return NULL;
+        }
+        return session->surveyed
+                   ? "the management API has no current statistics that show "
+                     "room for copies"
+                   : "only '--management-url' shows whether copies would fit";
+    }
+    if (browse->room.value / LQ_COPY_GROWTH >= queue->stats.ready) {
+        return NULL;
     }
     if (access(marker, F_OK) == 0) {
         return lq_format(session->diags->arena,
@@ -62,22 +72,26 @@ static enum lq_status check_room(struct lq_browse *browse)
     const enum lq_status status = lq_room_read(session, queue, &browse->room);
     const char *shortage = NULL;
 
-    if (status != LQ_OK || !browse->read_only ||
+    browse->requeues_some = browse->read_only ||
+                            (browse->requeues_some && !session->spend_delivery);
+    if (status != LQ_OK || !browse->requeues_some ||
         queue->limits.bytes == LQ_UNLIMITED ||
-        browse->room.value / LQ_COPY_GROWTH >= queue->stats.ready ||
+        browse->room.value / LQ_COPY_GROWTH_MOST >= queue->stats.ready ||
         !may_inherit_counts(browse)) {
         return status;
     }
     browse->in_steps = browse->room.known;
     shortage = session->spend_delivery ? NULL : find_shortage(browse);
-    return shortage ? lq_session_refuse(
-                          session,
-                          "reading queue '%s' could delete messages that are "
-                          "past its delivery limit: it drops its oldest at its "
-                          "byte limit, and %s; %s",
-                          queue->name, shortage,
-                          lq_dlq_explain_limit(session, queue))
-                    : LQ_OK;
+    return shortage
+               ? lq_session_refuse(
+                     session,
+                     "reading queue '%s' could delete messages that are "
+                     "past its delivery limit: it drops its oldest at its "
+                     "byte limit, and %s%s%s",
+                     queue->name, shortage, session->surveyed ? "; " : "",
+                     session->surveyed ? lq_dlq_explain_limit(session, queue)
+                                       : "")
+               : LQ_OK;
 }
 
 enum lq_status lq_reading_collect(struct lq_browse *browse)

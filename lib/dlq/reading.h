@@ -10,7 +10,7 @@
 
 /*
  * lq_browse_collect() with the room that there is for copies. Refuses a browse
- * that only reads if that may be too little.
+ * that only reads, or `requeues_some`, if that may be too little.
  */
 enum lq_status lq_reading_collect(struct lq_browse *browse) LQ_CHECK;
 

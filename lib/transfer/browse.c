@@ -384,7 +384,7 @@ static bool is_room_unknown(const struct lq_browse *browse)
 /* Stops a read that has met copies to make, if the rest might not fit. */
 static enum lq_status check_room(struct lq_browse *browse)
 {
-    if (!browse->read_only || browse->rescue.growth_most == 0 ||
+    if (!browse->requeues_some || browse->rescue.growth_most == 0 ||
         lq_rescue_room_for(&browse->rescue, 0) >= unread(browse)) {
         return LQ_OK;
     }
@@ -396,7 +396,8 @@ static enum lq_status check_room(struct lq_browse *browse)
 /* The most messages that the next batch may have. */
 static size_t step_size(const struct lq_browse *browse)
 {
-    const uint64_t fit = lq_rescue_room_for(&browse->rescue, LQ_COPY_GROWTH);
+    const uint64_t fit =
+        lq_rescue_room_for(&browse->rescue, LQ_COPY_GROWTH_MOST);
 
     return browse->in_steps && fit < unread(browse) ? (size_t)fit + (fit == 0)
                                                     : unread(browse);

@@ -36,7 +36,8 @@ struct lq_browse {
     struct lq_count room; /* of lq_room_read(); zeroed: unknown */
     bool marks;      /* as in struct lq_rescue; `choose` sees the originals */
     bool may_rotate; /* copies may stay at the tail of a long queue */
-    bool in_steps;   /* hold no more at a time than `room` has copies for */
+    bool requeues_some; /* so stop where their copies might not fit */
+    bool in_steps;      /* hold no more at a time than `room` has copies for */
     /* Results. */
     bool out_of_room; /* reading was refused for that, without an error */
     struct lq_spill spill;

@@ -214,9 +214,14 @@ static void note_growth(struct lq_rescue *rescue,
 {
     if (item->count > rescue->queue->rules.delivery_limit &&
         lq_copies_may_displace(rescue->queue)) {
+        const bool expires =
+            rescue->marks &&
+            lq_message_ttl(message, rescue->queue->limits.ttl_millis) !=
+                LQ_UNLIMITED;
+
         item->growth =
             (uint32_t)(lq_copy_growth(message) +
-                       (rescue->marks
+                       (expires
                             ? lq_copy_mark_bytes(rescue->queue->name, message)
                             : 0));
         rescue->growth_due += item->growth;
@@ -806,8 +811,13 @@ static bool declare_exchange(struct rescue_run *run, const char *name)
     if (slot) {
         *slot = name;
     }
-    return request(session,
-                   (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}});
+    if (!request(session,
+                 (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}})) {
+        return false;
+    }
+    /* a node without the binding could confirm by an alternate exchange */
+    lq_session_set_barrier(session, name, binding.destination);
+    return true;
 }
 
 static void delete_exchanges(const struct rescue_run *run)
@@ -823,6 +833,28 @@ static void delete_exchanges(const struct rescue_run *run)
     }
 }
 
+/* The copies that are left record their routes instead, which takes room. */
+static void give_up_exchanges(struct rescue_run *run)
+{
+    struct lq_rescue *const rescue = run->rescue;
+    struct lq_message message;
+
+    run->by_exchanges = false;
+    for (size_t i = 0; i < rescue->items.count; ++i) {
+        struct lq_rescue_item *const item = lq_rescue_item(rescue, i);
+
+        if (item->growth > 0 && !item->settled && !item->records_route &&
+            lq_rescue_read(rescue, item, &message)) {
+            const size_t bytes =
+                lq_copy_mark_bytes(rescue->queue->name, &message);
+
+            item->records_route = true;
+            item->growth += (uint32_t)bytes;
+            rescue->growth_due += bytes;
+        }
+    }
+}
+
 /*
  * Publishes the listed copies, of which the first needs a new exchange. Gives
  * up such exchanges if they fail. Returns whether to go on with what is left.
@@ -830,19 +862,26 @@ static void delete_exchanges(const struct rescue_run *run)
 static bool publish_by_exchange(struct rescue_run *run, const char *name,
                                 size_t *failures)
 {
+    struct lq_session *const session = run->rescue->session;
+    const struct lq_connection without_barrier = session->connection;
+
     if (!declare_exchange(run, name)) {
-        run->by_exchanges = false;
+        give_up_exchanges(run);
         return true;
     }
     publish_copies(run);
+    session->connection = without_barrier;
     if (run->mover.counts.acked == run->mover.count) {
         return true;
     }
     if (run->mover.stop != LILYQ_DLQ_UNROUTED && !is_first_refused(run)) {
         return false;
     }
-    run->by_exchanges = !is_denied(run) && ++*failures < EXCHANGE_TRIES;
-    (void)poll(NULL, 0, run->by_exchanges ? EXCHANGE_PAUSE_MILLIS : 0);
+    if (is_denied(run) || ++*failures == EXCHANGE_TRIES) {
+        give_up_exchanges(run);
+    } else {
+        (void)poll(NULL, 0, EXCHANGE_PAUSE_MILLIS);
+    }
     return true;
 }
 
@@ -978,10 +1017,11 @@ void lq_rescue_copy(struct lq_rescue *rescue)
     lq_array_init(&run.declared, sizeof(const char *));
     find_max_body(rescue);
     due = list_copies(&run);
-    if (due > 0) {
+    due += run.roomless;
+    if (run.mover.count > 0) {
         try_routes(&run);
     }
-    rescue->uncopied = due + run.roomless - (rescue->copied - copied);
+    rescue->uncopied = due - (rescue->copied - copied);
     rescue->full = run.mover.stop == LILYQ_DLQ_FULL;
     rescue->reason = run.mover.reason || run.roomless == 0
                          ? run.mover.reason
@@ -1085,6 +1125,12 @@ static void report_deleted(struct lq_rescue *rescue, enum lq_requeue_end end)
                 session->diags, NULL,
                 "a queue that has just lost its leader looks empty too: if a "
                 "node has failed, count the queue before you restore");
+        }
+        if (end == LQ_REQUEUE_DISPLACED) {
+            (void)lq_error(session->diags, NULL,
+                           "raise the byte limit first, or restoring them "
+                           "pushes out others");
+            return;
         }
         session->remedy.rescue_file = file->path;
         session->remedy.rescue_count = file->count;

@@ -31,13 +31,14 @@ struct lq_rescue_item {
     int64_t
         position;    /* sorts by the queue's order; a copy has its original's */
     uint32_t growth; /* bytes that its copy adds; 0: it needs none */
-    uint16_t priority; /* or LQ_NO_PRIORITY */
-    bool is_copy;      /* of an earlier item */
-    bool copy_held;    /* its copy is a later item */
-    bool settled;      /* acknowledged */
-    bool restarts;     /* its copy's TTL */
-    bool replaced;     /* by a copy */
-    bool saved;        /* offered to the file */
+    uint16_t priority;  /* or LQ_NO_PRIORITY */
+    bool is_copy;       /* of an earlier item */
+    bool copy_held;     /* its copy is a later item */
+    bool settled;       /* acknowledged */
+    bool records_route; /* `growth` includes marks for that */
+    bool restarts;      /* its copy's TTL */
+    bool replaced;      /* by a copy */
+    bool saved;         /* offered to the file */
 };
 
 /* Which messages are kept. Those near the limit are saved on arrival. */

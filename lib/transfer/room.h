@@ -10,8 +10,10 @@
 
 #include "transfer/queue.h"
 
-/* Bytes that a copy is assumed to add, until a message shows more. */
+/* Bytes that a copy usually adds at most, and after a long history of deaths.
+ */
 #define LQ_COPY_GROWTH 512
+#define LQ_COPY_GROWTH_MOST 4096
 
 /*
  * The bytes in a queue that has `ready` messages, by statistics that report

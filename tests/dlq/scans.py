@@ -8,7 +8,8 @@ import pika
 import broker
 from shop import API, BOTH, run_cases, validate
 
-LONG = 700  # messages
+FEW = 30  # messages
+LONG = 700
 SMALL = 100  # that a read of 10 may hold
 
 
@@ -72,7 +73,24 @@ def an_idle_consumer_hides_nothing(shop):
     assert not shop.run("dlq export --dlq watched")
 
 
+def a_filter_leaves_no_message_without_room(shop):
+    """From 4.3 on, the messages that a replay passes over need copies, which are larger."""
+    shop.declare("tight", queue_type="quorum", delivery_limit=1, max_length_bytes=2500)
+    shop.declare("work", queue_type="quorum", delivery_limit=1, dead_letter_exchange="",
+                 dead_letter_routing_key="tight")
+    put_numbered(shop, "work", FEW)
+    while shop.vhost.ready("tight") < FEW:
+        method = shop.channel.basic_get("work")[0]
+        if method:
+            shop.channel.basic_reject(method.delivery_tag)
+    process = shop.start(f"dlq replay --dlq tight --message-id {FEW - 1} --expect 1 "
+                         "--allow-no-consumer")
+    messages = process.communicate(timeout=broker.PATIENCE)[1]
+    assert sum(shop.counts("tight", "work")) == FEW, messages
+
+
 CASES = {
+    a_filter_leaves_no_message_without_room: API,
     small_reads_stay_small: API,
     a_refused_queue_hides_no_other: API,
     an_export_beside_a_reader_fails: BOTH,
