@@ -222,9 +222,19 @@ static bool is_name_of_node(const char *name, const char *local_host,
     return false;
 }
 
+/* Short node names repeat between environments, whose domains then differ. */
+static bool share_domain(const char *one, const char *other)
+{
+    const char *const a = strchr(host_of(one), '.');
+    const char *const b = strchr(host_of(other), '.');
+
+    return !a || !b || strcasecmp(a, b) == 0;
+}
+
 bool lq_are_names_of_nodes(const char *one, const char *other, json_t *nodes)
 {
-    return is_name_of_node(one, host_of(other), nodes) &&
+    return (json_object_get(nodes, one) || share_domain(one, other)) &&
+           is_name_of_node(one, host_of(other), nodes) &&
            is_name_of_node(other, host_of(other), nodes);
 }
 
