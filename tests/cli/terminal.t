@@ -55,12 +55,12 @@ is "$seen" "$("$lilyq" plan -o tree)" 'the plan has no colour on a terminal eith
 on_terminal keys
 is "$seen" "$("$lilyq" keys)" 'nor has the table of keys'
 
-"$lilyq" plan -q -o definitions | jq -c '.queues = []' >definitions.json
-on_terminal diff --definitions definitions.json
+"$lilyq" plan -q -o definitions | jq -c '.queues = []' >export.json
+on_terminal diff --definitions export.json
 has "$seen" $'\n  \e[32m+'"$plain 5 queues '" 'findings have colour'
-on_terminal diff --no-color --definitions definitions.json
+on_terminal diff --no-color --definitions export.json
 hasnt "$seen" $'\e' 'which --no-color leaves out'
-on_terminal diff -o json --definitions definitions.json
+on_terminal diff -o json --definitions export.json
 hasnt "${seen%\}*}" $'\e' 'but a document has none'
 
 # in_columns COLUMNS ARGS...: likewise on a terminal of that width.
@@ -84,7 +84,7 @@ is "$(joined "$seen")" "$(joined "$(cat lint.txt lint.err)")" \
     'a terminal gets the same words'
 is "$(awk 'length > 60' <<<"$seen")" '' 'findings are wrapped at its width'
 isnt "$(grep -c '^    ' <<<"$seen")" "$(grep -c '^    ' lint.txt)" 'in more lines'
-in_columns 20 diff --color never --definitions definitions.json
+in_columns 20 diff --color never --definitions export.json
 has "$seen" $'\n  + 5 queues:\n    declare with' \
     'what to do after a diff is wrapped below itself'
 for file in bad.ini missing.ini; do
