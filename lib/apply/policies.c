@@ -191,10 +191,10 @@ static struct lq_policy handover_of(const struct lq_policy_job *job,
                                      : job->policies->list[index];
 
     copy.pattern = job->steps[index].handover;
-    copy.name =
-        replaced ? lq_format(arena, LQ_OWN_POLICY_PREFIX "former-%s", copy.name)
-                 : lq_policy_name(arena, job->policies->name, copy.kind,
-                                  HANDOVER_INDEX + index);
+    copy.name = replaced
+                    ? lq_format(arena, LQ_FORMER_POLICY_PREFIX "%s", copy.name)
+                    : lq_policy_name(arena, job->policies->name, copy.kind,
+                                     HANDOVER_INDEX + index);
     return copy;
 }
 

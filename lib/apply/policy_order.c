@@ -28,6 +28,20 @@ static const char *next_exchange(const struct lq_queue_facts *facts)
         .text;
 }
 
+static bool is_same_text(const char *a, const char *b)
+{
+    return a && b ? lq_str_equal(a, b) : a == b;
+}
+
+static bool is_same_route(const struct lq_queue_facts *a,
+                          const struct lq_queue_facts *b)
+{
+    static const char key[] = "x-dead-letter-routing-key";
+
+    return is_same_text(next_exchange(a), next_exchange(b)) &&
+           is_same_text(lq_setting_of(a, key).text, lq_setting_of(b, key).text);
+}
+
 /* Whether an object may end up with a policy, or none, that it has not now. */
 static bool takes_over(const struct lq_affected *object,
                        const struct lq_candidate *candidate)
@@ -46,7 +60,9 @@ static enum write_rank rank_for(const struct lq_affected *object,
         return RANK_KEEPS_ROUTES;
     }
     if (facts.target != LQ_TARGET_EXCHANGE) {
-        return next ? RANK_SETS_DEAD_LETTER_ROUTE : RANK_KEEPS_ROUTES;
+        return next && !is_same_route(&facts, &object->facts)
+                   ? RANK_SETS_DEAD_LETTER_ROUTE
+                   : RANK_KEEPS_ROUTES;
     }
     if (next) {
         return RANK_SETS_ALTERNATE;
@@ -256,7 +272,7 @@ static void add_starts(struct route_search *search,
         }
         reach_next(search, &facts);
         if (facts.target == LQ_TARGET_EXCHANGE && now &&
-            !(next && lq_str_equal(now, next))) {
+            !is_same_text(now, next)) {
             reach(search, object->name, true);
         }
     }

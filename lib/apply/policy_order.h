@@ -8,6 +8,9 @@
 
 #include "policy/transition.h"
 
+/* Precedes the name of a replaced policy in that of its temporary copy. */
+#define LQ_FORMER_POLICY_PREFIX "lilyq-former-"
+
 /* Exchanges and queues that a policy sends messages through, by name. */
 struct lq_policy_routes {
     struct lq_map exchanges; /* each with all bindings from it */

@@ -121,6 +121,24 @@ static void warn_outranked(const struct lq_topology *plan,
     }
 }
 
+/* A run that ended early may have left the copy of a replaced policy. */
+static void warn_left_copies(const struct lq_live *live, struct lq_diags *diags)
+{
+    for (size_t i = 0; i < live->policies.count; ++i) {
+        const char *const name = lq_live_policy_at(&live->policies, i)->name;
+
+        if (strncmp(name, LQ_FORMER_POLICY_PREFIX,
+                    strlen(LQ_FORMER_POLICY_PREFIX)) == 0) {
+            lq_warning(
+                diags, NULL,
+                "policy '%s' is left from an apply that ended early, and "
+                "keeps former settings in force: delete it once the "
+                "file's policies are set",
+                lq_printable(diags->arena, name, strlen(name)));
+        }
+    }
+}
+
 static enum lq_status plan_writes(struct lq_policy_job *job,
                                   const struct lq_topology *plan,
                                   struct lq_transition *transition)
@@ -150,6 +168,7 @@ enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
     enum lq_status status = LQ_OK;
 
     list_writes(job, &transition);
+    warn_left_copies(live, job->diags);
     status = lq_arena_status(arena, lq_pcre_open(arena, &pcre));
     if (status == LQ_OK) {
         matcher = lq_pcre_matcher(pcre);

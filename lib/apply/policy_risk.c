@@ -12,6 +12,8 @@
 #include "graph/graph.h"
 #include "policy/risk.h"
 
+#include <assert.h>
+
 /* How many queues one search for a lifetime visits, and so its depth. */
 #define VISITS_MAX 256
 
@@ -329,19 +331,30 @@ static void note_flow(struct risk_search *search,
     }
 }
 
+/* The write that makes a change; if it is neither's, a third has made way. */
+static const struct lq_policy_write *write_of(const struct lq_affected *object,
+                                              const struct lq_candidate *old,
+                                              const struct lq_candidate *new)
+{
+    if (new->is_new) {
+        return new->write;
+    }
+    return old->write ? old->write : object->candidates->write;
+}
+
 static void compare_pair(struct risk_search *search,
                          const struct lq_affected *object,
                          const struct lq_candidate *old,
                          const struct lq_candidate *new)
 {
     static const char alternate[] = "alternate-exchange";
-    const struct lq_policy_write *const write =
-        new->is_new ? new->write : old->write;
+    const struct lq_policy_write *const write = write_of(object, old, new);
     struct queue_change change = {
         .node = lq_graph_node(&search->after, object->name),
-        .policy = (write ? write : object->candidates->write)->wanted,
         .facts = {lq_facts_under(object, old), lq_facts_under(object, new)}};
 
+    assert(write); /* the first candidate of an object has one */
+    change.policy = write->wanted;
     if (object->facts.target != LQ_TARGET_EXCHANGE) {
         change.before = lq_limits_of(&change.facts[0]);
         change.after = lq_limits_of(&change.facts[1]);
@@ -378,6 +391,11 @@ static void check_object(struct risk_search *search,
 
 /* 2. Where messages end that leave a queue. */
 
+static uint64_t greater(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
 static bool ends_key(const struct lq_queue_edge *edge)
 {
     return !edge->next_out || edge->next_out->key.text != edge->key.text;
@@ -412,7 +430,7 @@ static uint64_t lifetime_after(struct risk_search *search,
             --search->visits;
             kept += lifetime_after(search, next, cause);
         }
-        best = kept > best ? kept : best;
+        best = greater(kept, best);
         if (ends_key(edge)) {
             worst = best < worst ? best : worst;
             best = 0;

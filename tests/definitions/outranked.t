@@ -23,6 +23,10 @@ write "$(policy first '^b' 0 '"max-length": 9') | $(policy second '^a' 0 '"max-l
 apply d.json "${managed[@]}" --policies
 is "$status $(api GET "policies/$vhost" | jq -r '[.[].name] | sort | join(" ")')" \
     '0 first second' 'two policies swap their queues, and no copy stays'
+api PUT "policies/$vhost/lilyq-former-first" '{"pattern": "^a", "definition": {"max-length": 9}}'
+apply d.json "${managed[@]}"
+has "$err" "'lilyq-former-first' is left" 'a copy that an interrupted run left is named'
+api DELETE "policies/$vhost/lilyq-former-first"
 
 api PUT "operator-policies/$vhost/cap" \
     '{"pattern": "^a", "apply-to": "queues", "definition": {"max-length": 1}}'
