@@ -121,7 +121,12 @@ static void list_destinations(const struct invocation *invocation)
     while (lines && *lines) {
         const size_t length = strcspn(lines, "\n");
 
-        report_paragraph(&invocation->reporter, "  %.*s", (int)length, lines);
+        if (invocation->reporter.agent) {
+            report_note(&invocation->reporter, "%.*s", (int)length, lines);
+        } else {
+            report_paragraph(&invocation->reporter, "  %.*s", (int)length,
+                             lines);
+        }
         lines += length + 1;
     }
 }
@@ -457,10 +462,10 @@ static enum exit_code conclude_dry(const struct invocation *invocation,
                                    const struct acting *acting,
                                    const struct lilyq_dlq_report *report)
 {
-    if (invocation->reporter.agent) {
-        return EXIT_DRIFT; /* the server words its own preview */
-    }
     list_destinations(invocation);
+    if (invocation->reporter.agent) {
+        return EXIT_DRIFT; /* the server says how to go on */
+    }
     report_note(&invocation->reporter, "would %s %s from %s; to do it, %s",
                 acting->verb, letters(invocation->arena, report->chosen),
                 report->from, next_step(invocation, report->chosen));
