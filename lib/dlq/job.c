@@ -464,7 +464,7 @@ static enum lq_status open_graph(struct lq_dlq_job *job)
         return LQ_OK;
     }
     if (job->checks_name) {
-        return lq_work_queue_refuse(&job->session, job->graph, name);
+        return lq_work_queue_refuse(&job->session, job->graph, name, true);
     }
     lq_work_queue_warn(&job->session, job->graph, name);
     return LQ_OK;

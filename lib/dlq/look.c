@@ -227,7 +227,8 @@ enum lq_status lq_look_run(struct lq_look *look)
     }
     if (status == LQ_OK && look->checks_name) {
         status = lq_work_queue_refuse(&look->session, look->graph,
-                                      look->logical->dead_letter_queue);
+                                      look->logical->dead_letter_queue,
+                                      look->checks_only);
     }
     if (status == LQ_OK && !look->checks_only) {
         status = lq_look_at(look);

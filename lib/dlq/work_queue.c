@@ -8,6 +8,9 @@
 #include <string.h>
 
 #define WAITING_MAX 8 /* waiting queues in a row that are followed */
+#define WAITING_TEXT                                                           \
+    "'%s' is a waiting queue, not a dead-letter queue: its messages are "      \
+    "still to be delivered"
 
 /* The signs of a work queue. With none of them, its purpose is unknown. */
 struct work_signs {
@@ -77,11 +80,11 @@ static struct work_signs read_signs(const struct lq_queue_graph *graph,
 {
     struct work_signs signs = {.dlq = NULL};
 
-    if (node->purpose != LQ_PURPOSE_WORK || (node->hints & LQ_HINT_DLQ)) {
+    if (node->purpose != LQ_PURPOSE_WORK) {
         return signs;
     }
     signs.dlq = find_named_after(graph, node);
-    if (signs.dlq || (node->hints & LQ_HINT_FAILURE)) {
+    if (signs.dlq || (node->hints & LQ_HINT_DEAD)) {
         return signs;
     }
     signs.dlq = find_reached(node);
@@ -144,10 +147,7 @@ static void warn_unknown(struct lq_session *session,
     const unsigned hints = lq_name_hints(name);
 
     if (node && node->purpose == LQ_PURPOSE_WAITING) {
-        lq_warning(session->diags, NULL,
-                   "'%s' is a waiting queue, not a dead-letter queue: its "
-                   "messages are still to be delivered",
-                   name);
+        lq_warning(session->diags, NULL, WAITING_TEXT, name);
     } else if (node || !(hints & LQ_HINT_FAILURE)) {
         lq_warning(session->diags, NULL,
                    "'%s' may be a work queue, not a dead-letter queue: %s",
@@ -159,7 +159,7 @@ static void warn_unknown(struct lq_session *session,
 
 enum lq_status lq_work_queue_refuse(struct lq_session *session,
                                     const struct lq_queue_graph *graph,
-                                    const char *name)
+                                    const char *name, bool changes)
 {
     const struct lq_queue_node *const node =
         graph ? lq_graph_node(graph, name) : NULL;
@@ -168,12 +168,15 @@ enum lq_status lq_work_queue_refuse(struct lq_session *session,
     const char *sign = NULL;
     enum lq_status status = LQ_OK;
 
-    if ((lq_name_hints(name) & LQ_HINT_DLQ) &&
-        !(node && node->purpose == LQ_PURPOSE_WAITING)) {
+    if (node ? node->purpose == LQ_PURPOSE_DLQ
+             : (lq_name_hints(name) & LQ_HINT_DLQ) != 0) {
         return LQ_OK;
     }
-    if (node && node->purpose == LQ_PURPOSE_DLQ) {
-        return LQ_OK;
+    /* "orders.dlq" may return its dead letters by a TTL */
+    if (changes && node && node->purpose == LQ_PURPOSE_WAITING &&
+        !(node->hints & LQ_HINT_DEAD)) {
+        return lq_session_refuse(
+            session, WAITING_TEXT "; '--dlq' takes any queue", name);
     }
     status = lq_queue_info_read(session, name, LQ_QUORUM, &queue);
     if (status != LQ_OK || !queue.stats.exists) {

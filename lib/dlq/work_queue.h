@@ -8,12 +8,13 @@
 /*
  * Refuses a queue that the topology or its consumers show to be a work queue,
  * and names its dead-letter queue. Warns if the queue's purpose is unknown.
+ * For a run that `changes` the queue, a waiting queue is refused too.
  * Without `graph`, it asks over AMQP. A missing queue passes. Returns the
  * statuses of transfer/session.h.
  */
 enum lq_status lq_work_queue_refuse(struct lq_session *session,
                                     const struct lq_queue_graph *graph,
-                                    const char *name) LQ_CHECK;
+                                    const char *name, bool changes) LQ_CHECK;
 
 /* Only warns of a work queue, and only if `graph`, which may be NULL, shows it.
  */

@@ -19,6 +19,21 @@ def refuses_a_work_queue(shop):
     assert [method.redelivered for method, _, _ in shop.take("billing")] == [False, False]
 
 
+def sees_through_a_misleading_name(shop):
+    shop.declare("dead-link-checker.dlq")
+    shop.declare("dead-link-checker", dead_letter_exchange="",
+                 dead_letter_routing_key="dead-link-checker.dlq")
+    back = {"dead_letter_exchange": "", "dead_letter_routing_key": "billing"}
+    for queue in "billing.retry", "billing.dlq":
+        shop.declare(queue, message_ttl=3600000, **back)
+        shop.put(1, queue)
+    with Server(shop) as server:
+        server.call("discard", "in queue 'dead-link-checker.dlq'", queue="dead-link-checker")
+        server.call("discard", "is a waiting queue", queue="billing.retry")
+        assert server.call("list", queue="billing.retry")["ready"] == 1
+        assert server.call("discard", queue="billing.dlq")["count"] == 1
+
+
 def warns_of_a_queue_of_unknown_purpose(shop):
     shop.declare("reports")
     shop.put(1, "reports")
@@ -110,7 +125,7 @@ def fails_beside_another_reader(shop):
     other.connection.close()
 
 
-CASES = {fails_beside_another_reader: BOTH,
+CASES = {fails_beside_another_reader: BOTH, sees_through_a_misleading_name: API,
          refuses_a_work_queue: API, warns_of_a_queue_of_unknown_purpose: BOTH,
          previews_with_queue_reasons_and_warnings: BOTH, admits_copies_in_a_preview: API,
          says_that_failures_may_follow: API, takes_null_for_an_optional_argument: API,
