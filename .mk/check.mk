@@ -89,6 +89,7 @@ QUICK_SAN := $(filter-out $(SLOW_SAN),$(SAN_TESTS))
 # The scripts whose results depend most on the broker's version, and a cluster.
 VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard dlq/origins \
 	dlq/incident definitions/oracle migrate/migrate mcp/tools broker/apply \
+	definitions/violations definitions/drift definitions/routes \
 	cluster/members cluster/balancer broker/one-target)
 
 .PHONY: check check-brokers check-conservation check-faults check-frameworks check-hazards \
