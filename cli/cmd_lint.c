@@ -290,7 +290,8 @@ static bool names_source(const struct invocation *invocation)
     return option_text(invocation, &all_option) ||
            option_text(invocation, &option_definitions) ||
            option_text(invocation, &option_management_url) ||
-           option_text(invocation, &option_input);
+           option_text(invocation, &option_input) ||
+           option_text(invocation, &option_env);
 }
 
 static enum exit_code run_command(struct invocation *invocation)

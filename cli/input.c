@@ -351,20 +351,39 @@ static void add_framework_file(const struct invocation *invocation,
     }
 }
 
-/* Whether a file has entries, or else definitions. Reports nothing. */
-static bool file_has(const char *file, bool entries)
+/* Whether a file has definitions. Reports nothing. */
+static bool has_definitions(const char *file)
 {
     struct lilyq *const run = lilyq_new();
-    const char *definitions = NULL;
+    const char *name = NULL;
     bool found = false;
 
     if (run && exists(file) &&
         lilyq_load_file(run, file, LILYQ_INPUT_AUTO) == LILYQ_OK) {
-        (void)lilyq_get_info_text(run, LILYQ_INFO_DEFINITIONS_FILE,
-                                  &definitions);
-        found = entries ? lilyq_name_at(run, LILYQ_NAME_QUEUE, 0) != NULL
-                        : definitions != NULL;
+        (void)lilyq_get_info_text(run, LILYQ_INFO_DEFINITIONS_FILE, &name);
+        found = name != NULL;
     }
+    lilyq_free(run);
+    return found;
+}
+
+/* Whether lint without a file has entries or a broker to check. */
+static bool has_other_subject(void)
+{
+    const char *const variable = getenv("LILYQ_MANAGEMENT_URL");
+    struct lilyq *run = NULL;
+    struct lilyq_setting api;
+    bool found = false;
+
+    if (has_framework_file() || !exists(DEFAULT_FILE)) {
+        return has_framework_file() || (variable && *variable);
+    }
+    run = lilyq_new();
+    found = run &&
+            lilyq_load_file(run, DEFAULT_FILE, LILYQ_INPUT_AUTO) == LILYQ_OK &&
+            (lilyq_name_at(run, LILYQ_NAME_QUEUE, 0) ||
+             (lilyq_broker_setting(run, "management_url", &api) == LILYQ_OK &&
+              api.text));
     lilyq_free(run);
     return found;
 }
@@ -376,10 +395,10 @@ void input_default_to_definitions(struct invocation *invocation)
     static char *files[] = {definitions, own};
     struct options *const given = &invocation->options;
 
-    if (given->operand_count > 0 || !file_has(definitions, false)) {
+    if (given->operand_count > 0 || !has_definitions(definitions)) {
         return;
     }
-    if (file_has(own, true) || has_framework_file()) {
+    if (has_other_subject()) {
         report_warning(&invocation->reporter,
                        DEFINITIONS_FILE " is not checked: name it");
         return;

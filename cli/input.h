@@ -117,7 +117,8 @@ void input_show_problems(struct invocation *invocation);
 
 /*
  * If no file is named and definitions.json is here, names it in place of the
- * default entries; if there are some, warns that it is left out.
+ * default entries. Beside entries or a management URL, warns that it is left
+ * out.
  */
 void input_default_to_definitions(struct invocation *invocation);
 

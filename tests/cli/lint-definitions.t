@@ -67,8 +67,26 @@ finds '0 LQ066:2 LQ066:3' 'a header with x- needs its own way to match' headers.
 
 echo '{"queues": [{"name": "q", "arguments": {"x-max-length": "many"}}]}' >definitions.json
 reserve_port
-run env LILYQ_MANAGEMENT_URL="http://$closed" "$lilyq" lint
+
+# hook ID [FILE...]: runs its entry as pre-commit does.
+hook() {
+    local -r entry=$(sed -n "/id: $1\$/,/entry:/s/^  entry: //p" "$root/.pre-commit-hooks.yaml")
+    PATH=${lilyq%/*}:$PATH LILYQ_MANAGEMENT_URL=http://$closed run sh -c "$entry \"\$@\"" sh "${@:2}"
+}
+
+run "$lilyq" lint
 like "$status $err" '^2 .*definitions.json:1: ' 'without entries, definitions.json is checked'
+LILYQ_MANAGEMENT_URL=http://$closed run "$lilyq" lint
+like "$status $err" "^1 .*definitions.json is not checked.*$closed" 'unless a broker is named'
+hook lilyq-lint
+like "$status $err" '^2 .*definitions.json:1: ' 'which the pre-commit hook leaves out'
+hook lilyq-lint-definitions definitions.json headers.json
+like "$status $err" '^1 .*definitions.json:1: ' 'the hook for definitions fails if any file does'
+hook lilyq-lint-definitions headers.json
+exits 0 'and passes otherwise'
+printf '[broker]\nmanagement_url = http://%s\n' "$closed" >lilyq.ini
+run "$lilyq" lint
+like "$status $err" "^1 .*definitions.json is not checked.*$closed" 'a section names a broker too'
 echo '[broker]' >lilyq.ini
 run "$lilyq" lint
 like "$status $err" '^2 .*definitions.json:1: ' 'beside settings too'
