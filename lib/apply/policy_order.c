@@ -176,7 +176,7 @@ struct route_hop {
     bool is_exchange;
 };
 
-struct route_search {
+struct needed_route_search {
     const struct lq_live *live; /* in the final state */
     struct lq_arena *arena;
     struct lq_policies policies;
@@ -185,7 +185,7 @@ struct route_search {
     struct lq_policy_routes *routes;
 };
 
-static void index_bindings(struct route_search *search)
+static void index_bindings(struct needed_route_search *search)
 {
     const size_t count = search->live->bindings.count;
     struct outgoing_binding *const items =
@@ -204,7 +204,7 @@ static void index_bindings(struct route_search *search)
     }
 }
 
-static void reach(struct route_search *search, const char *name,
+static void reach(struct needed_route_search *search, const char *name,
                   bool is_exchange)
 {
     struct lq_map *const reached =
@@ -220,7 +220,7 @@ static void reach(struct route_search *search, const char *name,
     }
 }
 
-static void reach_next(struct route_search *search,
+static void reach_next(struct needed_route_search *search,
                        const struct lq_queue_facts *facts)
 {
     const char *const next = next_exchange(facts);
@@ -232,7 +232,7 @@ static void reach_next(struct route_search *search,
     }
 }
 
-static void follow(struct route_search *search, struct route_hop hop)
+static void follow(struct needed_route_search *search, struct route_hop hop)
 {
     const struct lq_live_exchange *const exchange =
         hop.is_exchange ? lq_live_exchange(search->live, hop.name) : NULL;
@@ -257,7 +257,7 @@ static void follow(struct route_search *search, struct route_hop hop)
 }
 
 /* An exchange that changes its alternate may have new bindings instead. */
-static void add_starts(struct route_search *search,
+static void add_starts(struct needed_route_search *search,
                        const struct lq_affected *object)
 {
     const char *const now = next_exchange(&object->facts);
@@ -281,9 +281,9 @@ static void add_starts(struct route_search *search,
 static void find_routes(const struct lq_transition *transition,
                         struct lq_policy_routes *routes)
 {
-    struct route_search search = {.live = &transition->after,
-                                  .arena = transition->arena,
-                                  .routes = routes};
+    struct needed_route_search search = {.live = &transition->after,
+                                         .arena = transition->arena,
+                                         .routes = routes};
 
     lq_map_init(&search.bindings, search.arena);
     lq_array_init(&search.hops, sizeof(struct route_hop));

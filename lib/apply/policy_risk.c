@@ -24,7 +24,7 @@ struct risk_cause {
 };
 
 /* What the search keeps about a queue of the final state. */
-struct queue_state {
+struct final_queue {
     struct risk_cause change; /* of when and where its messages leave */
     size_t seen_in;           /* the last list of sources that has it */
     bool on_path;             /* of the current search for a lifetime */
@@ -34,7 +34,7 @@ struct risk_search {
     struct lq_arena *arena;
     struct lq_queue_graph before;
     struct lq_queue_graph after;
-    struct queue_state *states;  /* parallel to the nodes of `after` */
+    struct final_queue *states;  /* parallel to the nodes of `after` */
     struct risk_cause alternate; /* the first change of an alternate exchange */
     bool flow_changes;           /* there is that, or the `change` of a queue */
     size_t list_number;
@@ -49,7 +49,7 @@ struct risk_source {
     struct risk_cause cause; /* the first change on the way */
 };
 
-static struct queue_state *state_of(const struct risk_search *search,
+static struct final_queue *state_of(const struct risk_search *search,
                                     const struct lq_queue_node *node)
 {
     const struct lq_queue_node *const after =
@@ -90,7 +90,7 @@ static void add_source(struct risk_search *search,
                        const struct lq_queue_node *node,
                        struct risk_cause cause)
 {
-    struct queue_state *const state = state_of(search, node);
+    struct final_queue *const state = state_of(search, node);
     struct risk_source *const slot =
         state->seen_in == search->list_number
             ? NULL
@@ -412,7 +412,7 @@ static uint64_t lifetime_after(struct risk_search *search,
                                const struct lq_queue_node *node,
                                struct risk_cause *cause)
 {
-    struct queue_state *const state = state_of(search, node);
+    struct final_queue *const state = state_of(search, node);
     uint64_t worst = node->out ? LQ_HARMLESS_MILLIS : 0;
     uint64_t best = 0;
 
