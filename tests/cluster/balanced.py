@@ -53,13 +53,21 @@ def replays_through_a_new_exchange_behind_a_balancer(test):
     channel = test.vhost.channel
     for queue in "dead", *NAMES:
         channel.queue_declare(queue, durable=True)
+    # No exchange leads to the targets with the key that these messages failed with.
+    channel.queue_declare("work", durable=True, arguments={
+        "x-message-ttl": 0, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"})
+    channel.queue_bind("work", "amq.direct", "work.key")
     with lagging(LONG_LAG):
         for first, name in zip(broker.nodes(), NAMES):  # one of them publishes where it lags
-            test.fill(NUMBERS, exchange="", key="dead")
+            test.fill(NUMBERS, exchange="amq.direct", key="work.key")
+            broker.wait_until(lambda: test.vhost.ready("dead") == len(NUMBERS), "all have expired")
             with balanced(test.lilyq, first):
                 test.lilyq.require("dlq", "replay", "--dlq", "dead", "--to-queue", name,
                                    "--expect", str(len(NUMBERS)), "--rate", "max",
                                    "--allow-no-consumer", "--journal", f"{name}.jsonl")
+    bound = {queue for exchange, _, queue in test.vhost.topology().bindings
+             if exchange.startswith("lilyq.replay.")}
+    assert bound == set(NAMES[:3]), bound
     for name in NAMES[:3]:
         assert test.take(name) == NUMBERS, name
 

@@ -43,7 +43,8 @@ class ClusterTrial(Trial):
     def _run_with_publishers(self):
         site, scenario = self.site, self.scenario
         # The broker alone loses what the smaller side of a partition confirms.
-        absent = {scenario.node, VICTIM if scenario.event in ("down", "drain", *PARTITIONS) else None}
+        unused = scenario.event in ("down", "drain", *PARTITIONS)
+        absent = {scenario.node, VICTIM if unused else None}
         others = [node for node in reversed(broker.nodes()) if node not in absent]
         arguments = self.command.arguments(site)
         publishers = [Publisher(kind, site.vhost, site.ledger, site.deployed, node)
