@@ -6,6 +6,7 @@
 #include "broker/identity.h"
 #include "migrate/execute.h"
 #include "migrate/leader.h"
+#include "migrate/private_copy.h"
 #include "transfer/members.h"
 
 /* The broker notices a broken connection within three heartbeats of 10 s. */
@@ -214,8 +215,10 @@ static void leave_out(struct lq_session *session, const char *queue,
         queue, queue);
 }
 
+/* `*unchecked`: only this node's word says that there is nothing to do. */
 static enum lq_status restore_service(struct lq_rollback *rollback,
-                                      struct lq_session *session)
+                                      struct lq_session *session,
+                                      bool *unchecked)
 {
     struct lq_arena *const arena = session->diags->arena;
     const bool *const chosen = choose_entries(rollback, arena);
@@ -227,13 +230,16 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     enum lq_status verified = LQ_OK;
     struct lq_execution execution = {
         .session = session, .steps = &back.steps, .rollback = true};
-    enum lq_status status = chosen ? LQ_OK : LQ_NOMEM;
+    enum lq_status status =
+        chosen ? lq_private_copy_reconsider(session) : LQ_NOMEM;
 
     if (status == LQ_OK) {
         status = session->surveyed ? lq_migration_plan(&input, arena, &back)
                                    : plan_without_api(rollback->migration,
                                                       session, &back.steps);
     }
+    *unchecked =
+        status == LQ_OK && !session->surveyed && back.steps.items.count == 0;
     if (status == LQ_OK && rollback->unverified) {
         verified = session->surveyed
                        ? verify(session, &back, rollback->unverified)
@@ -258,17 +264,24 @@ struct attempts {
     struct lq_rollback *rollback;
     struct lilyq_hooks hooks;
     bool without_api;
-    bool broke;   /* a connection that was open */
-    bool decided; /* steps were taken to their end, or refused */
+    bool broke;     /* a connection that was open */
+    bool decided;   /* steps were taken to their end, or refused */
+    bool unchecked; /* of the last restore_service() */
     /* The first URL whose node the API does not agree with; SIZE_MAX: none. */
     size_t differing_url;
     size_t next_url;
 };
 
+/* If the API speaks for a majority, the URL's node is the one cut off. */
 static void note_difference(struct attempts *attempts,
-                            const struct lq_session *session)
+                            struct lq_session *session)
 {
-    if (session->url < attempts->differing_url) {
+    enum lq_cluster_state state = LQ_CLUSTER_UNKNOWN;
+
+    lq_arena_note(session->diags->arena,
+                  lq_members_require_majority(session, &state));
+    if (state != LQ_CLUSTER_WHOLE && state != LQ_CLUSTER_INCOMPLETE &&
+        session->url < attempts->differing_url) {
         attempts->differing_url = session->url;
     }
 }
@@ -321,7 +334,7 @@ static enum lq_status lock_and_restore(struct attempts *attempts,
         status = survey_again(attempts, session, holder);
     }
     if (status == LQ_OK) {
-        status = restore_service(rollback, session);
+        status = restore_service(rollback, session, &attempts->unchecked);
         attempts->decided |= status != LQ_LOST;
     }
     return status;
@@ -384,7 +397,8 @@ static void try_urls_from(struct attempts *attempts, size_t first)
     const struct lq_rollback *const rollback = attempts->rollback;
 
     attempts->next_url = first;
-    while (!rollback->in_service && !rollback->failed->diags->arena->failed &&
+    while ((!rollback->in_service || attempts->unchecked) &&
+           !rollback->failed->diags->arena->failed &&
            attempts->next_url < rollback->failed->route.count) {
         attempt(attempts);
     }
@@ -405,7 +419,7 @@ void lq_roll_back(struct lq_rollback *rollback)
     lq_session_close(rollback->failed);
     try_urls_from(&attempts, 0);
     /* a node that shuts down ends its API first, and still takes connections */
-    if (attempts.broke) {
+    if (attempts.broke && !rollback->in_service) {
         try_urls_from(&attempts, 0);
     }
     /* the node of the API may be the one that is cut off */
