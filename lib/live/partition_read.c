@@ -9,8 +9,8 @@
 
 /* Only without statistics is `running` certain to be current. */
 #define NODES_PATH "nodes?disable_stats=true&columns=name,running"
-#define VHOST_PATH                                                             \
-    "vhosts?disable_stats=true&columns=cluster_state&page=1&page_size=1"
+/* RabbitMQ 4.2 answers 500 if this asks for one page. */
+#define VHOST_PATH "vhosts?disable_stats=true&columns=cluster_state"
 /* Deprecated, but nothing else shows a partition without the monitoring tag. */
 #define HEALTH_PATH "healthchecks/node"
 #define QUORUM_PATH "health/checks/node-is-quorum-critical"
@@ -47,8 +47,7 @@ static const json_t *get(struct gathering *gathering, const char *path)
 /* It has the nodes that run and can be reached, whatever Mnesia thinks. */
 static json_t *get_reachable(struct gathering *gathering)
 {
-    const json_t *const vhosts =
-        json_object_get(get(gathering, VHOST_PATH), "items");
+    const json_t *const vhosts = get(gathering, VHOST_PATH);
 
     return json_object_get(json_array_get(vhosts, 0), "cluster_state");
 }
