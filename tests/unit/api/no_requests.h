@@ -40,6 +40,13 @@ enum lq_status lq_cluster_warn(const struct lq_management_settings *settings,
     return LQ_OK;
 }
 
+void lq_cluster_skip_minority(const struct lq_management_settings *settings,
+                              struct lq_diags *diags)
+{
+    (void)settings;
+    (void)diags;
+}
+
 enum lq_status lq_check_broker(const struct lq_route *route,
                                const struct lq_management_settings *management,
                                const struct lilyq_hooks *hooks,
