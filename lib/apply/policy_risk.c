@@ -12,7 +12,6 @@
 #include "graph/graph.h"
 #include "policy/risk.h"
 
-#include <assert.h>
 
 /* How many queues one search for a lifetime visits, and so its depth. */
 #define VISITS_MAX 256
@@ -353,7 +352,9 @@ static void compare_pair(struct risk_search *search,
         .node = lq_graph_node(&search->after, object->name),
         .facts = {lq_facts_under(object, old), lq_facts_under(object, new)}};
 
-    assert(write); /* the first candidate of an object has one */
+    if (!write) {
+        return; /* no write concerns this pair, so nothing changes */
+    }
     change.policy = write->wanted;
     if (object->facts.target != LQ_TARGET_EXCHANGE) {
         change.before = lq_limits_of(&change.facts[0]);
