@@ -124,7 +124,8 @@ static enum lq_status report_mismatch(const struct lq_management *management,
     (void)lq_error(
         diags, NULL,
         "%s and the management API %s are not the same broker: the API does "
-        "not show this run's %s; correct one of the two URLs",
+        "not show this run's %s; correct one of the two URLs, or reconnect a "
+        "node that is cut off from the others",
         lq_amqp_server(broker).address, lq_management_url(management, ""),
         missing);
     return LQ_REFUSED;
