@@ -129,6 +129,19 @@ static bool should_stop(void *data)
     return send_heartbeat(data) || lq_session_is_cancelled(data);
 }
 
+/* A list of URLs stays at the one that has answered. */
+static enum lq_status resolve_management(struct lq_session *session)
+{
+    struct lq_management_settings *const settings =
+        &session->management_settings;
+    struct lq_api_nodes *const nodes = settings->nodes;
+    const enum lq_status status = lq_resolve_management(
+        session->settings, &session->route, session->diags, settings);
+
+    settings->nodes = nodes ? nodes : settings->nodes;
+    return status;
+}
+
 enum lq_status lq_session_survey(struct lq_session *session)
 {
     const struct lq_live_wants wants = {.policies = true,
@@ -143,8 +156,7 @@ enum lq_status lq_session_survey(struct lq_session *session)
     if (!lq_has_management(session->settings)) {
         return LQ_OK;
     }
-    status = lq_resolve_management(session->settings, &session->route,
-                                   session->diags, management);
+    status = resolve_management(session);
     session->route.management = management;
     if (status == LQ_OK) {
         status = lq_live_persist(&source, session->diags, &session->live);
@@ -239,8 +251,7 @@ enum lq_status lq_session_open_management(struct lq_session *session)
     if (session->management) {
         return LQ_OK;
     }
-    status = lq_resolve_management(session->settings, &session->route,
-                                   session->diags, settings);
+    status = resolve_management(session);
     settings->stop = should_stop;
     settings->data = session;
     return status == LQ_OK ? lq_management_open(settings, session->diags,
