@@ -12,7 +12,6 @@
 #include "graph/graph.h"
 #include "policy/risk.h"
 
-
 /* How many queues one search for a lifetime visits, and so its depth. */
 #define VISITS_MAX 256
 
