@@ -42,6 +42,22 @@ static const char *shown(const struct cluster_reader *reader, const char *node)
     return lq_printable(reader->diags->arena, node, strlen(node));
 }
 
+static void note_node(struct cluster_reader *reader, const json_t *node)
+{
+    struct lq_cluster *const cluster = reader->cluster;
+    const char *const name = lq_json_get_text(node, "name", "");
+    const bool stopped = json_is_false(json_object_get(node, "running"));
+
+    cluster->only = cluster->nodes == 1 ? shown(reader, name) : NULL;
+    if (stopped || json_is_true(json_object_get(node, "being_drained"))) {
+        cluster->down = shown(reader, name);
+        cluster->drained = stopped ? cluster->drained : cluster->down;
+        (void)lq_map_keep(&reader->down, name, reader);
+    } else {
+        ++cluster->running;
+    }
+}
+
 static enum lq_status read_nodes(struct cluster_reader *reader)
 {
     struct lq_cluster *const cluster = reader->cluster;
@@ -58,18 +74,7 @@ static enum lq_status read_nodes(struct cluster_reader *reader)
     }
     cluster->nodes = json_array_size(list);
     for (size_t i = 0; i < cluster->nodes; ++i) {
-        const json_t *const node = json_array_get(list, i);
-        const char *const name = lq_json_get_text(node, "name", "");
-        const bool stopped = json_is_false(json_object_get(node, "running"));
-
-        cluster->only = cluster->nodes == 1 ? shown(reader, name) : NULL;
-        if (stopped || json_is_true(json_object_get(node, "being_drained"))) {
-            cluster->down = shown(reader, name);
-            cluster->drained = stopped ? cluster->drained : cluster->down;
-            (void)lq_map_keep(&reader->down, name, reader);
-        } else {
-            ++cluster->running;
-        }
+        note_node(reader, json_array_get(list, i));
     }
     if (status != LQ_OK || !(reader->query->partition || cluster->down)) {
         return status;
