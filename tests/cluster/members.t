@@ -4,6 +4,7 @@
 # and without one. The cases are in members.py and partitions.py.
 
 cluster_size=3
+# shellcheck disable=SC2034 # for node.sh
 node_settings='collect_statistics_interval = 2000'
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
