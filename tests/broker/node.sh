@@ -249,8 +249,11 @@ node_try() {
     return 1
 }
 
+# On a busy machine, the API answers a login before its overview stops failing.
 node_start() {
-    node_try node_launch "$1"
+    node_try node_launch "$1" &&
+        curl -sf -m 60 --retry 120 --retry-delay 1 -o "$1/overview" \
+            -u "$BROKER_USER:$BROKER_PASSWORD" "http://127.0.0.1:$BROKER_API_PORT/api/overview"
 }
 
 # Whether all of so many nodes know each other.
