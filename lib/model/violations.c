@@ -32,6 +32,7 @@ enum value_form { AN_INTEGER, A_STRING, AN_AGE, A_BOOLEAN, ANY_FORM };
 
 struct value_rule {
     const char *key;
+    size_t key_length; /* spares most comparisons of keys */
     unsigned owners;
     enum value_form form;
     int64_t least;
@@ -59,7 +60,8 @@ struct value_rule {
 #define STRATEGIES "at-most-once, at-least-once"
 
 static const struct value_rule rules[] = {
-#define VALUE(key, owners, values, with) {key, owners, values, LQ_DOES_##with},
+#define VALUE(key, owners, values, with)                                       \
+    {key, sizeof(key) - 1, owners, values, LQ_DOES_##with},
 #include "model/values.def"
 };
 
@@ -175,11 +177,12 @@ struct rule_lookup {
 static struct rule_lookup look_up(const struct validation *check,
                                   const struct lq_argument *value)
 {
+    const size_t length = strlen(value->key);
     struct rule_lookup found = {0};
     bool unchecked = false;
 
     for (const struct value_rule *at = rules; at < rules + RULE_COUNT; ++at) {
-        if (!(at->owners & check->owner) ||
+        if (at->key_length != length || !(at->owners & check->owner) ||
             !lq_str_equal(at->key, value->key)) {
             continue;
         }
