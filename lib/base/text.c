@@ -294,11 +294,16 @@ const char *lq_printable(struct lq_arena *arena, const char *text,
 {
     char *const shown = lq_alloc_array(arena, length + 1, 4);
     char *end = shown;
+    size_t plain = 0;
 
     if (!shown) {
         return "";
     }
-    for (size_t at = 0; at < length;) {
+    /* most texts are plain ASCII, which needs no decoding */
+    while (plain < length && text[plain] >= ' ' && text[plain] <= '~') {
+        *end++ = text[plain++];
+    }
+    for (size_t at = plain; at < length;) {
         uint32_t code = 0;
         const size_t known = lq_utf8_decode(text + at, length - at, &code);
         const size_t step = known ? known : 1;
