@@ -17,11 +17,6 @@ static bool is_secret(const struct lilyq_setting *setting)
            strstr(setting->text, "${secret:");
 }
 
-static bool is_same(const char *a, const char *b)
-{
-    return a && b ? lq_str_equal(a, b) : a == b;
-}
-
 static enum exit_code report_conflict(const struct invocation *invocation,
                                       const char *place, const char *other,
                                       const char *options)
@@ -48,7 +43,7 @@ static enum exit_code find_setting(const struct invocation *invocation,
         if (setting.withheld) {
             continue;
         }
-        if (found && !is_same(setting.text, out->text)) {
+        if (found && !lq_str_equal_or_null(setting.text, out->text)) {
             return report_conflict(invocation, setting.place, out->place,
                                    options);
         }
@@ -101,9 +96,10 @@ static enum exit_code compose_url(const struct invocation *invocation,
         strchr(host.text, ':') != strrchr(host.text, ':')) {
         host.text = lq_format(invocation->arena, "[%s]", host.text);
     }
-    *url = lq_format(invocation->arena, "%s://%s%s%s",
-                     is_same(tls->text, "true") ? "amqps" : "amqp", host.text,
-                     port.text ? ":" : "", port.text ? port.text : "");
+    *url =
+        lq_format(invocation->arena, "%s://%s%s%s",
+                  lq_str_equal_or_null(tls->text, "true") ? "amqps" : "amqp",
+                  host.text, port.text ? ":" : "", port.text ? port.text : "");
     *source = host.place;
     return EXIT_DONE;
 }
@@ -142,7 +138,7 @@ enum exit_code consumer_url(const struct invocation *invocation,
     if (!whole.text) {
         return compose_url(invocation, &tls, url, source);
     }
-    if (is_same(tls.text, "true") &&
+    if (lq_str_equal_or_null(tls.text, "true") &&
         strncasecmp(whole.text, secure, strlen(secure)) != 0) {
         report_error(&invocation->reporter,
                      "%s must begin with %s, since 'use_tls' is true",
@@ -276,7 +272,7 @@ enum exit_code consumer_vhost(const struct invocation *invocation,
         if (vhost.withheld || !vhost.place) {
             continue;
         }
-        if (found.place && !is_same(vhost.text, found.text)) {
+        if (found.place && !lq_str_equal_or_null(vhost.text, found.text)) {
             return report_conflict(invocation, vhost.place, found.place,
                                    "'--vhost'");
         }

@@ -28,18 +28,14 @@ static const char *next_exchange(const struct lq_queue_facts *facts)
         .text;
 }
 
-static bool is_same_text(const char *a, const char *b)
-{
-    return a && b ? lq_str_equal(a, b) : a == b;
-}
-
 static bool is_same_route(const struct lq_queue_facts *a,
                           const struct lq_queue_facts *b)
 {
     static const char key[] = "x-dead-letter-routing-key";
 
-    return is_same_text(next_exchange(a), next_exchange(b)) &&
-           is_same_text(lq_setting_of(a, key).text, lq_setting_of(b, key).text);
+    return lq_str_equal_or_null(next_exchange(a), next_exchange(b)) &&
+           lq_str_equal_or_null(lq_setting_of(a, key).text,
+                                lq_setting_of(b, key).text);
 }
 
 /* Whether an object may end up with a policy, or none, that it has not now. */
@@ -272,7 +268,7 @@ static void add_starts(struct needed_route_search *search,
         }
         reach_next(search, &facts);
         if (facts.target == LQ_TARGET_EXCHANGE && now &&
-            !is_same_text(now, next)) {
+            !lq_str_equal_or_null(now, next)) {
             reach(search, object->name, true);
         }
     }

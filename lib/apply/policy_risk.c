@@ -56,11 +56,6 @@ static struct final_queue *state_of(const struct risk_search *search,
     return &search->states[after - search->after.nodes];
 }
 
-static bool is_same(const char *a, const char *b)
-{
-    return a && b ? lq_str_equal(a, b) : a == b;
-}
-
 /* In a delay queue without a TTL, each message has its own. */
 static bool expires_messages(const struct lq_queue_node *node)
 {
@@ -252,11 +247,11 @@ static const char *rerouted_by(const struct queue_change *change)
 {
     const char *const exchange = exchange_of(&change->facts[0]);
 
-    if (!is_same(exchange, exchange_of(&change->facts[1]))) {
+    if (!lq_str_equal_or_null(exchange, exchange_of(&change->facts[1]))) {
         return "dead-letter-exchange";
     }
-    return exchange && !is_same(key_of(&change->facts[0]),
-                                key_of(&change->facts[1]))
+    return exchange && !lq_str_equal_or_null(key_of(&change->facts[0]),
+                                             key_of(&change->facts[1]))
                ? "dead-letter-routing-key"
                : NULL;
 }
@@ -361,8 +356,9 @@ static void compare_pair(struct risk_search *search,
         note_flow(search, &change);
         check_settings(search, &change);
     } else if (!search->alternate.policy &&
-               !is_same(lq_setting_of(&change.facts[0], alternate).text,
-                        lq_setting_of(&change.facts[1], alternate).text)) {
+               !lq_str_equal_or_null(
+                   lq_setting_of(&change.facts[0], alternate).text,
+                   lq_setting_of(&change.facts[1], alternate).text)) {
         search->alternate = (struct risk_cause){change.policy, alternate};
         search->flow_changes = true;
     }
@@ -464,7 +460,7 @@ static size_t count_edges(const struct lq_queue_node *node)
 static bool loses_alternate(const struct lq_queue_node *old,
                             const struct lq_queue_node *new)
 {
-    return is_same(old->exchange, new->exchange) &&
+    return lq_str_equal_or_null(old->exchange, new->exchange) &&
            new->routed != LQ_MATCH_YES &&
            (count_edges(new) < count_edges(old) ||
             (old->out && old->routed == LQ_MATCH_YES));

@@ -441,3 +441,8 @@ bool lq_str_equal(const char *a, const char *b)
 {
     return strcmp(a, b) == 0;
 }
+
+bool lq_str_equal_or_null(const char *a, const char *b)
+{
+    return a && b ? lq_str_equal(a, b) : a == b;
+}

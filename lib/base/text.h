@@ -92,4 +92,7 @@ const char *lq_suggest(const char *word, const char *const *words,
 
 bool lq_str_equal(const char *a, const char *b);
 
+/* The same for texts that may be NULL, which equals only NULL. */
+bool lq_str_equal_or_null(const char *a, const char *b);
+
 #endif

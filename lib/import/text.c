@@ -94,11 +94,6 @@ const char *lq_import_entry_text(const struct lq_import_entry *entry,
     return lq_buffer_text(&file.buffer);
 }
 
-static bool is_same(const char *a, const char *b)
-{
-    return a == b || (a && b && lq_str_equal(a, b));
-}
-
 static bool is_common(const struct lq_import *import, enum lq_entry_field field,
                       const struct lq_import_value *wanted)
 {
@@ -106,8 +101,8 @@ static bool is_common(const struct lq_import *import, enum lq_entry_field field,
         const struct lq_import_value *const value =
             &entry_at(import, i)->values[field];
 
-        if (!is_same(value->text, wanted->text) ||
-            !is_same(value->note, wanted->note)) {
+        if (!lq_str_equal_or_null(value->text, wanted->text) ||
+            !lq_str_equal_or_null(value->note, wanted->note)) {
             return false;
         }
     }

@@ -172,11 +172,6 @@ static enum lq_status parse_item(const char *url, struct lq_diags *diags,
     return lq_management_url_parse(url, diags, out);
 }
 
-static bool is_same_text(const char *one, const char *other)
-{
-    return one && other ? lq_str_equal(one, other) : one == other;
-}
-
 /* A node that is down must not make a password travel unencrypted. */
 static enum lq_status check_alike(const struct lq_connection *one,
                                   const struct lq_connection *other,
@@ -187,8 +182,8 @@ static enum lq_status check_alike(const struct lq_connection *one,
                         SUBJECT "s must all begin with https://, or all with "
                                 "http://");
     }
-    return is_same_text(one->username, other->username) &&
-                   is_same_text(one->password, other->password)
+    return lq_str_equal_or_null(one->username, other->username) &&
+                   lq_str_equal_or_null(one->password, other->password)
                ? LQ_OK
                : lq_error(diags, NULL,
                           SUBJECT "s must all have the same user and "
