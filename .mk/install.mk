@@ -16,7 +16,7 @@ zshdir = $(datadir)/zsh/$(if $(and $(filter /usr,$(PREFIX)),$(wildcard \
 MANUALS := $(wildcard man/*.[1357])
 COMPLETIONS := $(addprefix $(BUILD)/completion/,bash zsh fish)
 INPUT_SCHEMA := $(BUILD)/lilyq-input.schema.json
-SCHEMAS := $(wildcard man/*.schema.json) $(INPUT_SCHEMA)
+SCHEMAS := $(wildcard man/schema/*.schema.json) $(INPUT_SCHEMA)
 
 # mode:source:destination, for .mk/install
 INSTALLED = \

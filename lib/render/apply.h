@@ -20,7 +20,7 @@ enum lq_status lq_apply_text_render(const struct lq_topology *topology,
                                     const struct lilyq_sink *sink) LQ_CHECK;
 
 /*
- * The same with more detail as a document (man/lilyq-apply.schema.json).
+ * The same with more detail as a document (lilyq-apply.schema.json).
  * `arena` is for scratch. LQ_OK, LQ_IO (the sink refused) or LQ_NOMEM.
  */
 enum lq_status lq_apply_json_render(const struct lq_topology *topology,

@@ -27,7 +27,7 @@ enum lq_status lq_stock_text_render(const struct lq_stock_list *list,
                                     struct lq_arena *arena,
                                     const struct lilyq_sink *sink) LQ_CHECK;
 
-/* The lilyq-dlq-list document (man/lilyq-dlq-list.schema.json). */
+/* The lilyq-dlq-list document (lilyq-dlq-list.schema.json). */
 enum lq_status lq_stock_json_render(const struct lq_stock_list *list,
                                     const struct lilyq_sink *sink) LQ_CHECK;
 
@@ -51,7 +51,7 @@ void lq_letters_json_begin(struct lq_json *json, const char *format,
                            const struct lq_letters *letters,
                            const struct lilyq_sink *sink);
 
-/* The largest groups as a table, or all (man/lilyq-dlq-groups.schema.json). */
+/* The largest groups as a table, or all (lilyq-dlq-groups.schema.json). */
 enum lq_status lq_groups_render(const struct lq_letters *letters, bool as_json,
                                 struct lq_arena *arena,
                                 const struct lilyq_sink *sink) LQ_CHECK;
@@ -61,7 +61,7 @@ enum lq_status lq_letters_text_render(const struct lq_letters *letters,
                                       struct lq_arena *arena,
                                       const struct lilyq_sink *sink) LQ_CHECK;
 
-/* The lilyq-dlq-show document (man/lilyq-dlq-show.schema.json). */
+/* The lilyq-dlq-show document (lilyq-dlq-show.schema.json). */
 enum lq_status lq_letters_json_render(const struct lq_letters *letters,
                                       struct lq_arena *arena,
                                       const struct lilyq_sink *sink) LQ_CHECK;
@@ -78,13 +78,13 @@ enum lq_status lq_letters_lines_render(const struct lq_letters *letters,
 enum lq_status lq_verdict_text_render(const struct lq_verdict *verdict,
                                       const struct lilyq_sink *sink) LQ_CHECK;
 
-/* The lilyq-dlq-verify document (man/lilyq-dlq-verify.schema.json). */
+/* The lilyq-dlq-verify document (lilyq-dlq-verify.schema.json). */
 enum lq_status lq_verdict_json_render(const struct lq_verdict *verdict,
                                       const struct lilyq_sink *sink) LQ_CHECK;
 
 struct lq_targets;
 
-/* The document of man/lilyq-dlq-report.schema.json. `targets` may be NULL. */
+/* The document of lilyq-dlq-report.schema.json. `targets` may be NULL. */
 enum lq_status lq_dlq_report_render(const struct lilyq_dlq_report *report,
                                     const struct lq_dlq_result *result,
                                     const struct lq_targets *targets,

@@ -22,7 +22,7 @@ enum lq_status lq_explain_text_render(const struct lq_explanation *explanation,
 
 /*
  * The lilyq-explain document, format_version 1
- * (man/lilyq-explain.schema.json). LQ_OK, LQ_IO or LQ_NOMEM.
+ * (lilyq-explain.schema.json). LQ_OK, LQ_IO or LQ_NOMEM.
  */
 enum lq_status lq_explain_json_render(const struct lq_explanation *explanation,
                                       const struct lilyq_sink *sink) LQ_CHECK;

@@ -22,7 +22,7 @@ struct lq_accounts {
 
 /*
  * The lilyq-permissions document, format_version 1
- * (man/lilyq-permissions.schema.json). It is also a definitions file. LQ_OK,
+ * (lilyq-permissions.schema.json). It is also a definitions file. LQ_OK,
  * LQ_IO (the sink refused) or LQ_NOMEM.
  */
 enum lq_status

@@ -10,7 +10,7 @@
 #include "json/write.h"
 
 /*
- * The lilyq-plan document, format_version 1 (man/lilyq-plan.schema.json).
+ * The lilyq-plan document, format_version 1 (lilyq-plan.schema.json).
  * The warnings among `diags` go into it. LQ_OK, LQ_IO (the sink refused) or
  * LQ_NOMEM.
  */

@@ -18,7 +18,7 @@ struct lq_policy_set {
 
 /*
  * The lilyq-policies document, format_version 1
- * (man/lilyq-policies.schema.json). It is also a definitions file. LQ_OK, LQ_IO
+ * (lilyq-policies.schema.json). It is also a definitions file. LQ_OK, LQ_IO
  * (the sink refused) or LQ_NOMEM, as for the others.
  */
 enum lq_status lq_policies_json_render(const struct lq_policy_set *set,

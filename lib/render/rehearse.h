@@ -15,7 +15,7 @@ enum lq_status lq_rehearsal_text_render(const struct lq_rehearsal *about,
 
 /*
  * The lilyq-rehearsal document, format_version 1
- * (man/lilyq-rehearsal.schema.json).
+ * (lilyq-rehearsal.schema.json).
  */
 enum lq_status lq_rehearsal_json_render(const struct lq_rehearsal *about,
                                         struct lq_arena *arena,

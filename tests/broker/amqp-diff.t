@@ -33,7 +33,7 @@ found() {
 valid() {
     cp "$out_file" document.json
     run /usr/bin/python3 -m jsonschema -i document.json \
-        "$root/man/lilyq-diff.schema.json"
+        "$root/man/schema/lilyq-diff.schema.json"
     exits 0 "$1"
 }
 

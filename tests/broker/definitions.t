@@ -9,7 +9,7 @@
 valid() {
     printf '%s\n' "$out" >report.json
     run /usr/bin/python3 -m jsonschema -i report.json \
-        "$root/man/lilyq-apply.schema.json"
+        "$root/man/schema/lilyq-apply.schema.json"
     exits 0 "$1"
 }
 

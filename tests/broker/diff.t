@@ -76,7 +76,7 @@ like "$(jq -r .source.broker_version <<<"$out")" '^[34]\.[0-9]+\.[0-9]+' \
     'and which version it met'
 printf '%s\n' "$out" >document.json
 ok 'the document is as its schema says' /usr/bin/python3 -m jsonschema \
-    -i document.json "$root/man/lilyq-diff.schema.json"
+    -i document.json "$root/man/schema/lilyq-diff.schema.json"
 
 {
     printf '[broker]\nurl = %s\nmanagement_url = %s\n\n' "$url" "$management"

@@ -41,7 +41,7 @@ queue-orphaned orders.created.retry.v2.4000ms -
 queue-shadowed orders.created -' 'all of it is found, without figures'
 printf '%s\n' "$out" >document.json
 ok 'the document is as its schema says' /usr/bin/python3 -m jsonschema \
-    -i document.json "$root/man/lilyq-diff.schema.json"
+    -i document.json "$root/man/schema/lilyq-diff.schema.json"
 
 no_password_shown
 done_testing

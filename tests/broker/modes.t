@@ -64,7 +64,7 @@ is "$(jq -c '[.bindings[] | select(.result == "pending").destination]' <<<"$out"
     'and the bindings that cannot be there'
 printf '%s\n' "$out" >report.json
 ok 'the report is as its schema says' /usr/bin/python3 -m jsonschema \
-    -i report.json "$root/man/lilyq-apply.schema.json"
+    -i report.json "$root/man/schema/lilyq-apply.schema.json"
 
 api DELETE "queues/$vhost/orders.paid"
 declare_queue orders.paid '{"durable":true,"arguments":{"x-max-length":7}}'

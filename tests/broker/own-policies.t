@@ -33,7 +33,7 @@ finds() {
     is "$(findings)" "$1" "$2: through the management API"
     cp "$out_file" document.json
     run /usr/bin/python3 -m jsonschema -i document.json \
-        "$root/man/lilyq-diff.schema.json"
+        "$root/man/schema/lilyq-diff.schema.json"
     exits 0 "$2: in a document as its schema says"
     api GET definitions >exported.json
     run "$lilyq" diff -o json --definitions exported.json --vhost "$vhost" \

@@ -82,7 +82,7 @@ results() {
 valid() {
     cp "$out_file" report.json
     run /usr/bin/python3 -m jsonschema -i report.json \
-        "$root/man/lilyq-apply.schema.json"
+        "$root/man/schema/lilyq-apply.schema.json"
     exits 0 "$1"
 }
 # is_as_before NAME: what the broker holds is what it held at `before`.

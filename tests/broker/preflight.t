@@ -47,7 +47,7 @@ is "$(jq -r '.management' <<<"$out")" "$management" 'it says where it looked'
 is "$(jq '.broker' <<<"$out")" null 'and connected to no broker for that'
 printf '%s\n' "$out" >report.json
 ok 'the report is as its schema says' /usr/bin/python3 -m jsonschema \
-    -i report.json "$root/man/lilyq-apply.schema.json"
+    -i report.json "$root/man/schema/lilyq-apply.schema.json"
 
 reserve_port
 apply_to "amqp://$BROKER_USER@$closed/$vhost" \
@@ -115,7 +115,7 @@ is "$(jq -c '[.summary[] | [.conflicts, .pending]]' <<<"$out")" \
     '[[1,2],[2,7],[0,9]]' 'and what is missing'
 printf '%s\n' "$out" >report.json
 ok 'its report is as its schema says' /usr/bin/python3 -m jsonschema \
-    -i report.json "$root/man/lilyq-apply.schema.json"
+    -i report.json "$root/man/schema/lilyq-apply.schema.json"
 
 apply lilyq.ini
 exits 4 'AMQP finds the same conflicts: 4'

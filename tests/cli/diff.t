@@ -158,7 +158,7 @@ for path in sys.argv[2:]:
     with open(path, encoding="utf-8") as file:
         print(path, validator.is_valid(json.load(file)))
 PYTHON
-run /usr/bin/python3 valid.py "$root/man/lilyq-diff.schema.json" \
+run /usr/bin/python3 valid.py "$root/man/schema/lilyq-diff.schema.json" \
     document.json accepted.json bad*.json
 is "$(grep -c False <<<"$out")" 11 'the schema takes nothing else'
 is "$(grep True <<<"$out")" $'document.json True\naccepted.json True' 'and the output matches its schema'

@@ -98,7 +98,7 @@ run "$lilyq" dlq verify -o json empty
 exits 0 'an empty audit is sound'
 cp "$out_file" empty.json
 ok 'the document is as its schema says' /usr/bin/python3 check.py \
-    "$root/man/lilyq-dlq-verify.schema.json" verdict.json empty.json
+    "$root/man/schema/lilyq-dlq-verify.schema.json" verdict.json empty.json
 
 printf '[queue:a]\n' >lilyq.ini
 run "$lilyq" dlq verify lilyq.ini

@@ -13,14 +13,14 @@ cp "$data/plan/documented/input.ini" lilyq.ini
 /usr/bin/python3 -c 'import jsonschema' 2>"$err_file" ||
     bail_out "python3-jsonschema is missing: $(<"$err_file")"
 VECTORS_STEP=${VECTORS_STEP:-4} run "$root/tests/lib/check_lives" "$lilyq" \
-    "$root/man/lilyq-explain.schema.json" "$data/vectors/select.jsonl" \
+    "$root/man/schema/lilyq-explain.schema.json" "$data/vectors/select.jsonl" \
     "$data"/plan/*/input.ini
 exits 0 'every life follows the contract'
 like "$out" '^[1-9][0-9]* lives$' 'and there are some'
 diag "$out"
 
 VECTORS_STEP=${VECTORS_STEP:-6} run "$root/tests/lib/check_loads" "$lilyq" \
-    "$root/man/lilyq-explain.schema.json" "$data/vectors/random.jsonl"
+    "$root/man/schema/lilyq-explain.schema.json" "$data/vectors/random.jsonl"
 exits 0 'whatever the load is, the numbers agree'
 like "$out" '^[1-9][0-9]* loads$' 'for some loads'
 diag "$out"
@@ -28,7 +28,7 @@ diag "$out"
 "$lilyq" explain -o json orders.created >life.json
 valid() {
     "$root/tests/lib/check_plans" "$lilyq" \
-        "$root/man/lilyq-explain.schema.json" "$1" >/dev/null 2>&1
+        "$root/man/schema/lilyq-explain.schema.json" "$1" >/dev/null 2>&1
 }
 ok 'an explanation is valid' valid life.json
 while IFS='|' read -r edit name; do

@@ -36,7 +36,7 @@ is "$(jq -c '[.items[] | [.kind, .spec.deletionPolicy]] | unique' retain.json)" 
     '[["Binding",null],["Exchange",null],["Policy",null],["Queue","retain"]]' \
     'every queue, and nothing else, gets the deletion policy'
 ok 'which the schema allows' /usr/bin/python3 -m jsonschema -i retain.json \
-    "$root/man/lilyq-kubernetes.schema.json"
+    "$root/man/schema/lilyq-kubernetes.schema.json"
 run "$lilyq" plan --deletion-policy retain "$root/tests/data/plan/quorum/input.ini"
 exits 2 'other formats have no deletion policy'
 

@@ -191,7 +191,7 @@ END
 
 cp "$out_file" first.json
 ok 'the document fits its schema' /usr/bin/python3 -m jsonschema -i first.json \
-    "$root/man/lilyq-lint.schema.json"
+    "$root/man/schema/lilyq-lint.schema.json"
 edit '.queues |= reverse'
 lint -o json
 same "$out_file" first.json 'the order of the input does not matter'

@@ -165,7 +165,7 @@ is "$(section lilyq.1 'EXIT STATUS' | sed -n 's/^\.It //p')" \
     'lilyq(1) has every exit status'
 
 is "$(section lilyq.1 FILES | sed -n 's/^\.It Li \(.*\)/lilyq-\1.schema.json/p' | sort)" \
-    "$(cd "$man" && printf '%s\n' lilyq-input.schema.json *.schema.json | sort)" \
+    "$(cd "$man/schema" && printf '%s\n' lilyq-input.schema.json *.schema.json | sort)" \
     'lilyq(1) has every JSON Schema'
 
 # The codes of findings.

@@ -47,7 +47,7 @@ cp "$out_file" diff.json
 is "$(jq -r '[.neighbours[] | select(.resource == "queue").name] | join(" ")' diff.json)" \
     'bills bills.dlq.v2 bills.retry.v2.1000ms' "the JSON lists the neighbour's queues"
 ok 'as its schema says' /usr/bin/python3 -m jsonschema -i diff.json \
-    "$root/man/lilyq-diff.schema.json"
+    "$root/man/schema/lilyq-diff.schema.json"
 printf '[broker]\nowns_vhost = yes\n' >owner.ini
 compare owner.ini ours.ini
 exits 3 'the key claims the vhost too'

@@ -226,7 +226,7 @@ is "$(jq -c '.native_retry[].arguments' "$out_file" | sort -u)" \
 {"x-queue-type":"quorum"}' 'a single active consumer stays single'
 cp "$out_file" single.json
 run "$root/tests/lib/check_plans" "$lilyq" \
-    "$root/man/lilyq-policies.schema.json" single.json
+    "$root/man/schema/lilyq-policies.schema.json" single.json
 exits 0 'which the schema knows'
 run "$lilyq" policies --native-retry --broker-version 4.2
 exits 2 'an older broker has no such limit'

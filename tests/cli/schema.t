@@ -16,7 +16,7 @@ refuses() {
         jq "$edit" "$3" >"bad-${#names[@]}.json"
         names+=("$name")
     done
-    run "$root/tests/lib/check_plans" "$lilyq" "$root/man/lilyq-$2.schema.json" \
+    run "$root/tests/lib/check_plans" "$lilyq" "$root/man/schema/lilyq-$2.schema.json" \
         bad-*.json
     for edit in "${!names[@]}"; do
         has "$err" "bad-$edit.json: " "$1 not valid with ${names[edit]}"
@@ -25,7 +25,7 @@ refuses() {
 }
 
 run "$root/tests/lib/check_plans" "$lilyq" \
-    "$root/man/lilyq-plan.schema.json" \
+    "$root/man/schema/lilyq-plan.schema.json" \
     "$root"/tests/data/plan/*/plan.json "$root"/tests/data/vectors/*.jsonl
 exits 0 'every plan of the test data is valid'
 like "$out" '^[1-9][0-9]* plans' 'and there are some'
@@ -49,14 +49,14 @@ del(.queues[0].arguments["x-dead-letter-routing-key"])|half a dead-letter target
 END
 
 run "$root/tests/lib/check_plans" "$lilyq" \
-    "$root/man/lilyq-kubernetes.schema.json" \
+    "$root/man/schema/lilyq-kubernetes.schema.json" \
     "$root"/tests/data/plan/*/kubernetes.json
 exits 0 'all manifests of the test data are valid'
 
 "$lilyq" plan -q -o kubernetes --cluster infra/rabbit --policies \
     "$root/tests/data/plan/quorum/input.ini" >manifests.json
 run "$root/tests/lib/check_plans" "$lilyq" \
-    "$root/man/lilyq-kubernetes.schema.json" manifests.json
+    "$root/man/schema/lilyq-kubernetes.schema.json" manifests.json
 exits 0 'and so are those of policies'
 refuses 'manifests are' kubernetes manifests.json <<'END'
 .extra = 1|an unknown member
@@ -74,13 +74,13 @@ refuses 'manifests are' kubernetes manifests.json <<'END'
 END
 
 run "$root/tests/lib/check_plans" "$lilyq" \
-    "$root/man/lilyq-terraform.schema.json" \
+    "$root/man/schema/lilyq-terraform.schema.json" \
     "$root"/tests/data/plan/*/terraform.json
 exits 0 'all configurations of the test data are valid'
 "$lilyq" plan -q -o terraform --policies \
     "$root/tests/data/plan/quorum/input.ini" >configuration.json
 run "$root/tests/lib/check_plans" "$lilyq" \
-    "$root/man/lilyq-terraform.schema.json" configuration.json
+    "$root/man/schema/lilyq-terraform.schema.json" configuration.json
 exits 0 'and so are those of policies'
 refuses 'a configuration is' terraform configuration.json <<'END'
 .extra = 1|an unknown member
@@ -96,7 +96,7 @@ refuses 'a configuration is' terraform configuration.json <<'END'
 END
 
 run "$root/tests/lib/check_plans" "$lilyq" \
-    "$root/man/lilyq-permissions.schema.json" \
+    "$root/man/schema/lilyq-permissions.schema.json" \
     "$root"/tests/data/plan/*/permissions.json
 exits 0 'all permissions of the test data are valid'
 is "$out" "$(find "$root/tests/data/plan" -name input.ini | wc -l) plans" \
@@ -120,7 +120,7 @@ for input in "$root"/tests/data/plan/*/input.ini; do
     "$lilyq" policies -q --native-retry "$input" >"native-${folder##*/}.json"
 done
 run "$root/tests/lib/check_plans" "$lilyq" \
-    "$root/man/lilyq-policies.schema.json" \
+    "$root/man/schema/lilyq-policies.schema.json" \
     "$root"/tests/data/plan/*/policies.json native-*.json
 exits 0 'all policies of the test data are valid'
 like "$out" '^1[0-9] plans' 'both kinds of every plan'
@@ -150,7 +150,7 @@ for input in "$root"/tests/data/lint/LQ*/bad.ini; do
 done
 "$lilyq" lint -q -o json "$root/tests/data/plan/punctuation/input.ini" \
     >punctuation.findings.json
-run "$root/tests/lib/check_plans" "$lilyq" "$root/man/lilyq-lint.schema.json" \
+run "$root/tests/lib/check_plans" "$lilyq" "$root/man/schema/lilyq-lint.schema.json" \
     ./*.findings.json
 exits 0 'all findings of the test data are valid'
 

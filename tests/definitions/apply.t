@@ -110,7 +110,7 @@ for command in plan apply diff; do
     run "$lilyq" "$command" -o json "${words[@]}" lilyq.ini d.json
     cp "$out_file" report.json
     ok "the JSON of $command follows its schema" /usr/bin/python3 -m jsonschema -i report.json \
-        "$root/man/lilyq-$command.schema.json"
+        "$root/man/schema/lilyq-$command.schema.json"
 done
 node_ctl -q export_definitions - >ctl.json
 run "$lilyq" diff --vhost "$vhost" --fail-on missing,different,unverified --definitions ctl.json

@@ -22,7 +22,7 @@ publish() {
 fits_schema() {
     cp "$out_file" list.json
     ok 'the document fits its schema' /usr/bin/python3 -m jsonschema -i list.json \
-        "$root/man/lilyq-dlq-list.schema.json"
+        "$root/man/schema/lilyq-dlq-list.schema.json"
 }
 
 new_vhost

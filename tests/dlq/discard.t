@@ -49,7 +49,7 @@ lilyq: nothing restored" 'and that is all there is to say'
         '["restore","gone.jsonl","orders.dlq.v2",6]' 'and reported'
     cp "$out_file" report.json
     run /usr/bin/python3 -m jsonschema -i report.json \
-        "$root/man/lilyq-dlq-report.schema.json"
+        "$root/man/schema/lilyq-dlq-report.schema.json"
     exits 0 'the report is as its schema says'
     is "$(letters)" "$before" 'as they were, in their order'
     dlq restore --expect 6 lilyq-restore-*.jsonl

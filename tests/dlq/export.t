@@ -35,7 +35,7 @@ is "$(jq -c '.message | [.body, (.properties.headers | length)]' whole.jsonl | h
 ["{\"order\":2}",7]' 'with their bodies and headers'
 
 ok 'each line is as its schema says' "$root/tests/lib/check_lines" \
-    "$root/man/lilyq-dlq-letter.schema.json" whole.jsonl
+    "$root/man/schema/lilyq-dlq-letter.schema.json" whole.jsonl
 
 export_to some.jsonl --limit 5
 exits 0 'letters are exported to a file'

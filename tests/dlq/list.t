@@ -151,7 +151,7 @@ is "$(jq -c '.queues[] | .scan | [.letters?, .undated?, .oldest_died_at_source?,
     '[3,2,"timestamp","CARD_DECLINED",2,"OUT_OF_STOCK",1]
 [3,2,"timestamp","CARD_DECLINED",2,"OUT_OF_STOCK",1]
 [null,null,null]' 'and say why and when they died'
-run /usr/bin/python3 -m jsonschema -i list.json "$root/man/lilyq-dlq-list.schema.json"
+run /usr/bin/python3 -m jsonschema -i list.json "$root/man/schema/lilyq-dlq-list.schema.json"
 exits 0 'which the schema knows'
 list # one more login: what was before it is in the log when it is
 for ((tries = 0; tries < patience * 10 && $(logins) < before + 3; tries++)); do pause 0.1; done

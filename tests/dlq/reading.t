@@ -229,7 +229,7 @@ dlq show errors --limit 1 --max-body 4 -o json
 is "$(jq -c '[.truncated, .letters[].body_truncated]' <<<"$out")" '[true,false]' \
     'a list that is cut says so'
 ok 'as its schema allows' /usr/bin/python3 -m jsonschema -i "$out_file" \
-    "$root/man/lilyq-dlq-show.schema.json"
+    "$root/man/schema/lilyq-dlq-show.schema.json"
 dlq show errors --digest abc
 exits 2 'a part of a digest is refused'
 

@@ -55,7 +55,7 @@ for kind in classic quorum; do
         'as what they were'
 
     ok "$type: each line of the audit is as its schema says" \
-        "$root/tests/lib/check_lines" "$root/man/lilyq-dlq-audit.schema.json" lilyq-audit.jsonl
+        "$root/tests/lib/check_lines" "$root/man/schema/lilyq-dlq-audit.schema.json" lilyq-audit.jsonl
     run "$lilyq" dlq verify
     exits 0 "$type: the audit is sound"
     sed -i '50s/confirmed/returned/' lilyq-audit.jsonl

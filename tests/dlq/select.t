@@ -21,7 +21,7 @@ selects() {
 # conforms SCHEMA FILE...
 conforms() {
     local -r files=("${@:2}")
-    run /usr/bin/python3 -m jsonschema "${files[@]/#/-i}" "$root/man/lilyq-dlq-$1.schema.json"
+    run /usr/bin/python3 -m jsonschema "${files[@]/#/-i}" "$root/man/schema/lilyq-dlq-$1.schema.json"
     exits 0 "the schema of $1 holds"
 }
 

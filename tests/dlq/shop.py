@@ -20,7 +20,7 @@ AMQP, API, BOTH = [False], [True], [False, True]  # whether a case gets the mana
 
 def validate(document, name):
     """Return the document if it fits its published schema."""
-    schema = json.loads((ROOT / f"man/lilyq-dlq-{name}.schema.json").read_text())
+    schema = json.loads((ROOT / f"man/schema/lilyq-dlq-{name}.schema.json").read_text())
     jsonschema.validate(document, schema)
     return document
 

@@ -83,7 +83,7 @@ has "$err" "lilyq: left out 14 messages of unknown age; '--include-undated' incl
 is "$(ids --min-attempt 5)" '' 'perhaps none'
 show -m orders.created -o json --body
 cp "$out_file" document.json
-run python3 -m jsonschema -i document.json "$root/man/lilyq-dlq-show.schema.json"
+run python3 -m jsonschema -i document.json "$root/man/schema/lilyq-dlq-show.schema.json"
 exits 0 'the document is as its schema says'
 is "$(jq -r '.letters[5].message.properties.headers[] |
     select(.name == "x-retry-count") | "\(.type) \(.value)"' document.json)" \

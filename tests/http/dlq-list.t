@@ -77,11 +77,11 @@ for edit in del\(.vhost\) '.queues[0].extra = 1' '.queues[1].ready = -1' \
     '.queues[2].delivery_limit = "no"' '.queues[3].bytes = "9"'; do
     jq "$edit" list.json >wrong.json
     run "$root/tests/lib/check_plans" "$lilyq" \
-        "$root/man/lilyq-dlq-list.schema.json" wrong.json
+        "$root/man/schema/lilyq-dlq-list.schema.json" wrong.json
     has "$err" 'wrong.json: ' "the schema refuses a document after $edit"
 done
 run "$root/tests/lib/check_plans" "$lilyq" \
-    "$root/man/lilyq-dlq-list.schema.json" list.json
+    "$root/man/schema/lilyq-dlq-list.schema.json" list.json
 exits 0 'and takes what is printed'
 
 sed -i 's/"young.dlq.v2"/"other"/' totals-1

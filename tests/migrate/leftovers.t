@@ -29,7 +29,7 @@ loses_an_entry() {
     prune --dry-run -o json --against before.ini
     exits 3 'one with the entry does'
     cp "$out_file" steps.json
-    run /usr/bin/python3 -m jsonschema -i steps.json "$root/man/lilyq-steps.schema.json"
+    run /usr/bin/python3 -m jsonschema -i steps.json "$root/man/schema/lilyq-steps.schema.json"
     exits 0 'in the form that the schema describes'
     prune --steps steps.json --against before.ini
     exits 0 'steps that somebody has reviewed are taken'

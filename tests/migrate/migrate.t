@@ -49,7 +49,7 @@ has "$out" "there must be no consumers until everything is done: queue 'orders'"
     'and says what to know'
 migrate -n -o json new.ini
 cp "$out_file" steps.json
-run /usr/bin/python3 -m jsonschema -i steps.json "$root/man/lilyq-steps.schema.json"
+run /usr/bin/python3 -m jsonschema -i steps.json "$root/man/schema/lilyq-steps.schema.json"
 exits 0 'the steps are as their schema says'
 migrate -n -o json old.ini
 cp "$out_file" none.json

@@ -60,7 +60,7 @@ is "$(scratches)" '' 'and no other is left'
 rehearse -o json classic.ini
 cp "$out_file" rehearsal.json
 run /usr/bin/python3 -m jsonschema -i rehearsal.json \
-    "$root/man/lilyq-rehearsal.schema.json"
+    "$root/man/schema/lilyq-rehearsal.schema.json"
 exits 0 'the report is as its schema says'
 is "$(jq -c '.cases | map(.delay_millis)' rehearsal.json)" '[null,1000,2000,4000,null]' \
     'and has a case for each bucket, the main queue and dead letters'

@@ -113,7 +113,7 @@ list fields outputs/*.json >fields.txt
 
 if [[ -n ${RECORD:-} ]]; then
     list flags "$lilyq" >flags.txt
-    list schemas "$build/../man" >schemas.txt
+    list schemas "$build/../man/schema" >schemas.txt
     # Only what no earlier release had is stored.
     rm -f "$releases/$RECORD"/*.txt
     for file in *.txt; do
@@ -123,7 +123,7 @@ if [[ -n ${RECORD:-} ]]; then
     skip_all "recorded $RECORD"
 fi
 
-list schemas "$root/man" >schemas.txt
+list schemas "$root/man/schema" >schemas.txt
 for name in a433360 44a0f29 432fd86 59e909c8; do
     is "$(refused 2>&1 <"$releases/$name/flags.txt")" '' \
         "$name: every command, flag and choice is accepted"
