@@ -147,6 +147,15 @@ enum lilyq_option {
     /* text: how many messages the policies of lilyq_apply() may drop, as a
      * number or a range such as "0-500" */
     LILYQ_OPTION_EXPECT_DROPPED,
+    /* 0 or 1: lilyq_plan() takes all virtual hosts of definitions files unless
+     * one is named. They can be rendered, linted and compared with an earlier
+     * plan. */
+    LILYQ_OPTION_ALL_VHOSTS,
+    /* 0 or 1: the same with their users, permissions and parameters, and for
+     * lilyq_diff() and lilyq_apply() too. Set it before lilyq_plan(). */
+    LILYQ_OPTION_WHOLE_FILE,
+    /* 0 or 1: lilyq_apply() changes those of them that exist and differ */
+    LILYQ_OPTION_UPDATE,
 };
 
 /*
