@@ -631,7 +631,7 @@ const struct command cmd_apply = {
                 "--password-file secret\n",
     .common = {"dry-run", "url", "password-file", "env", "policies"},
     .operands = OPERAND_PLAN,
-    .options = {options, policy_name_options, policy_dlq_options,
-                connection_options, apply_options},
+    .options = {options, from_vhost_options, policy_name_options,
+                policy_dlq_options, connection_options, apply_options},
     .run = run_command,
 };

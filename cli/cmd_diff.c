@@ -563,7 +563,7 @@ const struct command cmd_diff = {
                 "  git show main:lilyq.ini | lilyq diff --against -\n",
     .common = {"output", "management-url", "definitions", "against"},
     .operands = OPERAND_FILES,
-    .options = {options, policy_name_options, policy_dlq_options,
-                connection_options},
+    .options = {options, from_vhost_options, policy_name_options,
+                policy_dlq_options, connection_options},
     .run = run_command,
 };

@@ -354,7 +354,7 @@ const struct command cmd_lint = {
     .common = {"output", "fail-on", "all-queues", "management-url"},
     .heading = "Check",
     .operands = OPERAND_FILES,
-    .options = {options, policy_name_options, broker_version_options,
-                policy_dlq_options, connection_options},
+    .options = {options, from_vhost_options, policy_name_options,
+                broker_version_options, policy_dlq_options, connection_options},
     .run = run_command,
 };

@@ -1,5 +1,6 @@
 #include "command.h"
 #include "connection.h"
+#include "definitions.h"
 #include "input.h"
 #include "policy.h"
 #include "steps.h"
@@ -128,7 +129,7 @@ const struct command cmd_migrate = {
     .common = {"dry-run", "only", "url", "management-url"},
     .heading = "Change and operate",
     .operands = OPERAND_FILES,
-    .options = {steps_options, options, policy_name_options, policy_dlq_options,
-                connection_options},
+    .options = {steps_options, options, from_vhost_options, policy_name_options,
+                policy_dlq_options, connection_options},
     .run = run_command,
 };

@@ -201,7 +201,7 @@ const struct command cmd_plan = {
     .common = {"output", "only"},
     .heading = "Plan and deploy",
     .operands = OPERAND_FILES,
-    .options = {options, policy_name_options, broker_version_options,
-                policy_dlq_options},
+    .options = {options, from_vhost_options, policy_name_options,
+                broker_version_options, policy_dlq_options},
     .run = run_command,
 };

@@ -1,6 +1,7 @@
 #include "acting.h"
 #include "command.h"
 #include "connection.h"
+#include "definitions.h"
 #include "input.h"
 #include "steps.h"
 #include "watch.h"
@@ -164,6 +165,6 @@ const struct command cmd_prune = {
     .examples = "  lilyq prune --dry-run --against before.ini\n",
     .common = {"dry-run", "against", "expect", "management-url"},
     .operands = OPERAND_FILES,
-    .options = {steps_options, options, connection_options},
+    .options = {steps_options, options, from_vhost_options, connection_options},
     .run = run_command,
 };

@@ -4,6 +4,15 @@
 #include "input.h"
 #include "policy.h"
 
+static const struct option_row from_vhost_option = {
+    .name = "from-vhost",
+    .kind = OPTION_VHOST,
+    .metavar = "VHOST",
+    .help = "deploy this vhost of a definitions file to the one in use"};
+
+const struct option_row *const from_vhost_options[] = {&from_vhost_option,
+                                                       NULL};
+
 const char *definitions_file(const struct invocation *invocation)
 {
     const char *file = NULL;
@@ -33,7 +42,11 @@ enum exit_code definitions_prepare(struct invocation *invocation)
     enum exit_code code = EXIT_DONE;
 
     if (!file) {
-        return EXIT_DONE;
+        return lilyq_error_count(run) > 0 ||
+                       options_absent(invocation, from_vhost_options,
+                                      "needs a definitions file")
+                   ? EXIT_DONE
+                   : EXIT_INVALID;
     }
     if (!takes_definitions(invocation->command)) {
         report_error(&invocation->reporter,
@@ -52,6 +65,9 @@ enum exit_code definitions_prepare(struct invocation *invocation)
     }
     if (code == EXIT_DONE &&
         (lilyq_set_option_text(run, LILYQ_OPTION_VHOST, vhost) != LILYQ_OK ||
+         lilyq_set_option_text(run, LILYQ_OPTION_FROM_VHOST,
+                               option_text(invocation, &from_vhost_option)) !=
+             LILYQ_OK ||
          lilyq_set_option_number(run, LILYQ_OPTION_SKIP_POLICIES,
                                  option_text(invocation, &option_no_policies) !=
                                      NULL) != LILYQ_OK)) {

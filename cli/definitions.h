@@ -5,6 +5,9 @@
 
 #include "command.h"
 
+/* --from-vhost, of every command that takes such files. */
+extern const struct option_row *const from_vhost_options[];
+
 /* The first one that was loaded, printable; NULL: there is none. */
 const char *definitions_file(const struct invocation *invocation);
 

@@ -156,6 +156,9 @@ enum lilyq_option {
     LILYQ_OPTION_WHOLE_FILE,
     /* 0 or 1: lilyq_apply() changes those of them that exist and differ */
     LILYQ_OPTION_UPDATE,
+    /* text: the virtual host of definitions files that lilyq_plan() deploys to
+     * LILYQ_OPTION_VHOST; default: the one of that name */
+    LILYQ_OPTION_FROM_VHOST,
 };
 
 /*

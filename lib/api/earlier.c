@@ -38,6 +38,7 @@ static enum lq_status add_definitions(struct lilyq *run,
         .files = files,
         .count = count,
         .vhost = run->wanted ? run->wanted->vhost : NULL,
+        .from_vhost = lq_option_text(run, LILYQ_OPTION_FROM_VHOST),
         .skip_policies = lq_option_number(run, LILYQ_OPTION_SKIP_POLICIES),
         .earlier = true};
     struct lq_diags own;

@@ -227,8 +227,10 @@ static void forget_external(const struct lq_topology *plan,
 static enum lq_status read_input(struct lilyq *run, struct lq_live *out)
 {
     const struct lq_json_source *const files = run->config.definitions.items;
+    const char *const from = lq_option_text(run, LILYQ_OPTION_FROM_VHOST);
     const struct lilyq_definitions first = {files->file, files->text,
-                                            files->length, run->wanted->vhost};
+                                            files->length,
+                                            from ? from : run->wanted->vhost};
     const enum lq_status status = lq_live_of(run->wanted, &run->arena, out);
     struct lq_diags ignored;
     struct lq_live exported;

@@ -273,6 +273,7 @@ static enum lq_status add_definitions(struct lilyq *run,
         .files = run->config.definitions.items,
         .count = run->config.definitions.count,
         .vhost = lq_option_text(run, LILYQ_OPTION_VHOST),
+        .from_vhost = lq_option_text(run, LILYQ_OPTION_FROM_VHOST),
         .skip_policies = lq_option_number(run, LILYQ_OPTION_SKIP_POLICIES)};
 
     return input.count > 0

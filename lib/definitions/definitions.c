@@ -2,6 +2,7 @@
 
 #include "definitions/object.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "broker/connection.h"
 #include "model/names.h"
@@ -99,9 +100,71 @@ static void report_nothing(const struct lq_place *place, const char *vhost,
         lq_error(diags, place, "defines no exchange, queue, binding or policy");
     } else {
         lq_error(diags, place,
-                 "defines nothing for vhost '%s', only for %s: choose with "
-                 "'--vhost'",
-                 vhost, others->text);
+                 "defines nothing for vhost '%s', only for %s; to deploy %s "
+                 "to '%s', add: --from-vhost %s",
+                 vhost, others->text, others->count > 1 ? "one" : "that", vhost,
+                 others->count > 1
+                     ? "NAME"
+                     : lq_shell_quoted(diags->arena, others->first));
+    }
+}
+
+/*
+ * Gives the objects of `from_vhost` to `vhost`, and unlinks those of any other.
+ * Returns the end of the list.
+ */
+static struct lq_object **rename_vhost(const struct lq_definitions_input *input,
+                                       struct lq_object **link)
+{
+    while (*link) {
+        struct lq_object *const at = *link;
+
+        if (at->vhost && !lq_str_equal(at->vhost, input->from_vhost)) {
+            *link = at->next;
+        } else {
+            at->vhost = at->vhost ? input->vhost : NULL;
+            link = &at->next;
+        }
+    }
+    return link;
+}
+
+/* Puts what the files have for `from_vhost` in the place of `vhost`. */
+static void deploy_vhost(const struct lq_definitions_input *input,
+                         struct lq_objects *objects, struct lq_diags *diags)
+{
+    const struct lq_place place = {.file = input->files->file};
+    struct lq_arena *const arena = diags->arena;
+    const struct vhost_list all = list_vhosts(objects, NULL, arena);
+    const bool absent =
+        all.count > 0 &&
+        list_vhosts(objects, input->from_vhost, arena).count == all.count;
+
+    if (!input->vhost) {
+        lq_error(diags, &place,
+                 "'--from-vhost' needs the vhost to deploy to: name it with "
+                 "'--vhost' or in the URL");
+        return;
+    }
+    /* a plan that was saved with this option has the new name already */
+    if (input->earlier && absent && all.count == 1) {
+        return;
+    }
+    if (absent && !input->earlier && !objects->incomplete) {
+        lq_error(diags, &place,
+                 "defines nothing for '--from-vhost' '%s', only for %s",
+                 input->from_vhost, all.text);
+        objects->incomplete = true;
+    }
+    objects->end = rename_vhost(input, &objects->first);
+    (void)rename_vhost(input, &objects->operator_policies);
+    for (struct lq_default_type **at = &objects->default_types; *at;) {
+        if ((*at)->vhost && !lq_str_equal((*at)->vhost, input->from_vhost)) {
+            *at = (*at)->next;
+        } else {
+            (*at)->vhost = NULL;
+            at = &(*at)->next;
+        }
     }
 }
 
@@ -152,6 +215,9 @@ enum lq_status lq_definitions_plan(const struct lq_definitions_input *input,
         return LQ_NOMEM;
     }
     objects.incomplete = diags->error_count > errors;
+    if (input->from_vhost) {
+        deploy_vhost(input, &objects, diags);
+    }
     *plan = entries ? *entries : no_entries;
     plan->entries = entries ? entries : &no_entries;
     plan->skips_policies = input->skip_policies;

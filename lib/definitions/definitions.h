@@ -13,7 +13,8 @@
 struct lq_definitions_input {
     const struct lq_json_source *files; /* at least one; the arena owns them */
     size_t count;
-    const char *vhost; /* NULL: their only one */
+    const char *vhost;      /* NULL: their only one */
+    const char *from_vhost; /* what the files call `vhost`; NULL: the same */
     bool skip_policies;
     bool earlier; /* a former version: it may have nothing for the vhost */
 };
