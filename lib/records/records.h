@@ -1,0 +1,188 @@
+/*
+ * What a definitions file has beside its topology: vhosts, users, permissions,
+ * limits, operator policies and parameters. All are keyed JSON records, and
+ * kind.c has one row for each kind.
+ *
+ * diff reads both sides and compares them. apply goes on: it checks the run
+ * and each vhost, writes the early records, declares the topologies, and
+ * writes the late ones. No text or JSON made here contains a secret.
+ */
+
+#ifndef LQ_RECORDS_RECORDS_H
+#define LQ_RECORDS_RECORDS_H
+
+#include "apply/apply.h"
+#include "base/writer.h"
+#include "json/parse.h"
+
+/* In the order in which they are listed, and written within a phase. */
+enum lq_record_kind {
+    LQ_RECORD_VHOST,
+    LQ_RECORD_USER,
+    LQ_RECORD_TOPIC_PERMISSION,
+    LQ_RECORD_PERMISSION,
+    LQ_RECORD_GLOBAL_PARAMETER,
+    LQ_RECORD_OPERATOR_POLICY,
+    LQ_RECORD_VHOST_LIMIT,
+    LQ_RECORD_USER_LIMIT,
+    LQ_RECORD_PARAMETER /* shovels, federation and any other component */
+};
+
+#define LQ_RECORD_KINDS (LQ_RECORD_PARAMETER + 1)
+
+struct lq_record {
+    enum lq_record_kind kind;
+    const char *id;    /* equal for equal kinds and keys */
+    const char *vhost; /* that it is, or is in; NULL: none */
+    json_t *fields;    /* in one spelling, with secrets: never print them */
+    struct lq_place place;
+};
+
+/* Records by kind, then by key. They live in the arena. */
+struct lq_records {
+    struct lq_array items; /* struct lq_record * */
+    struct lq_map by_id;
+    unsigned shown; /* a bit for each kind that the source lists */
+};
+
+static inline const struct lq_record *
+lq_record_at(const struct lq_records *records, size_t index)
+{
+    return ((const struct lq_record *const *)records->items.items)[index];
+}
+
+/* The vhost of that name, or NULL. */
+const struct lq_record *lq_records_vhost(const struct lq_records *records,
+                                         const char *name);
+
+/* Reading. A broker's identity is left out of every source. */
+
+enum lq_records_source {
+    LQ_RECORDS_WANTED,  /* checked, with warnings */
+    LQ_RECORDS_EARLIER, /* a former version: a list that it lacks is empty */
+    LQ_RECORDS_EXPORT   /* of a broker: a list that it lacks is unknown */
+};
+
+struct lq_records_input {
+    const struct lq_json_source *files;
+    size_t count;
+    enum lq_records_source source;
+    const char *vhost; /* of parameters that name none; NULL: "/" */
+};
+
+/*
+ * Reads definitions files and reports every problem, but skips a file that is
+ * no JSON: the reader of its topology reports that. Needs no variable. LQ_OK,
+ * LQ_INVALID or LQ_NOMEM.
+ */
+enum lq_status lq_records_read(const struct lq_records_input *input,
+                               struct lq_diags *diags,
+                               struct lq_records *out) LQ_CHECK;
+
+/*
+ * Reads the records of a broker. A kind that the user may not list is not
+ * `shown`. Statuses as lq_management_get().
+ */
+enum lq_status lq_records_fetch(const struct lq_management_settings *settings,
+                                struct lq_diags *diags,
+                                struct lq_records *out) LQ_CHECK;
+
+/* Comparing and writing. */
+
+struct lq_record_finding {
+    enum lilyq_finding kind;
+    const char *code; /* "permission-different" */
+    const struct lq_record *record;
+    const char *field; /* "read", "value.ack-mode"; NULL: the whole record */
+    json_t *planned;   /* of the field; NULL: not set, or a secret */
+    json_t *actual;
+    const char *text; /* "user 'app': missing", printable */
+};
+
+enum lq_record_phase {
+    LQ_RECORDS_EARLY, /* what the topologies need: vhosts, users, permissions */
+    LQ_RECORDS_LATE   /* what restricts or uses them; shovels come last */
+};
+
+/* What apply does about a wanted record. */
+struct lq_record_step {
+    const struct lq_record *actual; /* NULL: it is missing */
+    json_t *body;                   /* to be written; NULL: nothing is */
+    enum lq_record_phase phase;
+    struct lq_outcome outcome; /* LQ_PENDING until `body` is sent */
+};
+
+struct lq_records_job {
+    /* set by the caller */
+    const struct lq_records *wanted;
+    const struct lq_records *live;
+    struct lq_diags *diags;
+    char *const *variables; /* like environ(7); NULL: none */
+    /* The API that `live` is from; NULL: it is from files. */
+    const struct lq_management_settings *management;
+    bool update;           /* records that differ may be changed */
+    bool update_passwords; /* so may passwords, and credentials in URIs */
+    /* set by lq_records_compare() */
+    struct lq_array findings; /* struct lq_record_finding */
+    size_t counts[LILYQ_FINDING_COUNT];
+    /* set by lq_records_check() */
+    struct lq_record_step *steps; /* parallel to `wanted` */
+    const char *user;             /* who runs this */
+    bool conflict;                /* nothing may be written */
+    bool wrote;                   /* something was written, or may have been */
+};
+
+/* For diff: finds what differs. Does no I/O. LQ_OK or LQ_NOMEM. */
+enum lq_status lq_records_compare(struct lq_records_job *job) LQ_CHECK;
+
+/*
+ * For apply: decides on each step, and only reads from the broker. A conflict
+ * is reported, sets `conflict`, and is no failure. LQ_INVALID for a variable
+ * that is needed and not set, LQ_REFUSED for a user who is no administrator;
+ * otherwise as lq_management_get().
+ */
+enum lq_status lq_records_check(struct lq_records_job *job) LQ_CHECK;
+
+/*
+ * Then for the topology of each vhost: reports a conflict if the vhost exists
+ * nowhere, or if the run's user lacks or would lose access to it. Gives `live`
+ * the queue limit of the files. LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_records_check_vhost(struct lq_records_job *job,
+                                      const struct lq_topology *plan,
+                                      struct lq_live *live) LQ_CHECK;
+
+/*
+ * Writes the records of a phase, up to the first failure. LQ_OK, LQ_REFUSED (a
+ * conflict, a failure or a stop), LQ_LOST or LQ_NOMEM.
+ */
+enum lq_status lq_records_write(struct lq_records_job *job,
+                                enum lq_record_phase phase) LQ_CHECK;
+
+/* Output. The arena owns the JSON, which is NULL when out of memory. */
+
+/* "permission of user 'app' in vhost '/'", printable. */
+const char *lq_record_label(const struct lq_record *record,
+                            struct lq_arena *arena);
+
+/*
+ * The lists of a definitions file, sorted: "vhosts", "users", "permissions",
+ * "topic_permissions", "parameters" and "global_parameters". Users have no
+ * password and URIs no credentials, unless those are ${env:NAME}. What a file
+ * leaves out in this way is neither compared nor changed.
+ */
+json_t *lq_records_document(const struct lq_records *records,
+                            struct lq_arena *arena);
+
+/* Writes a line for each record, for a plan. */
+void lq_records_list(const struct lq_records *records, struct lq_arena *arena,
+                     struct lq_writer *writer);
+
+/* {"resource", "name", "vhost", ...}: the kind and key, for a report. */
+json_t *lq_record_json(const struct lq_record *record, struct lq_arena *arena);
+
+/* The same with "kind", "code", "field", "planned", "actual" and "text". */
+json_t *lq_record_finding_json(const struct lq_record_finding *finding,
+                               struct lq_arena *arena);
+
+#endif
