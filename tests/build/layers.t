@@ -20,12 +20,13 @@ rooms=(
     'compare: policy live broker model json base'
     'import: compare graph policy live broker plan config model json base'
     'apply: compare graph policy live broker model json base'
+    'records: apply compare policy live broker model json base'
     'migrate: apply transfer letter compare graph policy live broker model json base'
     'rehearse: apply transfer letter compare policy live broker plan model json base'
     'lint: compare graph policy live broker model json base'
     'explain: plan model json base'
-    'render: rehearse migrate dlq transfer letter apply lint explain compare graph policy live broker plan model json base'
-    'api: definitions import render rehearse migrate dlq transfer letter apply lint explain compare graph policy live broker plan config model json base'
+    'render: records rehearse migrate dlq transfer letter apply lint explain compare graph policy live broker plan model json base'
+    'api: records definitions import render rehearse migrate dlq transfer letter apply lint explain compare graph policy live broker plan config model json base'
 )
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
