@@ -165,6 +165,7 @@ struct lq_finding {
     bool reweights; /* a consistent-hash exchange has, or is to have, another
                        binding to the same destination */
     const struct lq_place *place; /* in a definitions file, or NULL */
+    const char *vhost;            /* in a diff of several; else NULL */
 };
 
 /* A finding about something planned, without a code yet. */
