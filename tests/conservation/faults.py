@@ -51,13 +51,14 @@ class CountingLink(tcp.Link):
 
 
 class Relay(tcp.Relay):
-    """Forwards lilyq's AMQP connections, and sets off the fault at the drawn request."""
+    """Forwards lilyq's AMQP connections, and calls fault(relay) at the nth request."""
 
-    def __init__(self, site):
+    def __init__(self, fault, request, site=None):
         self.site = site
+        self._fault = fault
         self.fired = False
         self.lock = threading.Lock()
-        self._requests = -HANDSHAKE_REQUESTS
+        self._requests_left = HANDSHAKE_REQUESTS + request
         super().__init__(broker.setting("PORT"), CountingLink, self)
 
     def __exit__(self, *_):
@@ -68,9 +69,9 @@ class Relay(tcp.Relay):
             super().__exit__()
 
     def count_request(self):
-        self._requests += 1
-        if self._requests >= self.site.scenario.fault_at and not self.fired:
+        self._requests_left -= 1
+        if self._requests_left <= 0 and not self.fired:
             # While the queue is absent, the fault waits for the next request.
             with contextlib.suppress(pika.exceptions.AMQPError):
-                FAULTS[self.site.scenario.fault](self)
+                self._fault(self)
                 self.fired = True

@@ -75,7 +75,8 @@ class Trial:
             for _ in range(self.command.repetitions(self.scenario)):
                 self.results.append(lilyq.run(*arguments))
             return
-        with faults.Relay(self.site) as relay:
+        fault = faults.FAULTS[self.scenario.fault]
+        with faults.Relay(fault, self.scenario.fault_at, self.site) as relay:
             self.results.append(lilyq.run(*arguments, port=relay.port))
         self.fault = self.scenario.fault if relay.fired else ""
         self.killed = self.fault in faults.FATAL and self.result.status != DONE
