@@ -13,29 +13,27 @@
 /* The `data` of the job. */
 struct migrate_job {
     struct lq_migration_input input;
+    struct lq_map chosen; /* of `input` */
     struct lq_migration migration;
     struct lq_policy_job policies;
     struct lq_cluster cluster;
     struct lq_map amqp10; /* set of the queues that have such messages */
 };
 
-/* The entries that the caller names; NULL: all. */
-static enum lq_status choose(struct lq_steps_job *job, const bool **out)
+/* Notes the groups that the caller names. */
+static enum lq_status choose(struct lq_steps_job *job)
 {
-    const struct lq_topology *const plan = job->run->topology;
+    struct migrate_job *const own = job->data;
     const char *const *name = job->options->queues;
-    bool *const chosen =
-        lq_alloc_array(&job->run->arena, plan->logical_count, sizeof(bool));
-    enum lq_status status = chosen ? LQ_OK : LQ_NOMEM;
+    enum lq_status status = LQ_OK;
 
-    *out = name ? chosen : NULL;
+    lq_map_init(&own->chosen, &job->run->arena);
+    own->input.chosen = name ? &own->chosen : NULL;
     for (; name && *name && status == LQ_OK; ++name) {
         const struct lq_logical *logical = NULL;
 
         status = lq_session_entry(job->run, *name, &logical);
-        if (status == LQ_OK) {
-            chosen[logical - plan->logicals] = true;
-        }
+        (void)lq_map_keep(&own->chosen, *name, own);
     }
     return status;
 }
@@ -233,7 +231,7 @@ static enum lq_status derive(struct lq_steps_job *job)
     const size_t errors = job->run->diags.error_count;
     struct lq_live future = job->session.live;
     struct lq_pcre *pcre = NULL;
-    enum lq_status status = choose(job, &own->input.chosen);
+    enum lq_status status = choose(job);
 
     own->input.plan = job->run->topology;
     own->input.live = &job->session.live;
@@ -267,14 +265,13 @@ static const char *lock_holder(const struct lilyq_steps_options *options)
 static enum lq_status lock(struct lq_steps_job *job,
                            const struct lq_migration *migration)
 {
-    const struct lq_logical *const *const entries = migration->entries.items;
+    const struct lq_group *const groups = migration->groups.items;
     const char *const holder = lock_holder(job->options);
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0;
-         holder && i < migration->entries.count && status == LQ_OK; ++i) {
-        status = lq_session_lock(&job->session, entries[i]->dead_letter_queue,
-                                 holder);
+    for (size_t i = 0; holder && i < migration->groups.count && status == LQ_OK;
+         ++i) {
+        status = lq_session_lock(&job->session, groups[i].locked, holder);
     }
     return status;
 }
@@ -380,7 +377,6 @@ static void roll_back(struct lq_steps_job *job,
                       const struct lq_migration *migration)
 {
     struct lq_rollback rollback = {.failed = &job->session,
-                                   .plan = job->run->topology,
                                    .migration = migration,
                                    .unverified = job->unverified,
                                    .lock_holder = lock_holder(job->options)};

@@ -18,9 +18,9 @@
 static bool has_quorum_queue(const struct lq_stage *stage)
 {
     for (size_t i = 0; i < stage->count; ++i) {
-        const struct lq_logical *const logical = stage->steps[i].logical;
+        const struct lq_queue *const queue = stage->steps[i].planned;
 
-        if (logical && logical->entry->queue_type == LQ_QUORUM) {
+        if (queue && lq_queue_is_quorum(queue)) {
             return true;
         }
     }
@@ -87,7 +87,7 @@ static enum lq_status await_members(const struct lq_stage *stage)
         if (step->partner && !stage->execution->rollback) {
             check.need = LQ_NEED_WHOLE;
             queues[check.count] = step->name;
-            check.count += step->logical->entry->queue_type == LQ_QUORUM;
+            check.count += lq_queue_is_quorum(step->planned);
         }
     }
     return queues ? lq_members_require(session, &check) : LQ_NOMEM;

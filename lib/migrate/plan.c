@@ -24,11 +24,23 @@ struct planner {
     struct lq_map former; /* bindings of former plans, by lq_binding_id() */
 };
 
+struct lq_group lq_group_of(const struct lq_queue *queue)
+{
+    return queue->logical ? (struct lq_group){queue->logical->entry->name,
+                                              queue->logical->dead_letter_queue}
+                          : (struct lq_group){queue->name, queue->name};
+}
+
+static bool is_chosen(const struct lq_migration_input *input, const char *group)
+{
+    return !input->chosen || lq_map_get(input->chosen, group);
+}
+
 bool lq_migration_includes(const struct lq_migration_input *input,
                            const struct lq_logical *logical)
 {
-    return lq_owner(logical) != LQ_EXTERNAL &&
-           (!input->chosen || input->chosen[logical - input->plan->logicals]);
+    return !logical || (lq_owner(logical) != LQ_EXTERNAL &&
+                        is_chosen(input, logical->entry->name));
 }
 
 /* Appends a copy of `*item`. */
@@ -119,7 +131,8 @@ static bool note_route(const struct planner *planner, struct lq_replaced *item,
                        const struct lq_live_binding *binding)
 {
     struct lq_inbound *const routes = item->routes.items;
-    struct lq_inbound route = {binding->source, binding->routing_key, {false}};
+    struct lq_inbound route = {.source = binding->source,
+                               .routing_key = binding->routing_key};
 
     if (binding->arguments.count > 0) {
         return false;
@@ -202,8 +215,8 @@ static void find_replaced(const struct planner *planner, size_t index)
     lq_array_init(&state->item->routes, sizeof(struct lq_inbound));
     if (!input->rollback) {
         append(planner, &state->item->routes,
-               &(struct lq_inbound){
-                   binding->source, binding->routing_key, {false}});
+               &(struct lq_inbound){.source = binding->source,
+                                    .routing_key = binding->routing_key});
     }
     find_routes(planner, state->item, LQ_TEMPORARY);
     find_routes(planner, state->item, LQ_ORIGINAL);
@@ -231,15 +244,17 @@ static void for_each_queue(const struct planner *planner,
     }
 }
 
-static void list_entries(const struct planner *planner)
+static void list_groups(const struct planner *planner)
 {
     const struct lq_topology *const plan = planner->input->plan;
-    const struct lq_logical *last = NULL;
+    const char *last = NULL;
 
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        if (planner->states[i].item && plan->queues[i].logical != last) {
-            last = plan->queues[i].logical;
-            append(planner, &planner->out->entries, (const void *)&last);
+        const struct lq_group group = lq_group_of(&plan->queues[i]);
+
+        if (planner->states[i].item && group.locked != last) {
+            last = group.locked;
+            append(planner, &planner->out->groups, &group);
             planner->out->needed_queues += !planner->input->no_lock;
         }
     }
@@ -286,6 +301,7 @@ static void declare_if_missing(const struct planner *planner, size_t index)
         add_step(planner, (struct lq_step){.kind = LQ_STEP_DECLARE_QUEUE,
                                            .name = queue->name,
                                            .queue = queue,
+                                           .planned = queue,
                                            .logical = queue->logical,
                                            .role = queue->role});
     }
@@ -327,6 +343,7 @@ static void bind_if_missing(const struct planner *planner, size_t index)
         add_step(planner, (struct lq_step){.kind = LQ_STEP_BIND,
                                            .name = destination,
                                            .binding = binding,
+                                           .planned = queue,
                                            .logical = queue->logical,
                                            .role = queue->role});
     }
@@ -367,7 +384,7 @@ static void init_migration(struct lq_migration *out)
     lq_array_init(&out->replaced, sizeof(struct lq_replaced *));
     lq_array_init(&out->unbound, sizeof(const struct lq_queue *));
     lq_array_init(&out->others, sizeof(const struct lq_live_binding *));
-    lq_array_init(&out->entries, sizeof(const struct lq_logical *));
+    lq_array_init(&out->groups, sizeof(struct lq_group));
     lq_array_init(&out->extras.findings, sizeof(struct lq_finding));
 }
 
@@ -385,6 +402,7 @@ enum lq_status lq_migration_plan(const struct lq_migration_input *input,
                                   arena, plan->exchange_count, sizeof(bool))};
 
     init_migration(out);
+    out->plan = plan;
     if (arena->failed ||
         lq_diff(plan, input->live, arena, &out->diff) != LQ_OK ||
         lq_diff_unexpected(plan, input->live, arena, &out->extras) != LQ_OK) {
@@ -393,7 +411,7 @@ enum lq_status lq_migration_plan(const struct lq_migration_input *input,
     note_findings(&planner);
     note_former_bindings(&planner);
     for_each_queue(&planner, find_replaced);
-    list_entries(&planner);
+    list_groups(&planner);
     if (!input->rollback) {
         declare_missing_exchanges(&planner);
         for_each_queue(&planner, declare_if_missing);

@@ -55,6 +55,7 @@ static struct lq_step step_of(const struct lq_replaced *item,
                             .name = queue->name,
                             .partner = item->planned[other(holder)]->name,
                             .logical = queue->logical,
+                            .planned = item->planned[LQ_ORIGINAL],
                             .role = queue->role};
 }
 
@@ -96,11 +97,14 @@ static void set_bound(const struct group *group, struct lq_replaced *item,
                 : NULL;
 
         if (binding) {
-            *binding = (struct lq_binding){.source = routes[i].source,
-                                           .destination = step.name,
-                                           .routing_key = routes[i].routing_key,
-                                           .role = step.role,
-                                           .logical = step.logical};
+            *binding =
+                (struct lq_binding){.source = routes[i].source,
+                                    .destination = step.name,
+                                    .routing_key = routes[i].routing_key,
+                                    .role = step.role,
+                                    .logical = step.logical,
+                                    .arguments = routes[i].arguments,
+                                    .argument_count = routes[i].argument_count};
             step.binding = binding;
             routes[i].bound[holder] = bound;
             lq_steps_add(group->steps, &step, group->arena);

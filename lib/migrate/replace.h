@@ -8,11 +8,13 @@
 /* The queue with the planned name, or its temporary queue. */
 enum lq_holder { LQ_ORIGINAL, LQ_TEMPORARY, LQ_HOLDER_COUNT };
 
-/* An exchange and key that must always lead to one of the two. */
+/* A binding that must always lead to one of the two. */
 struct lq_inbound {
     const char *source;
     const char *routing_key;
     bool bound[LQ_HOLDER_COUNT]; /* after the steps so far */
+    const struct lq_argument *arguments;
+    size_t argument_count;
 };
 
 /* A queue that is replaced, or whose replacement an earlier run began. */

@@ -86,33 +86,30 @@ static enum lq_status lock_again(struct lq_session *session, const char *queue,
                : status;
 }
 
-static enum lq_status lock_entries(const struct lq_rollback *rollback,
-                                   struct lq_session *session,
-                                   const char *holder)
+static enum lq_status lock_groups(const struct lq_migration *migration,
+                                  struct lq_session *session,
+                                  const char *holder)
 {
-    const struct lq_array *const list = &rollback->migration->entries;
-    const struct lq_logical *const *const entries = list->items;
+    const struct lq_group *const groups = migration->groups.items;
     bool orphaned = false;
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
-        status = lock_again(session, entries[i]->dead_letter_queue, holder,
-                            &orphaned);
+    for (size_t i = 0; i < migration->groups.count && status == LQ_OK; ++i) {
+        status = lock_again(session, groups[i].locked, holder, &orphaned);
     }
     return status;
 }
 
-/* Flags the entries of the failed run: no others are touched. */
-static bool *choose_entries(const struct lq_rollback *rollback,
-                            struct lq_arena *arena)
+/* The set of the groups of the failed run: no others are touched. */
+static struct lq_map choose_groups(const struct lq_migration *migration,
+                                   struct lq_arena *arena)
 {
-    const struct lq_array *const list = &rollback->migration->entries;
-    const struct lq_logical *const *const entries = list->items;
-    bool *const chosen =
-        lq_alloc_array(arena, rollback->plan->logical_count, sizeof(bool));
+    struct lq_group *const groups = migration->groups.items;
+    struct lq_map chosen;
 
-    for (size_t i = 0; chosen && i < list->count; ++i) {
-        chosen[entries[i] - rollback->plan->logicals] = true;
+    lq_map_init(&chosen, arena);
+    for (size_t i = 0; i < migration->groups.count; ++i) {
+        (void)lq_map_keep(&chosen, groups[i].name, &groups[i]);
     }
     return chosen;
 }
@@ -127,9 +124,7 @@ static enum lq_status probe(struct lq_session *session,
     static const struct lq_live_queue classic = {.name = ""};
     static const struct lq_live_queue quorum = {.name = "", .type = "quorum"};
     const struct lq_live_queue *const exists =
-        item->planned[LQ_TEMPORARY]->logical->entry->queue_type == LQ_QUORUM
-            ? &quorum
-            : &classic;
+        lq_queue_is_quorum(item->planned[LQ_TEMPORARY]) ? &quorum : &classic;
     struct lq_inbound *const routes = item->routes.items;
     enum lq_status status = LQ_OK;
 
@@ -221,9 +216,9 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
                                       bool *unchecked)
 {
     struct lq_arena *const arena = session->diags->arena;
-    const bool *const chosen = choose_entries(rollback, arena);
-    const struct lq_migration_input input = {.plan = rollback->plan,
-                                             .chosen = chosen,
+    const struct lq_map chosen = choose_groups(rollback->migration, arena);
+    const struct lq_migration_input input = {.plan = rollback->migration->plan,
+                                             .chosen = &chosen,
                                              .live = &session->live,
                                              .rollback = true};
     struct lq_migration back;
@@ -231,7 +226,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     struct lq_execution execution = {
         .session = session, .steps = &back.steps, .rollback = true};
     enum lq_status status =
-        chosen ? lq_private_copy_reconsider(session) : LQ_NOMEM;
+        arena->failed ? LQ_NOMEM : lq_private_copy_reconsider(session);
 
     if (status == LQ_OK) {
         status = session->surveyed ? lq_migration_plan(&input, arena, &back)
@@ -329,7 +324,7 @@ static enum lq_status lock_and_restore(struct attempts *attempts,
     enum lq_status status = LQ_OK;
 
     session->control->identified = true; /* survey_again() checks that */
-    status = holder ? lock_entries(rollback, session, holder) : LQ_OK;
+    status = holder ? lock_groups(rollback->migration, session, holder) : LQ_OK;
     if (status == LQ_OK && session->surveyed) {
         status = survey_again(attempts, session, holder);
     }

@@ -8,7 +8,6 @@
 struct lq_rollback {
     /* Set by the caller, who zeroes the rest. */
     struct lq_session *failed; /* the migration's; the rollback closes it */
-    const struct lq_topology *plan;
     const struct lq_migration *migration;
     const char *lock_holder;           /* NULL: take no locks */
     const struct lq_queue *unverified; /* of the failed lq_execution */

@@ -36,9 +36,12 @@ struct lq_step {
     const struct lq_exchange *exchange; /* to be declared, else NULL */
     const struct lq_queue *queue;       /* the same */
     const struct lq_binding *binding;   /* to be bound or unbound, else NULL */
-    const struct lq_logical *logical; /* whose it is; NULL: no planned one's */
-    enum lq_role role;                /* of the queue or exchange */
-    enum lq_queue_type type;          /* of a queue to delete or move from */
+    const struct lq_logical *logical;   /* whose it is; NULL: no entry's */
+    /* The planned queue that a migration declares, binds or replaces; or NULL.
+     */
+    const struct lq_queue *planned;
+    enum lq_role role;       /* of the queue or exchange */
+    enum lq_queue_type type; /* of a queue to delete or move from */
     const char
         *why; /* why it is needed, printable; NULL: as the steps before */
     uint64_t messages;     /* that the queue held when this was derived */
@@ -56,7 +59,7 @@ struct lq_step {
     /* the temporary queue of a replaced queue, or the reverse; else NULL */
     const char *partner;
     const struct lq_queue *replacement; /* of a deleted queue, or NULL */
-    const struct lq_policy *policy; /* to be set, else NULL */
+    const struct lq_policy *policy;     /* to be set, else NULL */
     uint64_t max_length;   /* of the target of a move with a `partner` */
     uint64_t delay_millis; /* of a bucket that drains */
 };

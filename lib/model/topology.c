@@ -40,6 +40,11 @@ const char *lq_queue_type_name(const struct lq_queue *queue)
                             "x-queue-type");
 }
 
+bool lq_queue_is_quorum(const struct lq_queue *queue)
+{
+    return lq_str_equal_or_null(lq_queue_type_name(queue), "quorum");
+}
+
 /* Returns a new reference; NULL when out of memory. */
 static json_t *parse_value(const char *text)
 {

@@ -211,6 +211,9 @@ const char *lq_exchange_type(const struct lq_exchange *exchange);
 /* The x-queue-type of a queue; NULL: the broker's default. */
 const char *lq_queue_type_name(const struct lq_queue *queue);
 
+/* Whether its x-queue-type says so. */
+bool lq_queue_is_quorum(const struct lq_queue *queue);
+
 /* Returns the argument with that key, or NULL. */
 const struct lq_argument *lq_argument_find(const struct lq_argument *arguments,
                                            size_t count, const char *key);

@@ -580,7 +580,7 @@ static void leaves_bindings_of_queues_that_stay_alone(void **state)
 
 static void leaves_alone_what_is_not_chosen(void **state)
 {
-    static const bool none[] = {false};
+    const struct lq_map none = {.count = 0};
     struct scene scene;
 
     open_scene(&scene, *state);
@@ -590,7 +590,7 @@ static void leaves_alone_what_is_not_chosen(void **state)
     world_show(&scene.world, &scene.live);
     assert_int_equal(
         lq_migration_plan(&(struct lq_migration_input){.plan = scene.plan,
-                                                       .chosen = none,
+                                                       .chosen = &none,
                                                        .live = &scene.live},
                           &scene.fixture->arena, &scene.migration),
         LQ_OK);
