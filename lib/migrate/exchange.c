@@ -26,11 +26,16 @@ void lq_transfer_exchange_init(struct lq_transfer_exchange *exchange,
                                struct lq_session *session, const char *queue)
 {
     struct lq_arena *const arena = session->diags->arena;
+    const char *const name = lq_transfer_exchange_name(queue, arena);
+    const struct lq_live_exchange *const live =
+        lq_live_exchange(&session->live, name);
+    const bool is_direct = live && lq_str_equal(live->type, "direct");
 
     *exchange = (struct lq_transfer_exchange){
         .session = session,
         .queue = queue,
-        .exchange.name = lq_transfer_exchange_name(queue, arena)};
+        .is_direct = is_direct,
+        .exchange = {.name = name, .type = is_direct ? "direct" : "fanout"}};
     lq_map_init(&exchange->keys, arena);
 }
 
@@ -40,8 +45,10 @@ enum lq_status lq_transfer_exchange_bind(struct lq_transfer_exchange *exchange,
     struct lq_arena *const arena = exchange->session->diags->arena;
     const struct lq_arena_mark mark = lq_arena_mark(arena);
     const char *const key =
-        lq_strndup(arena, routing_key.at ? (const char *)routing_key.at : "",
-                   routing_key.length);
+        exchange->is_direct && routing_key.length > 0
+            ? lq_strndup(arena, (const char *)routing_key.at,
+                         routing_key.length)
+            : "";
     const struct lq_binding binding = {.source = exchange->exchange.name,
                                        .destination = exchange->queue,
                                        .routing_key = key};

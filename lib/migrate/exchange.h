@@ -2,6 +2,9 @@
  * A queue's transfer exchange, through which messages move to that queue alone
  * and keep their routing key. Deliveries name it, and clients such as Celery
  * publish to it again, so it stays as long as its queue does.
+ *
+ * It is a fanout exchange. One that a release before 0.4.0 declared is direct,
+ * and stays so, with a binding for each key.
  */
 #ifndef LQ_MIGRATE_EXCHANGE_H
 #define LQ_MIGRATE_EXCHANGE_H
@@ -14,6 +17,7 @@ struct lq_transfer_exchange {
     struct lq_session *session;
     struct lq_exchange exchange;
     const char *queue;
+    bool is_direct;
     struct lq_map keys; /* that were bound through this struct */
 };
 

@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import hashlib
 import json
 import signal
 import time
@@ -37,6 +38,43 @@ def finishes_a_migration_that_outgrew_the_limit(test, queue_type, single="false"
     test.assert_in_service()
     numbers = test.take()
     assert numbers == list(range(400)), (numbers, result)
+
+
+def transfer_exchange(queue):
+    return "lilyq.migrate." + hashlib.sha256(queue.encode()).hexdigest()[:16]
+
+
+def keeps_routing_keys_and_cc(test, earlier_release):
+    """The earlier release has left direct transfer exchanges, and 5 moved messages."""
+    channel, keys = test.vhost.channel, [f"key{number}" for number in range(20)]
+    properties = pika.BasicProperties(headers={"CC": ["spy", "key0"], "BCC": ["spy"]})
+    test.run(entry(), "apply")
+    channel.exchange_declare("any", "fanout")
+    channel.queue_bind("jobs", "any")
+    for key in keys[5 if earlier_release else 0:]:
+        channel.basic_publish("any", key, key, properties)
+    channel.exchange_delete("any")
+    channel.queue_declare("spy", durable=True)
+    if earlier_release:
+        leave_temporary_queue(test, "quorum")
+        for queue in "jobs", TEMPORARY:
+            channel.exchange_declare(transfer_exchange(queue), "direct", durable=True)
+        channel.queue_bind("jobs", transfer_exchange("jobs"), "former")
+        for key in keys[:5]:
+            channel.queue_bind(TEMPORARY, transfer_exchange(TEMPORARY), key)
+            channel.basic_publish(transfer_exchange(TEMPORARY), key, key, properties)
+    test.run(entry(queue_type="quorum"), "migrate")
+    test.assert_in_service()
+    test.vhost.reconnect()
+    topology = test.vhost.topology()
+    bound = {key for source, key, _ in topology.bindings if source == transfer_exchange("jobs")}
+    assert bound == ({"former", *keys} if earlier_release else {""}), topology
+    assert transfer_exchange(TEMPORARY) not in topology.exchanges, topology
+    assert (test.vhost.ready("jobs"), test.vhost.ready("spy")) == (len(keys), 0)
+    for key in keys:
+        delivery, got, body = test.vhost.channel.basic_get("jobs", auto_ack=True)
+        assert (delivery.routing_key, body.decode()) == (key, key)
+        assert got.headers["CC"] == ["spy", "key0"] and "BCC" not in got.headers, got
 
 
 def migrates_a_full_queue_under_a_publisher(test, before, after):
@@ -390,6 +428,8 @@ CASES = [
     (returns_to_service_when_held_messages_block_a_resume,),
     (does_not_resume_into_a_queue_that_drops_its_head,),
     (prunes_the_temporary_queue_of_a_former_bucket,),
+    (keeps_routing_keys_and_cc, False),
+    (keeps_routing_keys_and_cc, True),
 ]
 if broker.version() >= (4, 3):
     CASES.append((waits_for_delayed_retries,))
