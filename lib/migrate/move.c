@@ -89,7 +89,8 @@ static enum lq_status prepare(void *data, struct lq_message *message,
     struct move *const move = data;
     const struct lq_republish how = {
         .user = move->execution->session->connection.username,
-        .drop_expiration = move->step->role == LQ_ROLE_DEAD_LETTER,
+        .drop_expiration =
+            move->step->logical && move->step->role == LQ_ROLE_DEAD_LETTER,
         .keep_cc = true};
     enum lq_status status = lq_headroom_poll(&move->headroom);
 
@@ -164,8 +165,7 @@ static bool may_overfill(const struct move *move)
 
     return step->partner && move->headroom.count < LQ_HEADROOM_CONSUMERS &&
            !(live && live->auto_delete == LQ_LIVE_YES) &&
-           (lq_is_temporary(step->to) || step->role != LQ_ROLE_MAIN ||
-            !step->logical->entry->auto_delete);
+           (lq_is_temporary(step->to) || !step->planned->auto_delete);
 }
 
 /* How many messages would exceed the target's max-length, if that is known. */
@@ -179,20 +179,25 @@ static uint64_t overflow(const struct move *move,
     return limit > 0 && total > limit ? total - limit : 0;
 }
 
-/* At the delivery limit, a main queue dead-letters, but its DLQ deletes. */
+/*
+ * At the delivery limit, the main queue of an entry dead-letters. Any other
+ * queue may delete.
+ */
 static enum lq_status bind_copy_route(struct move *move)
 {
     const struct lq_step *const step = move->step;
     struct lq_live_binding *const route = &move->headroom.copy_route;
+    const char *const key =
+        step->logical ? step->logical->dead_letter_routing_key : step->to;
 
-    if (step->role != LQ_ROLE_DEAD_LETTER || lq_is_temporary(step->to)) {
+    if (lq_is_temporary(step->to) ||
+        (step->logical && step->role != LQ_ROLE_DEAD_LETTER)) {
         return LQ_OK;
     }
     route->source = move->exchange.exchange.name;
-    route->routing_key = step->logical->dead_letter_routing_key;
+    route->routing_key = move->exchange.is_direct ? key : NULL;
     move->target->has_exchange = true;
-    return lq_transfer_exchange_bind(&move->exchange,
-                                     lq_bytes_of(route->routing_key));
+    return lq_transfer_exchange_bind(&move->exchange, lq_bytes_of(key));
 }
 
 static enum lq_status make_room(struct move *move, unsigned stalls)
@@ -247,8 +252,8 @@ static enum lq_status move_all(struct move *move)
         stalls = drain.moved > 0 ? 0 : stalls + 1;
     }
     /* a quorum queue requeues them behind any that were requeued before */
-    move->reordered |= move->headroom.count > 0 &&
-                       move->step->logical->entry->queue_type == LQ_QUORUM;
+    move->reordered |=
+        move->headroom.count > 0 && lq_queue_is_quorum(move->step->planned);
     return lq_worse(status, lq_headroom_release(&move->headroom));
 }
 

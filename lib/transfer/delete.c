@@ -151,9 +151,9 @@ static enum lq_status run_deletion(struct lq_session *session,
     if (status == LQ_REFUSED) {
         return LQ_OK;
     }
-    deletion->unverified =
-        replicated && !deletion->depth->classic && deletion->replacement &&
-        deletion->replacement->logical->entry->queue_type == LQ_QUORUM;
+    deletion->unverified = replicated && !deletion->depth->classic &&
+                           deletion->replacement &&
+                           lq_queue_is_quorum(deletion->replacement);
     if (status != LQ_OK) {
         return status;
     }

@@ -929,8 +929,10 @@ static void try_routes(struct rescue_run *run)
 
     run->route = fixed ? rescue->route
                        : lq_rescue_route(rescue->session, rescue->queue->name);
-    run->keeps_key = !fixed && run->route &&
-                     takes_any_key(&rescue->session->live, run->route);
+    run->keeps_key =
+        run->route &&
+        (fixed ? !run->route->routing_key
+               : takes_any_key(&rescue->session->live, run->route));
     if (!fixed && (rescue->marks || rescue->session->graph) &&
         !try_own_routes(run)) {
         return;

@@ -57,7 +57,8 @@ struct lq_rescue {
     bool behind; /* what is redelivered from now on was ahead of those held */
     bool
         by_name; /* the surveyed bindings may be out of date: do not use them */
-    const struct lq_live_binding *route; /* the only one to use, or NULL */
+    /* The only one to use, or NULL. Without a key, messages keep their own. */
+    const struct lq_live_binding *route;
     bool marks;    /* copies get those of copy_marks.h: only lilyq reads them */
     uint64_t room; /* bytes that copies may still add, or LQ_UNLIMITED */
     uint64_t growth_due;   /* bytes that those yet to be made will add */
