@@ -189,6 +189,7 @@ compare_management(struct comparison *job,
     const struct lq_live_wants wants = {
         .policies = true,
         .exclusive = lq_has_v2_part(job->drift.plan),
+        .expected_queues = job->drift.plan->queue_count,
         .sums = lq_diff_needs_sums(job->drift.plan),
         .leaders_of = job->drift.plan};
     struct lq_diags *const diags = &job->run->diags;

@@ -6,6 +6,9 @@
 #include "live/status.h"
 #include "json/value.h"
 
+/* From so many queues on, counting them takes longer than a new connection. */
+#define MANY_QUEUES 500
+
 /* One request: what to ask for, and what the answer is. */
 struct question {
     const char *kind;
@@ -51,6 +54,7 @@ static const struct question overview = {"overview", NULL,
 /* A management API while it is asked; its first failure ends that. */
 struct api {
     struct lq_management *management;
+    struct lq_management *counter; /* was sent `page` early; or NULL */
     struct lq_diags *diags;
     const char *vhost; /* percent-encoded */
     struct lq_live *live;
@@ -58,15 +62,20 @@ struct api {
     enum lq_status status;
 };
 
+static const char *path_of(const struct api *api,
+                           const struct question *question)
+{
+    return question->query
+               ? lq_format(api->diags->arena, "%s/%s%s", question->kind,
+                           api->vhost, question->query)
+               : question->kind;
+}
+
 /* Whether there is an answer; a document is read as it comes. */
 static bool send(struct api *api, const struct question *question,
                  struct lq_diags *diags, struct lq_response *out)
 {
-    struct lq_arena *const arena = api->diags->arena;
-    const char *const query = question->query;
-    const char *const path =
-        query ? lq_format(arena, "%s/%s%s", question->kind, api->vhost, query)
-              : question->kind;
+    const char *const path = path_of(api, question);
     struct lilyq_sink sink;
 
     if (api->status != LQ_OK) {
@@ -202,6 +211,35 @@ static bool has_loose_end(const struct lq_live *live)
     return false;
 }
 
+/* Lets the broker count the queues while it writes the definitions. */
+static void count_queues_early(struct api *api,
+                               const struct lq_management_settings *settings)
+{
+    if (api->status == LQ_OK) {
+        api->status = lq_management_open(settings, api->diags, &api->counter);
+    }
+    if (api->status == LQ_OK) {
+        lq_management_send(api->counter, path_of(api, &page));
+    }
+}
+
+/* Notes whether there are more queues than the definitions have. */
+static void count_queues(struct api *api)
+{
+    struct lq_response response;
+    struct lq_diags unheard;
+
+    lq_diags_init(&unheard, api->diags->arena);
+    if (api->status != LQ_OK || !api->counter ||
+        !lq_management_receive(api->counter, &response) ||
+        lq_live_read(api->live, page.document,
+                     &(struct lq_json_source){response.url, response.body,
+                                              response.length},
+                     &unheard) != LQ_OK) {
+        ask(api, &page);
+    }
+}
+
 /* Finds out whether definitions leave out an exclusive queue that matters. */
 static void look_for_unlisted(struct api *api)
 {
@@ -211,7 +249,7 @@ static void look_for_unlisted(struct api *api)
                        LQ_DOES_EXPORTS_EXCLUSIVE_BINDINGS)) {
         live->has_unlisted = has_loose_end(live);
     } else {
-        ask(api, &page);
+        count_queues(api);
     }
 }
 
@@ -276,13 +314,18 @@ static void warn_other_product(struct api *api)
     }
 }
 
-static void ask_all(struct api *api, const struct lq_live_wants *wants)
+static void ask_all(struct api *api,
+                    const struct lq_management_settings *settings,
+                    const struct lq_live_wants *wants)
 {
     bool whole = false;
     bool limits = false;
 
     /* definitions leave out amq.…, and from 4.3 on what is internal */
     ask(api, &exchanges);
+    if (wants->exclusive && wants->expected_queues >= MANY_QUEUES) {
+        count_queues_early(api, settings);
+    }
     whole = ask_definitions(api);
     if (!whole) {
         ask_lists(api, wants);
@@ -299,7 +342,7 @@ static void ask_all(struct api *api, const struct lq_live_wants *wants)
     if (wants->figures) {
         try(api, &figures);
     } else if (whole && limits) {
-        ask(api, &page);
+        count_queues(api);
     } else if (whole && wants->exclusive) {
         look_for_unlisted(api);
     }
@@ -336,8 +379,9 @@ enum lq_status lq_live_ask(const struct lq_management_settings *settings,
 
     lq_live_init(out, vhost ? vhost : "/", diags->arena);
     api = open_api(settings, diags, out);
-    ask_all(&api, wants);
+    ask_all(&api, settings, wants);
     warn_other_product(&api);
+    lq_management_close(api.counter);
     lq_management_close(api.management);
     return api.status;
 }

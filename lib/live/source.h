@@ -14,6 +14,7 @@ struct lq_live_wants {
     bool figures;   /* messages and consumers of queues; slow on big brokers */
     bool limits;    /* what keeps a queue from being declared: `max_queues`,
                        `permits_transient`, and every exclusive queue */
+    size_t expected_queues; /* a hint for speed; 0: unknown */
     /* `limits` only if a queue of this plan is missing; or NULL */
     const struct lq_topology *limits_for;
     /* whether the quorum queues of this plan have leaders; or NULL */

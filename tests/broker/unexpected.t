@@ -241,6 +241,9 @@ shows '[.findings[] | select(.kind == "unexpected")
     | [.code, .source, .routing_key, (.destination | startswith("amq.gen-"))]]' \
     '[["retry-shared","orders.retry.v2","q.retry.300000ms",true]]' \
     'an exclusive queue that gets retries is found'
+"$root/tests/bench/generate" some 40 >>lilyq.ini
+shows '[.findings[] | select(.kind == "unexpected") | .code]' '["retry-shared"]' \
+    'also for a plan so large that the queues are counted on a second connection'
 kill "$consumer"
 shows '[.findings[] | select(.kind == "unexpected")]' '[]' 'until it is gone'
 

@@ -26,6 +26,7 @@ struct lq_management {
     struct lq_connection peer; /* with every default filled in */
     bool started;              /* curl_global_init() was called */
     CURL *easy;
+    CURLM *multi; /* drives `easy` after lq_management_send(); else NULL */
     struct curl_slist *headers;     /* of a request without a body */
     struct curl_slist *put_headers; /* of one with a body */
     struct lq_api_target *targets;  /* one for each node */
@@ -50,6 +51,15 @@ struct lq_management {
     bool out_of_memory;
     bool stopped;
 };
+
+/* management.c: gets the easy handle ready for a request, and starts its time.
+ */
+CURLcode lq_management_prepare(struct lq_management *management,
+                               const char *url);
+
+/* management.c: fills in a complete answer, but its URL. LQ_OK or LQ_NOMEM. */
+enum lq_status lq_management_describe(const struct lq_management *management,
+                                      struct lq_response *out) LQ_CHECK;
 
 /* setup.c: sets up an easy handle for all requests. */
 enum lq_status lq_management_set_up(struct lq_management *management) LQ_CHECK;

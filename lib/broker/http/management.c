@@ -20,7 +20,8 @@ static long time_left(const struct lq_management *management)
     return left < LONG_MAX ? (long)left : LONG_MAX;
 }
 
-static CURLcode ask(struct lq_management *management, const char *url)
+CURLcode lq_management_prepare(struct lq_management *management,
+                               const char *url)
 {
     CURLcode code = curl_easy_setopt(management->easy, CURLOPT_URL, url);
 
@@ -44,6 +45,13 @@ static CURLcode ask(struct lq_management *management, const char *url)
     if (management->deadline != LQ_NEVER && !time_left(management)) {
         return CURLE_OPERATION_TIMEDOUT;
     }
+    return code;
+}
+
+static CURLcode ask(struct lq_management *management, const char *url)
+{
+    const CURLcode code = lq_management_prepare(management, url);
+
     return code ? code : curl_easy_perform(management->easy);
 }
 
@@ -53,8 +61,8 @@ static const char *keep(const struct lq_management *management,
     return lq_printable(management->diags->arena, text, strlen(text));
 }
 
-static enum lq_status describe(const struct lq_management *management,
-                               struct lq_response *out)
+enum lq_status lq_management_describe(const struct lq_management *management,
+                                      struct lq_response *out)
 {
     char *type = NULL;
     char *location = NULL;
@@ -138,7 +146,7 @@ static enum lq_status ask_until_answered(struct lq_management *management,
     do {
         const CURLcode code = ask(management, url);
 
-        if (!code && describe(management, out) != LQ_OK) {
+        if (!code && lq_management_describe(management, out) != LQ_OK) {
             return LQ_NOMEM;
         }
         status = code ? lq_management_tunnel_refusal(management) : out->status;
@@ -476,6 +484,11 @@ void lq_management_close(struct lq_management *management)
     }
     free(management->body);
     management->body = NULL;
+    if (management->multi) {
+        curl_multi_remove_handle(management->multi, management->easy);
+        curl_multi_cleanup(management->multi);
+        management->multi = NULL;
+    }
     if (management->easy) {
         curl_easy_cleanup(management->easy);
         management->easy = NULL;
@@ -543,7 +556,7 @@ static bool is_wrong_prefix(struct lq_management *management)
     return !management->answered &&
            !ask(management, lq_format(management->diags->arena, "%swhoami",
                                       management->target->base)) &&
-           describe(management, &response) == LQ_OK &&
+           lq_management_describe(management, &response) == LQ_OK &&
            (response.status == 404 || response.status == 406);
 }
 

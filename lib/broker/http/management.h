@@ -125,6 +125,20 @@ enum lq_status lq_management_pass(struct lq_management *management,
                                   const struct lilyq_sink *sink,
                                   struct lq_response *out) LQ_CHECK;
 
+/*
+ * Sends a GET without waiting for its answer, so that the broker can work on it
+ * beside a request on another handle. This handle must be new, and afterwards
+ * serves only lq_management_receive() and lq_management_close().
+ */
+void lq_management_send(struct lq_management *management, const char *path);
+
+/*
+ * Waits for that answer; false unless it is complete and has status 200. It
+ * neither retries nor reports: lq_management_get() on another handle does both.
+ */
+bool lq_management_receive(struct lq_management *management,
+                           struct lq_response *out);
+
 /* How messages name a request: its URL, printable, without its query. */
 const char *lq_management_url(const struct lq_management *management,
                               const char *path);
