@@ -42,8 +42,8 @@ const struct option_row option_only = {
     .name = "only",
     .kind = OPTION_QUEUES,
     .metavar = "QUEUE",
-    .help = "only this entry, with the exchanges that it shares with others; "
-            "may be given several times"};
+    .help = "only this entry, or this queue, exchange or policy of a "
+            "definitions file, with what it needs; may be given several times"};
 const struct option_row option_dlq = {
     .name = "dlq",
     .kind = OPTION_TEXT,

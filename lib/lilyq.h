@@ -303,8 +303,10 @@ LILYQ_API size_t lilyq_error_count(const struct lilyq *run);
  * lilyq_render(), lilyq_apply(), lilyq_diff(), lilyq_lint() and
  * lilyq_count_planned() are about these alone, with the exchanges that they
  * share with others. Policies stay those of the whole plan, as one is for the
- * queues of many entries. Everything else is about all entries. LILYQ_OK,
- * LILYQ_INVALID (there is no plan, or no such entry) or LILYQ_NOMEM.
+ * queues of many entries. Everything else is about all entries. With
+ * definitions files, which lilyq_lint() then refuses, a name also chooses a
+ * queue, exchange or policy, with what it needs. LILYQ_OK, LILYQ_INVALID (there
+ * is no plan, or no such name) or LILYQ_NOMEM.
  */
 LILYQ_API enum lilyq_status lilyq_choose(struct lilyq *run,
                                          const char *const *queues);

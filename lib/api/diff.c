@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "broker/route.h"
 #include "compare/amqp.h"
+#include "compare/chosen.h"
 #include "compare/compare.h"
 #include "compare/defined.h"
 #include "compare/neighbours.h"
@@ -19,7 +20,7 @@
 /* All that is wanted, chosen or not. */
 static const struct lq_topology *whole_plan(const struct lilyq *run)
 {
-    return run->wanted ? run->wanted : run->ranked;
+    return run->wanted ? lq_whole(run->wanted) : run->ranked;
 }
 
 /* Adds as unverified what AMQP never shows: policies, and what is not planned.
@@ -353,7 +354,8 @@ static bool is_chosen(const struct lq_topology *chosen,
 
 static bool is_wanted(const struct lilyq *run, const struct lq_finding *finding)
 {
-    return (run->chosen == run->topology || is_chosen(run->chosen, finding)) &&
+    return (run->wanted || run->chosen == run->topology ||
+            is_chosen(run->chosen, finding)) &&
            !(run->imports_part && lq_finding_is_of_gone(finding));
 }
 
@@ -363,6 +365,9 @@ static void keep_chosen(const struct lilyq *run, struct lq_diff *diff)
     struct lq_finding *const findings = diff->findings.items;
     size_t kept = 0;
 
+    if (run->wanted && run->wanted->whole) {
+        lq_diff_keep_part(run->wanted, run->diags.arena, diff);
+    }
     for (size_t i = 0; i < diff->findings.count; ++i) {
         if (is_wanted(run, &findings[i])) {
             findings[kept++] = findings[i];

@@ -362,7 +362,9 @@ enum lilyq_status lilyq_lint(struct lilyq *run,
     *out = (struct lilyq_findings){0};
     run->linted = false;
     options = options ? options : &no_options;
-    if (run->wanted) {
+    if (run->wanted && run->wanted->whole) {
+        status = lq_session_need_entries(run, "'--only'");
+    } else if (run->wanted) {
         status = lint_definitions(run, options, hooks);
     } else if (lq_option_number(run, LILYQ_OPTION_ALL_QUEUES)) {
         status = lint_all_queues(run, options, hooks);

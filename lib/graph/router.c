@@ -30,6 +30,7 @@ struct binding_range {
 };
 
 struct indexed_exchange {
+    const char *name;
     enum exchange_type type;
     struct binding_range bindings;
     bool sorted;
@@ -110,6 +111,7 @@ static void add_exchange(struct lq_router *router,
                   lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange->name,
                                    &facts.in_force));
     alternate = lq_setting_of(&facts, key);
+    out->name = exchange->name;
     out->type = type_of(exchange);
     out->alternate = alternate.text;
     out->policy_unknown =
@@ -524,6 +526,13 @@ struct lq_routing lq_router_route(struct lq_router *router,
         visit(router, ((struct indexed_exchange **)router->pending.items)[i]);
     }
     return result_of(router);
+}
+
+const char *lq_router_passed(const struct lq_router *router, size_t index)
+{
+    struct indexed_exchange *const *const passed = router->pending.items;
+
+    return index < router->pending.count ? passed[index]->name : NULL;
 }
 
 struct lq_routing_key lq_binding_keys(const struct lq_router *router,

@@ -178,7 +178,15 @@ struct lq_topology {
     /* It is in a list with one for each vhost; that with entries is first. */
     bool listed;
     const struct lq_topology *next;
+    const struct lq_topology *whole; /* if '--only' chose this part of it */
 };
+
+/* All that the files want, chosen or not. */
+static inline const struct lq_topology *
+lq_whole(const struct lq_topology *topology)
+{
+    return topology->whole ? topology->whole : topology;
+}
 
 /* The part of a topology that entries expand to. */
 static inline const struct lq_topology *

@@ -1,0 +1,59 @@
+#include "compare/chosen.h"
+
+/* `names` has a set for each enum lq_resource. */
+static bool is_in_part(const struct lq_topology *part,
+                       const struct lq_map *names,
+                       const struct lq_finding *finding)
+{
+    enum lq_resource resource = finding->resource;
+
+    if (finding->logical &&
+        finding->logical < part->logicals + part->logical_count) {
+        return true;
+    }
+    /* lilyq's own policies are for the queues of many entries */
+    if (resource == LQ_POLICY && LQ_FROM_ENTRY(finding) &&
+        finding->code != LQ_POLICY_UNDEFINED) {
+        return part->logical_count > 0;
+    }
+    if (resource == LQ_BINDING) {
+        resource = finding->to_exchange ? LQ_EXCHANGE : LQ_QUEUE;
+    }
+    return resource == LQ_VHOST || lq_map_get(&names[resource], finding->name);
+}
+
+void lq_diff_keep_part(const struct lq_topology *part, struct lq_arena *arena,
+                       struct lq_diff *diff)
+{
+    struct lq_finding *const findings = diff->findings.items;
+    struct lq_map names[LQ_VHOST];
+    size_t kept = 0;
+
+    for (size_t i = 0; i < LQ_VHOST; ++i) {
+        lq_map_init(&names[i], arena);
+    }
+    for (size_t i = 0; i < part->exchange_count; ++i) {
+        (void)lq_map_keep(&names[LQ_EXCHANGE], part->exchanges[i].name, names);
+    }
+    for (size_t i = 0; i < part->queue_count; ++i) {
+        (void)lq_map_keep(&names[LQ_QUEUE], part->queues[i].name, names);
+    }
+    for (size_t i = 0; i < part->policy_count; ++i) {
+        (void)lq_map_keep(&names[LQ_POLICY], part->policies[i].name, names);
+    }
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        if (!is_in_part(part, names, &findings[i])) {
+            --diff->counts[lq_finding_kind(findings[i].code)];
+            continue;
+        }
+        findings[kept] = findings[i];
+        /* a shared exchange may be another entry's */
+        if (findings[i].logical &&
+            findings[i].logical >= part->logicals + part->logical_count) {
+            findings[kept].place = &findings[i].logical->entry->place;
+            findings[kept].logical = NULL;
+        }
+        ++kept;
+    }
+    diff->findings.count = kept;
+}

@@ -1,0 +1,14 @@
+/* Limits findings to the part of a topology that '--only' chose. */
+#ifndef LQ_COMPARE_CHOSEN_H
+#define LQ_COMPARE_CHOSEN_H
+
+#include "compare/finding.h"
+
+/*
+ * Of the findings about `part->whole`, keeps those about the objects of the
+ * part, the bindings to them, its entries and the virtual host.
+ */
+void lq_diff_keep_part(const struct lq_topology *part, struct lq_arena *arena,
+                       struct lq_diff *diff);
+
+#endif
