@@ -217,8 +217,16 @@ static void print_overview(struct output *output, struct lq_arena *arena,
                             "tree; help: lilyq COMMAND -h\n");
         return;
     }
-    output_text(output, "\nPlans the v2 retry topology of RabbitMQ queues, "
-                        "declares it, and finds drift.\n");
+    output_text(
+        output,
+        "\n"
+        "Keeps a RabbitMQ topology as a file describes it. There are two ways "
+        "in: queue\n"
+        "entries (lilyq.ini), which expand to retry and dead-letter queues, or "
+        "a RabbitMQ\n"
+        "definitions file (definitions.json). Both take one cycle: plan, "
+        "apply, diff,\n"
+        "migrate, prune.\n");
     print_commands(output, NULL, "\n");
     print_options(output, arena, NULL);
     output_text(output,
