@@ -101,6 +101,14 @@ struct lq_live_policy {
     struct lq_live_arguments definition;
 };
 
+/* One end of a dynamic shovel that names a queue. */
+struct lq_live_shovel {
+    const char *name;
+    const char *vhost; /* in which the shovel is defined */
+    const char *queue;
+    bool is_source;
+};
+
 /* What a source shows; nothing else is known. A set of bits. */
 enum lq_live_part {
     LQ_LIVE_HAS_EXCHANGES = 1 << 0, /* except those named amq.… */
@@ -136,6 +144,8 @@ struct lq_live {
     struct lq_array bindings;
     struct lq_array policies;
     struct lq_array operator_policies;
+    struct lq_array shovels; /* struct lq_live_shovel, of those that are seen */
+    bool shovels_denied;     /* the API was asked for them, and refused */
     struct lq_map exchange_index;
     struct lq_map queue_index;
     struct lq_map binding_index; /* the first one to each queue */

@@ -1,6 +1,7 @@
 #include "live/object.h"
 
 #include "base/text.h"
+#include "live/shovel.h"
 #include "json/dump.h"
 
 #include <string.h>
@@ -388,7 +389,7 @@ void lq_take_operator_policy(struct lq_intake *intake, const json_t *object)
     add_policy(intake, object, object, &intake->live->operator_policies);
 }
 
-/* Definitions have limits and operator policies among their parameters. */
+/* Limits, shovels and operator policies are parameters in definitions. */
 void lq_take_parameter(struct lq_intake *intake, const json_t *object)
 {
     struct lq_json_check *const check = &intake->check;
@@ -399,6 +400,8 @@ void lq_take_parameter(struct lq_intake *intake, const json_t *object)
     if (lq_str_equal(component, "vhost-limits")) {
         intake->live->has_max_queues = lq_json_as_count(
             json_object_get(value, "max-queues"), &intake->live->max_queues);
+    } else if (lq_str_equal(component, "shovel")) {
+        lq_live_add_shovel(intake->live, object);
     } else if (lq_str_equal(component, "operator_policy")) {
         value = lq_check_typed(check, object, "value", JSON_OBJECT);
         if (value) {

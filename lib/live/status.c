@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "broker/url.h"
+#include "live/shovel.h"
 #include "json/value.h"
 
 /*
@@ -15,27 +16,36 @@
 /* Takes one element of a list that the API returned. */
 typedef void visit_fn(const json_t *element, void *data);
 
-/* Visits the elements of the list at a path; none for any other answer. */
-static enum lq_status visit_list(struct lq_management *management,
-                                 const char *path, visit_fn *visit, void *data)
+/* Visits the elements of an answer that is a list. LQ_OK or LQ_NOMEM. */
+static enum lq_status visit_answer(const struct lq_response *response,
+                                   visit_fn *visit, void *data)
 {
-    struct lq_response response;
     struct lq_arena scratch;
     struct lq_diags ignored;
     json_t *list = NULL;
-    enum lq_status status = lq_management_get(management, path, &response);
+    enum lq_status status = LQ_OK;
 
-    if (status != LQ_OK || response.status != 200) {
-        return status;
-    }
     lq_arena_init(&scratch);
     lq_diags_init(&ignored, &scratch);
-    status = lq_response_json(&response, &ignored, &list);
+    status = lq_response_json(response, &ignored, &list);
     for (size_t i = 0; i < json_array_size(list); ++i) {
         visit(json_array_get(list, i), data);
     }
     lq_arena_free(&scratch);
     return status == LQ_NOMEM ? LQ_NOMEM : LQ_OK;
+}
+
+/* Visits the elements of the list at a path; none for any other answer. */
+static enum lq_status visit_list(struct lq_management *management,
+                                 const char *path, visit_fn *visit, void *data)
+{
+    struct lq_response response;
+    const enum lq_status status =
+        lq_management_get(management, path, &response);
+
+    return status == LQ_OK && response.status == 200
+               ? visit_answer(&response, visit, data)
+               : status;
 }
 
 static bool member_is(const json_t *object, const char *key, const char *text)
@@ -91,6 +101,27 @@ enum lq_status lq_live_ask_limits(struct lq_management *management,
         return LQ_OK;
     }
     return visit_list(management, "deprecated-features", visit_feature, live);
+}
+
+static void visit_shovel(const json_t *element, void *data)
+{
+    lq_live_add_shovel(data, element);
+}
+
+/* Without the plugin, the answer is 404 and there are none. */
+enum lq_status lq_live_ask_shovels(struct lq_management *management,
+                                   struct lq_live *live)
+{
+    struct lq_response response;
+    const enum lq_status status =
+        lq_management_get(management, "parameters/shovel", &response);
+
+    if (status != LQ_OK || response.status != 200) {
+        live->shovels_denied = status == LQ_OK && response.status != 404;
+        return status;
+    }
+    lq_array_init(&live->shovels, sizeof(struct lq_live_shovel));
+    return visit_answer(&response, visit_shovel, live);
 }
 
 enum lq_status lq_live_ask_report(struct lq_management *management,

@@ -15,6 +15,13 @@ enum lq_status lq_live_ask_limits(struct lq_management *management,
                                   struct lq_live *live) LQ_CHECK;
 
 /*
+ * Sets `shovels` from those of every virtual host that the user may see, or
+ * `shovels_denied`. LQ_OK, or as lq_management_get().
+ */
+enum lq_status lq_live_ask_shovels(struct lq_management *management,
+                                   struct lq_live *live) LQ_CHECK;
+
+/*
  * Asks for the object of one queue, with its statistics: the `report` of
  * policy/settings.h. It is kept in the arena of `live`; NULL if the API does
  * not show it. LQ_OK, or as lq_management_get().

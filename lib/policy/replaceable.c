@@ -1,0 +1,402 @@
+#include "policy/replaceable.h"
+
+#include "base/text.h"
+#include "model/names.h"
+#include "policy/risk.h"
+
+#include <string.h>
+
+#define NAME_MAX_BYTES 255
+
+#define EMPTY_AND_APPLY                                                        \
+    "stop its publishers, let its consumers empty it, delete it and run "      \
+    "'lilyq apply'"
+
+/* One queue while it is judged. */
+struct replacement {
+    struct lq_replace_query *query;
+    struct lq_arena *arena;
+    const struct lq_live_queue *live;
+    const struct lq_queue *planned;
+    const char *temporary_name;
+    struct lq_queue_facts before;
+    struct lq_queue_facts after;
+    struct lq_queue_facts temporary; /* its policies, without its arguments */
+    struct lq_queue_facts early;     /* the same when it is declared */
+    struct lq_array obstacles;
+};
+
+static const char *shown(const struct replacement *it, const char *text)
+{
+    return lq_printable(it->arena, text, strlen(text));
+}
+
+/* Of an entry's queue, only what keeps it from being read is refused. */
+static void add(struct replacement *it, enum lq_obstacle_kind kind,
+                const char *reason, const char *advice)
+{
+    struct lq_obstacle *const place = lq_array_push(&it->obstacles, it->arena);
+
+    if (place) {
+        *place = (struct lq_obstacle){
+            kind, kind <= LQ_OBSTACLE_TYPE || !LQ_FROM_ENTRY(it->planned),
+            reason, advice};
+    }
+}
+
+static bool is_movable_type(const char *type)
+{
+    return !type || lq_str_equal(type, "classic") ||
+           lq_str_equal(type, "quorum");
+}
+
+/* Whether the queue can be emptied, and its replacement filled and checked. */
+static bool check_kind(struct replacement *it)
+{
+    const char *const type = lq_queue_type_name(it->planned);
+
+    if (it->live->exclusive == LQ_LIVE_YES) {
+        add(it, LQ_OBSTACLE_EXCLUSIVE,
+            "is exclusive, so only its owner can use it",
+            "it is deleted when the owner disconnects");
+    } else if (it->live->auto_delete == LQ_LIVE_YES) {
+        add(it, LQ_OBSTACLE_AUTO_DELETE,
+            "is auto-delete, so reading it deletes it",
+            "stop its publishers, let its consumers empty it, and stop them");
+    } else if (!is_movable_type(it->live->type)) {
+        add(it, LQ_OBSTACLE_TYPE,
+            lq_format(it->arena,
+                      "is of type '%s', which reading does not empty",
+                      shown(it, it->live->type)),
+            "delete it once nobody needs it");
+    } else if (!is_movable_type(type)) {
+        add(it, LQ_OBSTACLE_TYPE,
+            lq_format(it->arena,
+                      "would be of type '%s', which reading does not empty",
+                      shown(it, type)),
+            EMPTY_AND_APPLY);
+    } else if (strlen(it->temporary_name) > NAME_MAX_BYTES) {
+        add(it, LQ_OBSTACLE_NAME,
+            "has a name that is too long for the suffix '" LQ_TEMPORARY_SUFFIX
+            "' of its temporary queue",
+            EMPTY_AND_APPLY);
+    }
+    return it->obstacles.count == 0;
+}
+
+/* "policy 'p'" or "operator policy 'p'" */
+static const char *policy_text(const struct replacement *it,
+                               const struct lq_setting *setting)
+{
+    return lq_format(it->arena, "%spolicy '%s'",
+                     setting->source == LQ_SET_BY_OPERATOR_POLICY ? "operator "
+                                                                  : "",
+                     shown(it, setting->policy->name));
+}
+
+static bool is_short(const struct lq_setting *setting)
+{
+    return setting->number >= 0 && setting->number < LQ_HARMLESS_MILLIS;
+}
+
+/* Publishing does not keep a queue from expiring. Whether it may expire. */
+static bool check_expires(struct replacement *it,
+                          const struct lq_queue_facts *facts)
+{
+    const struct lq_setting expires = lq_setting_of(facts, "x-expires");
+    const char *advice = EMPTY_AND_APPLY;
+
+    if (!is_short(&expires)) {
+        return false;
+    }
+    if (expires.policy) {
+        advice = lq_format(it->arena,
+                           "raise expires in %s to %d until it is migrated",
+                           policy_text(it, &expires), LQ_HARMLESS_MILLIS);
+    } else if (facts == &it->after) {
+        advice = "migrate without x-expires, and set expires by a policy "
+                 "afterwards";
+    }
+    add(it, LQ_OBSTACLE_EXPIRES,
+        lq_format(it->arena,
+                  "%s deleted with its messages after %lld ms without "
+                  "consumers",
+                  facts == &it->after ? "would be" : "is",
+                  (long long)expires.number),
+        advice);
+    return true;
+}
+
+static void add_temporary_policy(struct replacement *it,
+                                 const struct lq_queue_facts *facts,
+                                 const char *key)
+{
+    const struct lq_setting setting = lq_setting_of(facts, key);
+
+    add(it, LQ_OBSTACLE_TEMPORARY_POLICY,
+        lq_format(it->arena,
+                  "needs a temporary queue '%s', for which %s would set %s = "
+                  "%s",
+                  shown(it, it->temporary_name), policy_text(it, &setting), key,
+                  shown(it, setting.value->text)),
+        lq_format(it->arena,
+                  "exclude that queue with the pattern "
+                  "'^(?!.*[.]%s$).*(?:%s)'",
+                  &LQ_TEMPORARY_SUFFIX[1], shown(it, setting.policy->pattern)));
+}
+
+/* Whether the temporary queue has a lower limit than both of the others. */
+static bool is_lowest(const struct replacement *it,
+                      const struct lq_queue_facts *temporary, const char *key)
+{
+    const int64_t limit = lq_setting_of(temporary, key).number;
+    const int64_t before = lq_setting_of(&it->before, key).number;
+    const int64_t after = lq_setting_of(&it->after, key).number;
+
+    return limit >= 0 && (before < 0 || limit < before) &&
+           (after < 0 || limit < after);
+}
+
+/*
+ * No argument lifts a policy's limit, or its overflow of a quorum queue. A
+ * limit that the queue has anyway takes no message that would have stayed.
+ */
+static void check_temporary(struct replacement *it,
+                            const struct lq_queue_facts *facts,
+                            bool expires_anyway)
+{
+    static const char *const lengths[] = {"x-max-length", "x-max-length-bytes"};
+    const struct lq_setting ttl = lq_setting_of(facts, "x-message-ttl");
+    const struct lq_setting expires = lq_setting_of(facts, "x-expires");
+    const struct lq_setting deliveries =
+        lq_setting_of(facts, "x-delivery-limit");
+    const struct lq_queue_limits limits = lq_limits_of(facts);
+    const bool drops = limits.quorum && limits.drops_head &&
+                       lq_setting_of(facts, "x-overflow").policy;
+
+    if (is_short(&ttl) && is_lowest(it, facts, "x-message-ttl")) {
+        add_temporary_policy(it, facts, "message-ttl");
+    }
+    if (is_short(&expires) && !expires_anyway) {
+        add_temporary_policy(it, facts, "expires");
+    }
+    if (deliveries.policy && deliveries.number == 0) {
+        add_temporary_policy(it, facts, "delivery-limit");
+    }
+    for (size_t i = 0; i < 2 && drops; ++i) {
+        if (is_lowest(it, facts, lengths[i])) {
+            add_temporary_policy(it, facts, lengths[i] + 2);
+        }
+    }
+}
+
+static bool is_core_exchange(const char *type)
+{
+    return !type || lq_str_equal(type, "direct") ||
+           lq_str_equal(type, "fanout") || lq_str_equal(type, "topic") ||
+           lq_str_equal(type, "headers");
+}
+
+/* Whether an application's exchange leads to a queue. */
+static bool check_bindings(struct replacement *it, const char *queue)
+{
+    const struct lq_live *const live = it->query->live;
+    const struct lq_live_exchange *plugin = NULL;
+    bool bound = false;
+
+    for (const struct lq_live_binding *at = lq_live_bindings_to(live, queue);
+         at; at = at->next) {
+        const struct lq_live_exchange *const source =
+            lq_live_exchange(live, at->source);
+
+        bound |= *at->source && !lq_name_is_road(at->source);
+        if (source && source != plugin && !is_core_exchange(source->type)) {
+            plugin = source;
+            add(it, LQ_OBSTACLE_PLUGIN_EXCHANGE,
+                lq_format(it->arena,
+                          "is bound to exchange '%s' of type '%s', which may "
+                          "route differently once a queue is bound anew",
+                          shown(it, source->name), shown(it, source->type)),
+                "stop the publishers of that exchange, unbind the queue, and "
+                "migrate with '" LQ_PUBLISHERS_STOPPED "'");
+        }
+    }
+    return bound;
+}
+
+/* Consuming a federated queue pulls messages from its upstream. */
+static void check_federation(struct replacement *it)
+{
+    static const char *const keys[] = {"federation-upstream",
+                                       "federation-upstream-set",
+                                       "federation-upstream-pattern"};
+    const struct lq_queue_facts *const all[] = {&it->before, &it->early,
+                                                &it->temporary};
+
+    if (lq_str_equal_or_null(lq_live_text(it->live, "x-internal-purpose"),
+                             "federation")) {
+        add(it, LQ_OBSTACLE_FEDERATION, "belongs to a federation link",
+            "change the upstream on the downstream broker instead");
+        return;
+    }
+    for (size_t i = 0; i < 3 * (sizeof(keys) / sizeof(*keys)); ++i) {
+        const struct lq_setting setting =
+            lq_setting_of(all[i % 3], keys[i / 3]);
+
+        if (setting.policy) {
+            add(it, LQ_OBSTACLE_FEDERATION,
+                lq_format(it->arena,
+                          "%s federated by %s, so reading it would take the "
+                          "upstream's messages",
+                          i % 3 ? "needs a temporary queue that would be"
+                                : "is",
+                          policy_text(it, &setting)),
+                lq_format(it->arena,
+                          "take %s out of that policy until it is migrated",
+                          keys[i / 3]));
+            return;
+        }
+    }
+}
+
+static void check_shovels(struct replacement *it)
+{
+    const struct lq_array *const shovels = &it->query->live->shovels;
+    const struct lq_live_shovel *const items = shovels->items;
+
+    for (size_t i = 0; i < shovels->count; ++i) {
+        if (lq_str_equal(items[i].queue, it->live->name)) {
+            add(it, LQ_OBSTACLE_SHOVEL,
+                lq_format(it->arena,
+                          "is the %s of shovel '%s' in vhost '%s', which would "
+                          "%s",
+                          items[i].is_source ? "source" : "destination",
+                          shown(it, items[i].name), shown(it, items[i].vhost),
+                          items[i].is_source
+                              ? "declare it again once it is deleted"
+                              : "lose messages while it is deleted"),
+                "delete the shovel, migrate, and create the shovel again");
+        }
+    }
+}
+
+static void note_source(struct lq_replace_query *query, const char *target,
+                        const char *source)
+{
+    if (!lq_str_equal(target, source) &&
+        !lq_map_get(&query->dead_letter_sources, target)) {
+        (void)lq_map_keep(&query->dead_letter_sources, target,
+                          lq_live_queue(query->live, source));
+    }
+}
+
+/* Without a dead-letter routing key, a message keeps that of its binding. */
+static void note_targets(struct lq_replace_query *query,
+                         const struct lq_live_queue *queue)
+{
+    const struct lq_queue_facts facts =
+        lq_facts_of_live(queue, query->before, query->arena);
+    const char *const key =
+        lq_setting_of(&facts, "x-dead-letter-routing-key").text;
+
+    if (!lq_str_equal_or_null(
+            lq_setting_of(&facts, "x-dead-letter-exchange").text, "") ||
+        lq_limits_of(&facts).at_least_once) {
+        return;
+    }
+    if (key) {
+        note_source(query, key, queue->name);
+    }
+    for (const struct lq_live_binding *at =
+             key ? NULL : lq_live_bindings_to(query->live, queue->name);
+         at; at = at->next) {
+        note_source(query, at->routing_key, queue->name);
+    }
+}
+
+/* A queue whose dead letters are lost while `target` is missing, or NULL. */
+static const struct lq_live_queue *
+dead_letter_source(struct lq_replace_query *query, const char *target)
+{
+    if (!query->dead_letter_sources.arena) {
+        lq_map_init(&query->dead_letter_sources, query->arena);
+        for (size_t i = 0; i < query->live->queues.count; ++i) {
+            note_targets(query, lq_live_queue_at(query->live, i));
+        }
+    }
+    return lq_map_get(&query->dead_letter_sources, target);
+}
+
+/* The default exchange cannot be redirected to the temporary queue. */
+static void check_by_name(struct replacement *it, bool bound)
+{
+    const struct lq_live_queue *const source =
+        dead_letter_source(it->query, it->live->name);
+
+    if (source) {
+        add(it, LQ_OBSTACLE_BY_NAME,
+            lq_format(it->arena,
+                      "gets the dead letters of queue '%s' by name, which "
+                      "cannot be redirected",
+                      shown(it, source->name)),
+            "stop the publishers and consumers of the queues that dead-letter "
+            "to it, and add '" LQ_PUBLISHERS_STOPPED "'");
+    } else if (!bound) {
+        add(it, LQ_OBSTACLE_BY_NAME,
+            "has no binding, so it gets its messages by name, which cannot be "
+            "redirected",
+            "stop its publishers, and add '" LQ_PUBLISHERS_STOPPED "'");
+    }
+}
+
+static void check_all(struct replacement *it)
+{
+    const bool bound = check_bindings(it, it->live->name) +
+                           check_bindings(it, it->temporary_name) >
+                       0;
+    bool expires = check_expires(it, &it->before);
+    size_t found = 0;
+
+    check_federation(it);
+    check_shovels(it);
+    /* an entry has a binding, and stricter rules for policies of its own */
+    if (LQ_FROM_ENTRY(it->planned)) {
+        return;
+    }
+    expires = expires || check_expires(it, &it->after);
+    found = it->obstacles.count;
+    check_temporary(it, &it->early, expires);
+    if (it->obstacles.count == found) {
+        check_temporary(it, &it->temporary, expires);
+    }
+    if (!it->query->publishers_stopped) {
+        check_by_name(it, bound);
+    }
+}
+
+struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
+                                     const struct lq_queue *planned)
+{
+    struct lq_arena *const arena = query->arena;
+    struct lq_queue temporary = *planned;
+    struct replacement it = {.query = query,
+                             .arena = arena,
+                             .live = lq_live_queue(query->live, planned->name),
+                             .planned = planned,
+                             .temporary_name = lq_name_join(
+                                 arena, planned->name, LQ_TEMPORARY_SUFFIX)};
+
+    lq_array_init(&it.obstacles, sizeof(struct lq_obstacle));
+    if (it.live && check_kind(&it)) {
+        temporary.name = it.temporary_name;
+        it.before = lq_facts_of_live(it.live, query->before, arena);
+        it.after = lq_facts_of_planned(planned, query->after, arena);
+        it.temporary = lq_facts_of_planned(&temporary, query->after, arena);
+        it.early = query->policies_wait
+                       ? lq_facts_of_planned(&temporary, query->before, arena)
+                       : it.temporary;
+        it.temporary.planned = it.early.planned = NULL;
+        check_all(&it);
+    }
+    return it.obstacles;
+}

@@ -1,0 +1,54 @@
+/*
+ * Whether a queue can be replaced by one with another declaration, keeping its
+ * messages. Does no I/O, and looks at no count of messages or consumers.
+ */
+#ifndef LQ_POLICY_REPLACEABLE_H
+#define LQ_POLICY_REPLACEABLE_H
+
+#include "policy/in_force.h"
+
+enum lq_obstacle_kind {
+    LQ_OBSTACLE_EXCLUSIVE,
+    LQ_OBSTACLE_AUTO_DELETE,
+    LQ_OBSTACLE_TYPE, /* the old or new queue is neither classic nor quorum */
+    LQ_OBSTACLE_NAME, /* too long for a temporary queue */
+    LQ_OBSTACLE_EXPIRES,
+    LQ_OBSTACLE_PLUGIN_EXCHANGE,
+    LQ_OBSTACLE_FEDERATION,
+    LQ_OBSTACLE_SHOVEL,
+    LQ_OBSTACLE_TEMPORARY_POLICY, /* that would remove its messages */
+    LQ_OBSTACLE_BY_NAME           /* the only one that an option removes */
+};
+
+/* The option for LQ_OBSTACLE_BY_NAME. */
+#define LQ_PUBLISHERS_STOPPED "--publishers-stopped"
+
+/* The texts are printable, and read "queue 'NAME' REASON: ADVICE". */
+struct lq_obstacle {
+    enum lq_obstacle_kind kind;
+    bool refuses; /* false: only a warning, as most are for an entry's queue */
+    const char *reason;
+    const char *advice; /* the way that does work */
+};
+
+/* A virtual host whose queues are asked about. */
+struct lq_replace_query {
+    const struct lq_live *live;
+    const struct lq_policies *before; /* now; NULL: none */
+    const struct lq_policies *after;  /* for the new queues; NULL: none */
+    bool policies_wait;      /* temporary queues are under `before` at first */
+    bool publishers_stopped; /* the user says so */
+    struct lq_arena *arena;
+    /* Private and zero at first: who dead-letters to a queue by its name. */
+    struct lq_map dead_letter_sources;
+};
+
+/*
+ * Returns what is in the way of replacing the live queue of that name by
+ * `planned`, as struct lq_obstacle; nothing if there is no such queue. A lack
+ * of memory is noted in the arena.
+ */
+struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
+                                     const struct lq_queue *planned);
+
+#endif
