@@ -1,6 +1,10 @@
 #include "api/steps.h"
 
+#include "api/policy_guard.h"
 #include "apply/apply.h"
+#include "apply/defined_policies.h"
+#include "apply/policy_risk.h"
+#include "live/defaults.h"
 #include "live/source.h"
 #include "live/status.h"
 #include "migrate/check.h"
@@ -16,15 +20,16 @@ struct migrate_job {
     struct lq_map chosen; /* of `input` */
     struct lq_migration migration;
     struct lq_policy_job policies;
+    struct lq_steps late_policies; /* of `input` */
     struct lq_cluster cluster;
     struct lq_map amqp10; /* set of the queues that have such messages */
 };
 
-/* Notes the groups that the caller names. */
+/* Notes the entries that the caller names. */
 static enum lq_status choose(struct lq_steps_job *job)
 {
     struct migrate_job *const own = job->data;
-    const char *const *name = job->options->queues;
+    const char *const *name = job->run->wanted ? NULL : job->options->queues;
     enum lq_status status = LQ_OK;
 
     lq_map_init(&own->chosen, &job->run->arena);
@@ -38,9 +43,7 @@ static enum lq_status choose(struct lq_steps_job *job)
     return status;
 }
 
-/* Finds out which of the plan's own policies a broker with `live` needs. */
-static enum lq_status compare_policies(struct lq_steps_job *job,
-                                       const struct lq_live *live)
+static void init_policy_job(struct lq_steps_job *job)
 {
     struct migrate_job *const own = job->data;
 
@@ -51,13 +54,33 @@ static enum lq_status compare_policies(struct lq_steps_job *job,
                                .hooks = job->hooks,
                                .management = job->session.management_settings};
     job->policies = &own->policies;
+}
+
+/* Finds out which of the entries' policies a broker with `live` needs. */
+static enum lq_status compare_policies(struct lq_steps_job *job,
+                                       const struct lq_live *live)
+{
+    init_policy_job(job);
     return lq_policy_job_compare(job->policies, job->run->migrate_policies,
                                  live);
 }
 
+static void add_policy_step(struct lq_steps_job *job,
+                            const struct lq_policy *policy, bool late)
+{
+    struct migrate_job *const own = job->data;
+    const struct lq_step step = {.kind = LQ_STEP_SET_POLICY,
+                                 .name = policy->name,
+                                 .policy = policy,
+                                 .late = late};
+
+    lq_steps_add(late ? &own->late_policies : &job->steps, &step,
+                 &job->run->arena);
+}
+
 /* Policies are set first, so that no queue is declared without them. */
-static enum lq_status plan_policies(struct lq_steps_job *job,
-                                    struct lq_live *future)
+static enum lq_status plan_own_policies(struct lq_steps_job *job,
+                                        struct lq_live *future)
 {
     const enum lq_status status = compare_policies(job, &job->session.live);
     const struct lq_own_policies *const policies = job->policies->policies;
@@ -66,16 +89,101 @@ static enum lq_status plan_policies(struct lq_steps_job *job,
         return status;
     }
     for (size_t i = 0; i < policies->count; ++i) {
-        const struct lq_step step = {.kind = LQ_STEP_SET_POLICY,
-                                     .name = policies->list[i].name,
-                                     .policy = &policies->list[i]};
-
         if (job->policies->steps[i].need != LQ_POLICY_KEEP) {
-            lq_steps_add(&job->steps, &step, &job->run->arena);
+            add_policy_step(job, &policies->list[i], false);
         }
     }
     return lq_policy_future_live(&job->session.live, policies, &job->run->arena,
                                  future);
+}
+
+/* With a definitions file, all policies are judged and ordered as by apply. */
+static enum lq_status plan_all_policies(struct lq_steps_job *job,
+                                        struct lq_live *future)
+{
+    struct migrate_job *const own = job->data;
+    const struct lq_policy_order *const order = &own->policies.order;
+    const struct lq_live *const live = &job->session.live;
+    struct lq_arena *const arena = &job->run->arena;
+    struct lq_policy *written = NULL;
+    enum lq_status status = LQ_OK;
+
+    init_policy_job(job);
+    status = lq_policy_job_compare_defined(job->policies, own->input.plan,
+                                           job->run->migrate_policies, live);
+    if (status == LQ_OK) {
+        status = lq_policy_job_plan(job->policies, own->input.plan, live);
+    }
+    written = lq_alloc_array(arena, order->count, sizeof(*written));
+    if (status != LQ_OK || !written) {
+        return lq_arena_status(arena, status);
+    }
+    lq_array_init(&own->late_policies.items, sizeof(struct lq_step));
+    for (size_t i = 0; i < order->count; ++i) {
+        written[i] = *order->writes[i]->wanted;
+        add_policy_step(job, order->writes[i]->wanted, i >= order->early_count);
+    }
+    own->input.late_policies = &own->late_policies;
+    own->input.policy_routes = &order->routes.exchanges;
+    *future = lq_live_with_policies(live, written, order->count, arena);
+    return lq_arena_status(arena, LQ_OK);
+}
+
+/* `future` is what is live once the policies are set. */
+static enum lq_status plan_policies(struct lq_steps_job *job,
+                                    struct lq_live *future)
+{
+    const struct lq_topology *const files = job->run->wanted;
+
+    *future = job->session.live;
+    if (!job->run->migrate_policies && !(files && files->policy_count > 0)) {
+        return LQ_OK;
+    }
+    return files ? plan_all_policies(job, future)
+                 : plan_own_policies(job, future);
+}
+
+/* Drops the risks of the queues that are gone before the policies are set. */
+static void drop_risks_of_old_queues(const struct lq_migration *migration,
+                                     struct lq_array *risks,
+                                     struct lq_arena *arena)
+{
+    struct lq_replaced *const *const items = migration->replaced.items;
+    struct lq_policy_risk *const list = risks->items;
+    struct lq_map old;
+    size_t kept = 0;
+
+    lq_map_init(&old, arena);
+    for (size_t i = 0; i < migration->replaced.count; ++i) {
+        if (items[i]->why) {
+            (void)lq_map_keep(&old, items[i]->planned[LQ_ORIGINAL]->name, &old);
+        }
+    }
+    for (size_t i = 0; i < risks->count; ++i) {
+        if (!lq_map_get(&old, list[i].parts->queue->name)) {
+            list[kept++] = list[i];
+        }
+    }
+    risks->count = kept;
+}
+
+/* The guard connects by itself, and may wait long for statistics. */
+static enum lq_status guard_policies(struct lq_steps_job *job)
+{
+    struct migrate_job *const own = job->data;
+    struct lq_keepalive keepalive = {&job->session, LQ_OK};
+    const struct lilyq_hooks hooks = {.stop = lq_keepalive_tick,
+                                      .data = &keepalive};
+    enum lq_status status = LQ_OK;
+
+    if (own->migration.policies_wait) {
+        drop_risks_of_old_queues(&own->migration, &own->policies.risks,
+                                 &job->run->arena);
+    }
+    own->policies.hooks = &hooks;
+    status = lq_policy_guard(&own->policies, job->connection);
+    own->policies.hooks = job->hooks;
+    return lq_worse(status, keepalive.status);
 }
 
 static enum lq_status read_limits(struct lq_session *session,
@@ -104,7 +212,8 @@ static size_t count_extras(const struct lq_diff *extras)
 
         count += !lq_finding_is_of_gone(finding) &&
                  (code == LQ_QUEUE_ORPHANED || code == LQ_EXCHANGE_ORPHANED ||
-                  code == LQ_BINDING_ORPHANED || code == LQ_BINDING_LEFT);
+                  code == LQ_BINDING_ORPHANED || code == LQ_BINDING_LEFT ||
+                  code == LQ_BINDING_EXTRA);
     }
     return count;
 }
@@ -206,6 +315,9 @@ static enum lq_status plan_queues(struct lq_steps_job *job,
     if (status == LQ_OK) {
         status = check(job);
     }
+    if (status == LQ_OK && job->policies) {
+        status = guard_policies(job);
+    }
     if (status == LQ_OK) {
         status = lq_migration_plan(&own->input, arena, &own->migration);
     }
@@ -229,17 +341,22 @@ static enum lq_status derive(struct lq_steps_job *job)
 {
     struct migrate_job *const own = job->data;
     const size_t errors = job->run->diags.error_count;
-    struct lq_live future = job->session.live;
+    struct lq_live future;
     struct lq_pcre *pcre = NULL;
     enum lq_status status = choose(job);
 
-    own->input.plan = job->run->topology;
+    own->input.plan = job->run->wanted ? job->run->wanted : job->run->topology;
     own->input.live = &job->session.live;
     own->input.no_lock = job->options->no_lock;
     if (status == LQ_OK) {
         status = read_limits(&job->session, &own->input);
     }
-    if (status == LQ_OK && job->run->migrate_policies) {
+    if (status == LQ_OK && job->run->wanted) {
+        status = lq_live_ask_types(&job->session.management_settings,
+                                   job->run->wanted, &job->run->diags,
+                                   &job->session.live);
+    }
+    if (status == LQ_OK) {
         status = plan_policies(job, &future);
     }
     if (status == LQ_OK) {
@@ -353,6 +470,11 @@ static enum lq_status begin(struct lq_steps_job *job)
     if (status == LQ_OK) {
         status = renew_replacements(job);
     }
+    /* with no early policy to set, this has the broker validate the others */
+    if (status == LQ_OK && own->policies.order.count > 0 &&
+        own->policies.order.early_count == 0) {
+        status = lq_policy_job_set(job->policies);
+    }
     if (status == LQ_OK && !job->options->steps) {
         lq_steps_announce(&job->run->steps, job->hooks, &job->run->arena);
     }
@@ -397,7 +519,9 @@ static enum lq_status end(struct lq_steps_job *job, enum lq_status status)
         return status;
     }
     if (status == LQ_OK) {
-        return job->policies ? update_policies(job) : LQ_OK;
+        return job->run->migrate_policies && lq_has_v2_part(own->input.plan)
+                   ? update_policies(job)
+                   : LQ_OK;
     }
     roll_back(job, &own->migration);
     /* LQ_INVALID would say that nothing was changed */
@@ -434,6 +558,25 @@ lilyq_set_migrate_policies(struct lilyq *run,
                           options ? keep_policies(run, *options) : LQ_OK);
 }
 
+/* The names choose a part of the definitions for this call alone. */
+static enum lilyq_status migrate_part(struct lq_steps_job *job)
+{
+    struct lilyq *const run = job->run;
+    const struct lilyq before = *run;
+    enum lilyq_status status = lilyq_choose(run, job->options->queues);
+
+    *job->report = (struct lilyq_steps_report){.ending = LILYQ_STEPS_UNTOUCHED};
+    if (status == LILYQ_OK) {
+        status = lq_session_end(run, before.diags.items.count,
+                                lq_steps_job_run(job));
+    }
+    run->wanted = before.wanted;
+    run->ranked = before.ranked;
+    run->chosen = before.chosen;
+    run->marks = before.marks;
+    return status;
+}
+
 enum lilyq_status lilyq_migrate(struct lilyq *run,
                                 const struct lilyq_connection *connection,
                                 const struct lilyq_steps_options *options,
@@ -453,7 +596,9 @@ enum lilyq_status lilyq_migrate(struct lilyq *run,
                                .end = end,
                                .data = &own};
 
-    return lq_session_end(run, first, lq_steps_job_run(&job));
+    return run->wanted && options && options->queues
+               ? migrate_part(&job)
+               : lq_session_end(run, first, lq_steps_job_run(&job));
 }
 
 static enum lq_status render(struct lilyq *run, enum lilyq_steps_format format,

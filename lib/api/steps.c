@@ -6,9 +6,23 @@
 #include "base/text.h"
 #include "migrate/amqp10.h"
 #include "migrate/execute.h"
+#include "migrate/plan.h"
 #include "migrate/saved_steps.h"
 
 #include <string.h>
+
+/* Any lock will do, but the user may be allowed only those of the plan. */
+static enum lq_status identify(struct lq_steps_job *job)
+{
+    const struct lq_topology *const plan = lq_session_wanted(job->run);
+
+    if (plan->queue_count > 0) {
+        return lq_session_identify(&job->session,
+                                   lq_group_of(plan->queues).locked);
+    }
+    return plan->entries ? lq_session_identify(&job->session, job->command)
+                         : LQ_OK;
+}
 
 /* Connects, and learns what is live. */
 static enum lq_status open_session(struct lq_steps_job *job)
@@ -21,8 +35,11 @@ static enum lq_status open_session(struct lq_steps_job *job)
                         "there is no plan to work "
                         "with");
     }
-    if (job->run->wanted) {
-        return lq_session_need_entries(job->run, job->command);
+    if (job->run->wanted && job->run->wanted->next) {
+        return lq_error(
+            &job->run->diags, NULL,
+            "%s takes one vhost at a time: choose it with '--vhost'",
+            job->command);
     }
     if (!lq_has_management(job->connection)) {
         return lq_error(&job->run->diags, NULL,
@@ -37,9 +54,11 @@ static enum lq_status open_session(struct lq_steps_job *job)
     session->copy = &job->copy;
     session->figures = true;
     status = lq_session_open(session);
-    if (status == LQ_OK && job->run->chosen->logical_count > 0) {
-        status = lq_session_identify(
-            session, job->run->chosen->logicals[0].dead_letter_queue);
+    if (status == LQ_OK) {
+        status = lq_session_check_vhost(job->run, session->connection.vhost);
+    }
+    if (status == LQ_OK) {
+        status = identify(job);
     }
     if (status == LQ_OK) {
         job->report->broker = session->address;

@@ -169,6 +169,7 @@ static enum lq_status unbind_queues(const struct lq_stage *stage)
         }
     }
     status = send_requests(stage);
+    status = status == LQ_OK ? lq_unbind_remaining(stage) : status;
     for (size_t i = 0; i < stage->count; ++i) {
         lq_observe_again(stage->execution, stage->steps[i].name);
     }
@@ -272,18 +273,22 @@ static enum lq_status delete_exchanges(const struct lq_stage *stage)
 }
 
 /* A queue declared through a node that lacks a new policy never gets it. */
-static enum lq_status set_policies(const struct lq_execution *execution)
+static enum lq_status set_policies(const struct lq_stage *stage)
 {
-    const enum lq_status status = lq_policy_job_set(execution->policies);
+    struct lq_policy_job *const job = stage->execution->policies;
+    const enum lq_status status = stage->steps->late
+                                      ? lq_policy_job_set_late(job)
+                                      : lq_policy_job_set(job);
 
-    return status == LQ_OK ? lq_session_catch_up(execution->session) : status;
+    return status == LQ_OK ? lq_session_catch_up(stage->execution->session)
+                           : status;
 }
 
 static enum lq_status run_stage(const struct lq_stage *stage)
 {
     switch (stage->steps->kind) {
     case LQ_STEP_SET_POLICY:
-        return set_policies(stage->execution);
+        return set_policies(stage);
     case LQ_STEP_DECLARE_EXCHANGE:
         return send_requests(stage);
     case LQ_STEP_DECLARE_QUEUE:
@@ -308,7 +313,8 @@ static enum lq_status run_stage(const struct lq_stage *stage)
 static bool joins(const struct lq_execution *execution,
                   const struct lq_step *first, const struct lq_step *step)
 {
-    if (step->kind != first->kind || step->kind == LQ_STEP_MOVE) {
+    if (step->kind != first->kind || step->late != first->late ||
+        step->kind == LQ_STEP_MOVE) {
         return false;
     }
     /* a dead-letter target is bound before its source */
@@ -384,21 +390,29 @@ static bool is_in_service(const struct lq_execution *execution)
     return true;
 }
 
-/* The user may unbind what a step binds or unbinds. */
+/*
+ * The user may unbind what a step binds or unbinds, and the transfer exchange
+ * of a queue that has no binding.
+ */
 static void choose_barrier(const struct lq_execution *execution)
 {
     struct lq_session *const session = execution->session;
+    const char *target = NULL;
 
     for (size_t i = 0;
          i < execution->steps->items.count && !session->connection.barrier;
          ++i) {
-        const struct lq_binding *const binding =
-            lq_step_at(execution->steps, i)->binding;
+        const struct lq_step *const step = lq_step_at(execution->steps, i);
 
-        if (binding) {
-            lq_session_set_barrier(session, binding->source,
-                                   binding->destination);
+        if (step->binding && !step->binding->to_exchange) {
+            lq_session_set_barrier(session, step->binding->source, step->name);
         }
+        target = step->partner ? step->partner : target;
+    }
+    if (target && !session->connection.barrier) {
+        lq_session_set_barrier(
+            session, lq_transfer_exchange_name(target, session->diags->arena),
+            target);
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "live/planned.h"
 #include "live/source.h"
 
 #define LAG_MILLIS 5000 /* for the node of the API to learn of an unbind */
@@ -20,8 +21,7 @@ struct guard {
 static const char *id_of(const struct guard *guard,
                          const struct lq_live_binding *binding)
 {
-    return lq_binding_id(binding->source, binding->routing_key,
-                         binding->destination, guard->arena);
+    return lq_live_binding_id(binding, guard->arena);
 }
 
 static bool is_to_queue(const struct guard *guard,
@@ -52,11 +52,9 @@ static void build_sets(struct guard *guard, const struct lq_stage *stage)
     lq_map_init(&guard->unbound, guard->arena);
     for (; step < stage->steps; ++step) {
         if (step->kind == LQ_STEP_UNBIND) {
-            (void)lq_map_keep(&guard->unbound,
-                              lq_binding_id(step->binding->source,
-                                            step->binding->routing_key,
-                                            step->name, guard->arena),
-                              guard);
+            (void)lq_map_keep(
+                &guard->unbound,
+                lq_planned_binding_id(step->binding, guard->arena), guard);
         }
     }
     for (; step < stage->steps + stage->count; ++step) {
@@ -69,8 +67,7 @@ static void build_sets(struct guard *guard, const struct lq_stage *stage)
         const struct lq_live_binding *const binding =
             lq_live_binding_at(before, i);
 
-        /* no step foresees a binding with arguments */
-        if (is_guarded(guard, binding) && binding->arguments.count == 0) {
+        if (is_guarded(guard, binding)) {
             (void)lq_map_keep(&guard->known, id_of(guard, binding), guard);
         }
     }

@@ -3,14 +3,27 @@
 #include "base/text.h"
 #include "compare/answer.h"
 #include "compare/compare.h"
+#include "compare/defined.h"
+#include "live/planned.h"
+#include "migrate/purpose.h"
 #include "migrate/temporary.h"
+#include "policy/meeting.h"
+#include "policy/settings.h"
 
 #include <string.h>
 
-/* How a planned queue, and its one planned binding, differ from the broker. */
-struct queue_state {
+/* A planned binding, in the list of those to its queue. */
+struct binding_state {
+    const struct lq_binding *binding;
+    const struct binding_state *next;
     bool missing;
-    bool unbound;
+};
+
+/* How a planned queue differs from the broker. */
+struct queue_state {
+    const struct lq_queue *queue;
+    const struct binding_state *bindings;
+    bool missing;
     const char *why;          /* as in struct lq_replaced */
     struct lq_replaced *item; /* NULL: not replaced */
 };
@@ -19,9 +32,14 @@ struct planner {
     const struct lq_migration_input *input;
     struct lq_arena *arena;
     struct lq_migration *out;
-    struct queue_state *states; /* by queue */
-    bool *missing_exchanges;
-    struct lq_map former; /* bindings of former plans, by lq_binding_id() */
+    const struct lq_policies *present; /* before the run; NULL: none */
+    struct queue_state *states;        /* parallel to the plan's queues */
+    struct binding_state *bindings;    /* and to its bindings */
+    struct lq_map queues;              /* the states, by name */
+    struct lq_map missing_exchanges;   /* a set */
+    struct lq_map needed_exchanges;    /* a set: temporary queues use them */
+    struct lq_map routes; /* size_t in `routes`, by id as the queue's binding */
+    struct lq_steps late; /* the late policies, and what waits for them */
 };
 
 struct lq_group lq_group_of(const struct lq_queue *queue)
@@ -71,88 +89,79 @@ static void note_queue_finding(const struct planner *planner,
     }
 }
 
-/* Findings are in the order of the plan. */
-static void note_findings(const struct planner *planner)
+static void index_plan(struct planner *planner)
 {
-    const struct lq_topology *const plan = planner->input->plan;
-    const struct lq_diff *const diff = &planner->out->diff;
-    size_t exchange = 0;
-    size_t queue = 0;
+    const struct lq_topology *const plan = planner->out->plan;
 
-    for (size_t i = 0; i < diff->findings.count; ++i) {
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        planner->states[i].queue = &plan->queues[i];
+        (void)lq_map_keep(&planner->queues, plan->queues[i].name,
+                          &planner->states[i]);
+    }
+    for (size_t i = plan->binding_count; i-- > 0;) {
+        const struct lq_binding *const binding = &plan->bindings[i];
+        struct queue_state *const state =
+            binding->to_exchange
+                ? NULL
+                : lq_map_get(&planner->queues, binding->destination);
+
+        planner->bindings[i].binding = binding;
+        if (state) {
+            planner->bindings[i].next = state->bindings;
+            state->bindings = &planner->bindings[i];
+        }
+    }
+}
+
+static void note_findings(struct planner *planner)
+{
+    const struct lq_binding *const bindings = planner->input->plan->bindings;
+    const struct lq_diff *const diff = &planner->out->diff;
+
+    for (size_t i = 0; i < diff->findings.count && !planner->arena->failed;
+         ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
 
         if (finding->code == LQ_EXCHANGE_MISSING) {
-            while (plan->exchanges[exchange].name != finding->name) {
-                ++exchange;
-            }
-            planner->missing_exchanges[exchange] = true;
-        } else if (finding->code == LQ_BINDING_MISSING) {
-            planner->states[finding->binding - plan->bindings].unbound = true;
-        } else if (finding->resource == LQ_QUEUE) {
-            while (plan->queues[queue].name != finding->name) {
-                ++queue;
-            }
-            note_queue_finding(planner, &planner->states[queue], finding);
-        }
-    }
-}
-
-static void note_former_bindings(struct planner *planner)
-{
-    const struct lq_diff *const extras = &planner->out->extras;
-
-    lq_map_init(&planner->former, planner->arena);
-    for (size_t i = 0; i < extras->findings.count; ++i) {
-        const struct lq_finding *const finding = lq_diff_at(extras, i);
-
-        if (finding->code == LQ_BINDING_LEFT) {
-            (void)lq_map_keep(&planner->former,
-                              lq_binding_id(finding->binding->source,
-                                            finding->binding->routing_key,
-                                            finding->name, planner->arena),
+            (void)lq_map_keep(&planner->missing_exchanges, finding->name,
                               planner);
+        } else if (finding->code == LQ_BINDING_MISSING) {
+            planner->bindings[finding->binding - bindings].missing = true;
+        } else if (finding->resource == LQ_QUEUE) {
+            note_queue_finding(
+                planner, lq_map_get(&planner->queues, finding->name), finding);
         }
     }
 }
 
-static bool is_former(const struct planner *planner,
-                      const struct lq_live_binding *binding)
+/* The route of a binding to either holder, or NULL; `may_add` adds one. */
+static struct lq_inbound *route_of(struct planner *planner,
+                                   struct lq_replaced *item,
+                                   struct lq_binding binding, bool may_add)
 {
-    return lq_map_get(&planner->former,
-                      lq_binding_id(binding->source, binding->routing_key,
-                                    binding->destination, planner->arena)) !=
-           NULL;
+    const char *id = NULL;
+    size_t *index = NULL;
+
+    binding.destination = item->planned[LQ_ORIGINAL]->name;
+    id = lq_planned_binding_id(&binding, planner->arena);
+    index = lq_map_get(&planner->routes, id);
+    if (!index && may_add &&
+        (index = lq_alloc(planner->arena, sizeof(*index)))) {
+        *index = item->routes.count;
+        (void)lq_map_keep(&planner->routes, id, index);
+        append(planner, &item->routes,
+               &(struct lq_inbound){.source = binding.source,
+                                    .routing_key = binding.routing_key,
+                                    .arguments = binding.arguments,
+                                    .argument_count = binding.argument_count});
+    }
+    return index && !planner->arena->failed
+               ? (struct lq_inbound *)item->routes.items + *index
+               : NULL;
 }
 
-/* Notes a binding as a route of the queue; false if it cannot be one. */
-static bool note_route(const struct planner *planner, struct lq_replaced *item,
-                       enum lq_holder holder,
-                       const struct lq_live_binding *binding)
-{
-    struct lq_inbound *const routes = item->routes.items;
-    struct lq_inbound route = {.source = binding->source,
-                               .routing_key = binding->routing_key};
-
-    if (binding->arguments.count > 0) {
-        return false;
-    }
-    for (size_t i = 0; i < item->routes.count; ++i) {
-        if (lq_str_equal(routes[i].source, route.source) &&
-            lq_str_equal(routes[i].routing_key, route.routing_key)) {
-            routes[i].bound[holder] = true;
-            return true;
-        }
-    }
-    if (holder == LQ_ORIGINAL && !(item->why && is_former(planner, binding))) {
-        return false;
-    }
-    route.bound[holder] = true;
-    append(planner, &item->routes, &route);
-    return true;
-}
-
-static void find_routes(const struct planner *planner, struct lq_replaced *item,
+/* Every binding of a holder that is deleted becomes a route. */
+static void find_routes(struct planner *planner, struct lq_replaced *item,
                         enum lq_holder holder)
 {
     const bool is_deleted = holder == LQ_TEMPORARY || item->why;
@@ -160,8 +169,19 @@ static void find_routes(const struct planner *planner, struct lq_replaced *item,
         lq_live_bindings_to(planner->input->live, item->planned[holder]->name);
 
     for (; at; at = at->next) {
-        if (*at->source && !lq_name_is_road(at->source) &&
-            !note_route(planner, item, holder, at) && is_deleted) {
+        const struct lq_binding *const binding =
+            *at->source && !lq_name_is_road(at->source)
+                ? lq_planned_binding_of(at, planner->arena)
+                : NULL;
+        struct lq_inbound *const route =
+            binding && !planner->arena->failed
+                ? route_of(planner, item, *binding, is_deleted)
+                : NULL;
+
+        if (route) {
+            route->bound[holder] = true;
+        }
+        if (route && is_deleted && !at->arguments.known) {
             append(planner, &planner->out->others, (const void *)&at);
         }
     }
@@ -183,13 +203,19 @@ static const struct lq_queue *queue_to_declare(const struct planner *planner,
     return copy;
 }
 
+static uint64_t ttl_of(const struct planner *planner,
+                       const struct lq_live_queue *queue)
+{
+    return queue ? lq_limits_of_live(queue, planner->present, planner->arena)
+                       .ttl_millis
+                 : LQ_UNLIMITED;
+}
+
 /* Lists a queue that differs or has a temporary queue. */
-static void find_replaced(const struct planner *planner, size_t index)
+static void find_replaced(struct planner *planner, struct queue_state *state)
 {
     const struct lq_migration_input *const input = planner->input;
-    const struct lq_queue *const queue = &input->plan->queues[index];
-    const struct lq_binding *const binding = &input->plan->bindings[index];
-    struct queue_state *const state = &planner->states[index];
+    const struct lq_queue *const queue = state->queue;
     const struct lq_live_queue *const live =
         lq_live_queue(input->live, queue->name);
     const struct lq_live_queue *const left =
@@ -200,6 +226,7 @@ static void find_replaced(const struct planner *planner, size_t index)
         why || left
             ? lq_temporary_queue(queue, live, input->policies, planner->arena)
             : NULL;
+    const char *dead_letter_exchange = NULL;
 
     state->item =
         temporary ? lq_alloc(planner->arena, sizeof(*state->item)) : NULL;
@@ -211,42 +238,57 @@ static void find_replaced(const struct planner *planner, size_t index)
         .live = {live, left},
         .why = why,
         .reverted = state->why && !why,
+        .ttl_millis = ttl_of(planner, live),
         .messages = {live ? live->messages : 0, left ? left->messages : 0}};
     lq_array_init(&state->item->routes, sizeof(struct lq_inbound));
-    if (!input->rollback) {
-        append(planner, &state->item->routes,
-               &(struct lq_inbound){.source = binding->source,
-                                    .routing_key = binding->routing_key});
+    for (const struct binding_state *at = state->bindings;
+         at && !input->rollback; at = at->next) {
+        (void)route_of(planner, state->item, *at->binding, true);
     }
     find_routes(planner, state->item, LQ_TEMPORARY);
     find_routes(planner, state->item, LQ_ORIGINAL);
     append(planner, &planner->out->replaced, (const void *)&state->item);
+    dead_letter_exchange =
+        lq_argument_text(temporary->arguments, temporary->argument_count,
+                         "x-dead-letter-exchange");
+    if (dead_letter_exchange) {
+        (void)lq_map_keep(&planner->needed_exchanges, dead_letter_exchange,
+                          planner);
+    }
 }
 
 /* Visits the chosen queues, each dead-letter target before its sources. */
-static void for_each_queue(const struct planner *planner,
-                           void (*visit)(const struct planner *planner,
-                                         size_t index))
+static void for_each_queue(struct planner *planner,
+                           void (*visit)(struct planner *planner,
+                                         struct queue_state *state))
 {
     static const enum lq_role order[] = {LQ_ROLE_DEAD_LETTER, LQ_ROLE_MAIN,
                                          LQ_ROLE_RETRY};
-    const struct lq_topology *const plan = planner->input->plan;
+    const struct lq_topology *const plan = planner->out->plan;
 
     for (size_t at = 0; at < sizeof(order) / sizeof(order[0]); ++at) {
         for (size_t i = 0; i < plan->queue_count && !planner->arena->failed;
              ++i) {
-            if (plan->queues[i].role == order[at] &&
-                lq_migration_includes(planner->input,
-                                      plan->queues[i].logical)) {
-                visit(planner, i);
+            const struct lq_queue *const queue = &plan->queues[i];
+
+            if (queue->role == order[at] &&
+                is_chosen(planner->input, lq_group_of(queue).name)) {
+                visit(planner, &planner->states[i]);
             }
         }
     }
 }
 
+static void find_if_managed(struct planner *planner, struct queue_state *state)
+{
+    if (lq_queue_owner(state->queue) != LQ_EXTERNAL) {
+        find_replaced(planner, state);
+    }
+}
+
 static void list_groups(const struct planner *planner)
 {
-    const struct lq_topology *const plan = planner->input->plan;
+    const struct lq_topology *const plan = planner->out->plan;
     const char *last = NULL;
 
     for (size_t i = 0; i < plan->queue_count; ++i) {
@@ -260,28 +302,64 @@ static void list_groups(const struct planner *planner)
     }
 }
 
+/* Whether the policies of the run put other settings in force for a queue. */
+static bool changes_policy(const struct planner *planner,
+                           const struct lq_live_queue *queue)
+{
+    const struct lq_live_policy *const before =
+        lq_facts_of_live(queue, planner->present, planner->arena)
+            .in_force.policy.policy;
+    const struct lq_live_policy *const after =
+        lq_facts_of_live(queue, planner->input->policies, planner->arena)
+            .in_force.policy.policy;
+
+    return before && after ? !lq_policy_is_same(before, after)
+                           : before != after;
+}
+
+/*
+ * A policy that is meant for a new queue must not reach the old one, which
+ * would lose its mirrors, or its dead-letter exchange, while it has messages.
+ */
+static void add_late_policies(struct planner *planner)
+{
+    const struct lq_steps *const steps = planner->input->late_policies;
+    struct lq_replaced *const *const items = planner->out->replaced.items;
+
+    for (size_t i = 0; steps && i < steps->items.count; ++i) {
+        lq_steps_add(&planner->late, lq_step_at(steps, i), planner->arena);
+    }
+    for (size_t i = 0;
+         planner->late.items.count > 0 && i < planner->out->replaced.count;
+         ++i) {
+        planner->out->policies_wait |=
+            items[i]->why &&
+            changes_policy(planner, items[i]->live[LQ_ORIGINAL]);
+    }
+}
+
 static void add_step(const struct planner *planner, struct lq_step step)
 {
     lq_steps_add(&planner->out->steps, &step, planner->arena);
 }
 
+/* An exchange of entries is needed only if a chosen one is bound to it. */
 static void declare_missing_exchanges(const struct planner *planner)
 {
-    const struct lq_topology *const plan = planner->input->plan;
+    const struct lq_topology *const plan = planner->out->plan;
     struct lq_map needed;
 
     lq_map_init(&needed, planner->arena);
     for (size_t i = 0; i < plan->binding_count; ++i) {
         if (lq_migration_includes(planner->input, plan->bindings[i].logical)) {
-            (void)lq_map_keep(&needed, plan->bindings[i].source,
-                              &planner->states[i]);
+            (void)lq_map_keep(&needed, plan->bindings[i].source, &needed);
         }
     }
     for (size_t i = 0; i < plan->exchange_count; ++i) {
         const struct lq_exchange *const exchange = &plan->exchanges[i];
 
-        if (planner->missing_exchanges[i] &&
-            lq_map_get(&needed, exchange->name)) {
+        if (lq_map_get(&planner->missing_exchanges, exchange->name) &&
+            (!LQ_FROM_ENTRY(exchange) || lq_map_get(&needed, exchange->name))) {
             add_step(planner, (struct lq_step){.kind = LQ_STEP_DECLARE_EXCHANGE,
                                                .name = exchange->name,
                                                .exchange = exchange,
@@ -291,10 +369,10 @@ static void declare_missing_exchanges(const struct planner *planner)
     }
 }
 
-static void declare_if_missing(const struct planner *planner, size_t index)
+static void declare_if_missing(struct planner *planner,
+                               struct queue_state *state)
 {
-    const struct lq_queue *const queue = &planner->input->plan->queues[index];
-    const struct queue_state *const state = &planner->states[index];
+    const struct lq_queue *const queue = state->queue;
 
     planner->out->needed_queues += state->missing;
     if (state->missing && !state->item) {
@@ -307,46 +385,96 @@ static void declare_if_missing(const struct planner *planner, size_t index)
     }
 }
 
-/*
- * Gives a replaced queue's planned route to the holder that is emptied next,
- * and returns that holder's name; NULL if the route has a destination.
+/* As in apply, a binding follows the late policies unless dead letters need it.
  */
-static const char *assign_planned_route(struct lq_replaced *item)
+static bool follows_policies(const struct planner *planner,
+                             const struct lq_binding *binding)
 {
-    struct lq_inbound *const route = item->routes.items;
-    const enum lq_holder holder = item->why ? LQ_ORIGINAL : LQ_TEMPORARY;
+    const struct lq_map *const routes = planner->input->policy_routes;
 
-    if (route->bound[LQ_ORIGINAL] || route->bound[LQ_TEMPORARY]) {
-        return NULL;
-    }
-    route->bound[holder] = true;
-    return item->planned[holder]->name;
+    return planner->late.items.count > 0 &&
+           !(routes && lq_map_get(routes, binding->source)) &&
+           !lq_map_get(&planner->needed_exchanges, binding->source);
 }
 
-static void bind_if_missing(const struct planner *planner, size_t index)
+/* `state` is that of the planned destination; NULL for an exchange. */
+static void add_bind(struct planner *planner, const struct queue_state *state,
+                     const struct lq_binding *planned, const char *destination)
 {
-    const struct lq_queue *const queue = &planner->input->plan->queues[index];
-    const struct queue_state *const state = &planner->states[index];
-    const char *destination = NULL;
-    struct lq_binding *binding = NULL;
+    struct lq_binding *const binding =
+        lq_alloc(planner->arena, sizeof(*binding));
+    const struct lq_step step = {.kind = LQ_STEP_BIND,
+                                 .name = destination,
+                                 .binding = binding,
+                                 .planned = state ? state->queue : NULL,
+                                 .logical = planned->logical,
+                                 .role =
+                                     state ? state->queue->role : LQ_ROLE_MAIN};
+    const bool is_late =
+        !(state && state->item) && follows_policies(planner, planned);
 
-    if (state->item) {
-        destination = assign_planned_route(state->item);
-    } else if (state->unbound) {
-        destination = queue->name;
-        append(planner, &planner->out->unbound, (const void *)&queue);
-    }
-    binding = destination ? lq_alloc(planner->arena, sizeof(*binding)) : NULL;
     if (binding) {
-        *binding = planner->input->plan->bindings[index];
+        *binding = *planned;
         binding->destination = destination;
-        add_step(planner, (struct lq_step){.kind = LQ_STEP_BIND,
-                                           .name = destination,
-                                           .binding = binding,
-                                           .planned = queue,
-                                           .logical = queue->logical,
-                                           .role = queue->role});
+        lq_steps_add(is_late ? &planner->late : &planner->out->steps, &step,
+                     planner->arena);
     }
+}
+
+/* A route that leads nowhere yet goes to the holder that is emptied next. */
+static void bind_replaced(struct planner *planner,
+                          const struct queue_state *state,
+                          const struct lq_binding *binding)
+{
+    struct lq_replaced *const item = state->item;
+    struct lq_inbound *const route = route_of(planner, item, *binding, false);
+    const enum lq_holder holder = item->why ? LQ_ORIGINAL : LQ_TEMPORARY;
+
+    if (route && !route->bound[LQ_ORIGINAL] && !route->bound[LQ_TEMPORARY]) {
+        route->bound[holder] = true;
+        add_bind(planner, state, binding, item->planned[holder]->name);
+    }
+}
+
+static void bind_if_missing(struct planner *planner, struct queue_state *state)
+{
+    bool unbound = false;
+
+    for (const struct binding_state *at = state->bindings; at; at = at->next) {
+        if (state->item) {
+            bind_replaced(planner, state, at->binding);
+        } else if (at->missing) {
+            add_bind(planner, state, at->binding, state->queue->name);
+            unbound = true;
+        }
+    }
+    if (unbound && lq_queue_owner(state->queue) != LQ_EXTERNAL) {
+        append(planner, &planner->out->unbound, (const void *)&state->queue);
+    }
+}
+
+static void bind_exchanges(struct planner *planner)
+{
+    for (size_t i = 0; i < planner->out->plan->binding_count; ++i) {
+        const struct lq_binding *const binding = planner->bindings[i].binding;
+
+        if (binding->to_exchange && planner->bindings[i].missing) {
+            add_bind(planner, NULL, binding, binding->destination);
+        }
+    }
+}
+
+/* The late steps come between the two moves, so all queues go together. */
+static void replace_around_policies(const struct planner *planner)
+{
+    struct lq_migration *const out = planner->out;
+    struct lq_replaced *const *const items = out->replaced.items;
+
+    for (size_t i = 0; i < out->replaced.count; ++i) {
+        out->needed_queues += !items[i]->live[LQ_TEMPORARY];
+    }
+    lq_replace(items, out->replaced.count, &planner->late, planner->arena,
+               &out->steps);
 }
 
 /* Splits the work into batches whose temporary queues fit max-queues. */
@@ -358,6 +486,7 @@ static void replace_queues(const struct planner *planner)
     const size_t fixed = out->needed_queues;
     size_t spare = out->replaced.count;
 
+    lq_steps_add_all(&out->steps, &planner->late, planner->arena);
     if (input->limited) {
         spare = input->free_queues > fixed ? input->free_queues - fixed : 0;
     }
@@ -372,7 +501,8 @@ static void replace_queues(const struct planner *planner)
                (declared < spare || items[end]->live[LQ_TEMPORARY])) {
             declared += !items[end++]->live[LQ_TEMPORARY];
         }
-        lq_replace(items + first, end - first, planner->arena, &out->steps);
+        lq_replace(items + first, end - first, NULL, planner->arena,
+                   &out->steps);
         spare += end - first - declared; /* those of an earlier run are gone */
     }
 }
@@ -388,35 +518,71 @@ static void init_migration(struct lq_migration *out)
     lq_array_init(&out->extras.findings, sizeof(struct lq_finding));
 }
 
+static enum lq_status compare(const struct lq_migration_input *input,
+                              struct lq_arena *arena, struct lq_migration *out)
+{
+    const struct lq_topology *const plan = input->plan;
+    enum lq_status status = lq_diff(plan, input->live, arena, &out->diff);
+
+    if (status == LQ_OK && lq_has_v2_part(plan)) {
+        status = lq_diff_unexpected(lq_v2_part(plan), input->live, arena,
+                                    &out->extras);
+    }
+    if (status == LQ_OK && plan->entries) {
+        lq_diff_undefined(plan, input->live, false, arena, &out->extras);
+    }
+    return lq_arena_status(arena, status);
+}
+
+static void add_steps(struct planner *planner)
+{
+    index_plan(planner);
+    note_findings(planner);
+    for_each_queue(planner, find_if_managed);
+    list_groups(planner);
+    add_late_policies(planner);
+    if (!planner->input->rollback) {
+        declare_missing_exchanges(planner);
+        for_each_queue(planner, declare_if_missing);
+        for_each_queue(planner, bind_if_missing);
+        bind_exchanges(planner);
+    }
+    if (planner->out->policies_wait) {
+        replace_around_policies(planner);
+    } else {
+        replace_queues(planner);
+    }
+}
+
 enum lq_status lq_migration_plan(const struct lq_migration_input *input,
                                  struct lq_arena *arena,
                                  struct lq_migration *out)
 {
     const struct lq_topology *const plan = input->plan;
-    struct planner planner = {.input = input,
-                              .arena = arena,
-                              .out = out,
-                              .states = lq_alloc_array(arena, plan->queue_count,
-                                                       sizeof(*planner.states)),
-                              .missing_exchanges = lq_alloc_array(
-                                  arena, plan->exchange_count, sizeof(bool))};
+    struct lq_policies present;
+    struct planner planner = {
+        .input = input,
+        .arena = arena,
+        .out = out,
+        .states =
+            lq_alloc_array(arena, plan->queue_count, sizeof(*planner.states)),
+        .bindings = lq_alloc_array(arena, plan->binding_count,
+                                   sizeof(*planner.bindings))};
 
     init_migration(out);
-    out->plan = plan;
-    if (arena->failed ||
-        lq_diff(plan, input->live, arena, &out->diff) != LQ_OK ||
-        lq_diff_unexpected(plan, input->live, arena, &out->extras) != LQ_OK) {
-        return LQ_NOMEM;
+    lq_map_init(&planner.queues, arena);
+    lq_map_init(&planner.missing_exchanges, arena);
+    lq_map_init(&planner.needed_exchanges, arena);
+    lq_map_init(&planner.routes, arena);
+    lq_array_init(&planner.late.items, sizeof(struct lq_step));
+    out->plan = lq_migration_resolve(input, arena);
+    if (input->policies) {
+        planner.present = &present;
+        lq_arena_note(arena, lq_policies_init(&present, input->live,
+                                              input->policies->matcher, arena));
     }
-    note_findings(&planner);
-    note_former_bindings(&planner);
-    for_each_queue(&planner, find_replaced);
-    list_groups(&planner);
-    if (!input->rollback) {
-        declare_missing_exchanges(&planner);
-        for_each_queue(&planner, declare_if_missing);
-        for_each_queue(&planner, bind_if_missing);
+    if (compare(input, arena, out) == LQ_OK) {
+        add_steps(&planner);
     }
-    replace_queues(&planner);
     return lq_arena_status(arena, LQ_OK);
 }

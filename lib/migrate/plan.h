@@ -27,6 +27,8 @@ struct lq_migration_input {
     bool no_lock;                       /* no queues are declared as locks */
     /* Steps that set policies which existing objects get; or NULL. */
     const struct lq_steps *late_policies;
+    /* The set of the exchanges whose bindings those need; or NULL. */
+    const struct lq_map *policy_routes;
     /*
      * Replace nothing: give each queue, old or new, its routes and messages
      * back, and delete the temporary queues. This is the way back from the
@@ -46,7 +48,8 @@ struct lq_migration {
     struct lq_steps steps;
     struct lq_array replaced; /* struct lq_replaced * */
     struct lq_array unbound;  /* const struct lq_queue *: only lack a binding */
-    /* const struct lq_live_binding *: its arguments are not shown */
+    /* const struct lq_live_binding *: the API does not show its exact arguments
+     */
     struct lq_array others;
     struct lq_array groups; /* struct lq_group: those with a replaced queue */
     /*

@@ -182,7 +182,9 @@ static void move_and_switch(const struct group *group, struct lq_replaced *item)
 
 static void drain_source(const struct group *group, struct lq_replaced *item)
 {
-    const uint64_t ttl = limits_of_source(group, item).ttl_millis;
+    const uint64_t ttl = group->from == LQ_ORIGINAL
+                             ? item->ttl_millis
+                             : limits_of_source(group, item).ttl_millis;
     struct lq_step step = step_of(item, group->from, LQ_STEP_DRAIN);
 
     step.messages = item->messages[group->from];
@@ -220,30 +222,44 @@ static void empty_by_expiry(const struct group *group)
     for_each(group, drain_source);
 }
 
-/* Leaves the queues as planned, and their temporary queues empty. */
-static void replace_group(struct group group,
-                          void (*empty)(const struct group *group))
+/* Leaves the messages and routes in temporary queues, and no old queue. */
+static void leave_originals(struct group group,
+                            void (*empty)(const struct group *group))
 {
     group.from = LQ_ORIGINAL;
     for_each(&group, declare_target);
     empty(&group);
     for_each(&group, delete_source);
-    group.from = LQ_TEMPORARY;
+}
+
+/* Leaves the queues as planned, and their temporary queues empty. */
+static void leave_temporaries(struct group group,
+                              void (*empty)(const struct group *group))
+{
     for_each(&group, declare_target);
     empty(&group);
 }
 
 void lq_replace(struct lq_replaced *const *items, size_t count,
-                struct lq_arena *arena, struct lq_steps *steps)
+                const struct lq_steps *between, struct lq_arena *arena,
+                struct lq_steps *steps)
 {
     const struct group all = {items, count, LQ_TEMPORARY, arena, steps};
-    size_t first_bucket = 0;
+    size_t moved = 0;
 
-    while (first_bucket < count &&
-           items[first_bucket]->planned[LQ_ORIGINAL]->role != LQ_ROLE_RETRY) {
-        ++first_bucket;
+    while (moved < count &&
+           items[moved]->planned[LQ_ORIGINAL]->role != LQ_ROLE_RETRY) {
+        ++moved;
     }
-    replace_group(slice(all, 0, first_bucket), empty_by_moving);
-    replace_group(slice(all, first_bucket, count), empty_by_expiry);
+    leave_originals(slice(all, 0, moved), empty_by_moving);
+    if (between) {
+        leave_originals(slice(all, moved, count), empty_by_expiry);
+        lq_steps_add_all(steps, between, arena);
+    }
+    leave_temporaries(slice(all, 0, moved), empty_by_moving);
+    if (!between) {
+        leave_originals(slice(all, moved, count), empty_by_expiry);
+    }
+    leave_temporaries(slice(all, moved, count), empty_by_expiry);
     for_each(&all, delete_source);
 }

@@ -26,8 +26,9 @@ struct lq_replaced {
      * missing, and only its temporary queue is deleted.
      */
     const char *why;
-    bool reverted;                      /* differs, but stays: a rollback */
-    struct lq_array routes;             /* struct lq_inbound */
+    bool reverted;          /* differs, but stays: a rollback */
+    uint64_t ttl_millis;    /* in force for the old queue; UINT64_MAX: none */
+    struct lq_array routes; /* struct lq_inbound */
     uint64_t messages[LQ_HOLDER_COUNT]; /* after the steps so far */
 };
 
@@ -38,8 +39,12 @@ struct lq_replaced {
  *
  * What is live tells how far an earlier run came: a queue that differs is still
  * to be deleted, and one that is as planned only needs its messages back.
+ *
+ * Steps `between`, unless NULL, come once all old queues are deleted, and
+ * before any new one gets a message.
  */
 void lq_replace(struct lq_replaced *const *items, size_t count,
-                struct lq_arena *arena, struct lq_steps *steps);
+                const struct lq_steps *between, struct lq_arena *arena,
+                struct lq_steps *steps);
 
 #endif

@@ -155,7 +155,7 @@ static enum lq_status plan_without_api(const struct lq_migration *migration,
     for (size_t i = 0; i < migration->replaced.count && status == LQ_OK; ++i) {
         status = probe(session, items[i]);
         if (status == LQ_OK && items[i]->live[LQ_TEMPORARY]) {
-            lq_replace(&items[i], 1, session->diags->arena, out);
+            lq_replace(&items[i], 1, NULL, session->diags->arena, out);
             status = lq_arena_status(session->diags->arena, LQ_OK);
             out->items.count -= status == LQ_OK; /* the deletion */
         }

@@ -51,6 +51,9 @@ enum lq_status lq_move_step(struct lq_execution *execution,
  */
 enum lq_status lq_wait_until_empty(const struct lq_stage *stage) LQ_CHECK;
 
+/* unbind.c: after a stage's unbinds, deletes the bindings that they missed. */
+enum lq_status lq_unbind_remaining(const struct lq_stage *stage) LQ_CHECK;
+
 /*
  * guard.c: reads the bindings again, and refuses if a queue or exchange of the
  * stage has one that the steps did not foresee.

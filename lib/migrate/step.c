@@ -15,11 +15,12 @@ void lq_steps_add(struct lq_steps *steps, const struct lq_step *step,
     }
 }
 
-const char *lq_binding_id(const char *source, const char *routing_key,
-                          const char *destination, struct lq_arena *arena)
+void lq_steps_add_all(struct lq_steps *steps, const struct lq_steps *more,
+                      struct lq_arena *arena)
 {
-    return lq_format(arena, "%zu:%s%zu:%s%s", strlen(source), source,
-                     strlen(routing_key), routing_key, destination);
+    for (size_t i = 0; i < more->items.count; ++i) {
+        lq_steps_add(steps, lq_step_at(more, i), arena);
+    }
 }
 
 const char *lq_step_precondition(const struct lq_step *step)
@@ -78,10 +79,15 @@ static const char *shown(const char *text, struct lq_arena *arena)
 static const char *binding_text(const struct lq_step *step, const char *verb,
                                 const char *preposition, struct lq_arena *arena)
 {
-    return lq_format(arena, "%s queue '%s' %s exchange '%s' with key '%s'",
-                     verb, shown(step->name, arena), preposition,
-                     shown(step->binding->source, arena),
-                     shown(step->binding->routing_key, arena));
+    const struct lq_binding *const binding = step->binding;
+
+    return lq_format(arena, "%s %s '%s' %s exchange '%s' with key '%s'%s%s",
+                     verb, binding->to_exchange ? "exchange" : "queue",
+                     shown(step->name, arena), preposition,
+                     shown(binding->source, arena),
+                     shown(binding->routing_key, arena),
+                     binding->argument_count > 0 ? " and arguments " : "",
+                     lq_binding_arguments_text(binding, arena));
 }
 
 const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena)

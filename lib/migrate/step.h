@@ -56,6 +56,7 @@ struct lq_step {
     bool reorders;       /* a move to a queue that may hold newer messages */
     bool amqp10;         /* a move of messages that may be AMQP 1.0's */
     bool fewer_replicas; /* declares a queue on fewer nodes than its former */
+    bool late;           /* sets a policy that has waited for its routes */
     /* the temporary queue of a replaced queue, or the reverse; else NULL */
     const char *partner;
     const struct lq_queue *replacement; /* of a deleted queue, or NULL */
@@ -79,9 +80,9 @@ static inline const struct lq_step *lq_step_at(const struct lq_steps *steps,
 void lq_steps_add(struct lq_steps *steps, const struct lq_step *step,
                   struct lq_arena *arena);
 
-/* A text that identifies a binding, as a key for maps. */
-const char *lq_binding_id(const char *source, const char *routing_key,
-                          const char *destination, struct lq_arena *arena);
+/* The same for all of `more`. */
+void lq_steps_add_all(struct lq_steps *steps, const struct lq_steps *more,
+                      struct lq_arena *arena);
 
 /* What must hold just before a step runs; a constant. */
 const char *lq_step_precondition(const struct lq_step *step);

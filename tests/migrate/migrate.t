@@ -58,8 +58,6 @@ exits 4 'steps that were saved for something else are refused'
 has "$err" "something has changed since 'none.json' was saved: step 1 did not exist, and now is to declare queue 'orders.retry.v2.4000ms'" \
     'and the first that differs is named'
 
-declare_exchange events '{"type":"topic"}'
-api POST "bindings/$vhost/e/events/q/orders" '{"routing_key":"#"}'
 "$build/tests/broker/carry" "$url" watch orders.dlq.v2 20 >watch.out 2>&1 &
 consumer=$!
 at_exit "kill $consumer 2>/dev/null"
@@ -70,13 +68,10 @@ done
 definitions before
 migrate new.ini
 exits 4 'what is in the way is found first'
-has "$err" "queue 'orders' must be replaced, and would lose its binding to exchange 'events' with key '#', which is not planned" \
-    'such as a binding that would be lost'
 has "$err" "queue 'orders.dlq.v2' has 1 consumer: stop them until everything is done" \
-    'and a consumer'
+    'such as a consumer'
 definitions after
 is "$(<after)" "$(<before)" 'nothing is changed'
-api DELETE "bindings/$vhost/e/events/q/orders/%23"
 
 { sleep 0.5 && kill $consumer; } &
 migrate --steps steps.json new.ini

@@ -109,18 +109,6 @@ static void refuses_quorum_buckets_on_a_broker_without_their_ttl(void **state)
                    "queues");
 }
 
-static void refuses_to_lose_a_binding(void **state)
-{
-    struct scene scene;
-
-    open_scene(&scene, *state);
-    (void)mirror_other_binding(&scene.live, "amq.topic", "#", "q");
-    assert_refused(&scene, "queue 'q' must be replaced, and would lose its "
-                           "binding to exchange 'amq.topic' with key '#', "
-                           "which is not planned: unbind it, and bind it again "
-                           "afterwards");
-}
-
 static void refuses_queues_that_cannot_be_emptied(void **state)
 {
     static const char *const lines[] = {
@@ -290,7 +278,6 @@ int main(void)
         TEST(lets_a_migration_begin),
         TEST(refuses_to_replace_an_exchange),
         TEST(refuses_quorum_buckets_on_a_broker_without_their_ttl),
-        TEST(refuses_to_lose_a_binding),
         TEST(refuses_queues_that_cannot_be_emptied),
         TEST(refuses_more_than_the_plan_has_room_for),
         TEST(refuses_a_policy_that_bites_a_stand_in),

@@ -519,11 +519,11 @@ static void goes_back_to_the_former_plan_half_way(void **state)
     }
 }
 
-static void tells_of_bindings_that_would_be_lost(void **state)
+static void keeps_the_bindings_of_others(void **state)
 {
     static const struct lq_binding topic = {
         .source = "events", .routing_key = "#", .destination = "q"};
-    const struct lq_live_binding *other = NULL;
+    size_t index = 0;
     struct scene scene;
 
     open_scene(&scene, *state);
@@ -531,9 +531,10 @@ static void tells_of_bindings_that_would_be_lost(void **state)
     build(&scene);
     scene.world.bindings[scene.world.binding_count++] = topic;
     derive(&scene);
-    assert_int_equal(scene.migration.others.count, 1);
-    other = ((const struct lq_live_binding **)scene.migration.others.items)[0];
-    assert_string_equal(other->source, "events");
+    for (size_t i = 0; i < scene.migration.steps.items.count; ++i) {
+        world_do(&scene.world, lq_step_at(&scene.migration.steps, i));
+    }
+    assert_true(world_is_bound(&scene.world, &topic, &index));
 }
 
 /* A move that was killed leaves the exchange by which it moved. */
@@ -637,7 +638,7 @@ int main(void)
         TEST(keeps_what_former_plans_bound),
         TEST(is_safe_after_every_prefix_of_any_change),
         TEST(goes_back_to_the_former_plan_half_way),
-        TEST(tells_of_bindings_that_would_be_lost),
+        TEST(keeps_the_bindings_of_others),
         TEST(does_without_the_ways_of_a_move_that_was_killed),
         TEST(leaves_bindings_of_queues_that_stay_alone),
         TEST(leaves_alone_what_is_not_chosen),
