@@ -31,7 +31,8 @@ bool definitions_only(const struct invocation *invocation)
 static bool takes_definitions(const struct command *command)
 {
     return command == &cmd_plan || command == &cmd_apply ||
-           command == &cmd_diff || command == &cmd_lint;
+           command == &cmd_diff || command == &cmd_lint ||
+           command == &cmd_migrate;
 }
 
 enum exit_code definitions_prepare(struct invocation *invocation)
@@ -51,7 +52,7 @@ enum exit_code definitions_prepare(struct invocation *invocation)
     if (!takes_definitions(invocation->command)) {
         report_error(&invocation->reporter,
                      "%s is a definitions file, but '%s' needs queue entries; "
-                     "plan, apply, diff and lint take it",
+                     "plan, apply, diff, lint and migrate take it",
                      file, invocation->command->name);
         return EXIT_INVALID;
     }

@@ -132,9 +132,8 @@ static enum lq_status judge_policies(struct job *job,
     return status == LQ_OK ? lq_policy_guard(setting, connection) : status;
 }
 
-/* Reads "90", or a range such as "0-500". */
-static enum lq_status read_consent(struct lilyq *run,
-                                   struct lq_drop_consent *out)
+enum lq_status lq_session_consent(struct lilyq *run,
+                                  struct lq_drop_consent *out)
 {
     const char *const text = lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED);
     const char *const dash = text ? strchr(text, '-') : NULL;
@@ -235,7 +234,7 @@ static enum lq_status prepare(struct job *job,
 {
     const bool managed = lq_has_management(connection) &&
                          job->options.mode != LILYQ_NO_PREFLIGHT;
-    enum lq_status status = read_consent(job->run, &job->setting.consent);
+    enum lq_status status = lq_session_consent(job->run, &job->setting.consent);
 
     if (status == LQ_OK) {
         status = read_policies(job, connection);

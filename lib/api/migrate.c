@@ -109,8 +109,11 @@ static enum lq_status plan_all_policies(struct lq_steps_job *job,
     enum lq_status status = LQ_OK;
 
     init_policy_job(job);
-    status = lq_policy_job_compare_defined(job->policies, own->input.plan,
-                                           job->run->migrate_policies, live);
+    status = lq_session_consent(job->run, &own->policies.consent);
+    if (status == LQ_OK) {
+        status = lq_policy_job_compare_defined(
+            job->policies, own->input.plan, job->run->migrate_policies, live);
+    }
     if (status == LQ_OK) {
         status = lq_policy_job_plan(job->policies, own->input.plan, live);
     }

@@ -150,6 +150,13 @@ enum lq_status lq_session_any_earlier(struct lilyq *run,
                                       const struct lq_topology **out) LQ_CHECK;
 
 /*
+ * Reads LILYQ_OPTION_EXPECT_DROPPED: "90", or a range such as "0-500". LQ_OK,
+ * or LQ_INVALID with an error.
+ */
+enum lq_status lq_session_consent(struct lilyq *run,
+                                  struct lq_drop_consent *out) LQ_CHECK;
+
+/*
  * Reads what the options ask for. LQ_OK, LQ_NOMEM, or LQ_INVALID with an error
  * in `diags`.
  */

@@ -112,10 +112,10 @@ exits 4 'apply refuses definitions that changed since'
 run "$lilyq" plan entries.ini clash.json
 like "$status $err" "^2 .*also defined at entries.ini:[0-9]+, with another 'type'.*1 problem" \
     'a file may repeat the objects of entries, but not contradict them'
-for command in migrate prune; do
-    run "$lilyq" "$command" --dry-run --url "amqp://$closed" entries.ini d.json
+for command in prune rehearse; do
+    run "$lilyq" "$command" --url "amqp://$closed" entries.ini d.json
     is "$status $err" "2 lilyq: d.json is a definitions file, but '$command' needs queue entries;\
- plan, apply, diff and lint take it" "$command refuses in one line"
+ plan, apply, diff, lint and migrate take it" "$command refuses in one line"
 done
 
 done_testing
