@@ -197,6 +197,7 @@ struct steps_printer {
     const struct lq_steps_document *about;
     const struct lq_steps *steps;
     bool whole;
+    bool summary; /* steps have no numbers */
 };
 
 /* Whether two neighbours may share a line. */
@@ -305,10 +306,126 @@ static void write_steps(struct steps_printer *printer)
     for (size_t i = 0; i < total; i += count) {
         count = count_alike(printer->steps, i);
         count = printer->whole || count < LEAST_TOGETHER ? 1 : count;
-        write_item(printer, numbers_text(printer->arena, i, count),
-                   count > 1 ? together_text(printer, i, count)
-                             : alone_text(lq_step_at(printer->steps, i),
-                                          printer->arena));
+        write_item(
+            printer,
+            printer->summary ? "+ " : numbers_text(printer->arena, i, count),
+            count > 1
+                ? together_text(printer, i, count)
+                : alone_text(lq_step_at(printer->steps, i), printer->arena));
+    }
+}
+
+/* What the steps do with a replaced queue, or with the buckets of an entry. */
+struct replacement_summary {
+    const struct lq_queue *queue; /* the first */
+    const char *why;              /* NULL: an earlier run began */
+    size_t queues;
+    size_t bindings;
+    uint64_t messages;
+    uint64_t delay_millis; /* the longest wait for messages that are there */
+};
+
+static const char *summary_key(const struct lq_step *step,
+                               struct lq_arena *arena)
+{
+    return step->logical && step->role == LQ_ROLE_RETRY
+               ? lq_format(arena, "buckets %s", step->logical->entry->name)
+               : lq_format(arena, "queue %s", step->planned->name);
+}
+
+static void add_to_summary(struct replacement_summary *summary,
+                           const struct lq_step *step)
+{
+    const bool is_temporary = lq_is_temporary(step->name);
+
+    summary->queue = summary->queue ? summary->queue : step->planned;
+    summary->why = summary->why ? summary->why : step->why;
+    summary->queues += step->kind == LQ_STEP_DELETE_QUEUE && is_temporary;
+    summary->bindings += step->kind == LQ_STEP_BIND && !is_temporary;
+    /* the move back counts the messages of both queues */
+    if (step->kind == LQ_STEP_DRAIN || is_temporary) {
+        summary->messages += step->messages;
+    }
+    if (step->messages > 0 && step->delay_millis > summary->delay_millis) {
+        summary->delay_millis = step->delay_millis;
+    }
+}
+
+static const char *messages_text(const struct replacement_summary *summary,
+                                 struct lq_arena *arena)
+{
+    const char *const messages =
+        lq_counted(arena, summary->messages, "message");
+
+    if (summary->messages == 0) {
+        return "no messages now";
+    }
+    return summary->queue->role == LQ_ROLE_RETRY
+               ? lq_format(arena, "wait up to %s for the delay of %s",
+                           lq_duration_about(summary->delay_millis).text,
+                           messages)
+               : lq_format(arena, "move %s through a temporary queue",
+                           messages);
+}
+
+static void write_summary(struct steps_printer *printer,
+                          const struct replacement_summary *summary)
+{
+    struct lq_arena *const arena = printer->arena;
+    const bool several = summary->queues > 1;
+    const char *const name =
+        several ? summary->queue->logical->entry->name : summary->queue->name;
+
+    write_item(
+        printer, "~ ",
+        lq_format(arena, "%s %s '%s'",
+                  summary->why ? "replace" : "finish replacing",
+                  several ? lq_format(arena, "%zu buckets of", summary->queues)
+                          : "queue",
+                  lq_printable(arena, name, strlen(name))));
+    if (summary->why) {
+        write_item(printer, "    ", summary->why);
+    }
+    write_item(printer, "    ",
+               lq_format(arena, "%s%s", messages_text(summary, arena),
+                         summary->bindings > 0
+                             ? lq_format(arena, "; keep %s",
+                                         lq_counted(arena, summary->bindings,
+                                                    "binding"))
+                             : ""));
+}
+
+/* A few lines for each replaced queue, after the steps that replace none. */
+static void write_summaries(struct steps_printer *printer)
+{
+    struct lq_arena *const arena = printer->arena;
+    const size_t total = printer->steps->items.count;
+    struct replacement_summary *const summaries =
+        lq_alloc_array(arena, total, sizeof(*summaries));
+    struct lq_steps others;
+    struct lq_map index;
+
+    lq_map_init(&index, arena);
+    lq_array_init(&others.items, sizeof(struct lq_step));
+    for (size_t i = 0; i < total && !arena->failed; ++i) {
+        const struct lq_step *const step = lq_step_at(printer->steps, i);
+        struct replacement_summary *const summary =
+            step->partner && step->planned
+                ? lq_map_keep(&index, summary_key(step, arena),
+                              &summaries[index.count])
+                : NULL;
+
+        if (summary) {
+            add_to_summary(summary, step);
+        } else {
+            lq_steps_add(&others, step, arena);
+        }
+    }
+    printer->steps = &others;
+    write_steps(printer);
+    printer->steps = &printer->about->steps;
+    for (size_t i = 0; i < index.count; ++i) {
+        write_summary(printer, &summaries[i]);
     }
 }
 
@@ -334,6 +451,17 @@ static void write_risks(struct steps_printer *printer)
     }
 }
 
+static enum lq_status write_text(struct steps_printer *printer,
+                                 void (*write_body)(struct steps_printer *),
+                                 const struct lilyq_sink *sink)
+{
+    lq_writer_init(&printer->writer, sink);
+    write_body(printer);
+    write_risks(printer);
+    lq_writer_fail(&printer->writer, lq_arena_status(printer->arena, LQ_OK));
+    return lq_writer_end(&printer->writer);
+}
+
 enum lq_status lq_steps_text_render(const struct lq_steps_document *about,
                                     bool whole, struct lq_arena *arena,
                                     const struct lilyq_sink *sink)
@@ -341,11 +469,21 @@ enum lq_status lq_steps_text_render(const struct lq_steps_document *about,
     struct steps_printer printer = {
         .arena = arena, .about = about, .steps = &about->steps, .whole = whole};
 
-    lq_writer_init(&printer.writer, sink);
-    write_steps(&printer);
-    write_risks(&printer);
-    lq_writer_fail(&printer.writer, lq_arena_status(arena, LQ_OK));
-    return lq_writer_end(&printer.writer);
+    return write_text(&printer, write_steps, sink);
+}
+
+enum lq_status lq_steps_summary_render(const struct lq_steps_document *about,
+                                       struct lq_arena *arena,
+                                       const struct lilyq_sink *sink)
+{
+    struct steps_printer printer = {.arena = arena,
+                                    .about = about,
+                                    .steps = &about->steps,
+                                    .summary = true};
+
+    return lq_str_equal(about->command, "migrate")
+               ? write_text(&printer, write_summaries, sink)
+               : lq_steps_text_render(about, false, arena, sink);
 }
 
 /* Names of live resources may have bytes that JSON does not. */
@@ -359,15 +497,35 @@ static void write_name(struct lq_json *json, const char *key, const char *name,
         lq_utf8_valid(name, length) ? name : lq_printable(arena, name, length));
 }
 
+static void write_arguments(struct lq_json *json,
+                            const struct lq_argument *arguments, size_t count)
+{
+    lq_json_object_begin(json, "arguments");
+    for (size_t i = 0; i < count; ++i) {
+        lq_json_argument(json, &arguments[i]);
+    }
+    lq_json_object_end(json);
+}
+
 static void write_queue(struct lq_json *json, const struct lq_queue *queue)
 {
     lq_json_bool(json, "durable", queue->durable);
     lq_json_bool(json, "auto_delete", queue->auto_delete);
-    lq_json_object_begin(json, "arguments");
-    for (size_t i = 0; i < queue->argument_count; ++i) {
-        lq_json_argument(json, &queue->arguments[i]);
+    write_arguments(json, queue->arguments, queue->argument_count);
+}
+
+static void write_binding(struct lq_json *json,
+                          const struct lq_binding *binding,
+                          struct lq_arena *arena)
+{
+    write_name(json, "source", binding->source, arena);
+    write_name(json, "routing_key", binding->routing_key, arena);
+    if (binding->to_exchange) {
+        lq_json_text(json, "destination_type", "exchange");
     }
-    lq_json_object_end(json);
+    if (binding->argument_count > 0) {
+        write_arguments(json, binding->arguments, binding->argument_count);
+    }
 }
 
 static void write_step(struct lq_json *json, const struct lq_step *step,
@@ -386,8 +544,7 @@ static void write_step(struct lq_json *json, const struct lq_step *step,
         write_queue(json, step->queue);
     }
     if (step->binding) {
-        write_name(json, "source", step->binding->source, arena);
-        write_name(json, "routing_key", step->binding->routing_key, arena);
+        write_binding(json, step->binding, arena);
     }
     if (step->to) {
         write_name(json, "to", step->to, arena);

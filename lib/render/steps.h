@@ -35,6 +35,11 @@ enum lq_status lq_steps_text_render(const struct lq_steps_document *about,
                                     bool whole, struct lq_arena *arena,
                                     const struct lilyq_sink *sink) LQ_CHECK;
 
+/* The same with a few lines for each replaced queue in place of its steps. */
+enum lq_status lq_steps_summary_render(const struct lq_steps_document *about,
+                                       struct lq_arena *arena,
+                                       const struct lilyq_sink *sink) LQ_CHECK;
+
 /* The lilyq-steps document, format_version 1 (lilyq-steps.schema.json). */
 enum lq_status lq_steps_json_render(const struct lq_steps_document *about,
                                     struct lq_arena *arena,
