@@ -1,7 +1,8 @@
 #include "migrate/capacity.h"
 
 #include "base/text.h"
-#include "policy/settings.h"
+#include "migrate/temporary.h"
+#include "policy/risk.h"
 #include "transfer/inspect.h"
 
 #include <inttypes.h>
@@ -10,7 +11,13 @@
 /* Filling a queue beyond its limit may requeue a message this often. */
 #define OVERFILL_DELIVERIES 4
 
-/* A main queue or dead-letter queue of a migrated entry. */
+/* A broker's max_message_size is at most this by default. */
+#define LARGEST_MESSAGE_BYTES (UINT64_C(128) << 20)
+
+/* What a run may take besides its moves and delays, chiefly for proofs. */
+#define RUN_MILLIS 30000
+
+/* A queue of a migrated group that is no delay queue. */
 struct dlx_target {
     const struct lq_queue *planned;
     const struct lq_replaced *item; /* NULL: not replaced */
@@ -47,9 +54,9 @@ static void push(struct lq_flows *flows, struct lq_array *array,
 
 /* Finds or adds a queue's backlog. NULL: missing, or out of memory. */
 static struct lq_backlog *backlog_of(struct lq_flows *flows, const char *name,
-                                     const struct lq_logical *logical)
+                                     const struct lq_queue *planned)
 {
-    const char *const entry = logical->entry->name;
+    const char *const group = lq_group_of(planned).name;
     struct lq_live_queue *const queue = lq_live_queue(flows->input->live, name);
     struct lq_backlog *backlog = lq_map_get(&flows->backlog_index, name);
 
@@ -59,8 +66,8 @@ static struct lq_backlog *backlog_of(struct lq_flows *flows, const char *name,
         (void)lq_map_keep(&flows->backlog_index, name, backlog);
         push(flows, &flows->backlogs, backlog);
     }
-    if (backlog) {
-        backlog->is_own |= strncmp(name, entry, strlen(entry)) == 0;
+    if (backlog && LQ_FROM_ENTRY(planned)) {
+        backlog->is_own |= strncmp(name, group, strlen(group)) == 0;
     }
     return backlog;
 }
@@ -70,19 +77,19 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
     (void)lq_map_keep(&flows->replaced, item->planned[LQ_ORIGINAL]->name, item);
     if (item->live[LQ_TEMPORARY]) {
         (void)lq_map_keep(&flows->unfinished,
-                          item->planned[LQ_ORIGINAL]->logical->entry->name,
-                          item);
+                          lq_group_of(item->planned[LQ_ORIGINAL]).name, item);
     }
     for (size_t i = 0; i < LQ_HOLDER_COUNT; ++i) {
         const struct lq_queue *const queue = item->planned[i];
         struct lq_backlog *const backlog =
-            backlog_of(flows, queue->name, queue->logical);
+            backlog_of(flows, queue->name, queue);
 
         if (backlog) {
+            backlog->is_own = true;
             backlog->is_deleted = i == LQ_TEMPORARY || item->why;
             backlog->is_moved =
                 backlog->is_deleted && queue->role != LQ_ROLE_RETRY;
-            backlog->to_quorum = queue->logical->entry->queue_type == LQ_QUORUM;
+            backlog->to_quorum = lq_queue_is_quorum(queue);
         }
     }
 }
@@ -113,8 +120,7 @@ static void add_sources(struct lq_flows *flows, struct dlx_target *target,
         struct lq_backlog *const backlog =
             at->from == last || at->from == node
                 ? NULL
-                : backlog_of(flows, at->from->queue->name,
-                             target->planned->logical);
+                : backlog_of(flows, at->from->queue->name, target->planned);
 
         last = at->from;
         if (backlog && !has_source(target, known, backlog)) {
@@ -130,7 +136,7 @@ static void add_target(struct lq_flows *flows, const struct lq_queue *planned)
     const struct lq_replaced *const item =
         lq_map_get(&flows->replaced, planned->name);
     struct dlx_target *const target =
-        backlog_of(flows, planned->name, planned->logical) || item
+        backlog_of(flows, planned->name, planned) || item
             ? lq_array_push(&flows->targets, flows->arena)
             : NULL;
 
@@ -152,30 +158,35 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
 {
     struct lq_replaced *const *const items = migration->replaced.items;
     const struct lq_policies *const policies = input->policies;
-    struct lq_map entries;
+    struct lq_map groups;
 
-    *out = (struct lq_flows){.input = input, .arena = arena};
+    *out = (struct lq_flows){
+        .input = input,
+        .arena = arena,
+        .run_millis = RUN_MILLIS + lq_steps_least_millis(&migration->steps)};
     lq_array_init(&out->backlogs, sizeof(struct lq_backlog *));
     lq_array_init(&out->targets, sizeof(struct dlx_target));
     lq_map_init(&out->backlog_index, arena);
     lq_map_init(&out->replaced, arena);
     lq_map_init(&out->unfinished, arena);
-    lq_map_init(&entries, arena);
+    lq_map_init(&groups, arena);
     if (lq_queue_graph_build(policies->live, policies->matcher, arena,
-                             &out->graph) != LQ_OK) {
+                             &out->graph) != LQ_OK ||
+        lq_policies_init(&out->present, input->live, policies->matcher,
+                         arena) != LQ_OK) {
         return LQ_NOMEM;
     }
     for (size_t i = 0; i < migration->replaced.count; ++i) {
         add_replaced(out, items[i]);
-        (void)lq_map_keep(&entries,
-                          items[i]->planned[LQ_ORIGINAL]->logical->entry->name,
+        (void)lq_map_keep(&groups,
+                          lq_group_of(items[i]->planned[LQ_ORIGINAL]).name,
                           items[i]);
     }
-    for (size_t i = 0; i < input->plan->queue_count; ++i) {
-        const struct lq_queue *const queue = &input->plan->queues[i];
+    for (size_t i = 0; i < migration->plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &migration->plan->queues[i];
 
         if (queue->role != LQ_ROLE_RETRY &&
-            lq_map_get(&entries, queue->logical->entry->name)) {
+            lq_map_get(&groups, lq_group_of(queue).name)) {
             add_target(out, queue);
         }
     }
@@ -202,6 +213,47 @@ static void add_amount(const struct demand *demand, struct amount *sum,
     }
 }
 
+/*
+ * Dead letters that go to a queue by its name are lost while it is deleted.
+ * `expiring` of the source's messages may expire during the run.
+ */
+static void check_by_name(const struct lq_flows *flows,
+                          const struct demand *demand,
+                          const struct lq_backlog *source, uint64_t expiring,
+                          struct lq_diags *diags)
+{
+    const struct lq_live_queue *const queue = source->queue;
+    const struct lq_queue_node *const node =
+        lq_graph_node(&flows->graph, queue->name);
+    const char *advice =
+        expiring > 0 ? "wait until the first queue is empty" : NULL;
+
+    if (!demand->target->item || !demand->target->item->why ||
+        !lq_str_equal(node->exchange, "")) {
+        return;
+    }
+    if (!LQ_FROM_ENTRY(demand->target->planned)) {
+        if (lq_limits_of(&node->facts).at_least_once ||
+            (source->is_moved && source->expiring == 0 &&
+             !flows->input->limited)) {
+            return; /* they are held, or wait in a queue without a TTL */
+        }
+        if (queue->consumers > 0) {
+            advice = "stop the consumers of the first queue";
+        } else if (node->purpose == LQ_PURPOSE_WAITING && queue->messages > 0) {
+            advice = "wait until the first queue is empty";
+        }
+    }
+    if (advice) {
+        (void)lq_error(
+            diags, demand->target->planned->place,
+            "queue '%s' dead-letters to queue '%s' through the default "
+            "exchange, which cannot be redirected: %s",
+            lq_printable(flows->arena, queue->name, strlen(queue->name)),
+            demand->name, advice);
+    }
+}
+
 static void add_inflow(const struct lq_flows *flows, struct demand *demand,
                        const struct lq_backlog *source, struct lq_diags *diags)
 {
@@ -216,16 +268,7 @@ static void add_inflow(const struct lq_flows *flows, struct demand *demand,
     add_amount(demand, &demand->inflow, source, count);
     demand->blocks |= awaited > 0 && source->is_deleted &&
                       (limits.at_least_once || source->held > 0);
-    if (count > 0 && demand->target->item && demand->target->item->why &&
-        lq_str_equal(lq_graph_node(&flows->graph, queue->name)->exchange, "")) {
-        (void)lq_error(
-            diags, NULL,
-            "queue '%s' dead-letters to queue '%s' through the default "
-            "exchange, which cannot be redirected: wait until the "
-            "first queue is empty",
-            lq_printable(flows->arena, queue->name, strlen(queue->name)),
-            demand->name);
-    }
+    check_by_name(flows, demand, source, count, diags);
 }
 
 /*
@@ -234,6 +277,10 @@ static void add_inflow(const struct lq_flows *flows, struct demand *demand,
  */
 static bool must_fit(const struct demand *demand, bool lowered)
 {
+    if (!LQ_FROM_ENTRY(demand->target->planned)) {
+        return demand->blocks || lowered ||
+               (demand->after.drops_head && !demand->before.drops_head);
+    }
     return demand->blocks ||
            (demand->target->item && (lowered || (demand->inflow.messages > 0 &&
                                                  !demand->after.quorum)));
@@ -246,7 +293,7 @@ static void refuse_excess(const struct demand *demand, bool bytes,
         bytes ? demand->inflow.bytes : demand->inflow.messages;
 
     (void)lq_error(
-        diags, NULL,
+        diags, demand->target ? demand->target->planned->place : NULL,
         "queue '%s' holds %s%s%s, but its limit would be %" PRIu64
         ": raise the limit, or consume some messages first",
         demand->name,
@@ -265,10 +312,12 @@ static void refuse_excess(const struct demand *demand, bool bytes,
 static bool surely_fits(const struct demand *demand, uint64_t max_bytes)
 {
     const uint64_t known = demand->backlog.bytes + demand->inflow.bytes;
+    const struct lq_logical *const logical = demand->target->planned->logical;
+    const uint64_t largest = logical ? logical->entry->max_message_size_bytes
+                                     : LARGEST_MESSAGE_BYTES;
 
-    return known + (demand->backlog.unsized + demand->inflow.unsized) *
-                       demand->target->planned->logical->entry
-                           ->max_message_size_bytes <=
+    return known +
+               (demand->backlog.unsized + demand->inflow.unsized) * largest <=
            max_bytes;
 }
 
@@ -292,6 +341,15 @@ static void check_limits(const struct demand *demand, struct lq_diags *diags)
                        "does not report the size of its messages: wait until "
                        "the queues that dead-letter to it are empty",
                        demand->name);
+    } else if (fewer_bytes && after->drops_head &&
+               demand->backlog.unsized > 0 &&
+               !LQ_FROM_ENTRY(demand->target->planned) &&
+               !surely_fits(demand, after->bytes)) {
+        (void)lq_error(diags, demand->target->planned->place,
+                       "queue '%s' gets a lower limit in bytes, and the broker "
+                       "does not report the size of its messages: plan "
+                       "x-overflow = reject-publish, or consume them first",
+                       demand->name);
     }
 }
 
@@ -302,18 +360,21 @@ static void check_lossy(const struct lq_flows *flows,
 {
     const struct lq_queue_limits limits =
         lq_limits_of_planned(queue, flows->input->policies, flows->arena);
+    /* a file may plan a queue that drops its oldest messages */
+    const bool drops = limits.drops_head &&
+                       (LQ_FROM_ENTRY(queue) || lq_is_temporary(queue->name));
 
-    if ((limits.drops_head || limits.deliveries < OVERFILL_DELIVERIES) &&
+    if ((drops || limits.deliveries < OVERFILL_DELIVERIES) &&
         (demand->backlog.messages + demand->inflow.messages >
              limits.messages / 2 ||
          !surely_fits(demand, limits.bytes / 2))) {
         (void)lq_error(
-            diags, NULL,
+            diags, queue->place,
             "queue '%s' may be more than half full, and a policy sets "
             "%s, which deletes messages if the queue fills up: raise "
             "its limits, or change the policy",
             lq_printable(flows->arena, queue->name, strlen(queue->name)),
-            limits.drops_head ? "overflow" : "a low delivery-limit");
+            drops ? "overflow" : "a low delivery-limit");
     }
 }
 
@@ -357,6 +418,41 @@ static void check_shorter_ttl(const struct lq_flows *flows,
     } else if (demand.backlog.bytes + demand.inflow.bytes >
                demand.after.bytes) {
         refuse_excess(&demand, true, diags);
+    }
+}
+
+/*
+ * A moved message gets the TTL of a new arrival. Under a TTL that it had as an
+ * argument it only lives longer; a policy may be younger than the message.
+ */
+static void check_ttl(const struct lq_flows *flows, const struct demand *demand,
+                      struct lq_diags *diags)
+{
+    const struct lq_queue *const queue = demand->target->planned;
+    const struct lq_queue_facts facts =
+        lq_facts_of_planned(queue, flows->input->policies, flows->arena);
+    const uint64_t ttl = demand->after.ttl_millis;
+    const uint64_t count = demand->backlog.messages;
+    const char *const messages = lq_counted(flows->arena, count, "message");
+
+    if (count == 0 || ttl == LQ_UNLIMITED) {
+        return;
+    }
+    /* a millisecond for each message to move */
+    if (demand->target->item->why && ttl <= flows->run_millis + count &&
+        (ttl < demand->before.ttl_millis ||
+         lq_setting_of(&facts, "x-message-ttl").policy)) {
+        (void)lq_error(diags, queue->place,
+                       "queue '%s' holds %s, which its TTL of %" PRIu64
+                       " ms would expire before consumers are back: stop its "
+                       "publishers and consume them first, or migrate without "
+                       "the TTL and set message-ttl by a policy afterwards",
+                       demand->name, messages, ttl);
+    } else {
+        lq_warning(diags, queue->place,
+                   "the TTL of %s in queue '%s' starts again with the move: "
+                   "%" PRIu64 " ms are left to consume them",
+                   messages, demand->name, ttl);
     }
 }
 
@@ -412,8 +508,9 @@ static void check_target(const struct lq_flows *flows,
     if (!item && own->queue->consumers > 0) {
         return;
     }
-    demand.before = own ? lq_limits_of_live(own->queue, policies, flows->arena)
-                        : demand.after;
+    demand.before =
+        own ? lq_limits_of_live(own->queue, &flows->present, flows->arena)
+            : demand.after;
     demand.counts_properties =
         demand.after.quorum &&
         lq_broker_may(lq_version_of(flows->input->live->version),
@@ -425,15 +522,17 @@ static void check_target(const struct lq_flows *flows,
     }
     /* a blocked wait ends in a rollback, which puts the entry in service */
     demand.blocks &=
-        !lq_map_get(&flows->unfinished, target->planned->logical->entry->name);
+        !lq_map_get(&flows->unfinished, lq_group_of(target->planned).name);
     if (temporary) {
         check_resumed(&demand, diags);
     } else {
         check_limits(&demand, diags);
     }
-    if (target->planned->role == LQ_ROLE_MAIN &&
-        demand.after.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS &&
-        demand.after.ttl_millis < demand.before.ttl_millis) {
+    if (!LQ_FROM_ENTRY(target->planned)) {
+        check_ttl(flows, &demand, diags);
+    } else if (target->planned->role == LQ_ROLE_MAIN &&
+               demand.after.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS &&
+               demand.after.ttl_millis < demand.before.ttl_millis) {
         check_shorter_ttl(flows, &demand, diags);
     }
     for (size_t i = 0; item && !temporary && i < LQ_HOLDER_COUNT; ++i) {

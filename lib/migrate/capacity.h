@@ -8,7 +8,7 @@
 /* What a queue holds. The message count is that of `queue`. */
 struct lq_backlog {
     struct lq_live_queue *queue;
-    bool is_own;       /* of a migrated entry, so that the user may read it */
+    bool is_own;       /* of a migrated group, so that the user may read it */
     bool is_deleted;   /* by the migration */
     bool has_amqp10;   /* messages with a sign of AMQP 1.0 */
     bool is_moved;     /* lilyq publishes its messages again */
@@ -29,8 +29,10 @@ struct lq_flows {
     struct lq_array targets;
     struct lq_map backlog_index; /* by queue */
     struct lq_map replaced;      /* struct lq_replaced by queue */
-    struct lq_map unfinished;    /* entries that have a temporary queue */
+    struct lq_map unfinished;    /* groups that have a temporary queue */
     struct lq_queue_graph graph;
+    struct lq_policies present; /* before the run */
+    uint64_t run_millis;        /* for which consumers may stay stopped */
 };
 
 /* `input->policies` must be set. LQ_OK or LQ_NOMEM. */
@@ -39,7 +41,7 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
                              struct lq_arena *arena,
                              struct lq_flows *out) LQ_CHECK;
 
-/* Adds an error for each queue that would lack room. */
+/* Adds an error for each queue that would lack room, or expire its backlog. */
 void lq_capacity_check(const struct lq_flows *flows, struct lq_diags *diags);
 
 #endif

@@ -3,9 +3,11 @@
 #include "base/text.h"
 #include "compare/answer.h"
 #include "compare/compare.h"
+#include "migrate/lapses.h"
 #include "migrate/temporary.h"
 #include "model/violations.h"
 #include "policy/own_policies.h"
+#include "policy/replaceable.h"
 #include "policy/risk.h"
 
 #include <string.h>
@@ -15,6 +17,7 @@ struct checker {
     const struct lq_migration *migration;
     struct lq_diags *diags;
     const struct lq_policies *present; /* before the run; NULL: none */
+    struct lq_replace_query *query;
 };
 
 static const char *shown(const struct checker *checker, const char *name)
@@ -43,7 +46,7 @@ static void check_exchange(const struct checker *checker,
         .planned = {true, finding->planned.text, finding->planned.type},
         .there = {true, finding->actual.text, finding->actual.type}};
 
-    (void)lq_error(checker->diags, NULL,
+    (void)lq_error(checker->diags, finding->place,
                    "exchange '%s' cannot be replaced while others publish to "
                    "it: %s; stop them, delete it and run 'lilyq apply'",
                    shown(checker, finding->name),
@@ -56,7 +59,16 @@ static void check_finding(const struct checker *checker,
     if (finding->code == LQ_EXCHANGE_PROPERTY_DIFFERENT ||
         finding->code == LQ_EXCHANGE_ARGUMENT_DIFFERENT) {
         check_exchange(checker, finding);
-    } else if (lq_finding_kind(finding->code) == LILYQ_UNVERIFIED) {
+    } else if (!LQ_FROM_ENTRY(finding) &&
+               (finding->code == LQ_EXTERNAL_EXCHANGE_MISSING ||
+                finding->code == LQ_EXTERNAL_QUEUE_MISSING)) {
+        (void)lq_error(checker->diags, finding->place,
+                       "%s '%s' is bound, but neither the file nor the broker "
+                       "has it: define it, or have its owner declare it",
+                       finding->resource == LQ_QUEUE ? "queue" : "exchange",
+                       shown(checker, finding->name));
+    } else if (lq_finding_kind(finding->code) == LILYQ_UNVERIFIED &&
+               finding->resource != LQ_POLICY) {
         (void)lq_error(checker->diags, NULL,
                        "the management API does not show %s '%s' to this user",
                        finding->field ? finding->field : "all of",
@@ -85,37 +97,29 @@ static void check_bindings(const struct checker *checker)
         (void)lq_error(
             checker->diags, NULL,
             "queue '%s' must be replaced, and would lose its binding to "
-            "exchange '%s' with key '%s', which is not planned: unbind it, and "
-            "bind it again afterwards",
+            "exchange '%s' with key '%s', whose exact arguments the management "
+            "API does not show: unbind it, and bind it again afterwards",
             shown(checker, other->destination), shown(checker, other->source),
             shown(checker, other->routing_key));
     }
 }
 
-/* A queue that has to be emptied. */
-static void check_kind(const struct checker *checker,
-                       const struct lq_live_queue *queue)
+static void check_obstacles(const struct checker *checker,
+                            const struct lq_queue *queue)
 {
-    const char *const name = shown(checker, queue->name);
-    struct lq_diags *const diags = checker->diags;
+    const struct lq_array found = lq_replace_obstacles(checker->query, queue);
+    const struct lq_obstacle *const items = found.items;
 
-    if (queue->exclusive == LQ_LIVE_YES) {
-        (void)lq_error(diags, NULL,
-                       "queue '%s' is exclusive, so only its owner can use it: "
-                       "it is deleted when the owner disconnects",
-                       name);
-    } else if (queue->auto_delete == LQ_LIVE_YES) {
-        (void)lq_error(diags, NULL,
-                       "queue '%s' is auto-delete, so reading it deletes it: "
-                       "stop its publishers, let its consumers empty it, and "
-                       "stop them",
-                       name);
-    } else if (queue->type && !lq_str_equal(queue->type, "classic") &&
-               !lq_str_equal(queue->type, "quorum")) {
-        (void)lq_error(diags, NULL,
-                       "queue '%s' is of type '%s', which reading does not "
-                       "empty: delete it once nobody needs it",
-                       name, shown(checker, queue->type));
+    for (size_t i = 0; i < found.count; ++i) {
+        const char *const text = lq_format(
+            checker->diags->arena, "queue '%s' %s: %s",
+            shown(checker, queue->name), items[i].reason, items[i].advice);
+
+        if (items[i].refuses) {
+            (void)lq_error(checker->diags, queue->place, "%s", text);
+        } else {
+            lq_warning(checker->diags, queue->place, "%s", text);
+        }
     }
 }
 
@@ -172,9 +176,9 @@ static void refuse_policy(const struct checker *checker,
 
 /* A temporary queue has a name of its own, which other policies may match. */
 static void check_policies(const struct checker *checker,
-                           const struct lq_replaced *item)
+                           const struct lq_replaced *item,
+                           const struct lq_policies *policies)
 {
-    const struct lq_policies *const policies = checker->about->policies;
     const struct lq_live_queue *const live = item->live[LQ_ORIGINAL];
     const struct lq_queue *const queue = item->planned[LQ_TEMPORARY];
     const struct lq_queue_limits limits =
@@ -182,6 +186,7 @@ static void check_policies(const struct checker *checker,
     const struct lq_queue_limits planned = lq_limits_of_planned(
         item->planned[LQ_ORIGINAL], policies, checker->diags->arena);
     const unsigned risks = lq_risks_between(&planned, &limits);
+    const bool is_entry = LQ_FROM_ENTRY(item->planned[LQ_ORIGINAL]);
     const struct lq_live_policy *const doubtful =
         limits.in_force.policy.doubtful
             ? limits.in_force.policy.doubtful
@@ -192,6 +197,16 @@ static void check_policies(const struct checker *checker,
                    "policy '%s' may be in force for temporary queue '%s'",
                    shown(checker, doubtful->name), shown(checker, queue->name));
     }
+    /* a queue that drops its oldest messages is full in normal use */
+    if (limits.messages < live->messages + is_entry) {
+        refuse_policy(checker, queue, &limits, "max-length");
+    }
+    if (limits.bytes < live->bytes + is_entry) {
+        refuse_policy(checker, queue, &limits, "max-length-bytes");
+    }
+    if (!is_entry) {
+        return; /* the rest is among its obstacles */
+    }
     if (limits.ttl_millis < LQ_HARMLESS_MILLIS && (risks & LQ_RISK_TTL)) {
         refuse_policy(checker, queue, &limits, "message-ttl");
     }
@@ -200,12 +215,6 @@ static void check_policies(const struct checker *checker,
     }
     if (risks & LQ_RISK_OVERFLOW) {
         refuse_policy(checker, queue, &limits, "overflow");
-    }
-    if (limits.messages <= live->messages) {
-        refuse_policy(checker, queue, &limits, "max-length");
-    }
-    if (limits.bytes <= live->bytes) {
-        refuse_policy(checker, queue, &limits, "max-length-bytes");
     }
 }
 
@@ -239,16 +248,28 @@ static void check_queue(const struct checker *checker,
                         const struct lq_replaced *item)
 {
     const struct lq_live_queue *const live = item->live[LQ_ORIGINAL];
+    const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
+    const struct lq_policies *const policies = checker->about->policies;
+    struct lq_queue_facts before;
+    struct lq_queue_facts after;
 
     if (!live || !item->why) {
         return;
     }
-    check_kind(checker, live);
-    if (item->planned[LQ_ORIGINAL]->role == LQ_ROLE_RETRY) {
+    check_obstacles(checker, queue);
+    if (LQ_FROM_ENTRY(queue) && queue->role == LQ_ROLE_RETRY) {
         check_delay(checker, live);
     }
-    check_policies(checker, item);
-    check_new_policies(checker, item);
+    if (checker->migration->policies_wait) {
+        check_policies(checker, item, checker->present);
+    }
+    check_policies(checker, item, policies);
+    if (LQ_FROM_ENTRY(queue)) {
+        check_new_policies(checker, item);
+    }
+    before = lq_facts_of_live(live, checker->present, checker->diags->arena);
+    after = lq_facts_of_planned(queue, policies, checker->diags->arena);
+    lq_warn_of_lapses(&before, &after, checker->diags);
 }
 
 /* A queue whose replacement the broker refuses must not be deleted. */
@@ -270,9 +291,11 @@ static void check_refusals(const struct checker *checker)
         }
         text = lq_violations_text(&violations, arena);
         if (text) {
-            (void)lq_error(checker->diags, NULL, "queue '%s': %s",
-                           shown(checker, lq_step_at(steps, i)->name), text);
-            return;
+            (void)lq_error(checker->diags, queue->place, "queue '%s': %s",
+                           shown(checker, queue->name), text);
+        }
+        if (text && LQ_FROM_ENTRY(queue)) {
+            return; /* the other buckets would repeat it */
         }
     }
 }
@@ -300,8 +323,13 @@ void lq_migration_check(const struct lq_migration_input *about,
         about->policies &&
         lq_policies_init(&present, about->live, about->policies->matcher,
                          diags->arena) == LQ_OK;
-    const struct checker checker = {about, migration, diags,
-                                    has_policies ? &present : NULL};
+    struct lq_replace_query query = {.live = about->live,
+                                     .before = has_policies ? &present : NULL,
+                                     .after = about->policies,
+                                     .policies_wait = migration->policies_wait,
+                                     .arena = diags->arena};
+    const struct checker checker = {about, migration, diags, query.before,
+                                    &query};
     struct lq_replaced *const *const items = migration->replaced.items;
 
     check_findings(&checker, &migration->diff);
@@ -322,4 +350,10 @@ void lq_migration_check(const struct lq_migration_input *about,
     warn_if_unseen(&checker, LQ_LIVE_HAS_POLICIES, "policies");
     warn_if_unseen(&checker, LQ_LIVE_HAS_OPERATOR_POLICIES,
                    "operator policies");
+    if (about->live->shovels_denied && about->plan->entries) {
+        lq_warning(diags, NULL,
+                   "the management API does not show shovels to this user: "
+                   "delete any that names a queue to replace, or it loses "
+                   "messages");
+    }
 }

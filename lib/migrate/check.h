@@ -10,10 +10,11 @@
  *
  * - something that matters is not shown;
  * - an exchange differs, which cannot be replaced under its publishers;
- * - a queue that is replaced has a binding that no plan has, would be deleted
- *   by the broker once it was read, or cannot be emptied;
+ * - a queue has an obstacle of policy/replaceable.h;
  * - the virtual host takes too few queues;
  * - a policy would delete messages of a temporary queue, or keep them out.
+ *
+ * Warns of the settings that lapse.
  */
 void lq_migration_check(const struct lq_migration_input *about,
                         const struct lq_migration *migration,

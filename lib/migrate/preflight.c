@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "compare/answer.h"
+#include "live/status.h"
 #include "migrate/demand.h"
 #include "migrate/exchange.h"
 #include "migrate/temporary.h"
@@ -294,6 +295,9 @@ enum lq_status lq_preflight_broker(struct lq_session *session,
         return LQ_OK;
     }
     status = check_alarms(session);
+    if (status == LQ_OK) {
+        status = lq_live_ask_shovels(session->management, &session->live);
+    }
     if (status == LQ_OK) {
         status = check_permissions(session, migration);
     }

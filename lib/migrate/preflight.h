@@ -8,7 +8,10 @@
 #include "migrate/capacity.h"
 #include "transfer/depth.h"
 
-/* Checks alarms, permissions, and that the broker permits the queues. */
+/*
+ * Checks alarms, permissions, and that the broker permits the queues. Adds the
+ * shovels to what is live.
+ */
 enum lq_status
 lq_preflight_broker(struct lq_session *session,
                     const struct lq_migration *migration) LQ_CHECK;

@@ -8,8 +8,7 @@
 /* Whether a step declares a temporary or replacement quorum queue. */
 static bool declares_quorum(const struct lq_step *step)
 {
-    return step->queue && step->partner &&
-           step->logical->entry->queue_type == LQ_QUORUM;
+    return step->queue && step->partner && lq_queue_is_quorum(step->queue);
 }
 
 static enum lq_status check_new_queues(struct lq_session *session,
@@ -130,9 +129,12 @@ bool lq_replicas_are_fewer(const struct lq_step *step,
         lq_cluster_members(cluster, lq_is_temporary(step->name) ? step->partner
                                                                 : step->name)
             .count;
-    if (before < 2 || declares_quorum(step)) {
-        return before > LQ_DEFAULT_MEMBERS;
-    }
     facts = lq_facts_of_planned(step->queue, policies, arena);
+    if (before < 2 || declares_quorum(step)) {
+        const int64_t size =
+            lq_setting_of(&facts, "x-quorum-initial-group-size").number;
+
+        return before > (size > 0 ? (size_t)size : LQ_DEFAULT_MEMBERS);
+    }
     return before > classic_copies(&facts);
 }

@@ -7,8 +7,12 @@
 /* In effect no limit. RabbitMQ 3.10 takes -1 for 0. */
 #define DELIVERY_LIMIT 1000000
 
-/* Two length limits, the delivery limit and the dead-letter strategy. */
-#define ADDED_ARGUMENTS 4
+#define DEAD_LETTER_EXCHANGE "x-dead-letter-exchange"
+#define DEAD_LETTER_KEY "x-dead-letter-routing-key"
+#define GROUP_SIZE "x-quorum-initial-group-size"
+
+/* The most that a temporary queue has. */
+#define MAX_ARGUMENTS 10
 
 bool lq_is_temporary(const char *queue)
 {
@@ -22,8 +26,8 @@ static bool is_copied(const struct lq_queue *queue, const char *key)
 {
     return lq_str_equal(key, "x-queue-type") ||
            lq_str_equal(key, "x-overflow") ||
-           lq_str_equal(key, "x-dead-letter-exchange") ||
-           lq_str_equal(key, "x-dead-letter-routing-key") ||
+           lq_str_equal(key, DEAD_LETTER_EXCHANGE) ||
+           lq_str_equal(key, DEAD_LETTER_KEY) ||
            (lq_str_equal(key, "x-message-ttl") && queue->role == LQ_ROLE_RETRY);
 }
 
@@ -32,38 +36,92 @@ static struct lq_argument number(const char *key, uint64_t value)
     return (struct lq_argument){key, LQ_INT64, NULL, (int64_t)value};
 }
 
+static struct lq_argument text(const char *key, const char *value)
+{
+    return (struct lq_argument){key, LQ_LONGSTR, value, 0};
+}
+
+/* An entry's queues reject publishes at their limits, and so does this one. */
+static size_t entry_arguments(const struct lq_queue_facts *facts,
+                              struct lq_argument *out)
+{
+    const struct lq_queue *const planned = facts->planned;
+    const struct lq_queue_limits limits = lq_limits_of(facts);
+    size_t count = 0;
+
+    for (size_t i = 0; i < planned->argument_count; ++i) {
+        if (is_copied(planned, planned->arguments[i].key)) {
+            out[count++] = planned->arguments[i];
+        }
+    }
+    out[count++] = number("x-max-length", limits.messages);
+    out[count++] = number("x-max-length-bytes", limits.bytes);
+    return count;
+}
+
+/*
+ * It has no limit of its own, and rejects publishes at that of a policy.
+ * `route` is the queue whose dead-letter route expired messages take.
+ */
+static size_t defined_arguments(const struct lq_queue_facts *facts,
+                                const struct lq_queue_facts *route,
+                                struct lq_argument *out)
+{
+    const char *const exchange =
+        lq_setting_of(route, DEAD_LETTER_EXCHANGE).text;
+    const char *const key = lq_setting_of(route, DEAD_LETTER_KEY).text;
+    const int64_t ttl = lq_setting_of(facts, "x-message-ttl").number;
+    const int64_t members = lq_setting_of(facts, GROUP_SIZE).number;
+    const bool quorum = facts->target == LQ_TARGET_QUORUM;
+    size_t count = 0;
+
+    out[count++] = text("x-queue-type", quorum ? "quorum" : "classic");
+    out[count++] = text("x-overflow", "reject-publish");
+    if (exchange) {
+        out[count++] = text(DEAD_LETTER_EXCHANGE, exchange);
+    }
+    if (exchange && key) {
+        out[count++] = text(DEAD_LETTER_KEY, key);
+    }
+    if (facts->planned->role == LQ_ROLE_RETRY && ttl >= 0) {
+        out[count++] = number("x-message-ttl", (uint64_t)ttl);
+    }
+    if (quorum && members > 0) {
+        out[count++] = number(GROUP_SIZE, (uint64_t)members);
+    }
+    return count;
+}
+
 const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
                                           const struct lq_live_queue *live,
                                           const struct lq_policies *policies,
                                           struct lq_arena *arena)
 {
-    const struct lq_queue_limits limits =
-        lq_limits_of_planned(planned, policies, arena);
-    const bool at_least_once =
-        limits.at_least_once ||
-        (live && lq_limits_of_live(live, policies, arena).at_least_once);
+    const struct lq_queue_facts after =
+        lq_facts_of_planned(planned, policies, arena);
+    const struct lq_queue_facts before =
+        live ? lq_facts_of_live(live, policies, arena) : after;
+    const struct lq_queue_facts *const route =
+        lq_setting_of(&after, DEAD_LETTER_EXCHANGE).text ? &after : &before;
+    const bool quorum = after.target == LQ_TARGET_QUORUM;
     struct lq_queue *const queue = lq_alloc(arena, sizeof(*queue));
-    struct lq_argument *const arguments = lq_alloc_array(
-        arena, planned->argument_count + ADDED_ARGUMENTS, sizeof(*arguments));
+    struct lq_argument *const arguments =
+        lq_alloc_array(arena, MAX_ARGUMENTS, sizeof(*arguments));
     size_t count = 0;
 
     if (!queue || !arguments) {
         return NULL;
     }
-    for (size_t i = 0; i < planned->argument_count; ++i) {
-        if (is_copied(planned, planned->arguments[i].key)) {
-            arguments[count++] = planned->arguments[i];
-        }
-    }
-    arguments[count++] = number("x-max-length", limits.messages);
-    arguments[count++] = number("x-max-length-bytes", limits.bytes);
-    if (limits.quorum) {
+    count = LQ_FROM_ENTRY(planned)
+                ? entry_arguments(&after, arguments)
+                : defined_arguments(&after, route, arguments);
+    if (quorum) {
         arguments[count++] = number("x-delivery-limit", DELIVERY_LIMIT);
     }
-    if (limits.quorum && at_least_once &&
-        planned->role != LQ_ROLE_DEAD_LETTER) {
-        arguments[count++] = (struct lq_argument){
-            "x-dead-letter-strategy", LQ_LONGSTR, "at-least-once", 0};
+    if (quorum && lq_argument_find(arguments, count, DEAD_LETTER_EXCHANGE) &&
+        (lq_limits_of(&after).at_least_once ||
+         lq_limits_of(&before).at_least_once)) {
+        arguments[count++] = text("x-dead-letter-strategy", "at-least-once");
     }
     *queue = (struct lq_queue){
         .name = lq_name_join(arena, planned->name, LQ_TEMPORARY_SUFFIX),
@@ -71,6 +129,7 @@ const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
         .durable = true,
         .arguments = arguments,
         .argument_count = count,
-        .logical = planned->logical};
+        .logical = planned->logical,
+        .place = planned->place};
     return queue;
 }

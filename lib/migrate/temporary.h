@@ -8,9 +8,10 @@ bool lq_is_temporary(const char *queue);
 
 /*
  * Returns the temporary queue for a planned queue, or NULL if out of memory. It
- * has the planned type, limits and dead-letter route. Policies match by name,
- * so what they give to the planned queue, or to `live` (may be NULL), becomes
- * its arguments.
+ * has the planned type and dead-letter route, and never drops a message to make
+ * room. Only that of a delay queue has a TTL. Policies match by name, so what
+ * they give to the planned queue, or to `live` (may be NULL), becomes its
+ * arguments.
  */
 const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
                                           const struct lq_live_queue *live,

@@ -1,0 +1,119 @@
+#include "migrate/lapses.h"
+
+#include "base/buffer.h"
+#include "base/text.h"
+#include "policy/own_policies.h"
+
+#include <string.h>
+
+static bool has_prefix(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static const char *shown(struct lq_diags *diags, const char *text)
+{
+    return lq_printable(diags->arena, text, strlen(text));
+}
+
+/* Keys such as ha-mode and queue-mode only say how messages are stored. */
+static bool lapses(const struct lq_queue_facts *before,
+                   const struct lq_queue_facts *after,
+                   const struct lq_live_policy *policy, const char *argument)
+{
+    const struct lq_setting was = lq_setting_of(before, argument);
+    const struct lq_setting will = lq_setting_of(after, argument);
+
+    return was.policy == policy && !has_prefix(argument, "x-ha-") &&
+           !has_prefix(argument, "x-queue-") &&
+           will.source != LQ_SET_BY_ARGUMENT &&
+           !(will.value && lq_str_equal(will.value->text, was.value->text));
+}
+
+static void warn_of_policy(const struct lq_queue_facts *before,
+                           const struct lq_queue_facts *after,
+                           const struct lq_live_policy *policy,
+                           struct lq_diags *diags)
+{
+    struct lq_buffer keys;
+    bool any = false;
+
+    if (!policy || has_prefix(policy->name, LQ_OWN_POLICY_PREFIX)) {
+        return;
+    }
+    lq_buffer_init(&keys, diags->arena);
+    for (size_t i = 0; i < policy->definition.count; ++i) {
+        const struct lq_live_argument *const key = &policy->definition.items[i];
+
+        if (lapses(before, after, policy,
+                   lq_format(diags->arena, "x-%s", key->key))) {
+            lq_buffer_add(&keys,
+                          lq_format(diags->arena, "%s%s = %s", any ? ", " : "",
+                                    key->key, key->text));
+            any = true;
+        }
+    }
+    if (any) {
+        lq_warning(diags, after->planned->place,
+                   "queue '%s' loses %s of %spolicy '%s'%s",
+                   shown(diags, after->planned->name),
+                   shown(diags, lq_buffer_text(&keys)),
+                   policy == before->in_force.policy.policy ? "" : "operator ",
+                   shown(diags, policy->name),
+                   after->target == LQ_TARGET_QUORUM &&
+                           lq_live_argument(&policy->definition, "ha-mode")
+                       ? ": quorum queues ignore a policy with ha-mode, so "
+                         "give them one without the ha- keys"
+                       : "");
+    }
+}
+
+static void warn_of_type(const struct lq_queue_facts *before,
+                         const struct lq_queue_facts *after,
+                         struct lq_diags *diags)
+{
+    const struct lq_place *const place = after->planned->place;
+    const char *const name = shown(diags, after->planned->name);
+    const struct lq_setting deliveries =
+        lq_setting_of(after, "x-delivery-limit");
+
+    if (lq_setting_of(before, "x-max-priority").number > 0 &&
+        lq_setting_of(after, "x-max-priority").number <= 0) {
+        lq_warning(diags, place,
+                   "queue '%s' loses the priorities of x-max-priority%s", name,
+                   after->target == LQ_TARGET_QUORUM
+                       ? ": quorum queues have none before RabbitMQ 4.0, and "
+                         "their own levels since"
+                       : "");
+    }
+    if (after->target == LQ_TARGET_QUORUM &&
+        lq_str_equal_or_null(lq_setting_of(after, "x-overflow").text,
+                             "reject-publish-dlx")) {
+        lq_warning(diags, place,
+                   "queue '%s' will drop its oldest messages when it is full: "
+                   "quorum queues ignore reject-publish-dlx, so use "
+                   "reject-publish",
+                   name);
+    }
+    if (before->target != LQ_TARGET_QUORUM &&
+        deliveries.source == LQ_SET_BY_DEFAULT &&
+        !lq_setting_of(after, "x-dead-letter-exchange").text) {
+        lq_warning(diags, place,
+                   "queue '%s' will delete a message after %lld failed "
+                   "deliveries, as quorum queues do by default: give it a "
+                   "dead-letter exchange or a delivery-limit",
+                   name, (long long)deliveries.number);
+    }
+}
+
+void lq_warn_of_lapses(const struct lq_queue_facts *before,
+                       const struct lq_queue_facts *after,
+                       struct lq_diags *diags)
+{
+    warn_of_policy(before, after, before->in_force.policy.policy, diags);
+    warn_of_policy(before, after, before->in_force.operator_policy.policy,
+                   diags);
+    if (!LQ_FROM_ENTRY(after->planned)) {
+        warn_of_type(before, after, diags);
+    }
+}

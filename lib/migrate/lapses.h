@@ -1,0 +1,17 @@
+/* The settings that a queue loses when it is replaced. */
+#ifndef LQ_MIGRATE_LAPSES_H
+#define LQ_MIGRATE_LAPSES_H
+
+#include "base/diag.h"
+#include "policy/settings.h"
+
+/*
+ * Warns of what is in force on the old queue and not on the new one, where the
+ * change of arguments does not show it: the keys of policies, priorities, the
+ * overflow, and the default delivery limit. `before` is a live queue's.
+ */
+void lq_warn_of_lapses(const struct lq_queue_facts *before,
+                       const struct lq_queue_facts *after,
+                       struct lq_diags *diags);
+
+#endif
