@@ -112,10 +112,8 @@ exits 4 'apply refuses definitions that changed since'
 run "$lilyq" plan entries.ini clash.json
 like "$status $err" "^2 .*also defined at entries.ini:[0-9]+, with another 'type'.*1 problem" \
     'a file may repeat the objects of entries, but not contradict them'
-for command in prune rehearse; do
-    run "$lilyq" "$command" --url "amqp://$closed" entries.ini d.json
-    is "$status $err" "2 lilyq: d.json is a definitions file, but '$command' needs queue entries;\
- plan, apply, diff, lint and migrate take it" "$command refuses in one line"
-done
+run "$lilyq" prune --dry-run --url "amqp://$closed" entries.ini d.json
+is "$status $err" "2 lilyq: d.json is a definitions file, but 'prune' needs queue entries;\
+ plan, apply, diff, lint and migrate take it" 'prune refuses in one line'
 
 done_testing
