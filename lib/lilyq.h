@@ -159,6 +159,8 @@ enum lilyq_option {
     /* text: the virtual host of definitions files that lilyq_plan() deploys to
      * LILYQ_OPTION_VHOST; default: the one of that name */
     LILYQ_OPTION_FROM_VHOST,
+    /* 0 or 1: as LILYQ_OPTION_UPDATE, for passwords and credentials in URIs */
+    LILYQ_OPTION_UPDATE_PASSWORDS,
 };
 
 /*
@@ -219,6 +221,14 @@ enum lilyq_info {
     LILYQ_INFO_UNSCANNED_COUNT,
     /* number: the queues of which its scan could not see all messages */
     LILYQ_INFO_INCOMPLETE_SCAN_COUNT,
+    /* number: the virtual hosts of a run on all of them, or on the whole file
+     */
+    LILYQ_INFO_VHOST_COUNT,
+    /* number: its vhosts, users, permissions, limits and parameters that the
+     * last lilyq_apply() set, or would set */
+    LILYQ_INFO_SET_RECORD_COUNT,
+    /* number: those that conflict, or that the broker would refuse */
+    LILYQ_INFO_RECORD_CONFLICT_COUNT,
 };
 
 /*

@@ -104,7 +104,7 @@ static const char *definitions_file(const struct lilyq *run)
 
 static const char *definitions_vhost(const struct lilyq *run)
 {
-    return run->wanted ? run->wanted->vhost : NULL;
+    return run->wanted && !run->wanted->listed ? run->wanted->vhost : NULL;
 }
 
 static int64_t defined_policy_count(const struct lilyq *run)
@@ -133,7 +133,41 @@ static int64_t no_consumer_count(const struct lilyq *run)
     return run->targets ? (int64_t)run->dlq_result.no_consumer : -1;
 }
 
+static int64_t vhost_count(const struct lilyq *run)
+{
+    int64_t count = 0;
+
+    for (const struct lq_topology *at = run->wanted; at; at = at->next) {
+        count += at->listed;
+    }
+    return count > 0 ? count : -1;
+}
+
+static int64_t count_records(const struct lilyq *run, enum lq_result result)
+{
+    int64_t count = 0;
+
+    for (size_t i = 0; i < run->report.record_count; ++i) {
+        count += run->report.record_outcomes[i].result == result;
+    }
+    return count;
+}
+
+static int64_t set_record_count(const struct lilyq *run)
+{
+    return count_records(run, LQ_CREATED) + count_records(run, LQ_UPDATED) +
+           count_records(run, LQ_PENDING);
+}
+
+static int64_t record_conflict_count(const struct lilyq *run)
+{
+    return count_records(run, LQ_CONFLICT) + count_records(run, LQ_FAILED);
+}
+
 static const struct info_getter getters[] = {
+    [LILYQ_INFO_VHOST_COUNT] = {.number = vhost_count},
+    [LILYQ_INFO_SET_RECORD_COUNT] = {.number = set_record_count},
+    [LILYQ_INFO_RECORD_CONFLICT_COUNT] = {.number = record_conflict_count},
     [LILYQ_INFO_WARNING_COUNT] = {.number = warning_count},
     [LILYQ_INFO_FIRST_ERROR] = {.text = first_error},
     [LILYQ_INFO_REMEDY_OPTIONS] = {.text = remedy_options},

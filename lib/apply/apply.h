@@ -43,6 +43,8 @@ struct lq_outcome {
     const char *text; /* the broker's words, or NULL */
 };
 
+struct lq_records;
+
 /* What happened, in the arena; outcomes run parallel to the topology's. */
 struct lq_apply_report {
     enum lilyq_apply_mode mode;
@@ -58,6 +60,12 @@ struct lq_apply_report {
     const char *broker;     /* "host:5672", printable; NULL: not connected */
     const char *vhost;      /* NULL likewise */
     const char *management; /* the API that showed what is live, or NULL */
+    /* A report on the whole file has no outcomes of its own but these. */
+    struct lq_apply_report *parts; /* parallel to the list of topologies */
+    size_t part_count;
+    const struct lq_records *records;
+    struct lq_outcome *record_outcomes; /* parallel to `records` */
+    size_t record_count;
 };
 
 /*
@@ -78,6 +86,10 @@ struct lq_apply_options {
     size_t max_in_flight;   /* as in struct lq_batch */
     bool fail_when_blocked; /* an alarm ends the run, instead of a wait */
     bool await_durable;     /* wait until new quorum queues survive a crash */
+    /* If set, gets the lq_now_millis() at which they do, in place of a wait. */
+    uint64_t *durable_at;
+    bool check_only; /* end after the comparison, whatever the mode */
+    bool checked;    /* such a run has reported what the comparison finds */
     /*
      * With LILYQ_PREFLIGHT, called before the first declaration if there are no
      * conflicts; any status but LQ_OK ends the run. May be NULL.
@@ -113,6 +125,7 @@ struct lq_drop_consent {
     bool given;
     uint64_t least;
     uint64_t most;
+    uint64_t *counted; /* the sum of all vhosts so far; NULL: there is one */
 };
 
 /* Policies to be set on a broker; results live in the arena of `diags`. */

@@ -175,6 +175,7 @@ struct lq_topology {
     const struct lq_policy *operator_policies;
     size_t operator_policy_count;
     bool skips_policies; /* the files' policies were left out */
+    bool has_parameters; /* the files have some, for whichever vhost */
     /* It is in a list with one for each vhost; that with entries is first. */
     bool listed;
     const struct lq_topology *next;
