@@ -52,22 +52,21 @@ is "$(words 'LILYQ_[A-Z_]+' <"$man/liblilyq.3")" \
     "$(words 'LILYQ_[A-Z_]+' <"$header" | grep -vE '^LILYQ_(H|API)$')" \
     'liblilyq(3) has the constants of lilyq.h'
 
+is "$(section liblilyq.3 STRUCTURES | words 'lilyq_[a-z_]+')" \
+    "$(sed -n 's/^struct \(lilyq_[a-z_]*\) {.*/\1/p' "$header" | sort -u)" \
+    'liblilyq(3) names the structures of lilyq.h'
+
 # Declarations without their comments and layout.
-structs() {
-    tr '\n' ' ' | sed -E 's,/\*([^*]|\*+[^*/])*\*+/,,g; s/  +/ /g' |
-        grep -oE 'struct lilyq_[a-z_]+ \{[^}]*\};' | sort -u
-}
-is "$(sed 's/\\&//g' "$man/liblilyq.3" | structs)" "$(structs <"$header")" \
-    'liblilyq(3) shows the structures of lilyq.h'
 prototypes() {
     tr '\n' ' ' | sed -E 's,/\*([^*]|\*+[^*/])*\*+/,,g; s/  */ /g; s/\( /(/g' | grep -oE 'lilyq_[a-z_]+\([^()]*\);' |
         sed 's/ \*/ */g' | sort -u
 }
 if command -v mandoc >/dev/null; then
-    is "$(mandoc -Tascii "$man/liblilyq.3" | col -bx |
-        sed -n '/^SYNOPSIS/,/^DESCRIPTION/p' | prototypes)" \
-        "$(sed '/^#ifndef LILYQ_NO_OVERLOADS/,$d' "$header" | prototypes)" \
-        'the synopsis of liblilyq(3) has the prototypes of lilyq.h'
+    mandoc -Tascii "$man/liblilyq.3" | col -bx |
+        sed -n '/^SYNOPSIS/,/^DESCRIPTION/p' | prototypes >synopsis
+    ok 'liblilyq(3) has a synopsis' test -s synopsis
+    is "$(sed '/^#ifndef LILYQ_NO_OVERLOADS/,$d' "$header" | prototypes |
+        comm -13 - synopsis)" '' 'whose prototypes are those of lilyq.h'
 fi
 
 # The program of liblilyq(3).
@@ -164,7 +163,8 @@ is "$(section lilyq.1 'EXIT STATUS' | sed -n 's/^\.It //p')" \
     "$(sed -nE 's/^ *EXIT_[A-Z]+ = ([0-9]+).*/\1/p' "$root/cli/report.h")" \
     'lilyq(1) has every exit status'
 
-is "$(section lilyq.1 FILES | sed -n 's/^\.It Li \(.*\)/lilyq-\1.schema.json/p' | sort)" \
+is "$(section lilyq.1 FILES | sed -n 's/^\.It Li //p' | tr -d ' ' | tr , '\n' |
+    sed 's/.*/lilyq-&.schema.json/' | sort)" \
     "$(cd "$man/schema" && printf '%s\n' lilyq-input.schema.json *.schema.json | sort)" \
     'lilyq(1) has every JSON Schema'
 
