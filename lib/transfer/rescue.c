@@ -693,6 +693,12 @@ static void publish_copies(struct rescue_run *run)
     *counts = (struct lq_mover_counts){.published = 0};
     run->mover.stop = LILYQ_DLQ_NO_STOP;
     run->mover.reason = NULL;
+    /*
+     * A channel holds acknowledgements back while many are in flight, and
+     * closing it drops them. The last copy waits for the others, so its confirm
+     * comes after the queue has applied those that were in flight.
+     */
+    run->mover.pace.canary = run->mover.count > 0 ? run->mover.count - 1 : 0;
     if (status == LQ_OK) {
         status = lq_mover_run(&run->mover);
     }
