@@ -48,10 +48,11 @@ static json_t *with_person(json_t *who, struct lq_arena *arena)
     return with_text(who, "host", uname(&host) < 0 ? NULL : host.nodename);
 }
 
-/* The members that all lines of a run have. */
-static json_t *describe(const struct lq_run *run, struct lq_arena *arena)
+/* The members that all lines of a run have, as an object without its braces. */
+static const char *describe(const struct lq_run *run, struct lq_arena *arena)
 {
     json_t *who = json_object();
+    const char *text = NULL;
 
     who = with_text(who, "run", run->id);
     who = with_text(who, "verb", run->verb);
@@ -64,7 +65,8 @@ static json_t *describe(const struct lq_run *run, struct lq_arena *arena)
     who = with_text(who, "broker", run->broker);
     who = with_text(who, "vhost", run->vhost);
     who = with_text(who, "broker_user", run->broker_user);
-    return lq_json_keep(who, arena);
+    text = lq_json_print(who, JSON_COMPACT, arena);
+    return *text ? lq_strndup(arena, text + 1, strlen(text) - 2) : text;
 }
 
 /* Checks that the file is a regular one, and an audit or empty. */
@@ -105,7 +107,8 @@ enum lq_status lq_audit_open(struct lq_audit *audit, const char *path,
     lq_array_init(&audit->notes, sizeof(struct note));
     audit->who = describe(run, diags->arena);
     status = lq_log_open(&audit->log, path, LQ_LOG_ANY, diags);
-    return status == LQ_OK ? check_file(&audit->log) : status;
+    return lq_arena_status(diags->arena,
+                           status == LQ_OK ? check_file(&audit->log) : status);
 }
 
 void lq_audit_close(struct lq_audit *audit)
@@ -197,9 +200,8 @@ static enum lq_status find_last(struct lq_audit *audit, bool *torn)
     return lq_arena_status(&audit->arena, LQ_OK);
 }
 
-/* Returns a new line. verify.c relies on "previous" being its last member. */
-static json_t *pack_line(const struct lq_audit *audit, const struct note *note,
-                         const struct lq_brief *brief)
+/* Returns a new object with the members that begin a line. */
+static json_t *pack_start(const struct note *note, const struct lq_brief *brief)
 {
     const json_int_t first = (json_int_t)note->first;
     char time[LQ_TIME_TEXT] = "";
@@ -209,26 +211,31 @@ static json_t *pack_line(const struct lq_audit *audit, const struct note *note,
     line =
         json_pack("{s:s, s:s, s:I, s:I}", "time", time, "result", note->result,
                   "first", first + 1, "last", first + (json_int_t)note->count);
-    if (brief) {
-        line = lq_line_with_brief(line, brief);
-    }
-    if (json_object_update(line, audit->who)) {
-        json_decref(line);
-        return NULL;
-    }
-    return with_text(line, "previous", audit->last);
+    return brief ? lq_line_with_brief(line, brief) : line;
 }
 
 /*
  * Adds a line about some letters; `brief` describes the only one, or is NULL.
+ * verify.c relies on "previous" being its last member.
  */
 static void add_line(struct lq_audit *audit, struct lq_buffer *lines,
                      const struct note *note, const struct lq_brief *brief)
 {
     const size_t start = lines->length;
+    json_t *const own = pack_start(note, brief);
     struct lq_bytes line;
 
-    lq_json_dump_line(lines, pack_line(audit, note, brief));
+    lq_json_dump(lines, own, JSON_COMPACT);
+    json_decref(own);
+    if (lines->failed) {
+        return;
+    }
+    lines->bytes[lines->length - 1] = ',';
+    lq_buffer_add(lines, audit->who);
+    lq_buffer_add(lines,
+                  *audit->last ? ",\"previous\":\"" : ",\"previous\":null");
+    lq_buffer_add(lines, audit->last);
+    lq_buffer_add(lines, *audit->last ? "\"}\n" : "}\n");
     if (!lines->failed) {
         line = (struct lq_bytes){(const uint8_t *)lines->bytes + start,
                                  lines->length - start - 1};

@@ -13,9 +13,9 @@
 /* An audit that is being written, perhaps by other runs as well. */
 struct lq_audit {
     struct lq_log log;
-    json_t *who;               /* members that all lines of the run have */
-    struct lq_array notes;     /* what is not in the file yet */
-    struct lq_arena arena;     /* of the notes, and their lines */
+    const char *who;       /* members that all lines of the run have, as JSON */
+    struct lq_array notes; /* what is not in the file yet */
+    struct lq_arena arena; /* of the notes, and their lines */
     char last[LQ_SHA256_TEXT]; /* hash of the last line; "": there is none */
     off_t length;              /* of the file at that time; -1: not known */
     uint64_t sync_due;         /* at that moment of lq_now_millis() */
