@@ -416,7 +416,11 @@ static enum lq_status restore(struct lq_session *session,
     bool renewed = false;
 
     for (size_t i = 0; i < migration->replaced.count && status == LQ_OK; ++i) {
-        status = lq_leader_restore(session, last_declared(items[i]), &renewed);
+        /* a queue that is fed by name holds messages without any binding */
+        if (items[i]->why || items[i]->routes.count > 0) {
+            status =
+                lq_leader_restore(session, last_declared(items[i]), &renewed);
+        }
     }
     for (size_t i = 0; i < migration->unbound.count && status == LQ_OK; ++i) {
         status = lq_leader_restore(session, unbound[i], &renewed);

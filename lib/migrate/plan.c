@@ -12,6 +12,8 @@
 
 #include <string.h>
 
+#define SHOWN_VOID "undefined"
+
 /* A planned binding, in the list of those to its queue. */
 struct binding_state {
     const struct lq_binding *binding;
@@ -160,6 +162,22 @@ static struct lq_inbound *route_of(struct planner *planner,
                : NULL;
 }
 
+/* The API shows a void value, and bytes that are no UTF-8, as other texts. */
+static bool is_exact(const struct lq_live_arguments *arguments)
+{
+    bool exact = arguments->known;
+
+    for (size_t i = 0; i < arguments->count; ++i) {
+        const struct lq_live_argument *const value = &arguments->items[i];
+
+        exact &= !strstr(value->text, "Not UTF-8, base64 is: ") &&
+                 (value->type == LQ_LIVE_STRING
+                      ? !lq_str_equal(value->text, SHOWN_VOID)
+                      : !strstr(value->text, "\"" SHOWN_VOID "\""));
+    }
+    return exact;
+}
+
 /* Every binding of a holder that is deleted becomes a route. */
 static void find_routes(struct planner *planner, struct lq_replaced *item,
                         enum lq_holder holder)
@@ -170,18 +188,18 @@ static void find_routes(struct planner *planner, struct lq_replaced *item,
 
     for (; at; at = at->next) {
         const struct lq_binding *const binding =
-            *at->source && !lq_name_is_road(at->source)
-                ? lq_planned_binding_of(at, planner->arena)
-                : NULL;
-        struct lq_inbound *const route =
-            binding && !planner->arena->failed
-                ? route_of(planner, item, *binding, is_deleted)
-                : NULL;
+            lq_planned_binding_of(at, planner->arena);
+        struct lq_inbound *route = NULL;
 
+        if (!*at->source || lq_name_is_road(at->source) ||
+            planner->arena->failed) {
+            continue;
+        }
+        route = route_of(planner, item, *binding, is_deleted);
         if (route) {
             route->bound[holder] = true;
         }
-        if (route && is_deleted && !at->arguments.known) {
+        if (is_deleted && holder == LQ_ORIGINAL && !is_exact(&at->arguments)) {
             append(planner, &planner->out->others, (const void *)&at);
         }
     }
@@ -448,7 +466,7 @@ static void bind_if_missing(struct planner *planner, struct queue_state *state)
             unbound = true;
         }
     }
-    if (unbound && lq_queue_owner(state->queue) != LQ_EXTERNAL) {
+    if (unbound && LQ_FROM_ENTRY(state->queue)) {
         append(planner, &planner->out->unbound, (const void *)&state->queue);
     }
 }

@@ -47,7 +47,8 @@ struct lq_migration {
     const struct lq_topology *plan;
     struct lq_steps steps;
     struct lq_array replaced; /* struct lq_replaced * */
-    struct lq_array unbound;  /* const struct lq_queue *: only lack a binding */
+    struct lq_array unbound;  /* const struct lq_queue *: of entries, and only
+                                 lack a binding */
     /* const struct lq_live_binding *: the API does not show its exact arguments
      */
     struct lq_array others;
