@@ -5,6 +5,7 @@
 #ifndef WORLD_H
 #define WORLD_H
 
+#include "live/planned.h"
 #include "migrate/step.h"
 
 #include "../plan/mirror.h"
@@ -60,9 +61,8 @@ static inline bool world_is_bound(const struct world *world,
     for (*index = 0; *index < world->binding_count; ++*index) {
         const struct lq_binding *const at = &world->bindings[*index];
 
-        if (strcmp(at->source, binding->source) == 0 &&
-            strcmp(at->destination, binding->destination) == 0 &&
-            strcmp(at->routing_key, binding->routing_key) == 0) {
+        if (strcmp(lq_planned_binding_id(at, world->arena),
+                   lq_planned_binding_id(binding, world->arena)) == 0) {
             return true;
         }
     }
