@@ -445,11 +445,11 @@ def failure_of(case):
     return ""
 
 
-def main():
-    print(f"1..{len(CASES)}")
-    with concurrent.futures.ThreadPoolExecutor(len(CASES)) as pool:
-        failures = list(pool.map(failure_of, CASES))
-    for number, (case, failure) in enumerate(zip(CASES, failures), 1):
+def main(cases):
+    print(f"1..{len(cases)}")
+    with concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
+        failures = list(pool.map(failure_of, cases))
+    for number, (case, failure) in enumerate(zip(cases, failures), 1):
         print("not ok" if failure else "ok", number, "-",
               case[0].__name__.replace("_", " "), *case[1:])
         for line in failure.splitlines():
@@ -458,4 +458,4 @@ def main():
 
 
 if __name__ == "__main__":
-    raise SystemExit(main())
+    raise SystemExit(main(CASES))

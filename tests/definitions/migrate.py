@@ -1,0 +1,262 @@
+"""Migrations of the queues of definitions files, side by side. Prints TAP."""
+
+import json
+import signal
+import struct
+
+import pika
+
+import broker
+import relay
+import states
+from fixture import entry
+
+TEMPORARY = "jobs.lilyq-migrate"
+BIND, UNBIND, DELETE = (struct.pack(">HHH", 50, method, 0) for method in (20, 50, 40))
+
+
+def queue(name, **arguments):
+    arguments = {"x-" + key.replace("_", "-"): value for key, value in arguments.items()}
+    return {"name": name, "durable": True, "auto_delete": False, "arguments": arguments}
+
+
+def binding(source, destination, key="", kind="queue", **arguments):
+    return {"source": source, "destination": destination, "destination_type": kind,
+            "routing_key": key, "arguments": arguments}
+
+
+def policy(name, pattern, **keys):
+    return {"name": name, "pattern": pattern, "apply-to": "queues", "priority": 1,
+            "definition": {key.replace("_", "-"): value for key, value in keys.items()}}
+
+
+def definitions(*queues, bindings=None, **more):
+    """Return a file in which, unless said otherwise, each queue is bound by its name."""
+    if bindings is None:
+        bindings = [binding("shop", item["name"], item["name"]) for item in queues]
+    return {"exchanges": [{"name": "shop", "type": "topic", "durable": True}],
+            "queues": queues, "bindings": bindings, **more}
+
+
+def run(test, document, *arguments, status=0, port=None):
+    test.file.with_name("d.json").write_text(json.dumps(document))
+    result = test.lilyq.run(*arguments, "d.json", port=port)
+    assert result.status == status, result
+    return result
+
+
+def steps_of(test, document, *arguments):
+    result = run(test, document, "migrate", "-n", "-o", "json", *arguments, status=3)
+    return json.loads(result.stdout)["steps"]
+
+
+def bindings_of(test, name="jobs"):
+    found = broker.api("GET", f"definitions/{test.vhost.name}")["bindings"]
+    return sorted((item["source"], item["routing_key"], json.dumps(item["arguments"]))
+                  for item in found
+                  if item["destination"] == name and not item["source"].startswith("lilyq."))
+
+
+def type_of(test, name="jobs"):
+    return broker.api("GET", f"queues/{test.vhost.name}/{name}?disable_stats=true")["type"]
+
+
+def bind_as_a_neighbour(test):
+    """pika sends an integer of 32 bits, where lilyq sends one of 64."""
+    test.vhost.channel.exchange_declare("theirs", "headers", durable=True)
+    test.vhost.channel.queue_bind("jobs", "theirs", "", {"x-match": "all", "level": 3})
+    test.vhost.channel.queue_bind("jobs", "amq.topic", "their.#")
+
+
+def send(test, number, exchange, key="", **headers):
+    test.vhost.channel.basic_publish(exchange, key, str(number),
+                                     pika.BasicProperties(headers=headers), mandatory=True)
+
+
+def keeps_every_kind_of_binding(test, before, after):
+    kept = [binding("shop", "jobs", "jobs"), binding("shop", "jobs", "order.*"),
+            binding("amq.direct", "jobs", "key", note="text"), binding("amq.fanout", "jobs"),
+            binding("amq.headers", "jobs", size=1, **{"x-match": "any"}),
+            binding("amq.headers", "jobs", size=2.5, **{"x-match": "any"})]
+    run(test, definitions(queue("jobs", queue_type=before),
+                          bindings=[*kept, binding("shop", "jobs", "former")]), "apply")
+    bind_as_a_neighbour(test)
+    expected = sorted([*bindings_of(test), ("shop", "added", "{}")])
+    test.fill(range(30))
+    new = definitions(queue("jobs", queue_type=after),
+                      bindings=[*kept, binding("shop", "jobs", "added")])
+    test.file.with_name("steps.json").write_text(
+        run(test, new, "migrate", "-n", "-o", "json", status=3).stdout)
+    run(test, new, "migrate", "--steps", "steps.json")
+    assert (type_of(test), bindings_of(test)) == (after, expected)
+    test.assert_in_service()
+    test.vhost.reconnect()
+    send(test, 30, "theirs", level=3)
+    send(test, 31, "amq.headers", size=1)
+    assert test.take() == list(range(32))
+
+
+def keeps_what_is_published_meanwhile(test):
+    run(test, definitions(queue("jobs")), "apply")
+    test.fill(range(50))
+    with test.publishing(50, pause=0.02) as confirmed:
+        run(test, definitions(queue("jobs", queue_type="quorum")), "migrate")
+    assert set(test.take()) >= {*range(50), *confirmed}
+
+
+def refuses_a_binding_that_the_api_misreports(test):
+    run(test, definitions(queue("jobs")), "apply")
+    test.vhost.channel.queue_bind("jobs", "amq.headers", "", {"present": None})
+    before = test.vhost.topology()
+    result = run(test, definitions(queue("jobs", max_length=9)), "migrate", status=4)
+    assert "'amq.headers'" in result.stderr and test.vhost.topology() == before, result
+
+
+class Signal(relay.Link):
+    """Signals lilyq once, as it sends a request; the broker still gets that."""
+
+    def __init__(self, test, pending):
+        self.test, self.pending = test, pending
+
+    def forward(self, side, data):
+        if side == relay.CLIENT and self.pending and self.pending[0] in data:
+            self.test.lilyq.process.send_signal(self.pending.pop())
+            self.pending.clear()
+        super().forward(side, data)
+
+
+def interrupt(test, document, number, request, *arguments):
+    """Run migrate until it sends a request, given as its method, queue and more."""
+    start = request[0] + b"".join(bytes([len(name)]) + name.encode() for name in request[1:])
+    with relay.Relay(broker.setting("PORT"), Signal, test, [start, number]) as proxy:
+        run(test, document, "migrate", *arguments, port=proxy.port,
+            status=-number if number == signal.SIGKILL else 5)
+
+
+MOMENTS = {"first bind": (BIND, TEMPORARY, "shop"),
+           "first unbind": (UNBIND, "jobs", "shop", "jobs"),
+           "first deletion": (DELETE, "jobs"),
+           "second bind": (BIND, "jobs", "shop"),
+           "second unbind": (UNBIND, TEMPORARY, "shop", "jobs")}
+
+
+def survives(test, name, moment):
+    new = definitions(queue("jobs", queue_type="quorum"))
+    run(test, definitions(queue("jobs")), "apply")
+    bind_as_a_neighbour(test)
+    expected = bindings_of(test)
+    test.fill(range(20))
+    interrupt(test, new, signal.Signals[name], MOMENTS[moment])
+    if name == "SIGKILL":
+        run(test, new, "migrate")
+        assert type_of(test) == "quorum"
+    test.assert_in_service()
+    assert (bindings_of(test), test.take()) == (expected, list(range(20)))
+
+
+def drains_a_delay_queue(test):
+    def document(delay):
+        return definitions(queue("jobs"), queue(
+            "jobs.delay", message_ttl=delay, dead_letter_exchange="shop",
+            dead_letter_routing_key="jobs"))
+
+    run(test, document(4000), "apply")
+    kinds = {step["kind"] for step in steps_of(test, document(3000))}
+    assert "drain" in kinds and "move" not in kinds, kinds
+    test.fill(range(5), key="jobs.delay")
+    run(test, document(3000), "migrate")
+    run(test, document(3000), "diff")
+    assert test.take() == list(range(5))
+
+
+def declares_what_is_missing(test):
+    run(test, definitions(queue("jobs")), "apply")
+    test.fill(range(3))
+    new = definitions(queue("jobs", max_length=9), queue("dead"), policies=[
+        policy("jobs", "^jobs$", dead_letter_exchange="dlx"), policy("dead", "^dead$", max_length=99)])
+    new["exchanges"].append({"name": "dlx", "type": "fanout", "durable": True})
+    new["bindings"] += [binding("dlx", "dead"), binding("amq.direct", "shop", "in", "exchange")]
+    run(test, new, "migrate")
+    run(test, new, "diff")
+    assert test.take() == [0, 1, 2]
+
+
+def changes_a_policy_once_the_old_queue_is_gone(test):
+    mirrors = {"ha_mode": "all"} if broker.version() < (4, 0) else {"queue_version": 2}
+
+    def document(kind, **keys):
+        return definitions(queue("jobs", queue_type=kind), queue("dead"), policies=[policy(
+            "jobs", "^jobs$", dead_letter_exchange="shop", dead_letter_routing_key="dead", **keys)])
+
+    new = document("quorum", delivery_limit=30)
+    run(test, document("classic", **mirrors), "apply")
+    test.fill(range(10))
+    assert "--policies" in run(test, new, "migrate", status=4).stderr
+    order = [(step["kind"], step["name"]) for step in steps_of(test, new, "--policies")]
+    assert order[order.index(("set-policy", "jobs")) - 1] == ("delete-queue", "jobs"), order
+    run(test, new, "migrate", "--policies")
+    run(test, new, "diff")
+    assert test.take() == list(range(10))
+
+
+def guards_the_other_queues_of_a_policy(test):
+    run(test, definitions(queue("jobs"), queue("mail")), "apply")
+    test.fill(range(5), key="mail")
+    before = test.vhost.topology()
+    result = run(test, definitions(queue("jobs", max_length=9), queue("mail"), policies=[
+        policy("short", "^(jobs|mail)$", max_length=2)]), "migrate", status=4)
+    assert "would drop messages from queue 'mail'" in result.stderr, result
+    assert test.vhost.topology() == before
+
+
+def takes_only_the_named_queue(test):
+    run(test, definitions(queue("jobs"), queue("mail")), "apply")
+    new = definitions(queue("jobs", max_length=9), queue("mail", max_length=9))
+    assert "did you mean 'jobs'" in run(test, new, "migrate", "--only", "job", status=2).stderr
+    test.vhost.channel.queue_declare("lilyq.lock.mail", exclusive=True)
+    assert "somebody else is working on queue 'mail'" in run(test, new, "migrate", status=4).stderr
+    run(test, new, "migrate", "--only", "jobs")
+    queues = test.vhost.topology().queues
+    assert ["x-max-length" in queues[name] for name in ("jobs", "mail")] == [True, False]
+
+
+def keeps_a_binding_to_the_queue_of_an_entry(test):
+    document = definitions(bindings=[binding("shop", "jobs", "a.#")])
+    test.file.write_text(entry(exchange_name="in"))
+    run(test, document, "apply", "lilyq.ini")
+    test.fill(range(3), key="a.b")
+    test.file.write_text(entry(exchange_name="in", limit=500))
+    run(test, document, "migrate", "lilyq.ini")
+    run(test, document, "diff", "lilyq.ini")
+    assert test.take() == [0, 1, 2]
+
+
+def follows_the_default_queue_type(test):
+    broker.api("PUT", f"vhosts/{test.vhost.name}", {"default_queue_type": "quorum"})
+    run(test, definitions(queue("jobs")), "apply")
+    test.fill(range(3))
+    run(test, definitions(queue("jobs", max_length=9)), "migrate")
+    run(test, definitions(queue("jobs", max_length=9)), "diff")
+    assert (type_of(test), test.take()) == ("quorum", [0, 1, 2])
+
+
+CASES = [
+    (keeps_every_kind_of_binding, "classic", "quorum"),
+    (keeps_every_kind_of_binding, "quorum", "classic"),
+    (keeps_what_is_published_meanwhile,),
+    (refuses_a_binding_that_the_api_misreports,),
+    *((survives, "SIGKILL", moment) for moment in MOMENTS),
+    (survives, "SIGTERM", "first unbind"),
+    (survives, "SIGTERM", "first deletion"),
+    (drains_a_delay_queue,),
+    (declares_what_is_missing,),
+    (changes_a_policy_once_the_old_queue_is_gone,),
+    (guards_the_other_queues_of_a_policy,),
+    (takes_only_the_named_queue,),
+    (keeps_a_binding_to_the_queue_of_an_entry,),
+]
+if broker.version() >= (3, 13):
+    CASES.append((follows_the_default_queue_type,))
+
+if __name__ == "__main__":
+    raise SystemExit(states.main(CASES))
