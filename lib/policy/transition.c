@@ -55,6 +55,19 @@ static void add_objects(struct lq_live *to, const struct lq_live *from)
     }
 }
 
+/* `live` with the policies that the writes concern as its `policies`. */
+static struct lq_live written_side(const struct lq_transition *transition,
+                                   const struct lq_live *live)
+{
+    struct lq_live side = *live;
+
+    if (transition->of_operator) {
+        side.policies = live->operator_policies;
+        side.operator_policies = live->policies;
+    }
+    return side;
+}
+
 static void find_after(struct lq_transition *transition,
                        const struct lq_topology *plan)
 {
@@ -87,8 +100,9 @@ static void find_after(struct lq_transition *transition,
     all.operator_policies = before->operator_policies;
     add_objects(&all, before);
     add_objects(&all, &planned);
-    transition->after =
-        lq_live_with_policies(&all, list, transition->write_count, arena);
+    all = written_side(transition, &all);
+    all = lq_live_with_policies(&all, list, transition->write_count, arena);
+    transition->after = written_side(transition, &all);
 }
 
 /* A policy of some state, ready to match. */
@@ -127,9 +141,9 @@ static void compile(struct candidate_search *search,
 static void compile_all(struct candidate_search *search)
 {
     struct lq_transition *const transition = search->transition;
-    const struct lq_array *const present = &transition->before->policies;
-    const struct lq_map index =
-        lq_policy_index(transition->before, transition->arena);
+    const struct lq_live side = written_side(transition, transition->before);
+    const struct lq_array *const present = &side.policies;
+    const struct lq_map index = lq_policy_index(&side, transition->arena);
     struct lq_map written;
 
     lq_map_init(&written, transition->arena);
@@ -237,6 +251,7 @@ static void check_object(struct candidate_search *search, const char *name,
 {
     struct lq_affected object = {
         .name = name,
+        .of_operator = search->transition->of_operator,
         .facts = {.broker = lq_version_of(search->present.live->version),
                   .target = target,
                   .arguments = arguments,
@@ -322,6 +337,8 @@ struct lq_queue_facts lq_facts_under(const struct lq_affected *object,
 {
     struct lq_queue_facts facts = object->facts;
 
-    facts.in_force.policy = (struct lq_winner){.policy = candidate->policy};
+    *(object->of_operator ? &facts.in_force.operator_policy
+                          : &facts.in_force.policy) =
+        (struct lq_winner){.policy = candidate->policy};
     return facts;
 }

@@ -39,7 +39,7 @@ static void add_queues(struct lq_live *live, const struct risk_case *about)
 }
 
 static uint64_t lost_by(const struct risk_case *about, bool counted,
-                        struct lq_arena *arena)
+                        bool of_operator, struct lq_arena *arena)
 {
     static const struct lq_topology plan;
     const struct lq_matcher matcher = fake_matcher(arena);
@@ -54,7 +54,8 @@ static uint64_t lost_by(const struct risk_case *about, bool counted,
                                        .matcher = &matcher,
                                        .arena = arena,
                                        .writes = &write,
-                                       .write_count = 1};
+                                       .write_count = 1,
+                                       .of_operator = of_operator};
     struct lq_map contents;
     struct lq_array risks;
     struct lq_array losses;
@@ -82,7 +83,7 @@ static void check(void **state, const struct risk_case *cases, size_t count)
     struct fixture *const fixture = *state;
 
     for (size_t i = 0; i < count; ++i) {
-        const uint64_t lost = lost_by(&cases[i], true, &fixture->arena);
+        const uint64_t lost = lost_by(&cases[i], true, false, &fixture->arena);
 
         if (lost != cases[i].lost) {
             fail_msg("case %zu loses %zu", i, (size_t)lost);
@@ -155,7 +156,24 @@ static void takes_no_uncounted_queue_for_empty(void **state)
         "classic", {0}, NULL, "max-length=99", 0};
     struct fixture *const fixture = *state;
 
-    assert_int_equal(lost_by(&about, false, &fixture->arena), UNKNOWN);
+    assert_int_equal(lost_by(&about, false, false, &fixture->arena), UNKNOWN);
+}
+
+/* The former policy is no operator policy, so it stays in force. */
+static void counts_for_an_operator_policy(void **state)
+{
+    static const struct risk_case cases[] = {
+        {"classic", {0}, NULL, "max-length=3", 7},
+        {"classic", {0}, "max-length=3", "max-length=5", 0},
+        {"quorum", {0}, REROUTE, "delivery-limit=1", 0},
+        {"classic", {"", DELAY("a")}, NULL, "message-ttl=1", 10},
+    };
+    struct fixture *const fixture = *state;
+
+    for (size_t i = 0; i < COUNT(cases); ++i) {
+        assert_int_equal(lost_by(&cases[i], true, true, &fixture->arena),
+                         cases[i].lost);
+    }
 }
 
 int main(void)
@@ -164,6 +182,7 @@ int main(void)
         TEST(counts_the_messages_that_wait),
         TEST(counts_the_messages_on_their_way),
         TEST(follows_a_new_route),
+        TEST(counts_for_an_operator_policy),
         TEST(takes_no_uncounted_queue_for_empty),
     };
 
