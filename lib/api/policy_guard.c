@@ -4,6 +4,7 @@
 #include "apply/policy_loss.h"
 #include "base/text.h"
 #include "live/source.h"
+#include "policy/pcre.h"
 #include "transfer/depth.h"
 
 #include <inttypes.h>
@@ -347,4 +348,90 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
     }
     lq_session_close(&count.session);
     return lq_arena_status(job->diags->arena, status);
+}
+
+/* Operator policies are written after the policies of the plan. */
+static enum lq_status find_operator_risks(struct lq_policy_job *job,
+                                          const struct lq_topology *plan,
+                                          const struct lq_live *live)
+{
+    struct lq_arena *const arena = job->diags->arena;
+    const struct lq_live before =
+        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
+    struct lq_pcre *pcre = NULL;
+    struct lq_matcher matcher;
+    struct lq_transition transition = {
+        .before = &before,
+        .matcher = &matcher,
+        .arena = arena,
+        .writes = lq_alloc_array(arena, job->policies->count,
+                                 sizeof(*transition.writes)),
+        .write_count = job->policies->count,
+        .of_operator = true};
+    enum lq_status status = lq_arena_status(arena, lq_pcre_open(arena, &pcre));
+
+    for (size_t i = 0; status == LQ_OK && i < transition.write_count; ++i) {
+        transition.writes[i].wanted = &job->policies->list[i];
+    }
+    if (status == LQ_OK) {
+        matcher = lq_pcre_matcher(pcre);
+        status = lq_transition_init(&transition, plan);
+    }
+    if (status == LQ_OK) {
+        status = lq_policy_risks(&transition, &job->risks);
+    }
+    lq_pcre_close(pcre);
+    return status;
+}
+
+enum lq_status lq_operator_policy_guard(
+    struct lq_records_job *records, const struct lq_policy_job *like,
+    const struct lq_topology *plan, const struct lq_live *live,
+    const struct lilyq_connection *connection)
+{
+    struct lq_arena *const arena = records->diags->arena;
+    struct lq_array indexes; /* size_t: of each policy among the records */
+    struct lq_array list;
+    struct lq_own_policies policies = {.count = 0};
+    struct lq_policy_job job = {.diags = records->diags,
+                                .hooks = like->hooks,
+                                .consent = like->consent,
+                                .policies = &policies};
+    enum lq_status status = LQ_OK;
+
+    lq_array_init(&indexes, sizeof(size_t));
+    lq_array_init(&list, sizeof(struct lq_policy));
+    for (size_t i = 0; i < records->wanted->items.count; ++i) {
+        const struct lq_record *const record = lq_record_at(records->wanted, i);
+
+        if (record->kind == LQ_RECORD_OPERATOR_POLICY &&
+            records->steps[i].outcome.result == LQ_PENDING &&
+            lq_str_equal(record->vhost, live->vhost)) {
+            size_t *const index = lq_array_push(&indexes, arena);
+            struct lq_policy *const policy = lq_array_push(&list, arena);
+
+            if (!index || !policy || !lq_record_policy(record, arena, policy)) {
+                return LQ_NOMEM; /* its shape was checked */
+            }
+            *index = i;
+        }
+    }
+    if (list.count == 0) {
+        return LQ_OK;
+    }
+    policies = (struct lq_own_policies){NULL, list.items, list.count};
+    job.steps = lq_alloc_array(arena, list.count, sizeof(*job.steps));
+    job.outcomes = lq_alloc_array(arena, list.count, sizeof(*job.outcomes));
+    status = find_operator_risks(&job, plan, live);
+    if (status == LQ_OK) {
+        status = lq_policy_guard(&job, connection);
+    }
+    for (size_t i = 0; status == LQ_OK && i < list.count; ++i) {
+        if (job.steps[i].conflict) {
+            lq_records_mark_conflict(records,
+                                     ((const size_t *)indexes.items)[i],
+                                     job.steps[i].conflict);
+        }
+    }
+    return status;
 }

@@ -3,7 +3,7 @@
 #ifndef LQ_API_POLICY_GUARD_H
 #define LQ_API_POLICY_GUARD_H
 
-#include "apply/apply.h"
+#include "records/records.h"
 
 /*
  * Counts the messages at the job's `risks`, and makes a conflict of each policy
@@ -14,5 +14,14 @@
 enum lq_status
 lq_policy_guard(struct lq_policy_job *job,
                 const struct lilyq_connection *connection) LQ_CHECK;
+
+/*
+ * The same for the operator policies that `records` would write in the vhost of
+ * `live`, once it has `plan`. Takes the hooks and the consent from `like`.
+ */
+enum lq_status lq_operator_policy_guard(
+    struct lq_records_job *records, const struct lq_policy_job *like,
+    const struct lq_topology *plan, const struct lq_live *live,
+    const struct lilyq_connection *connection) LQ_CHECK;
 
 #endif

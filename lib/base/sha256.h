@@ -1,4 +1,4 @@
-/* SHA-256, by OpenSSL. */
+/* SHA-256, and the other hashes of passwords, by OpenSSL. */
 #ifndef LQ_BASE_SHA256_H
 #define LQ_BASE_SHA256_H
 
@@ -9,5 +9,14 @@
 /* The hash of several pieces, one after the other. */
 void lq_sha256(const struct lq_bytes *pieces, size_t count,
                char out[LQ_SHA256_TEXT]);
+
+#define LQ_HASH_MAX 64 /* bytes */
+
+/*
+ * The hash of some bytes by "sha256", "sha512" or "md5". Returns its length; 0
+ * for another name.
+ */
+size_t lq_hash(const char *name, struct lq_bytes bytes,
+               uint8_t out[LQ_HASH_MAX]);
 
 #endif

@@ -43,6 +43,7 @@ struct lq_records {
     struct lq_array items; /* struct lq_record * */
     struct lq_map by_id;
     unsigned shown; /* a bit for each kind that the source lists */
+    bool earlier;   /* they are of LQ_RECORDS_EARLIER */
 };
 
 static inline const struct lq_record *
@@ -120,6 +121,8 @@ struct lq_records_job {
     char *const *variables; /* like environ(7); NULL: none */
     /* The API that `live` is from; NULL: it is from files. */
     const struct lq_management_settings *management;
+    struct lq_login amqp;  /* a further login of the run; may be empty */
+    bool owns_vhosts;      /* all that is in the files' vhosts is theirs */
     bool update;           /* records that differ may be changed */
     bool update_passwords; /* so may passwords, and credentials in URIs */
     /* set by lq_records_compare() */
@@ -127,7 +130,7 @@ struct lq_records_job {
     size_t counts[LILYQ_FINDING_COUNT];
     /* set by lq_records_check() */
     struct lq_record_step *steps; /* parallel to `wanted` */
-    const char *user;             /* who runs this */
+    const char *user;             /* as the API names its login */
     bool conflict;                /* nothing may be written */
     bool wrote;                   /* something was written, or may have been */
 };
@@ -145,7 +148,7 @@ enum lq_status lq_records_check(struct lq_records_job *job) LQ_CHECK;
 
 /*
  * Then for the topology of each vhost: reports a conflict if the vhost exists
- * nowhere, or if the run's user lacks or would lose access to it. Gives `live`
+ * nowhere, or if the run's user would lose access to its objects. Gives `live`
  * the queue limit of the files. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_records_check_vhost(struct lq_records_job *job,
@@ -159,6 +162,14 @@ enum lq_status lq_records_check_vhost(struct lq_records_job *job,
 enum lq_status lq_records_write(struct lq_records_job *job,
                                 enum lq_record_phase phase) LQ_CHECK;
 
+/* An operator policy as a policy; false if it has a wrong shape. */
+bool lq_record_policy(const struct lq_record *record, struct lq_arena *arena,
+                      struct lq_policy *out);
+
+/* Makes a conflict of the wanted record at `index`, without an error. */
+void lq_records_mark_conflict(struct lq_records_job *job, size_t index,
+                              const char *reason);
+
 /* Output. The arena owns the JSON, which is NULL when out of memory. */
 
 /* "permission of user 'app' in vhost '/'", printable. */
@@ -168,7 +179,7 @@ const char *lq_record_label(const struct lq_record *record,
 /*
  * The lists of a definitions file, sorted: "vhosts", "users", "permissions",
  * "topic_permissions", "parameters" and "global_parameters". Users have no
- * password and URIs no credentials, unless those are ${env:NAME}. What a file
+ * password and URIs no credentials. What a file
  * leaves out in this way is neither compared nor changed.
  */
 json_t *lq_records_document(const struct lq_records *records,

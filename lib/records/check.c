@@ -1,0 +1,468 @@
+/* Decides what apply does about each record, before anything is written. */
+
+#include "records/kind.h"
+
+#include "policy/pcre.h"
+
+#include <string.h>
+
+/* What the broker says of itself. */
+struct record_check {
+    struct lq_records_job *job;
+    struct lq_arena *arena;
+    json_t *overview;
+    json_t *nodes;
+    bool root_is_empty; /* vhost "/" has no queue */
+};
+
+void lq_records_mark_conflict(struct lq_records_job *job, size_t index,
+                              const char *reason)
+{
+    job->steps[index].outcome =
+        (struct lq_outcome){.result = LQ_CONFLICT, .text = reason};
+    job->conflict = true;
+}
+
+static void refuse(struct lq_records_job *job, size_t index, const char *reason)
+{
+    const struct lq_record *const record = lq_record_at(job->wanted, index);
+
+    if (reason) {
+        lq_error(job->diags, &record->place, "%s: %s",
+                 lq_record_label(record, job->diags->arena), reason);
+        lq_records_mark_conflict(job, index, reason);
+    }
+}
+
+static bool exists(const struct lq_records_job *job, enum lq_record_kind kind,
+                   const char *first, const char *second)
+{
+    return lq_records_find(job->wanted, kind, first, second) ||
+           lq_records_find(job->live, kind, first, second);
+}
+
+/* False too if no node lists its applications, as without statistics. */
+static bool lacks_plugin(const struct record_check *check, const char *plugin)
+{
+    for (size_t i = 0; i < json_array_size(check->nodes); ++i) {
+        const json_t *const list =
+            json_object_get(json_array_get(check->nodes, i), "applications");
+        bool lacks = json_array_size(list) > 0;
+
+        for (size_t j = 0; lacks && j < json_array_size(list); ++j) {
+            lacks =
+                strncmp(lq_json_get_text(json_array_get(list, j), "name", ""),
+                        plugin, strlen(plugin)) != 0;
+        }
+        if (lacks) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The broker lets only a user of a vhost give a shovel a direct URI to it. */
+static const char *check_direct_uri(const struct record_check *check,
+                                    const json_t *value, const char *key)
+{
+    const struct lq_records_job *const job = check->job;
+    const char *const uri = lq_json_get_text(value, key, "");
+    const char *vhost = lq_str_equal(uri, "amqp://") ? "/" : NULL;
+
+    if (strncmp(uri, "amqp:///", 8) == 0 && !strchr(uri, '?')) {
+        vhost = lq_percent_decoded(uri + 8, check->arena);
+    }
+    if (!vhost || exists(job, LQ_RECORD_PERMISSION, vhost, job->user) ||
+        (lq_records_vhost(job->live, vhost)
+             ? !lq_records_find(job->live, LQ_RECORD_USER, job->user, "")
+             : lq_records_vhost(job->wanted, vhost) != NULL)) {
+        return NULL;
+    }
+    return lq_format(
+        check->arena,
+        "'%s' is for vhost '%s', in which the run's user has no permission",
+        key, lq_printable(check->arena, vhost, strlen(vhost)));
+}
+
+static const char *check_parameter(const struct record_check *check,
+                                   const struct lq_record *record)
+{
+    const char *const component = lq_record_text(record, "component");
+    const json_t *const value = json_object_get(record->fields, "value");
+    const bool shovel = lq_str_equal(component, "shovel");
+    const char *const plugin =
+        shovel ? "rabbitmq_shovel" : "rabbitmq_federation";
+    const char *problem = NULL;
+
+    if ((shovel || strncmp(component, "federation-upstream", 19) == 0) &&
+        lacks_plugin(check, plugin)) {
+        return lq_format(
+            check->arena,
+            "needs a plugin: run 'rabbitmq-plugins enable %s' on every node",
+            plugin);
+    }
+    problem = shovel ? check_direct_uri(check, value, "src-uri") : NULL;
+    return shovel && !problem ? check_direct_uri(check, value, "dest-uri")
+                              : problem;
+}
+
+/* Why the broker would refuse a record, whose variables are replaced. */
+static const char *find_obstacle(const struct record_check *check,
+                                 const struct lq_record *record)
+{
+    const char *const user = lq_record_user(record);
+    const char *const problem =
+        lq_record_refusal(record,
+                          lq_version_of(lq_json_get_text(
+                              check->overview, "rabbitmq_version", NULL)),
+                          check->arena);
+
+    if (problem) {
+        return problem;
+    }
+    if (record->vhost &&
+        !exists(check->job, LQ_RECORD_VHOST, record->vhost, "")) {
+        return "the vhost is neither on the broker nor in 'vhosts'";
+    }
+    if (user && !exists(check->job, LQ_RECORD_USER, user, "")) {
+        return "the user is neither on the broker nor in 'users'";
+    }
+    if (record->kind == LQ_RECORD_OPERATOR_POLICY &&
+        json_is_false(json_object_get(check->overview,
+                                      "is_op_policy_updating_enabled"))) {
+        return "the broker allows no changes of operator policies through its "
+               "API";
+    }
+    return record->kind == LQ_RECORD_PARAMETER ? check_parameter(check, record)
+                                               : NULL;
+}
+
+static const char lockout[] = "the run would lock out its own user; change the "
+                              "file, or run as another administrator";
+
+static bool denies_all(const struct lq_record *permission, const char *member)
+{
+    const char *const pattern = lq_record_text(permission, member);
+
+    return !*pattern || lq_str_equal(pattern, "^$");
+}
+
+/* Whether writing a record of one of the run's users takes their access. */
+static bool locks_out(const struct lq_records_job *job,
+                      const struct lq_record *record,
+                      const struct lq_record *actual, bool new_password)
+{
+    bool denied = false;
+
+    if (record->kind == LQ_RECORD_USER) {
+        return new_password ||
+               (lq_str_equal(lq_record_user(record), job->user) &&
+                !lq_has_word(json_object_get(record->fields, "tags"),
+                             "administrator"));
+    }
+    if (record->kind == LQ_RECORD_USER_LIMIT) {
+        return json_integer_value(json_object_get(record->fields, "value")) ==
+               0;
+    }
+    for (const char *const *key = lq_record_kinds[record->kind].members;
+         actual && *key; ++key) {
+        denied |= denies_all(record, *key) && !denies_all(actual, *key);
+    }
+    return denied && record->kind == LQ_RECORD_PERMISSION;
+}
+
+/* What restricts the run itself waits until the topologies are declared. */
+static enum lq_record_phase phase_of(const struct lq_records_job *job,
+                                     const struct lq_record *record,
+                                     const struct lq_record *actual)
+{
+    const bool own = lq_own_password(job, lq_record_user(record)) != NULL;
+
+    if (actual && (record->kind == LQ_RECORD_VHOST_LIMIT ||
+                   record->kind == LQ_RECORD_USER_LIMIT)) {
+        /* a negative limit is none */
+        return (uint64_t)json_integer_value(
+                   json_object_get(record->fields, "value")) >
+                       (uint64_t)json_integer_value(
+                           json_object_get(actual->fields, "value"))
+                   ? LQ_RECORDS_EARLY
+                   : LQ_RECORDS_LATE;
+    }
+    if (record->kind == LQ_RECORD_TOPIC_PERMISSION && own) {
+        return LQ_RECORDS_LATE;
+    }
+    /* the creator of a vhost has all permissions in it */
+    if (record->kind == LQ_RECORD_PERMISSION &&
+        lq_str_equal(lq_record_user(record), job->user) &&
+        !lq_records_vhost(job->live, record->vhost)) {
+        return LQ_RECORDS_LATE;
+    }
+    return lq_record_kinds[record->kind].phase;
+}
+
+/* Whether it is "/" as a new broker has it, which is there to be set up. */
+static bool is_unused_root(const struct record_check *check,
+                           const struct lq_record *actual)
+{
+    return actual && actual->kind == LQ_RECORD_VHOST && check->root_is_empty &&
+           lq_str_equal(actual->vhost, "/") &&
+           lq_str_equal(lq_record_text(actual, "description"),
+                        "Default virtual host") &&
+           json_array_size(json_object_get(actual->fields, "tags")) == 0;
+}
+
+/* What differs, with "; " between several; NULL: nothing. */
+static const char *differences(const struct lq_records_job *job,
+                               const struct lq_record *record,
+                               const json_t *fields,
+                               const struct lq_record *actual)
+{
+    struct lq_arena *const arena = job->diags->arena;
+    const size_t label = strlen(lq_record_label(record, arena)) + 2;
+    const char *text = NULL;
+    struct lq_array findings;
+
+    lq_array_init(&findings, sizeof(struct lq_record_finding));
+    lq_record_differences(job, record, fields, actual, &findings);
+    for (size_t i = 0; i < findings.count && !arena->failed; ++i) {
+        const struct lq_record_finding *const finding =
+            (const struct lq_record_finding *)findings.items + i;
+
+        if (finding->kind == LILYQ_DIFFERENT) {
+            text = lq_format(arena, "%s%s%s", text ? text : "",
+                             text ? "; " : "", finding->text + label);
+        }
+    }
+    return text;
+}
+
+static void warn_secret(const struct lq_records_job *job,
+                        const struct lq_record *record,
+                        const struct lq_record *actual,
+                        const struct lq_record_match *match)
+{
+    const char *text = NULL;
+
+    if (actual && match->secret_differs && !job->update_passwords) {
+        text = lq_own_password(job, lq_record_user(record))
+                   ? "the password differs and stays: the run logs in with it"
+                   : "the password differs and stays; '--update-passwords' "
+                     "sets that of the file";
+    } else if (!actual && record->kind == LQ_RECORD_USER &&
+               !*lq_record_text(record, "password") &&
+               !*lq_record_text(record, "password_hash")) {
+        text = "has no password, so none will log it in";
+    }
+    if (text) {
+        lq_warning(job->diags, &record->place, "%s: %s",
+                   lq_record_label(record, job->diags->arena), text);
+    }
+}
+
+/* The broker resets the settings of a vhost that a request leaves out. */
+static void keep_settings(json_t *body, const struct lq_record *vhost,
+                          struct lq_arena *arena)
+{
+    static const char *const keys[] = {"description", "tags",
+                                       "default_queue_type"};
+
+    for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); ++i) {
+        json_t *const value = json_object_get(vhost->fields, keys[i]);
+
+        if (value && !json_object_get(body, keys[i]) &&
+            !lq_str_equal(lq_record_text(vhost, keys[i]), "undefined")) {
+            lq_set_member(body, keys[i], json_incref(value), arena);
+        }
+    }
+}
+
+/* LQ_INVALID: a variable is needed and not set. */
+static enum lq_status decide(const struct record_check *check, size_t index)
+{
+    struct lq_records_job *const job = check->job;
+    struct lq_record_step *const step = &job->steps[index];
+    struct lq_record record = *lq_record_at(job->wanted, index);
+    const struct lq_record *const actual =
+        lq_map_get(&job->live->by_id, record.id);
+    const struct lq_record_match match = lq_record_match(job, &record, actual);
+    const bool new_password =
+        job->update_passwords && (match.secret_differs || match.unset);
+    const bool unused = is_unused_root(check, actual);
+    const char *const change =
+        actual && !unused ? differences(job, &record, match.fields, actual)
+                          : NULL;
+
+    step->actual = actual;
+    warn_secret(job, &record, actual, &match);
+    if (actual && !change && !new_password && !unused) {
+        step->outcome.result = LQ_EXISTING;
+        return LQ_OK;
+    }
+    if (match.unset) {
+        return lq_error(
+            job->diags, &record.place,
+            "%s: the environment variable '%s' is not set, or empty",
+            lq_record_label(&record, check->arena), match.unset);
+    }
+    step->body = record.fields = match.fields;
+    step->phase = phase_of(job, &record, actual);
+    step->outcome = (struct lq_outcome){.result = LQ_PENDING, .text = change};
+    if (record.kind == LQ_RECORD_VHOST && actual && !unused) {
+        keep_settings(step->body, actual, check->arena);
+    }
+    if (lq_own_password(job, lq_record_user(&record)) &&
+        locks_out(job, &record, actual, new_password)) {
+        refuse(job, index, lockout);
+    } else if (change && !job->update) {
+        refuse(
+            job, index,
+            lq_format(check->arena, "%s; change it with '--update'", change));
+    } else {
+        refuse(job, index, find_obstacle(check, &record));
+    }
+    return LQ_OK;
+}
+
+static enum lq_status ask_broker(struct record_check *check,
+                                 struct lq_management *api)
+{
+    struct lq_records_job *const job = check->job;
+    json_t *answer = NULL;
+    enum lq_status status = lq_records_get(api, "whoami", job->diags, &answer);
+
+    job->user = lq_json_get_text(answer, "name", "");
+    if (status == LQ_OK && job->live->shown != (1U << LQ_RECORD_KINDS) - 1) {
+        lq_error(job->diags, NULL,
+                 "'--whole-file' needs the tag 'administrator', which user "
+                 "'%s' lacks",
+                 lq_printable(check->arena, job->user, strlen(job->user)));
+        return LQ_REFUSED;
+    }
+    if (status == LQ_OK) {
+        status = lq_records_get(
+            api,
+            "overview?columns=rabbitmq_version,is_op_policy_updating_enabled",
+            job->diags, &check->overview);
+    }
+    if (status == LQ_OK) {
+        status = lq_records_get(api, "nodes?columns=applications.name",
+                                job->diags, &check->nodes);
+    }
+    check->root_is_empty = lq_records_vhost(job->wanted, "/") != NULL;
+    if (status == LQ_OK &&
+        is_unused_root(check, lq_records_vhost(job->live, "/"))) {
+        status = lq_records_get(
+            api,
+            "queues/%2F?page=1&page_size=1&columns=name&disable_stats=true",
+            job->diags, &answer);
+        check->root_is_empty =
+            json_is_array(json_object_get(answer, "items")) &&
+            json_array_size(json_object_get(answer, "items")) == 0;
+    }
+    return status;
+}
+
+enum lq_status lq_records_check(struct lq_records_job *job)
+{
+    struct record_check check = {.job = job, .arena = job->diags->arena};
+    struct lq_management *api = NULL;
+    enum lq_status status =
+        lq_management_open(job->management, job->diags, &api);
+    enum lq_status decided = LQ_OK;
+
+    job->steps = lq_alloc_array(check.arena, job->wanted->items.count + 1,
+                                sizeof(*job->steps));
+    if (status == LQ_OK) {
+        status = ask_broker(&check, api);
+    }
+    lq_management_close(api);
+    for (size_t i = 0; status == LQ_OK && !check.arena->failed &&
+                       i < job->wanted->items.count;
+         ++i) {
+        decided = lq_worse(decided, decide(&check, i));
+    }
+    return lq_arena_status(check.arena, status == LQ_OK ? decided : status);
+}
+
+/* Whether a name that one pattern matches is not matched by another. */
+static bool loses_name(const struct lq_matcher *matcher,
+                       void *const patterns[2], const char *name)
+{
+    enum lq_match found[2] = {LQ_MATCH_UNKNOWN, LQ_MATCH_UNKNOWN};
+
+    for (size_t i = 0; i < 2; ++i) {
+        if (patterns[i] && matcher->match(matcher->context, patterns[i], name,
+                                          &found[i]) != LQ_OK) {
+            return true;
+        }
+    }
+    return found[0] == LQ_MATCH_YES && found[1] == LQ_MATCH_NO;
+}
+
+/* Whether a changed permission leaves out an object that it covered. */
+static bool loses_objects(const struct lq_record_step *step,
+                          const struct lq_topology *plan,
+                          struct lq_arena *arena)
+{
+    const char *const *key = lq_record_kinds[LQ_RECORD_PERMISSION].members;
+    struct lq_pcre *pcre = NULL;
+    bool loses = false;
+
+    lq_arena_note(arena, lq_pcre_open(arena, &pcre));
+    for (; *key && !arena->failed; ++key) {
+        const struct lq_matcher matcher = lq_pcre_matcher(pcre);
+        void *patterns[2] = {NULL, NULL};
+
+        if (!denies_all(step->actual, *key)) {
+            lq_arena_note(arena,
+                          matcher.compile(matcher.context,
+                                          lq_record_text(step->actual, *key),
+                                          &patterns[0]));
+        }
+        lq_arena_note(arena,
+                      matcher.compile(matcher.context,
+                                      lq_json_get_text(step->body, *key, ""),
+                                      &patterns[1]));
+        for (size_t i = 0; i < plan->queue_count; ++i) {
+            loses |= loses_name(&matcher, patterns, plan->queues[i].name);
+        }
+        for (size_t i = 0; i < plan->exchange_count; ++i) {
+            loses |= loses_name(&matcher, patterns, plan->exchanges[i].name);
+        }
+    }
+    lq_pcre_close(pcre);
+    return loses;
+}
+
+enum lq_status lq_records_check_vhost(struct lq_records_job *job,
+                                      const struct lq_topology *plan,
+                                      struct lq_live *live)
+{
+    struct lq_arena *const arena = job->diags->arena;
+
+    if (!exists(job, LQ_RECORD_VHOST, live->vhost, "")) {
+        lq_error(job->diags, NULL,
+                 "vhost '%s' is neither on the broker nor in 'vhosts'",
+                 lq_printable(arena, live->vhost, strlen(live->vhost)));
+        job->conflict = true;
+    }
+    for (size_t i = 0; i < job->wanted->items.count; ++i) {
+        const struct lq_record *const record = lq_record_at(job->wanted, i);
+        const struct lq_record_step *const step = &job->steps[i];
+
+        if (step->outcome.result != LQ_PENDING ||
+            !lq_str_equal_or_null(record->vhost, live->vhost)) {
+            continue;
+        }
+        if (record->kind == LQ_RECORD_VHOST_LIMIT &&
+            lq_str_equal(lq_record_text(record, "name"), "max-queues")) {
+            live->has_max_queues = lq_json_as_count(
+                json_object_get(record->fields, "value"), &live->max_queues);
+        } else if (record->kind == LQ_RECORD_PERMISSION && step->actual &&
+                   lq_own_password(job, lq_record_user(record)) &&
+                   loses_objects(step, plan, arena)) {
+            refuse(job, i, lockout);
+        }
+    }
+    return lq_arena_status(arena, LQ_OK);
+}

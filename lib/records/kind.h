@@ -1,0 +1,93 @@
+/* The table of kinds, and what this folder's files share; private to it. */
+
+#ifndef LQ_RECORDS_KIND_H
+#define LQ_RECORDS_KIND_H
+
+#include "base/text.h"
+#include "records/records.h"
+
+struct lq_kind_row {
+    const char *resource;   /* in JSON, and the start of a finding's code */
+    const char *label;      /* '%' stands for the next key */
+    const char *list;       /* of a definitions file */
+    const char *component;  /* in "parameters", if it has one of its own */
+    const char *path;       /* in the API; the keys follow, but "exchange" */
+    const char *keys[4];    /* up to a NULL */
+    const char *members[6]; /* that are compared */
+    const char *secrets[4]; /* further members, which secret.c compares */
+    enum lq_record_phase phase;
+};
+
+extern const struct lq_kind_row lq_record_kinds[LQ_RECORD_KINDS];
+
+/* A member that is a string; otherwise "". */
+static inline const char *lq_record_text(const struct lq_record *record,
+                                         const char *member)
+{
+    return lq_json_get_text(record->fields, member, "");
+}
+
+/* The `id` of the record with these keys, in the order of its row. */
+const char *lq_record_id(enum lq_record_kind kind, const char *const keys[3],
+                         struct lq_arena *arena);
+
+/* The record whose keys are `first` and `second`, or NULL. */
+const struct lq_record *lq_records_find(const struct lq_records *records,
+                                        enum lq_record_kind kind,
+                                        const char *first, const char *second);
+
+/* The user that a record is, or is of; NULL: none. */
+const char *lq_record_user(const struct lq_record *record);
+
+/* Whether a JSON array has that string. */
+bool lq_has_word(const json_t *list, const char *word);
+
+/* Sets a member, and takes the reference. A failure is noted in the arena. */
+void lq_set_member(json_t *object, const char *key, json_t *value,
+                   struct lq_arena *arena);
+
+/* read.c: the JSON at a path of the API; NULL if the user may not read it. */
+enum lq_status lq_records_get(struct lq_management *api, const char *path,
+                              struct lq_diags *diags, json_t **out) LQ_CHECK;
+
+/*
+ * validate.c: what a broker of that version would refuse about a record, with
+ * "; " between several; NULL: nothing. Quotes no secret.
+ */
+const char *lq_record_refusal(const struct lq_record *record,
+                              struct lq_version version,
+                              struct lq_arena *arena);
+
+/* A wanted record beside the one that exists. */
+struct lq_record_match {
+    json_t *fields;      /* as they would be written, variables replaced */
+    const char *unset;   /* a variable that they lack, or NULL */
+    bool secret_differs; /* `fields` has the new one with update_passwords */
+    bool secret_unknown; /* it cannot be compared */
+};
+
+/* secret.c: `actual` may be NULL. The arena owns the result. */
+struct lq_record_match lq_record_match(const struct lq_records_job *job,
+                                       const struct lq_record *wanted,
+                                       const struct lq_record *actual);
+
+/* secret.c: a copy of a member's value without secrets; the arena owns it. */
+json_t *lq_without_secrets(const char *key, const json_t *value,
+                           struct lq_arena *arena);
+
+/* secret.c: whether a text is ${env:NAME} as a whole. */
+bool lq_is_reference(const char *text);
+
+/* secret.c: a text without percent-encoding; itself if that is malformed. */
+const char *lq_percent_decoded(const char *text, struct lq_arena *arena);
+
+/* secret.c: the password of one of the run's users; NULL for any other. */
+const char *lq_own_password(const struct lq_records_job *job, const char *user);
+
+/* compare.c: appends a finding for each member that differs, or may. */
+void lq_record_differences(const struct lq_records_job *job,
+                           const struct lq_record *wanted, const json_t *fields,
+                           const struct lq_record *actual,
+                           struct lq_array *findings);
+
+#endif

@@ -1,0 +1,424 @@
+/*
+ * Passwords, hashes and the credentials in URIs: where they come from, whether
+ * they equal the broker's, and how values look without them.
+ */
+
+#include "records/kind.h"
+
+#include "base/base64.h"
+#include "base/buffer.h"
+#include "base/sha256.h"
+#include "broker/url.h"
+
+#include <string.h>
+
+#define REFERENCE "${env:"
+#define SALT_BYTES 4
+
+struct secret_merge {
+    const struct lq_records_job *job;
+    struct lq_arena *arena;
+    struct lq_record_match match;
+};
+
+/* The bytes of the ${env:NAME} that a text begins with; 0: there is none. */
+static size_t reference_length(const char *text)
+{
+    const size_t skip = strlen(REFERENCE);
+    const size_t name = strncmp(text, REFERENCE, skip) == 0
+                            ? strcspn(text + skip, "}:/@= ")
+                            : 0;
+
+    return name > 0 && text[skip + name] == '}' ? skip + name + 1 : 0;
+}
+
+bool lq_is_reference(const char *text)
+{
+    return *text && !text[reference_length(text)];
+}
+
+/* The value of the reference at `text`; NULL if it is not set, or empty. */
+static const char *variable(struct secret_merge *merge, const char *text)
+{
+    const char *const name = text + strlen(REFERENCE);
+    const size_t length = strcspn(name, "}");
+
+    for (char *const *at = merge->job->variables; at && *at; ++at) {
+        if (strncmp(*at, name, length) == 0 && (*at)[length] == '=' &&
+            (*at)[length + 1]) {
+            return *at + length + 1;
+        }
+    }
+    merge->match.unset = lq_printable(merge->arena, name, length);
+    merge->match.secret_unknown = true;
+    return NULL;
+}
+
+/* Replaces references; credentials within a URI are percent-encoded. */
+static const char *expand(struct secret_merge *merge, const char *text)
+{
+    struct lq_buffer out;
+
+    lq_buffer_init(&out, merge->arena);
+    for (const char *at = text; *at;) {
+        const size_t length = reference_length(at);
+        const char *const value = length ? variable(merge, at) : NULL;
+
+        if (!length) {
+            lq_buffer_add_bytes(&out, at++, 1);
+        } else if (!value) {
+            return NULL;
+        } else {
+            lq_buffer_add(&out, strchr(at, '@') || (at > text && at[-1] == '=')
+                                    ? lq_url_encode(merge->arena, value)
+                                    : value);
+            at += length;
+        }
+    }
+    return lq_buffer_text(&out);
+}
+
+static bool is_uri_key(const char *key)
+{
+    const char *const dash = strrchr(key, '-');
+
+    return lq_str_equal(dash ? dash + 1 : key, "uri");
+}
+
+static bool is_password(const char *key, const json_t *value)
+{
+    return json_is_string(value) &&
+           (strstr(key, "password") || strstr(key, "secret"));
+}
+
+/* A URI without its user, its password, and the password of its TLS key. */
+static const char *bare_uri(const char *text, struct lq_arena *arena)
+{
+    const char *const scheme = strstr(text, "://");
+    const char *const start = scheme ? scheme + 3 : text;
+    const char *const last = strrchr(start, '@');
+    const char *host = start + strcspn(start, ":@/?#");
+    const char *found = NULL;
+
+    if (!scheme) {
+        return text;
+    }
+    /* after a host and port, an '@' belongs to the vhost or to the query */
+    host += *host == ':' ? 1 + strspn(host + 1, "0123456789") : 0;
+    text = lq_format(arena, "%.*s%s", (int)(start - text), text,
+                     last && !strchr("/?#", *host) ? last + 1 : start);
+    while ((found = strstr(text, "?password=")) ||
+           (found = strstr(text, "&password="))) {
+        const char *const next = strchr(found + 1, '&');
+
+        text = lq_format(arena, "%.*s%s", (int)(found - text) + !!next, text,
+                         next ? next + 1 : "");
+    }
+    return text;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): no deeper than LQ_JSON_DEPTH_MAX */
+static void strip(const char *key, json_t *value, struct lq_arena *arena)
+{
+    const char *const text = json_string_value(value);
+    const char *name = NULL;
+    json_t *member = NULL;
+    void *next = NULL;
+
+    if (text && json_string_set_nocheck(value, is_uri_key(key) &&
+                                                       !strstr(text, "://") &&
+                                                       !lq_is_reference(text)
+                                                   ? "***"
+                                                   : bare_uri(text, arena))) {
+        lq_arena_note(arena, LQ_NOMEM);
+    }
+    for (size_t i = 0; i < json_array_size(value); ++i) {
+        strip(key, json_array_get(value, i), arena);
+    }
+    json_object_foreach_safe(value, next, name, member)
+    {
+        if (is_password(name, member)) {
+            (void)json_object_del(value, name);
+        } else {
+            strip(name, member, arena);
+        }
+    }
+}
+
+json_t *lq_without_secrets(const char *key, const json_t *value,
+                           struct lq_arena *arena)
+{
+    json_t *const copy =
+        value ? lq_json_keep(json_deep_copy(value), arena) : NULL;
+
+    if (lq_str_equal(key, "value")) {
+        strip(key, copy, arena);
+    }
+    return copy;
+}
+
+/* The URI among the broker's that differs from `uri` in credentials at most. */
+static const char *same_place(const char *uri, const json_t *actual,
+                              struct lq_arena *arena)
+{
+    const size_t count = json_is_array(actual) ? json_array_size(actual) : 1;
+
+    for (size_t i = 0; i < count; ++i) {
+        const char *const other = json_string_value(
+            json_is_array(actual) ? json_array_get(actual, i) : actual);
+
+        if (other &&
+            lq_str_equal(bare_uri(uri, arena), bare_uri(other, arena))) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+const char *lq_percent_decoded(const char *text, struct lq_arena *arena)
+{
+    struct lq_diags ignored;
+    const struct lq_url url = {.diags = &ignored, .what = ""};
+    const char *plain = text;
+
+    lq_diags_init(&ignored, arena);
+    return lq_url_decode(&url, (struct lq_url_part){text, strlen(text)},
+                         &plain) == LQ_OK
+               ? plain
+               : text;
+}
+
+/* The text to write: the broker's secret stays unless it is to be replaced. */
+static const char *merge_text(struct secret_merge *merge, const char *key,
+                              const json_t *value, const json_t *actual)
+{
+    struct lq_arena *const arena = merge->arena;
+    const char *const text = json_string_value(value);
+    const bool password = is_password(key, value);
+    const char *wanted = text;
+    const char *there = same_place(text, actual, arena);
+
+    if (there && lq_str_equal(there, text)) {
+        return text; /* or the same reference, in an earlier file */
+    }
+    if (is_uri_key(key) || (password && lq_is_reference(text))) {
+        wanted = expand(merge, text);
+    }
+    there = password ? json_string_value(actual)
+                     : same_place(wanted ? wanted : text, actual, arena);
+    if (!wanted || !there) {
+        return wanted ? wanted : (there ? there : text);
+    }
+    if (password ? lq_str_equal(wanted, there)
+                 : lq_str_equal(wanted, bare_uri(wanted, arena)) ||
+                       lq_str_equal(lq_percent_decoded(wanted, arena),
+                                    lq_percent_decoded(there, arena)) ||
+                       (merge->job->live->earlier &&
+                        lq_str_equal(there, bare_uri(there, arena)))) {
+        return there;
+    }
+    merge->match.secret_differs = true;
+    return merge->job->update_passwords ? wanted : there;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): no deeper than LQ_JSON_DEPTH_MAX */
+static void merge_value(struct secret_merge *merge, const char *key,
+                        json_t *value, json_t *actual)
+{
+    const char *name = NULL;
+    json_t *member = NULL;
+
+    if (json_is_string(value) &&
+        json_string_set_nocheck(
+            value,
+            lq_strdup(merge->arena, merge_text(merge, key, value, actual)))) {
+        lq_arena_note(merge->arena, LQ_NOMEM);
+    }
+    for (size_t i = 0; i < json_array_size(value); ++i) {
+        member = json_array_get(value, i);
+        merge_value(merge, key, member,
+                    json_is_string(member) ? actual
+                                           : json_array_get(actual, i));
+    }
+    json_object_foreach(value, name, member)
+    {
+        merge_value(merge, name, member, json_object_get(actual, name));
+    }
+    json_object_foreach(json_is_object(value) ? actual : NULL, name, member)
+    {
+        if (is_password(name, member) && !json_object_get(value, name)) {
+            lq_set_member(value, name, json_incref(member), merge->arena);
+        }
+    }
+}
+
+/* What a user logs in with: at most one of the first two. */
+struct user_secret {
+    const char *password;
+    const char *hash;
+    const char *algorithm; /* NULL: the broker's default */
+};
+
+static struct user_secret secret_of(const json_t *fields)
+{
+    return (struct user_secret){
+        lq_json_get_text(fields, "password", NULL),
+        lq_json_get_text(fields, "password_hash", NULL),
+        lq_json_get_text(fields, "hashing_algorithm", NULL)};
+}
+
+/* A hash is base64 of a salt and of the digest of salt and password. */
+static enum lq_match verify(const char *password,
+                            const struct user_secret *secret,
+                            struct lq_arena *arena)
+{
+    const char *const name =
+        secret->algorithm ? strrchr(secret->algorithm, '_') : "_sha256";
+    const size_t size = SALT_BYTES + strlen(password);
+    uint8_t *const salted = lq_alloc(arena, size + 1);
+    uint8_t digest[LQ_HASH_MAX];
+    struct lq_bytes hash;
+    struct lq_bytes made = {digest, 0};
+
+    if (secret->password) {
+        return lq_str_equal(password, secret->password) ? LQ_MATCH_YES
+                                                        : LQ_MATCH_NO;
+    }
+    if (!salted || !lq_base64_read(secret->hash, arena, &hash) ||
+        hash.length < SALT_BYTES) {
+        return *password ? LQ_MATCH_NO : LQ_MATCH_YES;
+    }
+    memcpy(salted, hash.at, SALT_BYTES);
+    memcpy(salted + SALT_BYTES, password, size - SALT_BYTES + 1);
+    made.length =
+        lq_hash(name ? name + 1 : "", (struct lq_bytes){salted, size}, digest);
+    if (made.length == 0) {
+        return LQ_MATCH_UNKNOWN;
+    }
+    return lq_bytes_equal(made, (struct lq_bytes){hash.at + SALT_BYTES,
+                                                  hash.length - SALT_BYTES})
+               ? LQ_MATCH_YES
+               : LQ_MATCH_NO;
+}
+
+const char *lq_own_password(const struct lq_records_job *job, const char *user)
+{
+    struct lq_management_settings api = {.prefix = NULL};
+
+    if (!user || !job->management) {
+        return NULL;
+    }
+    if (lq_str_equal_or_null(user, job->amqp.username)) {
+        return job->amqp.password ? job->amqp.password : "";
+    }
+    api = *job->management;
+    lq_management_settle(&api);
+    if (lq_str_equal_or_null(user, api.peer.username) ||
+        lq_str_equal_or_null(user, job->user)) {
+        return api.peer.password ? api.peer.password : "";
+    }
+    return NULL;
+}
+
+/* Two hashes with different salts are equal only if a known password fits. */
+static enum lq_match same_secret(const struct secret_merge *merge,
+                                 const char *user, const struct user_secret *a,
+                                 const struct user_secret *b)
+{
+    const char *const known[] = {lq_own_password(merge->job, user), "guest",
+                                 ""};
+
+    if (a->password || b->password) {
+        return a->password ? verify(a->password, b, merge->arena)
+                           : verify(b->password, a, merge->arena);
+    }
+    for (size_t i = 0; i < sizeof(known) / sizeof(*known); ++i) {
+        if (known[i] && verify(known[i], a, merge->arena) == LQ_MATCH_YES &&
+            verify(known[i], b, merge->arena) == LQ_MATCH_YES) {
+            return LQ_MATCH_YES;
+        }
+    }
+    return lq_str_equal(a->hash, b->hash) &&
+                   (!a->algorithm || !b->algorithm ||
+                    lq_str_equal(a->algorithm, b->algorithm))
+               ? LQ_MATCH_YES
+               : LQ_MATCH_NO;
+}
+
+/* Replaces a reference in place; false if its variable is not set. */
+static bool resolve(struct secret_merge *merge, struct user_secret *secret)
+{
+    const char **const text =
+        secret->password ? &secret->password : &secret->hash;
+
+    *text = *text && lq_is_reference(*text) ? variable(merge, *text) : *text;
+    return *text != NULL;
+}
+
+static void set_secret(struct secret_merge *merge,
+                       const struct user_secret *secret)
+{
+    const char *const texts[] = {secret->password, secret->hash,
+                                 secret->algorithm};
+    const char *const *const keys = lq_record_kinds[LQ_RECORD_USER].secrets;
+
+    for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); ++i) {
+        (void)json_object_del(merge->match.fields, keys[i]);
+        if (texts[i]) {
+            lq_set_member(merge->match.fields, keys[i],
+                          lq_json_string(texts[i]), merge->arena);
+        }
+    }
+}
+
+/* A user who is written without a hash loses the password. */
+static void merge_user(struct secret_merge *merge, const struct lq_record *user,
+                       const struct lq_record *actual)
+{
+    struct lq_record_match *const match = &merge->match;
+    struct user_secret wanted = secret_of(user->fields);
+    struct user_secret there = secret_of(actual ? actual->fields : NULL);
+    const bool given = wanted.password || wanted.hash;
+    enum lq_match same = LQ_MATCH_UNKNOWN;
+
+    if (!given ||
+        (!wanted.hash &&
+         lq_str_equal_or_null(wanted.password, there.password)) ||
+        (merge->job->live->earlier &&
+         (lq_str_equal_or_null(wanted.hash, there.hash)
+              ? wanted.hash != NULL
+              : !there.password && !there.hash))) {
+        same = LQ_MATCH_YES;
+    } else if (resolve(merge, &wanted) && resolve(merge, &there)) {
+        same = same_secret(merge, lq_record_user(user), &wanted, &there);
+    }
+    match->secret_differs = same == LQ_MATCH_NO;
+    match->secret_unknown = same == LQ_MATCH_UNKNOWN;
+    if (!actual || (same != LQ_MATCH_YES && merge->job->update_passwords)) {
+        match->secret_differs = actual != NULL;
+        set_secret(merge, &wanted);
+    } else {
+        match->unset = NULL;
+        set_secret(merge, &there);
+    }
+}
+
+struct lq_record_match lq_record_match(const struct lq_records_job *job,
+                                       const struct lq_record *wanted,
+                                       const struct lq_record *actual)
+{
+    struct lq_arena *const arena = job->diags->arena;
+    struct secret_merge merge = {
+        job,
+        arena,
+        {.fields = lq_json_keep(json_deep_copy(wanted->fields), arena)}};
+
+    if (wanted->kind == LQ_RECORD_USER) {
+        merge_user(&merge, wanted, actual);
+    } else {
+        merge_value(&merge, "value",
+                    json_object_get(merge.match.fields, "value"),
+                    actual ? json_object_get(actual->fields, "value") : NULL);
+    }
+    return merge.match;
+}

@@ -1,0 +1,129 @@
+/* Writes records through the management API, one request for each. */
+
+#include "records/kind.h"
+
+#include "broker/url.h"
+#include "json/dump.h"
+
+#include <string.h>
+
+static const char *path_of(const struct lq_record *record,
+                           struct lq_arena *arena)
+{
+    const struct lq_kind_row *const row = &lq_record_kinds[record->kind];
+    const char *path = row->path;
+
+    for (const char *const *key = row->keys;
+         *key && !lq_str_equal(*key, "exchange"); ++key) {
+        path = lq_format(arena, "%s/%s", path,
+                         lq_url_encode(arena, lq_record_text(record, *key)));
+    }
+    return path;
+}
+
+/* The broker quotes a URI that it refuses, whole and in pieces. */
+static const char *reason_of(const json_t *body,
+                             const struct lq_response *response,
+                             const struct lq_diags *diags)
+{
+    struct lq_arena *const arena = diags->arena;
+    const char *reason =
+        lq_json_get_text(lq_json_try(response->body, response->length,
+                                     LQ_JSON_DUPLICATES, arena),
+                         "reason", "no reason given");
+    const json_t *const value = json_object_get(body, "value");
+    const char *const password = lq_json_get_text(
+        body, "password", lq_json_get_text(body, "password_hash", ""));
+    static const char *const signs[] = {"://", "uri", "URI", "password",
+                                        "secret"};
+    bool quotes = *password && strstr(reason, password);
+
+    for (size_t i = 0; value && i < sizeof(signs) / sizeof(*signs); ++i) {
+        quotes |= strstr(reason, signs[i]) &&
+                  !json_equal(value, lq_without_secrets("value", value, arena));
+    }
+    return quotes ? "its reason is not shown, as it quotes a URI or a password"
+                  : lq_diags_shown(diags, reason, strlen(reason));
+}
+
+/* This setting has a path of its own, which brokers before 4.1 lack. */
+static enum lq_status protect(struct lq_management *api, const char *path,
+                              const struct lq_record_step *step,
+                              struct lq_response *response)
+{
+    static const char key[] = "protected_from_deletion";
+    const json_t *const wanted = json_object_get(step->body, key);
+    const bool was = step->actual &&
+                     json_is_true(json_object_get(step->actual->fields, key));
+    enum lq_status status = LQ_OK;
+
+    if (wanted && json_is_true(wanted) != was) {
+        status = was ? lq_management_delete(api, path, response)
+                     : lq_management_post(api, path, "{}", response);
+        response->status = response->status == 405 ? 204 : response->status;
+    }
+    return status;
+}
+
+static enum lq_status write_record(struct lq_records_job *job,
+                                   struct lq_management *api, size_t index)
+{
+    struct lq_arena *const arena = job->diags->arena;
+    const struct lq_record *const record = lq_record_at(job->wanted, index);
+    struct lq_record_step *const step = &job->steps[index];
+    const char *const path = path_of(record, arena);
+    const char *const body =
+        lq_json_print(json_incref(step->body), JSON_COMPACT, arena);
+    struct lq_response response = {.status = 0};
+    enum lq_status status = arena->failed
+                                ? LQ_NOMEM
+                                : lq_management_put(api, path, body, &response);
+
+    if (status == LQ_OK && response.status / 100 == 2 &&
+        record->kind == LQ_RECORD_VHOST) {
+        job->wrote = true;
+        status = protect(api, lq_format(arena, "%s/deletion/protection", path),
+                         step, &response);
+    }
+    job->wrote |= status != LQ_OK || response.status / 100 != 4;
+    if (status != LQ_OK) {
+        step->outcome.result = LQ_UNCERTAIN;
+    } else if (response.status / 100 == 2) {
+        step->outcome.result = step->actual ? LQ_UPDATED : LQ_CREATED;
+    } else {
+        step->outcome =
+            (struct lq_outcome){LQ_FAILED, response.status,
+                                reason_of(step->body, &response, job->diags)};
+        lq_error(job->diags, &record->place,
+                 "%s: the broker refuses it (%d): %s",
+                 lq_record_label(record, arena), response.status,
+                 step->outcome.text);
+        status = LQ_REFUSED;
+    }
+    return status;
+}
+
+enum lq_status lq_records_write(struct lq_records_job *job,
+                                enum lq_record_phase phase)
+{
+    const struct lq_management_settings *const settings = job->management;
+    struct lq_management *api = NULL;
+    enum lq_status status =
+        job->conflict ? LQ_REFUSED
+                      : lq_management_open(settings, job->diags, &api);
+
+    for (size_t i = 0; status == LQ_OK && i < job->wanted->items.count; ++i) {
+        if (job->steps[i].outcome.result != LQ_PENDING ||
+            job->steps[i].phase != phase) {
+            continue;
+        }
+        if (settings->stop && settings->stop(settings->data)) {
+            lq_error(job->diags, NULL, "stopped");
+            status = LQ_REFUSED;
+        } else {
+            status = write_record(job, api, i);
+        }
+    }
+    lq_management_close(api);
+    return lq_arena_status(job->diags->arena, status);
+}

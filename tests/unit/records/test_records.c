@@ -1,0 +1,312 @@
+/* Records of files: what is refused, what differs, and what is shown. */
+#include "records/kind.h"
+
+#include "../plan/fixture.h"
+#include "json/dump.h"
+
+/* Texts here have ' for ". The hashes are of "hunter2" unless they say else. */
+#define SHA256                                                                 \
+    "'password_hash':'c2FsdG77MIjIiqb/TskYgL0aSVP7BxPbwCKZYP3jqPBTt2hD'"
+#define RESALTED                                                               \
+    "'password_hash':'U0FMVHJtLvEZt2uHdug/GTMnPujkArYmMuIUVyWhpG4CG9Br'"
+#define GUEST                                                                  \
+    "'password_hash':'c2FsdDRwMuw4kgNZhm0cEYx1m4NAR6BCdplxDdFbnDjbRIKq'"
+#define GUEST_RESALTED                                                         \
+    "'password_hash':'U0FMVN0QkqWAzNLZBNT/oE9GCNzs7JWTnsQ7s0ChtzPdia5p'"
+#define MD5 "'password_hash':'c2FsdElNSHARCo75NnQiGBYAeyE='"
+#define SHA512                                                                 \
+    "'password_hash':'c2FsdOx5yEaGdzidh9AJsbRTkziWKhrZwCm6JR7gW4MGa05/"        \
+    "NOtMWWZwfbZdCS1w7tNuwCxCc6kaj0Mdd5IkAESAxQs='"
+#define BY(name) ",'hashing_algorithm':'rabbit_password_hashing_" name "'"
+#define USER(members) "'users':[{'name':'u','tags':''," members "}]"
+#define VHOST(members) "'vhosts':[{'name':'v'," members "}]"
+#define PARAMETER(component, value)                                            \
+    "'parameters':[{'vhost':'/','component':'" component                       \
+    "','name':'p','value':{" value "}}]"
+#define UPSTREAM(uri) PARAMETER("federation-upstream", "'uri':" uri)
+#define OPERATOR(keys)                                                         \
+    PARAMETER("operator_policy", "'pattern':'','definition':{" keys "}")
+#define GRANT(read)                                                            \
+    "'permissions':[{'user':'u','vhost':'/"                                    \
+    "','configure':'.*','write':'.*','read':'" read "'}]"
+
+static struct lq_records read_as(enum lq_records_source source,
+                                 const char *members, struct lq_diags *diags)
+{
+    const char *const quoted = lq_format(diags->arena, "{%s}", members);
+    char *const text = lq_copy(diags->arena, quoted, strlen(quoted));
+    const struct lq_json_source file = {"d.json", text, strlen(quoted)};
+    const struct lq_records_input input = {&file, 1, source, NULL};
+    struct lq_records records;
+
+    for (char *at = text; (at = strchr(at, '\''));) {
+        *at = '"';
+    }
+    assert_int_not_equal(lq_records_read(&input, diags, &records), LQ_NOMEM);
+    return records;
+}
+
+static void assert_no_secret(const char *text)
+{
+    if (strstr(text, "hunter") || strstr(text, "c2Fsd") ||
+        strstr(text, "U0FM")) {
+        fail_msg("a secret is in %s", text);
+    }
+}
+
+static const char *errors_of(const char *members, struct lq_arena *arena)
+{
+    struct lq_diags diags;
+    const char *text = "";
+
+    lq_diags_init(&diags, arena);
+    (void)read_as(LQ_RECORDS_WANTED, members, &diags);
+    for (size_t i = 0; i < diags.items.count; ++i) {
+        if (lq_diags_at(&diags, i)->severity == LQ_ERROR) {
+            text = lq_format(arena, "%s%s\n", text,
+                             lq_diag_line(arena, lq_diags_at(&diags, i)));
+        }
+    }
+    assert_no_secret(text);
+    return text;
+}
+
+static void refuses_what_a_broker_would(void **state)
+{
+    static const char *const cases[][2] = {
+        {"'users':[{'name':'u'}]", "must have 'tags'"},
+        {"'users':[{'tags':[]}]", "must have 'name'"},
+        {"'users':['hunter2']", "must be an object"},
+        {"\n'users':{}", "d.json:2: 'users' must be an array"},
+        {USER("'password':'hunter2'," SHA256), "must not have both"},
+        {USER("'password':['hunter2']"), "'password' must be a string"},
+        {USER("'password':'hunter${env:A}'"), "as a whole"},
+        {USER("'password_hash':'hunter2'"), "must be base64"},
+        {USER("'limits':{'max-queues':1}"), "max-connections, max-channels"},
+        {USER("'limits':{'max-channels':'1'}"), "must be an integer"},
+        {VHOST("'metadata':{'default_queue_type':'lazy'}"), "classic, quorum"},
+        {GRANT("*"), "'read' must be a regular expression"},
+        {OPERATOR("'dead-letter-exchange':'x'"), "cannot have 'dead-letter"},
+        {OPERATOR("'max-length':-1"), "at least 0"},
+        {OPERATOR(""), "must have a key"},
+        {UPSTREAM("'amqp://u:hunter/2@h'"), "percent-encoded"},
+        {UPSTREAM("['amqp://h','u:hunter2@h']"), "amqp://"},
+        {PARAMETER("shovel", "'src-uri':'amqp://'"),
+         "must have 'dest-uri'; must have one of 'src-queue'"},
+        {"'vhosts':[{'name':'v'},\n{'name':'v','tags':'a'},\n{}]",
+         "d.json:2: vhost 'v': differs from the one at d.json:1\nd.json:3: "}};
+    struct fixture *const fixture = *state;
+
+    for (size_t i = 0; i < COUNT(cases); ++i) {
+        const char *const errors = errors_of(cases[i][0], &fixture->arena);
+
+        if (!strstr(errors, cases[i][1])) {
+            fail_msg("%s gives %s", cases[i][0], errors);
+        }
+    }
+}
+
+static struct lq_records_job job_of(const char *wanted, const char *live,
+                                    struct lq_diags *diags)
+{
+    static char password[] = "PW=hunter2";
+    static char odd[] = "ODD=hunter/2!";
+    static char uri[] = "URI=amqp://a:hunter2@h";
+    static char *const variables[] = {password, odd, uri, NULL};
+    struct lq_records *const sides =
+        lq_alloc_array(diags->arena, 2, sizeof(*sides));
+
+    sides[0] = read_as(LQ_RECORDS_WANTED, wanted, diags);
+    sides[1] = read_as(LQ_RECORDS_EXPORT, live, diags);
+    assert_int_equal(diags->error_count, 0);
+    return (struct lq_records_job){.wanted = sides,
+                                   .live = sides + 1,
+                                   .diags = diags,
+                                   .variables = variables};
+}
+
+/* Each case is what is wanted, what is live, and the codes of the findings. */
+static void check_findings(void **state, const char *const (*cases)[3],
+                           size_t count)
+{
+    struct fixture *const fixture = *state;
+    struct lq_arena *const arena = &fixture->arena;
+
+    for (size_t i = 0; i < count; ++i) {
+        struct lq_records_job job =
+            job_of(cases[i][0], cases[i][1], &fixture->diags);
+        const char *codes = "";
+
+        assert_int_equal(lq_records_compare(&job), LQ_OK);
+        for (size_t j = 0; j < job.findings.count; ++j) {
+            const struct lq_record_finding *const finding =
+                (const struct lq_record_finding *)job.findings.items + j;
+
+            codes =
+                lq_format(arena, "%s%s%s", codes, j ? " " : "", finding->code);
+            assert_no_secret(lq_json_canonical(
+                lq_record_finding_json(finding, arena), arena));
+        }
+        assert_no_secret(
+            lq_json_canonical(lq_records_document(job.wanted, arena), arena));
+        assert_no_secret(
+            lq_json_canonical(lq_records_document(job.live, arena), arena));
+        if (strcmp(codes, cases[i][2]) != 0) {
+            fail_msg("%s against %s gives '%s'", cases[i][0], cases[i][1],
+                     codes);
+        }
+    }
+}
+
+static void compares_meanings_and_not_spellings(void **state)
+{
+    static const char *const cases[][3] = {
+        {VHOST("'tags':'a, b'"), VHOST("'metadata':{'tags':['b','a']}"), ""},
+        {VHOST("'tags':'a'"), VHOST("'tags':['a','b']"), "vhost-different"},
+        {VHOST("'limits':[]"), VHOST("'description':'d'"), ""},
+        {VHOST("'default_queue_type':'classic'"), VHOST("'metadata':{}"), ""},
+        {VHOST("'default_queue_type':'quorum'"), VHOST("'metadata':{}"),
+         "vhost-different"},
+        {VHOST("'description':'d'"), "'vhosts':[{'name':'v'}]",
+         "vhost-not-seen"},
+        {GRANT("^a"), GRANT(".*"), "permission-different"},
+        {GRANT("^a"), "'permissions':[]", "permission-missing"},
+        {GRANT("^a"), "", "permission-not-seen"},
+        {USER("'limits':{}"), USER("'limits':{'max-channels':1}") "," GRANT(""),
+         "permission-extra user-limit-extra"},
+        {"", USER("'limits':[]"), "user-undefined"},
+        {OPERATOR("'expires':1"),
+         PARAMETER("operator_policy", "'pattern':'','priority':0,'apply-to':'"
+                                      "all','definition':{'expires':1}"),
+         ""},
+        {OPERATOR("'expires':1"), OPERATOR("'max-length':1"),
+         "operator-policy-different operator-policy-different"},
+        {"'global_parameters':[{'name':'cluster_name','value':'a'},{'name':'g',"
+         "'value':{}}]",
+         "'global_parameters':[{'name':'internal_cluster_id','value':'b'},{'"
+         "name':'g','value':[]}]",
+         ""}};
+
+    check_findings(state, cases, COUNT(cases));
+}
+
+static void verifies_passwords(void **state)
+{
+    static const char other[] = "user-password-different";
+    static const char unknown[] = "user-password-not-seen";
+    static const char *const cases[][3] = {
+        {USER("'password':'hunter2'"), USER(SHA256 BY("sha256")), ""},
+        {USER("'password':'hunter2'"), USER(SHA512 BY("sha512")), ""},
+        {USER("'password':'${env:PW}'"), USER(MD5 BY("md5")), ""},
+        {USER("'password':'hunter3'"), USER(SHA256), other},
+        {USER("'password':'hunter2'"), USER("'password_hash':''"), other},
+        {USER("'password':'hunter2'"), USER(SHA256 BY("bcrypt")), unknown},
+        {USER("'password':'${env:NONE}'"), USER(SHA256), unknown},
+        {USER("'password':'hunter2'"), USER("'limits':{}"), unknown},
+        {USER("'limits':{}"), USER(SHA256), ""},
+        {USER(SHA256), USER(SHA256 BY("sha256")), ""},
+        {USER(SHA256), USER(RESALTED), other},
+        {USER(GUEST), USER(GUEST_RESALTED), ""},
+        {"'rabbit_version':'3.4.1'," USER(MD5), USER(MD5 BY("sha256")), other}};
+
+    check_findings(state, cases, COUNT(cases));
+}
+
+static void compares_credentials_apart_from_uris(void **state)
+{
+    static const char live[] = UPSTREAM("'amqp://a:hunter2@h'");
+    static const char *const cases[][3] = {
+        {UPSTREAM("'amqp://h'"), live, ""},
+        {UPSTREAM("'${env:URI}'"), live, ""},
+        {UPSTREAM("'amqp://a:${env:PW}@h'"), live, ""},
+        {UPSTREAM("'amqp://a:${env:ODD}@h'"),
+         UPSTREAM("'amqp://a:hunter%2F2!@h'"), ""},
+        {UPSTREAM("'amqp://a:hunter3@h'"), live,
+         "parameter-password-different"},
+        {UPSTREAM("'amqp://a:${env:NONE}@h'"), live,
+         "parameter-password-not-seen"},
+        {UPSTREAM("'${env:NONE}'"), live,
+         "parameter-not-seen parameter-password-not-seen"},
+        {UPSTREAM("'${env:PW}'"), live, "parameter-different"},
+        {UPSTREAM("'amqp://a:hunter2@i'"), live, "parameter-different"},
+        {UPSTREAM("'amqps://h?a=1'"),
+         UPSTREAM("'amqps://h?password=hunter2&a=1'"), ""},
+        {UPSTREAM("'amqp://h'"), UPSTREAM("'amqp://a:hunter/2@i'"),
+         "parameter-different"},
+        {PARAMETER("x", "'a':1"), PARAMETER("x", "'a':1,'password':'hunter2'"),
+         ""}};
+
+    check_findings(state, cases, COUNT(cases));
+}
+
+/* What would be written for the first record. */
+static const char *body_of(const struct lq_records_job *job)
+{
+    return lq_json_canonical(lq_record_match(job, lq_record_at(job->wanted, 0),
+                                             lq_record_at(job->live, 0))
+                                 .fields,
+                             job->diags->arena);
+}
+
+static void keeps_the_secrets_of_the_broker_unless_asked(void **state)
+{
+    struct fixture *const fixture = *state;
+    struct lq_records_job job =
+        job_of(USER("'password':'old'"), USER(MD5 BY("md5")), &fixture->diags);
+
+    job.update = true;
+    assert_string_equal(
+        body_of(&job),
+        "{\"hashing_algorithm\":\"rabbit_password_hashing_md5\",\"name\":\"u\","
+        "\"password_hash\":\"c2FsdElNSHARCo75NnQiGBYAeyE=\",\"tags\":[]}");
+    job.update_passwords = true;
+    assert_string_equal(body_of(&job),
+                        "{\"name\":\"u\",\"password\":\"old\",\"tags\":[]}");
+
+    job = job_of(UPSTREAM("['amqp://b:old@i','amqp://h','amqp://j']"),
+                 UPSTREAM("['amqp://a:1@h','amqp://b:2@i']"), &fixture->diags);
+    assert_non_null(strstr(body_of(&job),
+                           "[\"amqp://b:2@i\",\"amqp://a:1@h\",\"amqp://j\"]"));
+    job.update_passwords = true;
+    assert_non_null(strstr(
+        body_of(&job), "[\"amqp://b:old@i\",\"amqp://a:1@h\",\"amqp://j\"]"));
+}
+
+static void prints_lists_that_read_back_the_same(void **state)
+{
+    struct fixture *const fixture = *state;
+    struct lq_arena *const arena = &fixture->arena;
+    const struct lq_records records = read_as(
+        LQ_RECORDS_WANTED,
+        VHOST("'tags':'a','default_queue_type':'quorum'") "," USER(
+            "'limits':{'max-channels':2}") "," PARAMETER("vhost-limits",
+                                                         "'max-queues':1,'max-"
+                                                         "connections':3"),
+        &fixture->diags);
+    const char *const text =
+        lq_json_canonical(lq_records_document(&records, arena), arena);
+    const struct lq_records again =
+        read_as(LQ_RECORDS_WANTED,
+                lq_strndup(arena, text + 1, strlen(text) - 2), &fixture->diags);
+
+    assert_int_equal(records.items.count, 5);
+    assert_int_equal(again.items.count, 5);
+    for (size_t i = 0; i < records.items.count; ++i) {
+        assert_true(json_equal(lq_record_at(&records, i)->fields,
+                               lq_record_at(&again, i)->fields));
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(refuses_what_a_broker_would),
+        TEST(compares_meanings_and_not_spellings),
+        TEST(verifies_passwords),
+        TEST(compares_credentials_apart_from_uris),
+        TEST(keeps_the_secrets_of_the_broker_unless_asked),
+        TEST(prints_lists_that_read_back_the_same),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
