@@ -292,13 +292,25 @@ static const char *advice_for(struct lq_loss total,
                      messages, total.messages);
 }
 
+/* One consent covers all that the guards of a run have counted. */
+static struct lq_loss with_earlier(const struct lq_drop_consent *consent,
+                                   struct lq_loss loss)
+{
+    if (consent->counted) {
+        *consent->counted += loss.messages;
+        loss.messages = *consent->counted;
+    }
+    return loss;
+}
+
 static void judge(struct lq_policy_job *job, const struct risk_count *count)
 {
     struct lq_arena *const arena = job->diags->arena;
     const struct lq_drop_consent *const consent = &job->consent;
     struct lq_array losses;
-    const struct lq_loss total =
-        lq_policy_losses(&job->risks, &count->by_name, arena, &losses);
+    const struct lq_loss total = with_earlier(
+        consent,
+        lq_policy_losses(&job->risks, &count->by_name, arena, &losses));
     const bool agreed = consent->given && total.known &&
                         consent->least <= total.messages &&
                         total.messages <= consent->most;
