@@ -78,10 +78,10 @@ static const char *check_direct_uri(const struct record_check *check,
              : lq_records_vhost(job->wanted, vhost) != NULL)) {
         return NULL;
     }
-    return lq_format(
-        check->arena,
-        "'%s' is for vhost '%s', in which the run's user has no permission",
-        key, lq_printable(check->arena, vhost, strlen(vhost)));
+    return lq_format(check->arena,
+                     "'%s' is for vhost '%s', in which the run's user has no "
+                     "permission: add one to 'permissions'",
+                     key, lq_printable(check->arena, vhost, strlen(vhost)));
 }
 
 static const char *check_parameter(const struct record_check *check,
@@ -171,33 +171,19 @@ static bool locks_out(const struct lq_records_job *job,
     return denied && record->kind == LQ_RECORD_PERMISSION;
 }
 
-/* What restricts the run itself waits until the topologies are declared. */
-static enum lq_record_phase phase_of(const struct lq_records_job *job,
-                                     const struct lq_record *record,
+/* A limit that is raised may be needed by the topologies. Below 0 is none. */
+static enum lq_record_phase phase_of(const struct lq_record *record,
                                      const struct lq_record *actual)
 {
-    const bool own = lq_own_password(job, lq_record_user(record)) != NULL;
+    const bool raised =
+        actual &&
+        (record->kind == LQ_RECORD_VHOST_LIMIT ||
+         record->kind == LQ_RECORD_USER_LIMIT) &&
+        (uint64_t)json_integer_value(json_object_get(record->fields, "value")) >
+            (uint64_t)json_integer_value(
+                json_object_get(actual->fields, "value"));
 
-    if (actual && (record->kind == LQ_RECORD_VHOST_LIMIT ||
-                   record->kind == LQ_RECORD_USER_LIMIT)) {
-        /* a negative limit is none */
-        return (uint64_t)json_integer_value(
-                   json_object_get(record->fields, "value")) >
-                       (uint64_t)json_integer_value(
-                           json_object_get(actual->fields, "value"))
-                   ? LQ_RECORDS_EARLY
-                   : LQ_RECORDS_LATE;
-    }
-    if (record->kind == LQ_RECORD_TOPIC_PERMISSION && own) {
-        return LQ_RECORDS_LATE;
-    }
-    /* the creator of a vhost has all permissions in it */
-    if (record->kind == LQ_RECORD_PERMISSION &&
-        lq_str_equal(lq_record_user(record), job->user) &&
-        !lq_records_vhost(job->live, record->vhost)) {
-        return LQ_RECORDS_LATE;
-    }
-    return lq_record_kinds[record->kind].phase;
+    return raised ? LQ_RECORDS_EARLY : lq_record_kinds[record->kind].phase;
 }
 
 /* Whether it is "/" as a new broker has it, which is there to be set up. */
@@ -305,7 +291,7 @@ static enum lq_status decide(const struct record_check *check, size_t index)
             lq_record_label(&record, check->arena), match.unset);
     }
     step->body = record.fields = match.fields;
-    step->phase = phase_of(job, &record, actual);
+    step->phase = phase_of(&record, actual);
     step->outcome = (struct lq_outcome){.result = LQ_PENDING, .text = change};
     if (record.kind == LQ_RECORD_VHOST && actual && !unused) {
         keep_settings(step->body, actual, check->arena);
