@@ -508,6 +508,8 @@ static void roll_back(struct lq_steps_job *job,
     struct lq_rollback rollback = {.failed = &job->session,
                                    .migration = migration,
                                    .unverified = job->unverified,
+                                   .steps = &job->steps,
+                                   .done = job->report->done,
                                    .lock_holder = lock_holder(job->options)};
 
     lq_roll_back(&rollback);

@@ -321,18 +321,20 @@ static void list_groups(const struct planner *planner)
 }
 
 /* Whether the policies of the run put other settings in force for a queue. */
-static bool changes_policy(const struct planner *planner,
-                           const struct lq_live_queue *queue)
+static bool changes_policy(const struct planner *planner, const char *queue,
+                           const char *type)
 {
-    const struct lq_live_policy *const before =
-        lq_facts_of_live(queue, planner->present, planner->arena)
-            .in_force.policy.policy;
-    const struct lq_live_policy *const after =
-        lq_facts_of_live(queue, planner->input->policies, planner->arena)
-            .in_force.policy.policy;
+    const enum lq_target target = lq_target_of_type(type);
+    struct lq_in_force before = {.policy.policy = NULL};
+    struct lq_in_force after = before;
 
-    return before && after ? !lq_policy_is_same(before, after)
-                           : before != after;
+    lq_arena_note(planner->arena,
+                  lq_policies_find(planner->present, target, queue, &before));
+    lq_arena_note(planner->arena, lq_policies_find(planner->input->policies,
+                                                   target, queue, &after));
+    return before.policy.policy && after.policy.policy
+               ? !lq_policy_is_same(before.policy.policy, after.policy.policy)
+               : before.policy.policy != after.policy.policy;
 }
 
 /*
@@ -344,15 +346,19 @@ static void add_late_policies(struct planner *planner)
     const struct lq_steps *const steps = planner->input->late_policies;
     struct lq_replaced *const *const items = planner->out->replaced.items;
 
-    for (size_t i = 0; steps && i < steps->items.count; ++i) {
-        lq_steps_add(&planner->late, lq_step_at(steps, i), planner->arena);
+    if (!steps || !planner->present) {
+        return;
     }
-    for (size_t i = 0;
-         planner->late.items.count > 0 && i < planner->out->replaced.count;
-         ++i) {
+    lq_steps_add_all(&planner->late, steps, planner->arena);
+    for (size_t i = 0; i < planner->out->replaced.count; ++i) {
+        const struct lq_live_queue *const old = items[i]->live[LQ_ORIGINAL];
+        const struct lq_queue *const new = items[i]->planned[LQ_ORIGINAL];
+
+        items[i]->needs_policy =
+            changes_policy(planner, new->name, lq_queue_type_name(new));
         planner->out->policies_wait |=
-            items[i]->why &&
-            changes_policy(planner, items[i]->live[LQ_ORIGINAL]);
+            items[i]->why && steps->items.count > 0 &&
+            changes_policy(planner, old->name, old->type);
     }
 }
 

@@ -222,22 +222,34 @@ static void empty_by_expiry(const struct group *group)
     for_each(group, drain_source);
 }
 
-/* Leaves the messages and routes in temporary queues, and no old queue. */
-static void leave_originals(struct group group,
-                            void (*empty)(const struct group *group))
+/* Gives the messages and routes to the other holder, which it may declare. */
+static void empty_source(const struct group *group,
+                         void (*empty)(const struct group *group))
 {
-    group.from = LQ_ORIGINAL;
-    for_each(&group, declare_target);
-    empty(&group);
-    for_each(&group, delete_source);
+    for_each(group, declare_target);
+    empty(group);
 }
 
 /* Leaves the queues as planned, and their temporary queues empty. */
-static void leave_temporaries(struct group group,
-                              void (*empty)(const struct group *group))
+static void replace_group(struct group group,
+                          void (*empty)(const struct group *group))
 {
-    for_each(&group, declare_target);
-    empty(&group);
+    group.from = LQ_ORIGINAL;
+    empty_source(&group, empty);
+    for_each(&group, delete_source);
+    group.from = LQ_TEMPORARY;
+    empty_source(&group, empty);
+}
+
+/* The first `moved` queues move, and the others drain. */
+static void empty_all(struct group all, size_t moved, enum lq_holder from)
+{
+    struct group some = slice(all, 0, moved);
+
+    some.from = all.from = from;
+    empty_source(&some, empty_by_moving);
+    some = slice(all, moved, all.count);
+    empty_source(&some, empty_by_expiry);
 }
 
 void lq_replace(struct lq_replaced *const *items, size_t count,
@@ -251,15 +263,15 @@ void lq_replace(struct lq_replaced *const *items, size_t count,
            items[moved]->planned[LQ_ORIGINAL]->role != LQ_ROLE_RETRY) {
         ++moved;
     }
-    leave_originals(slice(all, 0, moved), empty_by_moving);
     if (between) {
-        leave_originals(slice(all, moved, count), empty_by_expiry);
+        empty_all(all, moved, LQ_ORIGINAL);
+        for_each(&(struct group){items, count, LQ_ORIGINAL, arena, steps},
+                 delete_source);
         lq_steps_add_all(steps, between, arena);
+        empty_all(all, moved, LQ_TEMPORARY);
+    } else {
+        replace_group(slice(all, 0, moved), empty_by_moving);
+        replace_group(slice(all, moved, count), empty_by_expiry);
     }
-    leave_temporaries(slice(all, 0, moved), empty_by_moving);
-    if (!between) {
-        leave_originals(slice(all, moved, count), empty_by_expiry);
-    }
-    leave_temporaries(slice(all, moved, count), empty_by_expiry);
     for_each(&all, delete_source);
 }

@@ -27,6 +27,7 @@ struct lq_replaced {
      */
     const char *why;
     bool reverted;          /* differs, but stays: a rollback */
+    bool needs_policy;      /* one that the run sets from a definitions file */
     uint64_t ttl_millis;    /* in force for the old queue; UINT64_MAX: none */
     struct lq_array routes; /* struct lq_inbound */
     uint64_t messages[LQ_HOLDER_COUNT]; /* after the steps so far */

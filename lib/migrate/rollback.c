@@ -190,8 +190,7 @@ static enum lq_status verify(struct lq_session *session,
 }
 
 /* Removes the steps of a queue: its messages and routes stay where they are. */
-static void leave_out(struct lq_session *session, const char *queue,
-                      struct lq_steps *steps)
+static void leave_out(const char *queue, struct lq_steps *steps)
 {
     struct lq_step *const items = steps->items.items;
     size_t kept = 0;
@@ -203,11 +202,65 @@ static void leave_out(struct lq_session *session, const char *queue,
         }
     }
     steps->items.count = kept;
-    (void)lq_session_refuse(
-        session,
-        "a member may have missed the deletion of queue '%s', so its messages "
-        "stay in '%s" LQ_TEMPORARY_SUFFIX "' until all nodes run",
-        queue, queue);
+}
+
+/* Whether the way back finds that a queue was not deleted. */
+static bool is_old(const struct lq_migration *back, const char *queue)
+{
+    struct lq_replaced *const *const items = back->replaced.items;
+
+    for (size_t i = 0; i < back->replaced.count; ++i) {
+        if (lq_str_equal(items[i]->planned[LQ_ORIGINAL]->name, queue)) {
+            return items[i]->reverted;
+        }
+    }
+    return true;
+}
+
+/* Whether the failed run has a step of a kind from `first` up to `end`. */
+static bool has_step(const struct lq_rollback *rollback, enum lq_step_kind kind,
+                     size_t first, size_t end)
+{
+    for (size_t i = first; i < end && i < rollback->steps->items.count; ++i) {
+        if (lq_step_at(rollback->steps, i)->kind == kind) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Leaves out the new queues whose policy was not set: without its dead-letter
+ * exchange or limits, they might drop messages. LQ_REFUSED if there are any.
+ */
+static enum lq_status
+leave_out_without_policy(const struct lq_rollback *rollback,
+                         struct lq_session *session, struct lq_migration *back)
+{
+    const struct lq_array *const list = &rollback->migration->replaced;
+    struct lq_replaced *const *const items = list->items;
+    enum lq_status status = LQ_OK;
+
+    if (!has_step(rollback, LQ_STEP_SET_POLICY, rollback->done, SIZE_MAX)) {
+        return LQ_OK;
+    }
+    for (size_t i = 0; i < list->count; ++i) {
+        const char *const queue = items[i]->planned[LQ_ORIGINAL]->name;
+
+        if (items[i]->needs_policy &&
+            (session->surveyed
+                 ? !is_old(back, queue)
+                 : !items[i]->why || has_step(rollback, LQ_STEP_DELETE_QUEUE, 0,
+                                              rollback->done + 1))) {
+            leave_out(queue, &back->steps);
+            status = lq_session_refuse(
+                session,
+                "queue '%s' lacks its new policy, so its messages stay in "
+                "'%s" LQ_TEMPORARY_SUFFIX "' until the next run",
+                queue, queue);
+        }
+    }
+    return status;
 }
 
 /* `*unchecked`: only this node's word says that there is nothing to do. */
@@ -240,12 +293,20 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
                        ? verify(session, &back, rollback->unverified)
                        : LQ_REFUSED;
         if (verified != LQ_OK) {
-            leave_out(session, rollback->unverified->name, &back.steps);
+            leave_out(rollback->unverified->name, &back.steps);
+            (void)lq_session_refuse(
+                session,
+                "a member may have missed the deletion of queue '%s', so its "
+                "messages "
+                "stay in '%s" LQ_TEMPORARY_SUFFIX "' until all nodes run",
+                rollback->unverified->name, rollback->unverified->name);
         } else {
             rollback->unverified = NULL;
         }
     }
     if (status == LQ_OK) {
+        verified = lq_worse(verified,
+                            leave_out_without_policy(rollback, session, &back));
         status = lq_worse(lq_execute(&execution), verified);
     }
     rollback->in_service = execution.in_service && verified == LQ_OK;

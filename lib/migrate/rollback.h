@@ -11,6 +11,8 @@ struct lq_rollback {
     const struct lq_migration *migration;
     const char *lock_holder;           /* NULL: take no locks */
     const struct lq_queue *unverified; /* of the failed lq_execution */
+    const struct lq_steps *steps;      /* the same */
+    size_t done;                       /* the same */
     /* Results. */
     bool in_service; /* every queue is bound and has its messages */
     bool complete;   /* and no temporary queue is left */

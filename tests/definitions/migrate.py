@@ -181,19 +181,25 @@ def declares_what_is_missing(test):
     assert test.take() == [0, 1, 2]
 
 
-def changes_a_policy_once_the_old_queue_is_gone(test):
-    mirrors = {"ha_mode": "all"} if broker.version() < (4, 0) else {"queue_version": 2}
+def with_policy(kind):
+    """Return a file whose policy suits only that type of queue."""
+    keys = {"ha_mode": "all"} if broker.version() < (4, 0) else {"queue_version": 2}
+    return definitions(queue("jobs", queue_type=kind), queue("dead"), policies=[policy(
+        "jobs", "^jobs$", dead_letter_exchange="shop", dead_letter_routing_key="dead",
+        **(keys if kind == "classic" else {"delivery_limit": 30}))])
 
-    def document(kind, **keys):
-        return definitions(queue("jobs", queue_type=kind), queue("dead"), policies=[policy(
-            "jobs", "^jobs$", dead_letter_exchange="shop", dead_letter_routing_key="dead", **keys)])
 
-    new = document("quorum", delivery_limit=30)
-    run(test, document("classic", **mirrors), "apply")
+def changes_a_policy_once_the_old_queue_is_gone(test, moment):
+    new = with_policy("quorum")
+    run(test, with_policy("classic"), "apply")
     test.fill(range(10))
     assert "--policies" in run(test, new, "migrate", status=4).stderr
     order = [(step["kind"], step["name"]) for step in steps_of(test, new, "--policies")]
     assert order[order.index(("set-policy", "jobs")) - 1] == ("delete-queue", "jobs"), order
+    if moment:
+        interrupt(test, new, signal.SIGTERM, MOMENTS[moment], "--policies")
+        assert "delivery-limit" not in test.vhost.topology().policies["jobs"][1]
+        assert test.vhost.ready(TEMPORARY if moment == "first deletion" else "jobs") == 10
     run(test, new, "migrate", "--policies")
     run(test, new, "diff")
     assert test.take() == list(range(10))
@@ -250,7 +256,8 @@ CASES = [
     (survives, "SIGTERM", "first deletion"),
     (drains_a_delay_queue,),
     (declares_what_is_missing,),
-    (changes_a_policy_once_the_old_queue_is_gone,),
+    *((changes_a_policy_once_the_old_queue_is_gone, moment)
+      for moment in ("", "first unbind", "first deletion")),
     (guards_the_other_queues_of_a_policy,),
     (takes_only_the_named_queue,),
     (keeps_a_binding_to_the_queue_of_an_entry,),
