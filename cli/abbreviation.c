@@ -57,6 +57,7 @@ static const struct {
     {"lint", "p", "password-file"},
     {"lint", "pr", "priority"},
     {"migrate", "con", "connect-timeout"},
+    {"migrate", "e", "env"},
     {"migrate", "no-c", "no-color"},
     {"migrate", "p", "password-file"},
     {"plan", "o", "output"},

@@ -11,14 +11,21 @@ static const struct option_row confirm_option = {
 static const struct option_row no_confirm_option = {
     .name = "no-confirm",
     .help = "do not ask, even if [broker] confirm wants it"};
+static const struct option_row stopped_option = {
+    .name = "publishers-stopped",
+    .help = "say that nothing is sent to the replaced queues by name, through "
+            "the default exchange"};
+static const struct option_row expect_option = {
+    .name = "expect",
+    .kind = OPTION_TEXT,
+    .metavar = "COUNT",
+    .help = "agree that new policies drop so many messages, or a range such as "
+            "0-500"};
 
-static const struct option_row *const options[] = {&option_only,
-                                                   &steps_no_lock_option,
-                                                   &confirm_option,
-                                                   &no_confirm_option,
-                                                   &option_policies,
-                                                   &option_no_policies,
-                                                   NULL};
+static const struct option_row *const options[] = {
+    &option_only,          &stopped_option,     &expect_option,
+    &steps_no_lock_option, &confirm_option,     &no_confirm_option,
+    &option_policies,      &option_no_policies, NULL};
 
 static bool ask(struct invocation *invocation,
                 const struct lilyq_steps_report *found)
@@ -79,6 +86,16 @@ static enum exit_code prepare(struct invocation *invocation,
         return EXIT_INVALID;
     }
     status = lilyq_set_migrate_policies(invocation->run, policies);
+    if (status == LILYQ_OK) {
+        status = lilyq_set_option_number(
+            invocation->run, LILYQ_OPTION_PUBLISHERS_STOPPED,
+            option_text(invocation, &stopped_option) != NULL);
+    }
+    if (status == LILYQ_OK) {
+        status =
+            lilyq_set_option_text(invocation->run, LILYQ_OPTION_EXPECT_DROPPED,
+                                  option_text(invocation, &expect_option));
+    }
     input_show_problems(invocation);
     if (status == LILYQ_NOMEM) {
         return command_out_of_memory(invocation);
@@ -110,22 +127,25 @@ const struct command cmd_migrate = {
     .synopsis = "[FILE...]",
     .summary = "replace queues whose arguments changed; keep their messages",
     .about =
-        "Replaces the queues that differ from the plan, where 'lilyq apply' "
-        "ends with a conflict. Their messages move to temporary queues and "
-        "back. Stop their consumers, and publishers that use the default "
-        "exchange; other publishers can continue. Buckets empty themselves "
-        "within their delay. A cluster needs all its nodes up. Messages that "
-        "were published over AMQP 1.0 lose some fields.\n"
+        "Replaces the queues that differ from the entries or definitions file, "
+        "where 'lilyq apply' ends with a conflict. Their messages move to "
+        "temporary queues and back, and their bindings stay. Stop their "
+        "consumers, and publishers that use the default exchange; other "
+        "publishers can continue. Buckets and delay queues empty themselves. "
+        "A cluster needs all its nodes up. Messages that were published over "
+        "AMQP 1.0 lose some fields.\n"
         "\n"
-        "Everything is checked first. --dry-run prints the steps and their "
-        "risks, and exits with 3 if there are any. A run that cannot finish "
-        "puts the queues back in service; after a kill, the next run resumes.\n"
+        "Everything is checked first. --dry-run prints the changes and their "
+        "risks, with -v every step, and exits with 3 if there are any. A run "
+        "that cannot finish puts the queues back in service; after a kill, the "
+        "next run resumes.\n"
         "\n"
         "It needs the management API: --management-url, or [broker] "
         "management_url in the file. The broker, user, password and virtual "
         "host are found as 'lilyq apply' finds them.",
     .examples = "  lilyq migrate --dry-run\n"
-                "  lilyq migrate --only orders.created\n",
+                "  lilyq migrate --only orders.created\n"
+                "  lilyq migrate definitions.json\n",
     .common = {"dry-run", "only", "url", "management-url"},
     .heading = "Change and operate",
     .operands = OPERAND_FILES,

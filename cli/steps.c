@@ -95,14 +95,6 @@ static void report_rest(const struct invocation *invocation,
     }
 }
 
-/* ", in at least 28 s", or "" */
-static const char *least(struct lq_arena *arena, uint64_t millis)
-{
-    return millis > 0
-               ? lq_format(arena, ", in at least %s", words_time(arena, millis))
-               : "";
-}
-
 /* The state in which a run that stopped has left the queues. */
 static const char *aftermath(const struct invocation *invocation)
 {
@@ -139,10 +131,9 @@ static enum exit_code conclude(const struct invocation *invocation,
             report_note(reporter, "nothing to %s on %s vhost '%s'",
                         stepping->verb, report->broker, report->vhost);
         } else if (report->ending == LILYQ_STEPS_DRY) {
-            report_note(reporter, "would take %s on %s vhost '%s'%s",
+            report_note(reporter, "would take %s on %s vhost '%s'",
                         words_count(arena, report->steps, "step"),
-                        report->broker, report->vhost,
-                        least(arena, report->least_millis));
+                        report->broker, report->vhost);
             if (report->queues > 0) {
                 report_note(reporter, "to delete %s, use '--expect %zu'",
                             words_count(arena, report->queues, "queue"),
@@ -172,13 +163,17 @@ static enum exit_code conclude(const struct invocation *invocation,
     return EXIT_PARTLY;
 }
 
+static enum lilyq_steps_format text_format(const struct invocation *invocation)
+{
+    return invocation->reporter.verbose ? LILYQ_STEPS_WHOLE
+                                        : LILYQ_STEPS_SUMMARY;
+}
+
 /* The steps are what a dry run is for, and what JSON has in any case. */
 static enum exit_code print_steps(struct invocation *invocation,
                                   const struct lilyq_steps_report *report)
 {
     const bool json = option_number(invocation, &format_option) == STEPS_JSON;
-    const enum lilyq_steps_format text =
-        invocation->reporter.verbose ? LILYQ_STEPS_WHOLE : LILYQ_STEPS_TEXT;
     struct output output = {0};
     const struct lilyq_sink sink = output_sink(&output);
 
@@ -186,11 +181,12 @@ static enum exit_code print_steps(struct invocation *invocation,
         (!json && (!steps_dry(invocation) || report->steps == 0))) {
         return EXIT_DONE;
     }
-    return rendering_end(invocation,
-                         lilyq_render_steps(invocation->run,
-                                            json ? LILYQ_STEPS_JSON : text,
-                                            &sink),
-                         &output);
+    return rendering_end(
+        invocation,
+        lilyq_render_steps(invocation->run,
+                           json ? LILYQ_STEPS_JSON : text_format(invocation),
+                           &sink),
+        &output);
 }
 
 /* Calls the library, and says what went wrong, if it cannot report. */
@@ -241,7 +237,7 @@ static const char *steps_text(const struct invocation *invocation,
 
 void steps_show(const struct invocation *invocation)
 {
-    (void)fputs(steps_text(invocation, LILYQ_STEPS_TEXT), stderr);
+    (void)fputs(steps_text(invocation, text_format(invocation)), stderr);
 }
 
 bool steps_reviewed(const struct invocation *invocation)

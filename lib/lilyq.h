@@ -161,6 +161,8 @@ enum lilyq_option {
     LILYQ_OPTION_FROM_VHOST,
     /* 0 or 1: as LILYQ_OPTION_UPDATE, for passwords and credentials in URIs */
     LILYQ_OPTION_UPDATE_PASSWORDS,
+    /* 0 or 1: nothing is sent by name to what lilyq_migrate() replaces */
+    LILYQ_OPTION_PUBLISHERS_STOPPED,
 };
 
 /*
@@ -1391,7 +1393,8 @@ lilyq_prune(struct lilyq *run, const struct lilyq_connection *connection,
 enum lilyq_steps_format {
     LILYQ_STEPS_TEXT,  /* neighbours that are alike share a line */
     LILYQ_STEPS_WHOLE, /* the same with a line for each step */
-    LILYQ_STEPS_JSON   /* the lilyq-steps document, format_version 1 */
+    LILYQ_STEPS_JSON,  /* the lilyq-steps document, format_version 1 */
+    LILYQ_STEPS_SUMMARY /* a few lines for each queue that is replaced */
 };
 
 /*

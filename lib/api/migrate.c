@@ -351,6 +351,8 @@ static enum lq_status derive(struct lq_steps_job *job)
     own->input.plan = job->run->wanted ? job->run->wanted : job->run->topology;
     own->input.live = &job->session.live;
     own->input.no_lock = job->options->no_lock;
+    own->input.publishers_stopped =
+        lq_option_number(job->run, LILYQ_OPTION_PUBLISHERS_STOPPED) != 0;
     if (status == LQ_OK) {
         status = read_limits(&job->session, &own->input);
     }
@@ -618,6 +620,8 @@ static enum lq_status render(struct lilyq *run, enum lilyq_steps_format format,
     case LILYQ_STEPS_WHOLE:
         return lq_steps_text_render(&run->steps, format == LILYQ_STEPS_WHOLE,
                                     &run->arena, sink);
+    case LILYQ_STEPS_SUMMARY:
+        return lq_steps_summary_render(&run->steps, &run->arena, sink);
     case LILYQ_STEPS_JSON:
         return lq_steps_json_render(&run->steps, &run->arena, sink);
     }

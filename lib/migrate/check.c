@@ -326,7 +326,8 @@ void lq_migration_check(const struct lq_migration_input *about,
     struct lq_replace_query query = {.live = about->live,
                                      .before = has_policies ? &present : NULL,
                                      .after = about->policies,
-                                     .policies_wait = migration->policies_wait,
+                                     .publishers_stopped = about->publishers_stopped,
+        .policies_wait = migration->policies_wait,
                                      .arena = diags->arena};
     const struct checker checker = {about, migration, diags, query.before,
                                     &query};

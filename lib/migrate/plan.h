@@ -25,6 +25,7 @@ struct lq_migration_input {
     bool limited;                       /* the virtual host has max-queues */
     size_t free_queues;                 /* how many more it then takes */
     bool no_lock;                       /* no queues are declared as locks */
+    bool publishers_stopped; /* those that send by name, says the user */
     /* Steps that set policies which existing objects get; or NULL. */
     const struct lq_steps *late_policies;
     /* The set of the exchanges whose bindings those need; or NULL. */

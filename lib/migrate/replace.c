@@ -75,6 +75,7 @@ static void declare_target(const struct group *group, struct lq_replaced *item)
     }
     step.queue = item->planned[to];
     if (to == LQ_TEMPORARY) {
+        step.difference = item->why;
         step.why = lq_format(
             group->arena, "queue '%s' cannot change in place: %s",
             lq_printable(group->arena, step.partner, strlen(step.partner)),

@@ -44,8 +44,9 @@ struct lq_step {
     enum lq_queue_type type; /* of a queue to delete or move from */
     const char
         *why; /* why it is needed, printable; NULL: as the steps before */
-    uint64_t messages;     /* that the queue held when this was derived */
-    uint64_t least_millis; /* that it takes if nothing more arrives */
+    const char *difference; /* the part of `why` that differs, or NULL */
+    uint64_t messages;      /* that the queue held when this was derived */
+    uint64_t least_millis;  /* that it takes if nothing more arrives */
     /*
      * A move: both queues were bound for a moment, so that what arrived then is
      * in the other one too.

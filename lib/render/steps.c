@@ -43,6 +43,13 @@ static bool moves_amqp10(const struct lq_step *step)
     return step->amqp10 && !step->overlaps && !lq_is_temporary(step->name);
 }
 
+/* A dead letter is moved without its expiration. */
+static bool restarts_expiration(const struct lq_step *step)
+{
+    return step->kind == LQ_STEP_MOVE && step->messages > 0 &&
+           step->role == LQ_ROLE_MAIN && lq_is_temporary(step->name);
+}
+
 static bool loses_replicas(const struct lq_step *step)
 {
     return step->fewer_replicas && !lq_is_temporary(step->name);
@@ -87,6 +94,9 @@ static const struct risk risks[] = {
     {"retries-doubled", retries_again,
      "a retry is duplicated if it arrives while both a bucket and its "
      "temporary queue are bound",
+     NULL, false},
+    {"expiration-restarts", restarts_expiration,
+     "the TTL of a moved message that has its own expiration starts again",
      NULL, false},
     {"direct-publish-lost", is_deleted,
      "stop publishers that use the default exchange; what they send to a "
@@ -339,7 +349,7 @@ static void add_to_summary(struct replacement_summary *summary,
     const bool is_temporary = lq_is_temporary(step->name);
 
     summary->queue = summary->queue ? summary->queue : step->planned;
-    summary->why = summary->why ? summary->why : step->why;
+    summary->why = summary->why ? summary->why : step->difference;
     summary->queues += step->kind == LQ_STEP_DELETE_QUEUE && is_temporary;
     summary->bindings += step->kind == LQ_STEP_BIND && !is_temporary;
     /* the move back counts the messages of both queues */

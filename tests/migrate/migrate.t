@@ -43,10 +43,15 @@ send orders.retry.v2 orders.retry.2000ms 30 2
 migrate -n new.ini
 exits 3 'a dry run finds something to do'
 has "$out" "declare queue 'orders.retry.v2.4000ms'" 'such as a bucket that is missing'
-has "$(tr -s '\n ' ' ' <<<"$out")" "declare queue 'orders.lilyq-migrate'; queue 'orders' cannot change in place: x-max-length is 1000 there, plan says 91000" \
-    'and a queue that differs'
+has "$out" "~ replace queue 'orders'
+    x-max-length is 1000 there, plan says 91000
+    move 20 messages through a temporary queue; keep 1 binding
+~ replace 2 buckets of 'orders'" 'and the queues that differ'
 has "$out" "there must be no consumers until everything is done: queue 'orders'" \
     'and says what to know'
+hasnt "$err" 'at least' 'but promises no time'
+migrate -n -v new.ini
+like "$out" "[0-9]+  declare queue 'orders.lilyq-migrate'" "'-v' lists the steps"
 migrate -n -o json new.ini
 cp "$out_file" steps.json
 run /usr/bin/python3 -m jsonschema -i steps.json "$root/man/schema/lilyq-steps.schema.json"

@@ -128,6 +128,8 @@ static void numbers_the_steps_and_tells_what_to_know(void **state)
         "arguments, or fail with 406 PRECONDITION_FAILED: queue 'q'\n"
         "  ! a message is duplicated if it arrives while both a queue and its "
         "temporary queue are bound: queue 'q'\n"
+        "  ! the TTL of a moved message that has its own expiration starts "
+        "again: queue 'q'\n"
         "  ! stop publishers that use the default exchange; what they send to "
         "a queue by name is lost while the queue is deleted: queue 'q'\n"
         "  ! moved messages are delivered from an exchange 'lilyq.migrate.*', "
