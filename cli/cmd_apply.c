@@ -54,9 +54,21 @@ static const struct option_row expect_option = {
     .help = "agree that new policies drop so many messages, or a range such as "
             "0-500"};
 
+static const struct option_row update_option = {
+    .name = "update",
+    .help = "with --whole-file, change vhosts, users, permissions and "
+            "parameters that differ"};
+static const struct option_row passwords_option = {
+    .name = "update-passwords",
+    .help = "with --whole-file, set the file's passwords where the broker has "
+            "others"};
+
 static const struct option_row *const options[] = {
-    &format_option,   &option_input,       &option_env, &option_only,
-    &option_policies, &option_no_policies, NULL};
+    &format_option,     &option_input,
+    &option_env,        &option_only,
+    &option_policies,   &option_no_policies,
+    &option_whole_file, &update_option,
+    &passwords_option,  NULL};
 static const struct option_row *const apply_options[] = {
     &dry_run_option,    &no_preflight_option, &max_in_flight_option,
     &pause_option,      &fail_option,         &confirm_option,
@@ -88,9 +100,11 @@ static size_t fresh(const struct lilyq_counts *counts)
            counts->pending;
 }
 
-static size_t all_fresh(const struct lilyq_report *report)
+static size_t all_fresh(const struct invocation *invocation,
+                        const struct lilyq_report *report)
 {
-    return fresh(&report->exchanges) + fresh(&report->queues) +
+    return definitions_count(invocation, LILYQ_INFO_SET_RECORD_COUNT) +
+           fresh(&report->exchanges) + fresh(&report->queues) +
            fresh(&report->bindings) + fresh(&report->policies);
 }
 
@@ -150,9 +164,13 @@ static const char *achieved(const struct invocation *invocation,
                             enum lilyq_apply_mode mode)
 {
     struct lq_arena *const arena = invocation->arena;
-    const char *const text =
-        lq_format(arena, "%s %s%s", verb(mode), counted(arena, report, fresh),
-                  counted_policies(arena, "set ", fresh(&report->policies)));
+    const size_t records =
+        definitions_count(invocation, LILYQ_INFO_SET_RECORD_COUNT);
+    const char *const text = lq_format(
+        arena, "%s %s%s%s%s", verb(mode), counted(arena, report, fresh),
+        counted_policies(arena, "set ", fresh(&report->policies)),
+        records ? ", set " : "",
+        records ? words_count(arena, records, "record") : "");
 
     return text;
 }
@@ -194,7 +212,7 @@ static void report_success(const struct invocation *invocation,
 {
     const struct reporter *const reporter = &invocation->reporter;
 
-    if (all_fresh(report) > 0) {
+    if (all_fresh(invocation, report) > 0) {
         report_note(reporter, "%s on %s", achieved(invocation, report, mode),
                     target);
     } else if (report->bindings.ensured > 0 ||
@@ -212,16 +230,19 @@ static void report_success(const struct invocation *invocation,
 }
 
 /* "2 conflicts"; "3 problems" if something also failed or is missing */
-static const char *obstacles(struct lq_arena *arena,
+static const char *obstacles(const struct invocation *invocation,
                              const struct lilyq_report *report)
 {
     const size_t conflicts =
         report->exchanges.conflicts + report->queues.conflicts +
-        report->bindings.conflicts + report->policies.conflicts;
+        report->bindings.conflicts + report->policies.conflicts +
+        definitions_count(invocation, LILYQ_INFO_RECORD_CONFLICT_COUNT);
     const size_t failed = report->exchanges.failed + report->queues.failed;
 
-    return words_count(arena, conflicts + failed,
-                       failed ? "problem" : "conflict");
+    return conflicts + failed > 0
+               ? words_count(invocation->arena, conflicts + failed,
+                             failed ? "problem" : "conflict")
+               : "a conflict";
 }
 
 /* Prints the line that ends an apply; returns its exit code. */
@@ -238,10 +259,10 @@ static enum exit_code conclude(const struct invocation *invocation,
         return EXIT_DONE;
     case LILYQ_ENDED_DRY:
         report_success(invocation, report, mode, target);
-        return all_fresh(report) > 0 ? EXIT_DRIFT : EXIT_DONE;
+        return all_fresh(invocation, report) > 0 ? EXIT_DRIFT : EXIT_DONE;
     case LILYQ_ENDED_CONFLICT:
         report_error(reporter, "%s, nothing written to %s",
-                     obstacles(invocation->arena, report), target);
+                     obstacles(invocation, report), target);
         return EXIT_CONFLICT;
     case LILYQ_ENDED_UNTOUCHED:
         report_error(reporter, "%snothing written to %s", why, target);
@@ -356,14 +377,21 @@ static enum exit_code print_report(struct invocation *invocation)
 }
 
 /* "host:5672 vhost '/' as guest": the broker used, or all that were tried */
-static const char *where(struct lq_arena *arena, const struct target *target,
+static const char *where(const struct invocation *invocation,
+                         const struct target *target,
                          const struct lilyq_report *report)
 {
-    const char *const name = lq_format(
-        arena, "%s %s", report->broker ? report->broker : target->addresses,
-        target->login);
+    struct lq_arena *const arena = invocation->arena;
+    const size_t vhosts = definitions_count(invocation, LILYQ_INFO_VHOST_COUNT);
 
-    return name;
+    if (vhosts > 0) {
+        return lq_format(arena, "%s (%s)",
+                         report->management ? report->management : "the broker",
+                         words_count(arena, vhosts, "vhost"));
+    }
+    return lq_format(arena, "%s %s",
+                     report->broker ? report->broker : target->addresses,
+                     target->login);
 }
 
 /* Says what this run does not check, for those who want to know. */
@@ -419,9 +447,10 @@ static enum exit_code finish(struct invocation *invocation,
 }
 
 /* Whether an apply would write something, after a dry run found this. */
-static bool would_write(const struct lilyq_report *found)
+static bool would_write(const struct invocation *invocation,
+                        const struct lilyq_report *found)
 {
-    return all_fresh(found) > 0 || found->bindings.unverified > 0;
+    return all_fresh(invocation, found) > 0 || found->bindings.unverified > 0;
 }
 
 /* Asks whether to write what a dry run has found to be missing. */
@@ -429,7 +458,7 @@ static bool ask(const struct invocation *invocation,
                 const struct lilyq_report *found, const char *target)
 {
     report_paragraph(&invocation->reporter, "This %s on %s.",
-                     all_fresh(found) > 0
+                     all_fresh(invocation, found) > 0
                          ? achieved(invocation, found, LILYQ_DRY_RUN)
                          : "would only bind again what AMQP does not show",
                      target);
@@ -466,9 +495,9 @@ static enum exit_code apply_plan(struct invocation *invocation,
         if (status == LILYQ_INVALID) {
             return EXIT_INVALID;
         }
-        name = where(invocation->arena, &target, &report);
+        name = where(invocation, &target, &report);
         if (!asks || report.ending != LILYQ_ENDED_DRY ||
-            !would_write(&report)) {
+            !would_write(invocation, &report)) {
             return finish(invocation, policies, mode, name, &report);
         }
         if (!ask(invocation, &report, name)) {
@@ -548,9 +577,14 @@ static bool is_consistent(const struct invocation *invocation)
         {&option_policies, &no_preflight_option},
         {&pause_option, &fail_option},
         {&confirm_option, &no_confirm_option},
+        {&option_whole_file, &no_preflight_option},
     };
+    static const struct option_row *const updates[] = {&update_option,
+                                                       &passwords_option, NULL};
 
-    return option_pairs_agree(invocation, pairs,
+    return (option_text(invocation, &option_whole_file) ||
+            options_absent(invocation, updates, "needs '--whole-file'")) &&
+           option_pairs_agree(invocation, pairs,
                               sizeof(pairs) / sizeof(pairs[0]));
 }
 
@@ -579,7 +613,13 @@ static enum exit_code apply_input(struct invocation *invocation,
     }
     if (lilyq_set_option_text(invocation->run, LILYQ_OPTION_EXPECT_DROPPED,
                               option_text(invocation, &expect_option)) !=
-        LILYQ_OK) {
+            LILYQ_OK ||
+        lilyq_set_option_number(invocation->run, LILYQ_OPTION_UPDATE,
+                                option_text(invocation, &update_option) !=
+                                    NULL) != LILYQ_OK ||
+        lilyq_set_option_number(invocation->run, LILYQ_OPTION_UPDATE_PASSWORDS,
+                                option_text(invocation, &passwords_option) !=
+                                    NULL) != LILYQ_OK) {
         return command_out_of_memory(invocation);
     }
     code = find_consent(invocation, &asks);

@@ -55,19 +55,14 @@ static const struct option_row no_owns_vhost_option = {
     .name = "no-owns-vhost",
     .help = "allow other topologies, even if [broker] owns_vhost is set"};
 
-static const struct option_row *const options[] = {&format_option,
-                                                   &option_input,
-                                                   &option_env,
-                                                   &option_only,
-                                                   &option_definitions,
-                                                   &against_option,
-                                                   &passive_only_option,
-                                                   &fail_on_option,
-                                                   &owns_vhost_option,
-                                                   &no_owns_vhost_option,
-                                                   &option_policies,
-                                                   &option_no_policies,
-                                                   NULL};
+static const struct option_row *const options[] = {
+    &format_option,       &option_input,
+    &option_env,          &option_only,
+    &option_definitions,  &against_option,
+    &passive_only_option, &fail_on_option,
+    &owns_vhost_option,   &no_owns_vhost_option,
+    &option_policies,     &option_no_policies,
+    &option_whole_file,   NULL};
 
 static const char *const words[LILYQ_FINDING_COUNT] = {
     [LILYQ_MISSING] = "missing",       [LILYQ_DIFFERENT] = "different",
@@ -207,19 +202,21 @@ static void conclude_drift(const struct invocation *invocation,
 {
     const struct reporter *const reporter = &invocation->reporter;
     struct lq_arena *const arena = invocation->arena;
+    const char *const where =
+        drift->vhost
+            ? lq_format(arena, "%s vhost '%s'", drift->source, drift->vhost)
+            : drift->source;
 
     if (drift->kind == LILYQ_SOURCE_AMQP && !fails(drift, chosen) &&
         total(drift) == drift->counts[LILYQ_UNVERIFIED]) {
-        report_note(reporter, "%s: %s vhost '%s'", result(drift, chosen),
-                    drift->source, drift->vhost);
+        report_note(reporter, "%s: %s", result(drift, chosen), where);
     } else if (total(drift) > 0) {
-        report_note(reporter, "%s: %s; compared with %s vhost '%s'%s",
-                    result(drift, chosen), counted(arena, drift, words),
-                    drift->source, drift->vhost, left_out(arena, drift));
-    } else {
-        report_note(reporter, "%s: %s vhost '%s' holds what is planned%s",
-                    result(drift, chosen), drift->source, drift->vhost,
+        report_note(reporter, "%s: %s; compared with %s%s",
+                    result(drift, chosen), counted(arena, drift, words), where,
                     left_out(arena, drift));
+    } else {
+        report_note(reporter, "%s: %s holds what is planned%s",
+                    result(drift, chosen), where, left_out(arena, drift));
     }
     if (drift->kind == LILYQ_SOURCE_AMQP) {
         tell_amqp_limits(invocation, drift);
@@ -495,6 +492,7 @@ static bool is_consistent(const struct invocation *invocation)
         {&against_option, &passive_only_option},
         {&owns_vhost_option, &no_owns_vhost_option},
         {&option_management_url, &passive_only_option},
+        {&option_whole_file, &passive_only_option},
     };
 
     return option_excludes(invocation, &option_definitions,

@@ -52,12 +52,17 @@ static const struct option_row boot_option = {
     .name = "at-boot",
     .help = "definitions that a node loads at boot: with the virtual host"};
 
-static const struct option_row *const options[] = {
-    &format_option,   &option_input,
-    &option_env,      &option_only,
-    &vhost_option,    &cluster_option,
-    &deletion_option, &option_policies,
-    &boot_option,     NULL};
+static const struct option_row *const options[] = {&format_option,
+                                                   &option_input,
+                                                   &option_env,
+                                                   &option_only,
+                                                   &vhost_option,
+                                                   &cluster_option,
+                                                   &deletion_option,
+                                                   &option_policies,
+                                                   &boot_option,
+                                                   &option_whole_file,
+                                                   NULL};
 
 static enum lilyq_format format_of(const struct invocation *invocation)
 {

@@ -4,6 +4,8 @@
 #include "input.h"
 #include "policy.h"
 
+#include "base/text.h"
+
 static const struct option_row from_vhost_option = {
     .name = "from-vhost",
     .kind = OPTION_VHOST,
@@ -12,6 +14,13 @@ static const struct option_row from_vhost_option = {
 
 const struct option_row *const from_vhost_options[] = {&from_vhost_option,
                                                        NULL};
+
+const struct option_row option_whole_file = {
+    .name = "whole-file",
+    .help = "cover every vhost of a definitions file, with users, permissions "
+            "and parameters"};
+
+extern char **environ;
 
 const char *definitions_file(const struct invocation *invocation)
 {
@@ -35,13 +44,69 @@ static bool takes_definitions(const struct command *command)
            command == &cmd_migrate;
 }
 
+size_t definitions_count(const struct invocation *invocation,
+                         enum lilyq_info info)
+{
+    int64_t count = 0;
+
+    (void)lilyq_get_info_number(invocation->run, info, &count);
+    return count > 0 ? (size_t)count : 0;
+}
+
+static bool is_given(const struct invocation *invocation, const char *name)
+{
+    for (size_t i = 0; i < invocation->options.count; ++i) {
+        if (lq_str_equal(invocation->options.values[i].row->name, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Tells the run whether to cover all vhosts, or the whole file. */
+static enum exit_code set_scope(struct invocation *invocation)
+{
+    static const char *const narrowing[] = {"vhost", "from-vhost", "only",
+                                            "definitions"};
+    const struct command *const command = invocation->command;
+    const bool whole = option_text(invocation, &option_whole_file) != NULL;
+    const bool offline =
+        command == &cmd_plan || command == &cmd_lint ||
+        (command == &cmd_diff && is_given(invocation, "against"));
+    bool narrowed = false;
+
+    for (size_t i = 0; i < sizeof(narrowing) / sizeof(*narrowing); ++i) {
+        if (whole && is_given(invocation, narrowing[i])) {
+            report_error(&invocation->reporter,
+                         "'--whole-file' cannot be used with '--%s'",
+                         narrowing[i]);
+            return EXIT_INVALID;
+        }
+        narrowed |= is_given(invocation, narrowing[i]);
+    }
+    if (whole) {
+        lilyq_set_variables(invocation->run, environ);
+    }
+    return lilyq_set_option_number(invocation->run, LILYQ_OPTION_WHOLE_FILE,
+                                   whole) == LILYQ_OK &&
+                   lilyq_set_option_number(invocation->run,
+                                           LILYQ_OPTION_ALL_VHOSTS,
+                                           offline && !narrowed) == LILYQ_OK
+               ? EXIT_DONE
+               : command_out_of_memory(invocation);
+}
+
 enum exit_code definitions_prepare(struct invocation *invocation)
 {
     struct lilyq *const run = invocation->run;
     const char *const file = definitions_file(invocation);
     const char *vhost = option_text(invocation, &option_vhost);
-    enum exit_code code = EXIT_DONE;
+    enum exit_code code =
+        file || lilyq_error_count(run) == 0 ? set_scope(invocation) : EXIT_DONE;
 
+    if (code != EXIT_DONE) {
+        return code;
+    }
     if (!file) {
         return lilyq_error_count(run) > 0 ||
                        options_absent(invocation, from_vhost_options,

@@ -1,6 +1,7 @@
-#include "api/session.h"
+#include "api/apply.h"
 
 #include "api/policy_guard.h"
+#include "api/vhosts.h"
 #include "apply/apply.h"
 #include "apply/defined_policies.h"
 #include "base/text.h"
@@ -15,41 +16,26 @@
 #include <assert.h>
 #include <string.h>
 
-/* An apply under way. */
-struct job {
-    struct lilyq *run;
-    const struct lq_topology *plan;
-    const struct lilyq_hooks *hooks;
-    struct lq_route route;
-    struct lq_lazy broker;
-    struct lq_live live;
-    struct lq_apply_options options;
-    const struct lilyq_policy_options *policies; /* NULL: none */
-    struct lq_policy_wants wants;                /* the same, read */
-    struct lq_policy_job setting;                /* of the policies */
-};
-
-static bool has_policies(const struct job *job)
+static bool has_policies(const struct lq_vhost_apply *job)
 {
     return job->policies || job->plan->policy_count > 0;
 }
 
-/* Reads what is live through the management API. */
-static enum lq_status read_live(struct job *job,
-                                const struct lilyq_connection *connection)
+enum lq_status lq_vhost_apply_read(struct lq_vhost_apply *job,
+                                   const char *default_type)
 {
-    const struct lq_live_wants wants = {.policies = has_policies(job),
-                                        .limits = job->plan->policy_count > 0,
-                                        .limits_for = job->plan};
+    const struct lq_live_wants wants = {
+        .policies = has_policies(job) || job->run->records,
+        .limits = job->plan->policy_count > 0 || job->run->records,
+        .limits_for = job->plan};
     struct lq_diags *const diags = &job->run->diags;
     struct lq_management_settings *const management = &job->setting.management;
     const struct lq_live_source source = {&job->route, management, &wants,
                                           job->hooks};
-    enum lq_status status =
-        lq_resolve_management(connection, &job->route, diags, management);
+    enum lq_status status = lq_live_persist(&source, diags, &job->live);
 
-    if (status == LQ_OK) {
-        status = lq_live_persist(&source, diags, &job->live);
+    if (!job->live.default_queue_type) {
+        job->live.default_queue_type = default_type;
     }
     if (status == LQ_OK) {
         status = lq_cluster_warn(management, job->plan, job->live.vhost, diags);
@@ -57,8 +43,6 @@ static enum lq_status read_live(struct job *job,
     if (status == LQ_OK) {
         status = lq_live_ask_types(management, job->plan, diags, &job->live);
     }
-    job->route.management = management;
-    job->options.live = status == LQ_OK ? &job->live : NULL;
     return status;
 }
 
@@ -73,10 +57,10 @@ static bool any(const struct lq_outcome *outcomes, size_t count,
     return false;
 }
 
-static bool has_declarations(const struct job *job)
+bool lq_vhost_apply_declares(const struct lq_vhost_apply *job)
 {
     const struct lq_topology *const plan = job->plan;
-    const struct lq_apply_report *const report = &job->run->report;
+    const struct lq_apply_report *const report = job->report;
 
     return any(report->exchanges, plan->exchange_count, LQ_NOT_DONE) ||
            any(report->queues, plan->queue_count, LQ_NOT_DONE) ||
@@ -87,9 +71,11 @@ static bool has_declarations(const struct job *job)
  */
 static enum lq_status set_policies(void *data)
 {
-    struct job *const job = data;
+    struct lq_vhost_apply *const job = data;
     const enum lq_status connected =
-        has_declarations(job) ? lq_lazy_connect(&job->broker) : LQ_OK;
+        lq_vhost_apply_declares(job) && !job->importer
+            ? lq_lazy_connect(&job->broker)
+            : LQ_OK;
     const enum lq_status status = connected == LQ_OK || connected == LQ_LOST
                                       ? lq_policy_job_set(&job->setting)
                                       : connected;
@@ -99,22 +85,20 @@ static enum lq_status set_policies(void *data)
 
 static enum lq_status set_late_policies(void *data)
 {
-    struct job *const job = data;
+    struct lq_vhost_apply *const job = data;
 
     return lq_policy_job_set_late(&job->setting);
 }
 
-/* Finds out which policies to set, when, and whether that is safe. */
-static enum lq_status judge_policies(struct job *job,
-                                     const struct lilyq_connection *connection)
+enum lq_status lq_vhost_apply_judge(struct lq_vhost_apply *job,
+                                    const struct lilyq_connection *connection)
 {
     struct lq_policy_job *const setting = &job->setting;
     enum lq_status status = LQ_OK;
 
-    setting->topology = job->run->topology;
-    setting->diags = &job->run->diags;
-    setting->route = &job->route;
-    setting->hooks = job->hooks;
+    if (!has_policies(job)) {
+        return LQ_OK;
+    }
     job->options.before = set_policies;
     job->options.before_data = job;
     status = job->plan->entries
@@ -154,7 +138,7 @@ enum lq_status lq_session_consent(struct lilyq *run,
 }
 
 /* Policies need a preflight, and an API to set them. */
-static enum lq_status read_policies(struct job *job,
+static enum lq_status read_policies(struct lq_vhost_apply *job,
                                     const struct lilyq_connection *connection)
 {
     struct lq_diags *const diags = &job->run->diags;
@@ -197,7 +181,7 @@ static enum lq_status need_comparable(struct lq_diags *diags,
 }
 
 /* Refuses definitions that cannot be applied over AMQP alone. */
-static enum lq_status check_amqp_suffices(const struct job *job)
+static enum lq_status check_amqp_suffices(const struct lq_vhost_apply *job)
 {
     const struct lq_topology *const plan = job->plan;
     struct lq_diags *const diags = &job->run->diags;
@@ -228,14 +212,26 @@ static enum lq_status check_amqp_suffices(const struct job *job)
     return status;
 }
 
-/* Reads what is live, or connects to ask for it. */
-static enum lq_status prepare(struct job *job,
-                              const struct lilyq_connection *connection)
+enum lq_status lq_vhost_apply_begin(struct lq_vhost_apply *job,
+                                    const struct lilyq_connection *connection,
+                                    const struct lilyq_apply_options *options)
 {
-    const bool managed = lq_has_management(connection) &&
-                         job->options.mode != LILYQ_NO_PREFLIGHT;
+    const bool managed =
+        lq_has_management(connection) && options->mode != LILYQ_NO_PREFLIGHT;
     enum lq_status status = lq_session_consent(job->run, &job->setting.consent);
 
+    job->policies = options->policies;
+    job->options = (struct lq_apply_options){
+        .mode = options->mode,
+        .live = managed ? &job->live : NULL,
+        .max_in_flight = options->max_in_flight,
+        .fail_when_blocked = options->fail_when_blocked,
+        .await_durable = true,
+        .hooks = *job->hooks};
+    job->setting.topology = job->run->topology;
+    job->setting.diags = &job->run->diags;
+    job->setting.route = &job->route;
+    job->setting.hooks = job->hooks;
     if (status == LQ_OK) {
         status = read_policies(job, connection);
     }
@@ -249,20 +245,19 @@ static enum lq_status prepare(struct job *job,
         status = lq_session_check_vhost(job->run, job->route.ways[i].vhost);
     }
     lq_lazy_init(&job->broker, &job->route, job->hooks, &job->run->diags);
-    if (status == LQ_OK) {
-        status = managed ? read_live(job, connection)
-                         : lq_lazy_connect(&job->broker);
-    }
-    if (status == LQ_OK && has_policies(job)) {
-        status = judge_policies(job, connection);
+    if (status == LQ_OK && managed) {
+        status =
+            lq_resolve_management(connection, &job->route, &job->run->diags,
+                                  &job->setting.management);
+        job->route.management = &job->setting.management;
     }
     return status;
 }
 
 /* Adds the addresses that were used to the report. */
-static void add_addresses(struct job *job)
+static void add_addresses(struct lq_vhost_apply *job)
 {
-    struct lq_apply_report *const report = &job->run->report;
+    struct lq_apply_report *const report = job->report;
     const struct lq_connection *const used = job->broker.used;
 
     report->management = job->live.source;
@@ -273,9 +268,10 @@ static void add_addresses(struct job *job)
 }
 
 /* Adds the outcomes of policies to the report and its ending. */
-static enum lq_status conclude(struct job *job, enum lq_status status)
+static enum lq_status conclude(struct lq_vhost_apply *job,
+                               enum lq_status status)
 {
-    struct lq_apply_report *const report = &job->run->report;
+    struct lq_apply_report *const report = job->report;
     const struct lq_policy_job *const setting = &job->setting;
 
     if (!has_policies(job)) {
@@ -299,10 +295,10 @@ static enum lq_status conclude(struct job *job, enum lq_status status)
 }
 
 /* Whether something was refused, on its own or with the connection. */
-static bool is_refused(const struct job *job)
+static bool is_refused(const struct lq_vhost_apply *job)
 {
     const struct lq_topology *const plan = job->plan;
-    const struct lq_apply_report *const report = &job->run->report;
+    const struct lq_apply_report *const report = job->report;
 
     return job->broker.broker.refused ||
            any(report->exchanges, plan->exchange_count, LQ_FAILED) ||
@@ -312,10 +308,10 @@ static bool is_refused(const struct job *job)
             any(report->policy_outcomes, report->policies->count, LQ_FAILED));
 }
 
-static bool has_conflict(const struct job *job)
+static bool has_conflict(const struct lq_vhost_apply *job)
 {
     const struct lq_topology *const plan = job->plan;
-    const struct lq_apply_report *const report = &job->run->report;
+    const struct lq_apply_report *const report = job->report;
 
     return job->setting.conflict ||
            any(report->exchanges, plan->exchange_count, LQ_CONFLICT) ||
@@ -323,7 +319,7 @@ static bool has_conflict(const struct job *job)
 }
 
 /* Once connected, only a stop or an alarm fails without a failed resource. */
-static bool is_stopped(const struct job *job)
+static bool is_stopped(const struct lq_vhost_apply *job)
 {
     const struct lilyq_hooks *const hooks = job->hooks;
 
@@ -331,12 +327,13 @@ static bool is_stopped(const struct job *job)
            (job->options.fail_when_blocked && job->broker.used);
 }
 
-static enum lilyq_cause cause_of(const struct job *job, enum lq_status status)
+enum lilyq_cause lq_vhost_apply_cause(const struct lq_vhost_apply *job,
+                                      enum lq_status status)
 {
     if (status == LQ_OK) {
         return LILYQ_NO_CAUSE;
     }
-    if (job->run->report.ending == LILYQ_ENDED_CONFLICT) {
+    if (job->report->ending == LILYQ_ENDED_CONFLICT) {
         return LILYQ_CAUSE_CONFLICT;
     }
     if (is_refused(job)) {
@@ -352,7 +349,7 @@ static enum lilyq_cause cause_of(const struct job *job, enum lq_status status)
 }
 
 /* A first deployment has no migration to look for. */
-static void warn_unfinished(struct job *job, enum lq_status status)
+static void warn_unfinished(struct lq_vhost_apply *job, enum lq_status status)
 {
     struct lilyq *const run = job->run;
 
@@ -367,19 +364,44 @@ static void warn_unfinished(struct job *job, enum lq_status status)
     }
 }
 
-static enum lq_status apply(struct job *job,
-                            const struct lilyq_connection *connection)
+enum lq_status lq_vhost_apply_run(struct lq_vhost_apply *job)
 {
-    struct lilyq *const run = job->run;
-    enum lq_status status = prepare(job, connection);
+    enum lq_status status =
+        lq_apply(job->importer ? job->importer : &job->broker.broker, job->plan,
+                 &job->options, &job->run->diags, job->report);
 
-    if (status == LQ_OK) {
-        status = lq_apply(&job->broker.broker, job->plan, &job->options,
-                          &run->diags, &run->report);
-        add_addresses(job);
-        status = conclude(job, status);
+    add_addresses(job);
+    status = conclude(job, status);
+    if (!job->options.checked) {
         warn_unfinished(job, status);
     }
+    return status;
+}
+
+static enum lq_status apply(struct lq_vhost_apply *job,
+                            const struct lilyq_connection *connection,
+                            const struct lilyq_apply_options *options)
+{
+    struct lilyq *const run = job->run;
+    enum lq_status status = LQ_OK;
+
+    lq_apply_report_init(job->report, job->plan, options->mode, &run->arena);
+    if (run->arena.failed) {
+        return LQ_NOMEM;
+    }
+    run->stage = LQ_STAGE_APPLIED;
+    status = lq_vhost_apply_begin(job, connection, options);
+    if (status == LQ_OK) {
+        status = job->options.live ? lq_vhost_apply_read(job, NULL)
+                                   : lq_lazy_connect(&job->broker);
+    }
+    if (status == LQ_OK) {
+        status = lq_vhost_apply_judge(job, connection);
+    }
+    if (status == LQ_OK) {
+        status = lq_vhost_apply_run(job);
+    }
+    job->report->cause = lq_vhost_apply_cause(job, status);
     lq_lazy_close(&job->broker);
     return status;
 }
@@ -415,32 +437,33 @@ static size_t *counter(struct lilyq_counts *counts, enum lq_result result)
     return &counts->not_done;
 }
 
-static struct lilyq_counts count_up(const struct lq_outcome *outcomes,
-                                    size_t count)
+static void count_up(const struct lq_outcome *outcomes, size_t count,
+                     struct lilyq_counts *counts)
 {
-    struct lilyq_counts counts = {0};
-
     for (size_t i = 0; i < count; ++i) {
-        ++*counter(&counts, outcomes[i].result);
+        ++*counter(counts, outcomes[i].result);
     }
-    return counts;
 }
 
 static void summarise(const struct lilyq *run, struct lilyq_report *out)
 {
-    const struct lq_topology *const topology = lq_session_wanted(run);
     const struct lq_apply_report *const report = &run->report;
+    const struct lq_topology *at = lq_session_wanted(run);
 
     out->ending = report->ending;
     out->cause = report->cause;
     out->broker = report->broker;
     out->management = report->management;
-    out->exchanges = count_up(report->exchanges, topology->exchange_count);
-    out->queues = count_up(report->queues, topology->queue_count);
-    out->bindings = count_up(report->bindings, topology->binding_count);
-    out->policies = count_up(report->policy_outcomes,
-                             report->policies ? report->policies->count : 0);
     out->version = report->version;
+    for (size_t i = 0; i < lq_apply_part_count(report); ++i, at = at->next) {
+        const struct lq_apply_report *const part = lq_apply_part(report, i);
+
+        count_up(part->exchanges, at->exchange_count, &out->exchanges);
+        count_up(part->queues, at->queue_count, &out->queues);
+        count_up(part->bindings, at->binding_count, &out->bindings);
+        count_up(part->policy_outcomes,
+                 part->policies ? part->policies->count : 0, &out->policies);
+    }
 }
 
 enum lilyq_status lilyq_apply(struct lilyq *run,
@@ -452,33 +475,25 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
     static const struct lilyq_apply_options no_options;
     static const struct lilyq_hooks no_hooks;
     const size_t first = run->diags.items.count;
-    struct job job = {.run = run,
-                      .plan = lq_session_wanted(run),
-                      .hooks = hooks ? hooks : &no_hooks};
+    struct lq_vhost_apply job = {.run = run,
+                                 .plan = lq_session_wanted(run),
+                                 .report = &run->report,
+                                 .hooks = hooks ? hooks : &no_hooks};
     enum lq_status status = LQ_OK;
 
     *out = (struct lilyq_report){.ending = LILYQ_ENDED_UNTOUCHED};
     options = options ? options : &no_options;
-    job.policies = options->policies;
-    job.options = (struct lq_apply_options){
-        .mode = options->mode,
-        .max_in_flight = options->max_in_flight,
-        .fail_when_blocked = options->fail_when_blocked,
-        .await_durable = true,
-        .hooks = *job.hooks};
     if (!run->chosen) {
         return lq_session_end(
             run, first,
             lq_error(&run->diags, NULL, "there is no plan to apply"));
     }
-    lq_apply_report_init(&run->report, job.plan, options->mode, &run->arena);
-    if (run->arena.failed) {
-        return LILYQ_NOMEM;
+    status = run->records
+                 ? lq_whole_file_apply(run, connection, options, job.hooks)
+                 : apply(&job, connection, options);
+    if (run->stage == LQ_STAGE_APPLIED) {
+        summarise(run, out);
     }
-    run->stage = LQ_STAGE_APPLIED;
-    status = apply(&job, connection);
-    run->report.cause = cause_of(&job, status);
-    summarise(run, out);
     return lq_session_end(run, first, status);
 }
 

@@ -1,5 +1,6 @@
 #include "api/session.h"
 
+#include "api/vhosts.h"
 #include "base/text.h"
 #include "broker/route.h"
 #include "compare/amqp.h"
@@ -125,18 +126,16 @@ static enum lq_status look_at_policies(struct lilyq *run,
 
 static enum lq_status compare_earlier(struct lilyq *run,
                                       const struct lilyq_source *source,
+                                      const struct lq_topology *before,
                                       struct lq_diff_document *out)
 {
     const struct lilyq_earlier *const earlier = source->earlier;
-    const struct lq_topology *before = NULL;
-    enum lq_status status = lq_session_any_earlier(run, earlier, &before);
+    enum lq_status status =
+        lq_change(before, whole_plan(run), &run->arena, &out->diff);
 
     out->kind = LILYQ_SOURCE_EARLIER;
     out->source =
         lq_printable(&run->arena, earlier->name, strlen(earlier->name));
-    if (status == LQ_OK) {
-        status = lq_change(before, whole_plan(run), &run->arena, &out->diff);
-    }
     if (status == LQ_OK) {
         status = lq_diff_order(run->ranked, &run->arena, &out->diff);
     }
@@ -152,6 +151,7 @@ struct comparison {
     const struct lilyq_policy_options *policies; /* to compare; NULL: none */
     unsigned parts; /* that the source shows: enum lq_live_part */
     bool owns_vhost;
+    struct lq_diff_given given;
     struct lq_diff_document drift;
 };
 
@@ -211,6 +211,9 @@ compare_management(struct comparison *job,
     if (status == LQ_OK) {
         status = lq_live_persist(&source, diags, &live);
     }
+    if (!live.default_queue_type) {
+        live.default_queue_type = job->given.default_queue_type;
+    }
     if (status == LQ_OK) {
         status = lq_live_ask_types(&management, job->drift.plan, diags, &live);
     }
@@ -245,6 +248,9 @@ compare_definitions(struct comparison *job,
     struct lilyq_definitions export = *definitions;
     enum lq_status status = LQ_OK;
 
+    if (job->drift.plan->listed) {
+        return lq_session_check_vhost(job->run, NULL);
+    }
     export.vhost = export.vhost ? export.vhost : job->drift.plan->vhost;
     status = job->drift.plan->portable && !definitions->vhost
                  ? lq_live_from_any_export(&export, &job->run->diags, &live)
@@ -256,20 +262,13 @@ compare_definitions(struct comparison *job,
 static enum lq_status compare_source(struct comparison *job,
                                      const struct lilyq_source *source)
 {
-    struct lq_diags *const diags = &job->run->diags;
-
-    if (!job->run->topology) {
-        return lq_error(diags, NULL, "there is no plan to compare");
-    }
-    if ((source->connection != NULL) + (source->definitions != NULL) +
-            (source->earlier != NULL) !=
-        1) {
-        return lq_error(
-            diags, NULL,
-            "a diff needs a connection, definitions or an earlier plan");
-    }
     if (source->earlier) {
-        return compare_earlier(job->run, source, &job->drift);
+        return compare_earlier(job->run, source, job->given.before,
+                               &job->drift);
+    }
+    if (job->given.live) {
+        job->drift.kind = LILYQ_SOURCE_MANAGEMENT;
+        return compare(job, job->given.live);
     }
     if (source->definitions) {
         return compare_definitions(job, source->definitions);
@@ -417,16 +416,23 @@ static void set_apart(struct lilyq *run, struct lq_diff_document *drift)
 }
 
 /* Keeps what was found to be rendered. */
-static void conclude(struct comparison *job, enum lq_status status,
-                     struct lilyq_drift *out)
+static void conclude(struct comparison *job, enum lq_status status)
 {
-    *out = (struct lilyq_drift){.source = NULL};
-    job->run->compared = status == LQ_OK;
     if (status == LQ_OK) {
         keep_chosen(job->run, &job->drift.diff);
         set_apart(job->run, &job->drift);
         job->run->drift = job->drift;
-        summarise(job->run, &job->run->arena, out);
+    }
+}
+
+/* Sums up the run's `drift`, if the comparison has succeeded. */
+static void publish(struct lilyq *run, enum lq_status status,
+                    struct lilyq_drift *out)
+{
+    *out = (struct lilyq_drift){.source = NULL};
+    run->compared = status == LQ_OK;
+    if (status == LQ_OK) {
+        summarise(run, &run->arena, out);
     }
 }
 
@@ -438,27 +444,28 @@ enum lq_status lq_session_compare(struct lilyq *run, const struct lq_live *live,
         .run = run, .drift = {.plan = lq_session_wanted(run), .kind = kind}};
     const enum lq_status status = compare(&job, live);
 
-    conclude(&job, status, out);
+    conclude(&job, status);
+    publish(run, status, out);
     return status;
 }
 
-enum lilyq_status lilyq_diff(struct lilyq *run,
-                             const struct lilyq_source *source,
-                             const struct lilyq_hooks *hooks,
-                             struct lilyq_drift *out)
+enum lq_status lq_session_diff(struct lilyq *run,
+                               const struct lilyq_source *source,
+                               const struct lilyq_hooks *hooks,
+                               const struct lq_diff_given *given)
 {
-    static const struct lilyq_hooks no_hooks;
-    const size_t first = run->diags.items.count;
     struct comparison job = {
         .run = run,
-        .hooks = hooks ? hooks : &no_hooks,
+        .hooks = hooks,
         .policies = source->policies,
         .owns_vhost = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST) != 0,
+        .given = *given,
         .drift = {.plan = lq_session_wanted(run),
                   .has_policies = source->policies != NULL}};
     enum lq_status status = compare_source(&job, source);
 
-    if (status == LQ_OK && job.drift.plan->entries && !source->earlier) {
+    if (status == LQ_OK && job.drift.plan->entries && !source->earlier &&
+        !run->records) {
         status = check_compared(&job);
     }
     if (status == LQ_OK && source->definitions) {
@@ -468,7 +475,55 @@ enum lilyq_status lilyq_diff(struct lilyq *run,
         status = lq_diff_split_neighbours(run->ranked, &job.drift.diff,
                                           &run->arena, &job.drift.neighbours);
     }
-    conclude(&job, status, out);
+    conclude(&job, status);
+    if (status == LQ_OK && job.drift.plan->has_parameters && !source->earlier) {
+        lq_session_add_parameters(run);
+    }
+    return status;
+}
+
+/* Compares one vhost, or each of several. */
+static enum lq_status diff(struct lilyq *run, const struct lilyq_source *source,
+                           const struct lilyq_hooks *hooks)
+{
+    struct lq_diff_given given = {.before = NULL};
+
+    if (!run->topology) {
+        return lq_error(&run->diags, NULL, "there is no plan to compare");
+    }
+    if ((source->connection != NULL) + (source->definitions != NULL) +
+            (source->earlier != NULL) !=
+        1) {
+        return lq_error(
+            &run->diags, NULL,
+            "a diff needs a connection, definitions or an earlier plan");
+    }
+    if (source->earlier) {
+        const enum lq_status status =
+            lq_session_any_earlier(run, source->earlier, &given.before);
+
+        if (status != LQ_OK) {
+            return status;
+        }
+        if (given.before->listed || lq_session_wanted(run)->listed) {
+            return lq_vhosts_change(run, source, given.before);
+        }
+    }
+    return run->records && source->connection
+               ? lq_whole_file_diff(run, source, hooks)
+               : lq_session_diff(run, source, hooks, &given);
+}
+
+enum lilyq_status lilyq_diff(struct lilyq *run,
+                             const struct lilyq_source *source,
+                             const struct lilyq_hooks *hooks,
+                             struct lilyq_drift *out)
+{
+    static const struct lilyq_hooks no_hooks;
+    const size_t first = run->diags.items.count;
+    const enum lq_status status = diff(run, source, hooks ? hooks : &no_hooks);
+
+    publish(run, status, out);
     return lq_session_end(run, first, status);
 }
 

@@ -34,16 +34,28 @@ static enum lq_status add_definitions(struct lilyq *run,
                                       size_t count,
                                       const struct lq_topology **plan)
 {
+    const char *const vhost = run->wanted ? run->wanted->vhost : NULL;
+    const bool listed = run->wanted && run->wanted->listed;
+    struct lq_json_source *const kept =
+        lq_alloc_array(&run->arena, count, sizeof(*kept));
     const struct lq_definitions_input input = {
         .files = files,
         .count = count,
-        .vhost = run->wanted ? run->wanted->vhost : NULL,
+        .vhost = listed ? run->home_vhost : vhost,
+        .all_vhosts = vhost && !lq_option_text(run, LILYQ_OPTION_VHOST) &&
+                      lq_option_number(run, LILYQ_OPTION_ALL_VHOSTS),
+        .listed = listed,
         .from_vhost = lq_option_text(run, LILYQ_OPTION_FROM_VHOST),
         .skip_policies = lq_option_number(run, LILYQ_OPTION_SKIP_POLICIES),
         .earlier = true};
     struct lq_diags own;
     enum lq_status status = LQ_OK;
 
+    if (!kept) {
+        return LQ_NOMEM;
+    }
+    run->earlier_files = memcpy(kept, files, count * sizeof(*kept));
+    run->earlier_file_count = count;
     lq_diags_init(&own, &run->arena);
     status = lq_definitions_plan(&input, *plan, &own, plan);
     lq_diags_sort(&own);
@@ -164,6 +176,7 @@ enum lq_status lq_session_any_earlier(struct lilyq *run,
     enum lq_status status = LQ_OK;
 
     *out = NULL;
+    run->earlier_file_count = 0;
     if (document.text) {
         document.text =
             lq_decode_text(diags->arena, document.text, &document.length);

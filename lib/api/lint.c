@@ -1,6 +1,7 @@
 #include "api/session.h"
 
 #include "api/option.h"
+#include "api/vhosts.h"
 #include "base/text.h"
 #include "compare/compare.h"
 #include "compare/unfinished.h"
@@ -220,98 +221,149 @@ static void forget_external(const struct lq_topology *plan,
     }
 }
 
+/* What the lints of all vhosts of a run share. */
+struct lint_input {
+    struct lq_array accepted; /* struct lq_accepted */
+    struct lq_map warnings;   /* struct lq_array of struct lq_diag, by vhost */
+    struct lq_array general;  /* those that name no vhost */
+    bool is_export;
+    struct lq_live
+        exported; /* the first file, as an export of the first vhost */
+};
+
 /*
  * The vhost that the input describes. An export also has a version and operator
  * policies, which a plan leaves out.
  */
-static enum lq_status read_input(struct lilyq *run, struct lq_live *out)
+static enum lq_status read_input(struct lilyq *run,
+                                 const struct lint_input *input,
+                                 struct lq_live *out)
 {
-    const struct lq_json_source *const files = run->config.definitions.items;
-    const char *const from = lq_option_text(run, LILYQ_OPTION_FROM_VHOST);
-    const struct lilyq_definitions first = {files->file, files->text,
-                                            files->length,
-                                            from ? from : run->wanted->vhost};
-    const enum lq_status status = lq_live_of(run->wanted, &run->arena, out);
-    struct lq_diags ignored;
-    struct lq_live exported;
+    const struct lq_topology *const plan = run->wanted;
+    const enum lq_status status = lq_live_of(plan, &run->arena, out);
 
-    lq_diags_init(&ignored, &run->arena);
     out->source = run->definitions_file;
-    forget_external(run->wanted, out);
-    if (lq_live_from_any_export(&first, &ignored, &exported) == LQ_OK) {
-        out->version = exported.version;
-        out->operator_policies = exported.operator_policies;
-        if (run->config.definitions.count == 1) {
-            out->parts &= exported.parts;
-        }
+    forget_external(plan, out);
+    if (!input->is_export) {
+        return status;
+    }
+    out->version = input->exported.version;
+    if (run->config.definitions.count == 1) {
+        out->parts &= input->exported.parts;
+    }
+    if (!run->vhosts->listed) {
+        out->operator_policies = input->exported.operator_policies;
+        return status;
+    }
+    for (size_t i = 0; i < plan->operator_policy_count; ++i) {
+        struct lq_live_policy *const policy =
+            lq_live_policy_of(&plan->operator_policies[i], &run->arena);
+
+        lq_arena_note(
+            &run->arena,
+            policy ? lq_live_add_policy(out, &out->operator_policies, policy)
+                   : LQ_NOMEM);
     }
     return lq_arena_status(&run->arena, status);
 }
 
+/* The warnings about a vhost, or about none; NULL when out of memory. */
+static struct lq_array *warnings_of(struct lint_input *input, const char *vhost)
+{
+    struct lq_array *list =
+        vhost ? lq_map_get(&input->warnings, vhost) : &input->general;
+
+    if (!list && (list = lq_alloc(input->warnings.arena, sizeof(*list)))) {
+        lq_array_init(list, sizeof(struct lq_diag));
+        (void)lq_map_keep(&input->warnings, vhost, list);
+    }
+    return list;
+}
+
 /* What the plan warned of at a line of a definitions file. */
-static struct lq_array file_warnings(struct lilyq *run)
+static void gather_warnings(struct lilyq *run, struct lint_input *input)
 {
     const struct lq_json_source *const files = run->config.definitions.items;
-    struct lq_array warnings;
     struct lq_map names;
 
-    lq_array_init(&warnings, sizeof(struct lq_diag));
+    lq_array_init(&input->general, sizeof(struct lq_diag));
+    lq_map_init(&input->warnings, &run->arena);
     lq_map_init(&names, &run->arena);
     for (size_t i = 0; i < run->config.definitions.count; ++i) {
         (void)lq_map_keep(&names, files[i].file, run);
     }
     for (size_t i = 0; i < run->diags.items.count; ++i) {
         const struct lq_diag *const diag = lq_diags_at(&run->diags, i);
+        struct lq_array *const list = warnings_of(input, diag->vhost);
         struct lq_diag *const slot =
-            diag->severity == LQ_WARNING && diag->place.line > 0 &&
+            list && diag->severity == LQ_WARNING && diag->place.line > 0 &&
                     lq_map_get(&names, diag->place.file)
-                ? lq_array_push(&warnings, &run->arena)
+                ? lq_array_push(list, &run->arena)
                 : NULL;
 
         if (slot) {
             *slot = *diag;
         }
     }
-    return warnings;
+}
+
+static enum lq_status begin_input(struct lilyq *run, struct lint_input *out)
+{
+    const struct lq_json_source *const files = run->config.definitions.items;
+    const char *const from = lq_option_text(run, LILYQ_OPTION_FROM_VHOST);
+    struct lq_diags ignored;
+
+    *out = (struct lint_input){.is_export = false};
+    gather_warnings(run, out);
+    if (run->wanted) {
+        const struct lilyq_definitions first = {
+            files->file, files->text, files->length,
+            from ? from : run->wanted->vhost};
+
+        lq_diags_init(&ignored, &run->arena);
+        out->is_export =
+            lq_live_from_any_export(&first, &ignored, &out->exported) == LQ_OK;
+    }
+    return lq_accepted_parse(lq_option_text(run, LILYQ_OPTION_LINT_IGNORE),
+                             &run->diags, &out->accepted);
 }
 
 static enum lq_status lint_all_queues(struct lilyq *run,
                                       const struct lilyq_lint_options *options,
-                                      const struct lilyq_hooks *hooks)
+                                      const struct lilyq_hooks *hooks,
+                                      struct lint_input *input)
 {
     static const struct lilyq_source no_source;
+    const struct lq_array *const warnings =
+        warnings_of(input, run->diags.vhost);
     const struct lilyq_source *const source =
         options->source ? options->source : &no_source;
     struct lq_live *const live = lq_alloc(&run->arena, sizeof(*live));
-    struct lq_vhost_lint check = {.input =
-                                      options->source ? NULL : run->wanted};
+    struct lq_vhost_lint check = {.input = options->source ? NULL : run->wanted,
+                                  .accepted = input->accepted,
+                                  .is_part = run->diags.vhost != NULL};
     enum lq_status status = lq_session_version(options->broker_version,
                                                &run->diags, &check.version);
 
-    if (status == LQ_OK) {
-        status =
-            lq_accepted_parse(lq_option_text(run, LILYQ_OPTION_LINT_IGNORE),
-                              &run->diags, &check.accepted);
-    }
-    if (!live) {
+    if (!live || !warnings) {
         return LQ_NOMEM;
     }
     if (status == LQ_OK) {
-        status = check.input ? read_input(run, live)
+        status = check.input ? read_input(run, input, live)
                              : read_live(run, source, hooks, live);
     }
     if (status != LQ_OK) {
         return status;
     }
     check.asked = check.version;
-    check.warnings = file_warnings(run);
+    check.warnings = *warnings;
     if (check.version.known) {
         live->version = lq_format(&run->arena, "%u.%u", check.version.major,
                                   check.version.minor);
     } else if (live->version) {
         (void)lq_version_read(live->version, &check.version);
     }
-    if (live->queues.count == 0) {
+    if (live->queues.count == 0 && !(run->vhosts && run->vhosts->listed)) {
         lq_warning(&run->diags, NULL, "%s has no queues to check in this vhost",
                    live->source);
     }
@@ -319,25 +371,98 @@ static enum lq_status lint_all_queues(struct lilyq *run,
     return check_vhost(run, live, check);
 }
 
-/* Lints definitions files, and the entries that are given with them. */
-static enum lq_status lint_definitions(struct lilyq *run,
-                                       const struct lilyq_lint_options *options,
-                                       const struct lilyq_hooks *hooks)
+/* Lints a vhost of definitions files, and the entries that are given with it.
+ */
+static enum lq_status lint_defined(struct lilyq *run,
+                                   const struct lilyq_lint_options *options,
+                                   const struct lilyq_hooks *hooks,
+                                   struct lint_input *input)
 {
     struct lq_lint_report entries;
-    enum lq_status status = LQ_OK;
+    enum lq_status status = lint_all_queues(run, options, hooks, input);
 
-    if (options->source) {
-        return lq_error(&run->diags, NULL,
-                        "lint checks either a definitions file or a broker: "
-                        "leave out one of them");
-    }
-    status = lint_all_queues(run, options, hooks);
     if (status != LQ_OK || run->topology->logical_count == 0) {
         return status;
     }
     status = lint(run, options, hooks, &entries);
     return status == LQ_OK ? lq_lint_merge(&entries, &run->lint) : status;
+}
+
+/* Adds the run's report, on the vhost that was entered, to that on all. */
+static void join(struct lilyq *run, struct lq_lint_report *part,
+                 struct lq_lint_report *all)
+{
+    struct lq_lint_finding *const findings = run->lint.findings.items;
+
+    *part = run->lint;
+    part->vhost = run->diags.vhost;
+    for (size_t i = 0; i < part->findings.count; ++i) {
+        struct lq_lint_finding *const slot =
+            lq_array_push(&all->findings, &run->arena);
+
+        findings[i].vhost = part->vhost;
+        if (slot) {
+            *slot = findings[i];
+        }
+    }
+    all->graph = part->graph;
+    all->version = part->version;
+    all->file = part->file;
+    ++all->part_count;
+}
+
+/* Lints each vhost. A last part without objects has what is about the files. */
+static enum lq_status lint_vhosts(struct lilyq *run,
+                                  const struct lilyq_lint_options *options,
+                                  struct lint_input *input)
+{
+    static const struct lq_topology no_entries;
+    static const struct lq_topology files = {.entries = &no_entries};
+    struct lq_lint_report all = {.parts = NULL};
+    struct lq_array parts;
+    enum lq_status status = LQ_OK;
+
+    lq_array_init(&parts, sizeof(all));
+    lq_array_init(&all.findings, sizeof(struct lq_lint_finding));
+    for (const struct lq_topology *at = run->vhosts; at && status == LQ_OK;
+         at = at->next || at == &files ? at->next : &files) {
+        struct lq_lint_report *const part = lq_array_push(&parts, &run->arena);
+
+        lq_session_enter(run, at);
+        status = part ? lint_defined(run, options, NULL, input) : LQ_NOMEM;
+        if (status == LQ_OK) {
+            join(run, part, &all);
+        }
+        lq_session_enter(run, NULL);
+    }
+    all.parts = parts.items;
+    lq_lint_count(&all);
+    run->lint = all;
+    return status;
+}
+
+/* Lints all queues: those of definitions files, or else of the source. */
+static enum lq_status lint_queues(struct lilyq *run,
+                                  const struct lilyq_lint_options *options,
+                                  const struct lilyq_hooks *hooks)
+{
+    struct lint_input input;
+    enum lq_status status = LQ_OK;
+
+    if (run->wanted && options->source) {
+        return lq_error(&run->diags, NULL,
+                        "lint checks either a definitions file or a broker: "
+                        "leave out one of them");
+    }
+    status = begin_input(run, &input);
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (!run->wanted) {
+        return lint_all_queues(run, options, hooks, &input);
+    }
+    return run->wanted->listed ? lint_vhosts(run, options, &input)
+                               : lint_defined(run, options, hooks, &input);
 }
 
 static struct lilyq_findings count_all(const struct lq_lint_report *report)
@@ -364,10 +489,8 @@ enum lilyq_status lilyq_lint(struct lilyq *run,
     options = options ? options : &no_options;
     if (run->wanted && run->wanted->whole) {
         status = lq_session_need_entries(run, "'--only'");
-    } else if (run->wanted) {
-        status = lint_definitions(run, options, hooks);
-    } else if (lq_option_number(run, LILYQ_OPTION_ALL_QUEUES)) {
-        status = lint_all_queues(run, options, hooks);
+    } else if (run->wanted || lq_option_number(run, LILYQ_OPTION_ALL_QUEUES)) {
+        status = lint_queues(run, options, hooks);
     } else if (run->topology) {
         status = lint(run, options, hooks, &run->lint);
     } else {

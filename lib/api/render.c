@@ -27,6 +27,11 @@ static enum lq_status read_options(struct lilyq *run,
                            : status;
 }
 
+static json_t *records_of(struct lilyq *run)
+{
+    return run->records ? lq_records_document(run->records, &run->arena) : NULL;
+}
+
 /* Writes a form that declares the topology. */
 static enum lq_status
 render_declarations(struct lilyq *run, enum lilyq_format format,
@@ -41,6 +46,14 @@ render_declarations(struct lilyq *run, enum lilyq_format format,
     }
     if (run->wanted && format != LILYQ_FORMAT_DEFINITIONS) {
         return lq_session_need_entries(run, "this output format");
+    }
+    if (run->records) {
+        lq_warning(&run->diags, NULL,
+                   "passwords are left out: RabbitMQ's import of this file "
+                   "would clear them");
+        return lq_whole_definitions_render(run->wanted, records_of(run),
+                                           options->policies ? &set : NULL,
+                                           sink);
     }
     if (format == LILYQ_FORMAT_KUBERNETES) {
         const struct lq_kubernetes_options wanted = {
@@ -58,18 +71,34 @@ render_declarations(struct lilyq *run, enum lilyq_format format,
                      options->policies ? &set : NULL, sink);
 }
 
+static enum lq_status render_defined_tree(struct lilyq *run,
+                                          const struct lilyq_sink *sink)
+{
+    const enum lq_status status =
+        lq_defined_tree_render(run->wanted, &run->arena, sink);
+    struct lq_writer writer;
+
+    if (status != LQ_OK || !run->records || run->records->items.count == 0) {
+        return status;
+    }
+    lq_writer_init(&writer, sink);
+    lq_write_text(&writer, "\n");
+    lq_records_list(run->records, &run->arena, &writer);
+    return lq_writer_end(&writer);
+}
+
 static enum lq_status render(struct lilyq *run, enum lilyq_format format,
                              const struct lilyq_render_options *options,
                              const struct lilyq_sink *sink)
 {
     switch (format) {
     case LILYQ_FORMAT_JSON:
-        return lq_plan_json_render(lq_session_wanted(run),
-                                   &run->chosen_warnings, sink);
+        return lq_whole_plan_json_render(lq_session_wanted(run),
+                                         records_of(run), &run->chosen_warnings,
+                                         sink);
     case LILYQ_FORMAT_TREE:
-        return run->wanted
-                   ? lq_defined_tree_render(run->wanted, &run->arena, sink)
-                   : lq_tree_render(run->chosen, sink);
+        return run->wanted ? render_defined_tree(run, sink)
+                           : lq_tree_render(run->chosen, sink);
     case LILYQ_FORMAT_DEFINITIONS:
     case LILYQ_FORMAT_KUBERNETES:
     case LILYQ_FORMAT_TERRAFORM:

@@ -1,5 +1,6 @@
 #include "api/session.h"
 
+#include "api/vhosts.h"
 #include "base/text.h"
 #include "broker/connection.h"
 #include "definitions/definitions.h"
@@ -52,7 +53,7 @@ static struct lilyq_problem *new_problem(struct lq_arena *arena,
         .column = diag->place.column,
         .path = diag->place.path,
         .warning = diag->severity == LQ_WARNING,
-        .text = diag->text,
+        .text = lq_in_vhost(arena, diag->vhost, diag->text),
         .message = lq_diag_line(arena, diag),
     };
     return problem;
@@ -144,6 +145,11 @@ enum lq_status lq_session_check_vhost(struct lilyq *run, const char *vhost)
     const struct lq_place place = {.file = run->definitions_file};
     const char *const wanted = run->wanted ? run->wanted->vhost : NULL;
 
+    if (run->wanted && run->wanted->listed) {
+        return lq_error(&run->diags, &place,
+                        "is planned for all its vhosts, but this needs one: "
+                        "choose it with '--vhost'");
+    }
     vhost = vhost ? vhost : "/";
     return wanted && !lq_str_equal(wanted, vhost)
                ? lq_error(
@@ -269,16 +275,36 @@ enum lilyq_status lilyq_load_text(struct lilyq *run, const char *name,
 static enum lq_status add_definitions(struct lilyq *run,
                                       const struct lq_topology *entries)
 {
+    const bool whole = lq_option_number(run, LILYQ_OPTION_WHOLE_FILE);
+    const char *const named = lq_option_text(run, LILYQ_OPTION_VHOST);
     const struct lq_definitions_input input = {
         .files = run->config.definitions.items,
         .count = run->config.definitions.count,
-        .vhost = lq_option_text(run, LILYQ_OPTION_VHOST),
+        .vhost = named,
         .from_vhost = lq_option_text(run, LILYQ_OPTION_FROM_VHOST),
-        .skip_policies = lq_option_number(run, LILYQ_OPTION_SKIP_POLICIES)};
+        .skip_policies = lq_option_number(run, LILYQ_OPTION_SKIP_POLICIES),
+        .all_vhosts = !named && lq_option_number(run, LILYQ_OPTION_ALL_VHOSTS),
+        .listed = whole,
+        .records = whole};
+    enum lq_status status = LQ_OK;
 
-    return input.count > 0
-               ? lq_definitions_plan(&input, entries, &run->diags, &run->wanted)
-               : LQ_OK;
+    if (whole && (input.count == 0 || input.from_vhost)) {
+        return lq_error(&run->diags, NULL, "'--whole-file' %s",
+                        input.count ? "cannot be used with '--from-vhost'"
+                                    : "needs a definitions file");
+    }
+    if (input.count == 0) {
+        return LQ_OK;
+    }
+    status = lq_definitions_plan(&input, entries, &run->diags, &run->wanted);
+    if (status == LQ_NOMEM) {
+        return status;
+    }
+    run->home_vhost = run->wanted->next ? "/" : run->wanted->vhost;
+    run->home_vhost = named ? named : run->home_vhost;
+    status = whole ? lq_worse(status, lq_session_add_records(run)) : status;
+    run->vhosts = run->wanted;
+    return status;
 }
 
 enum lilyq_status lilyq_plan(struct lilyq *run)
@@ -335,9 +361,11 @@ void lilyq_count_planned(const struct lilyq *run, struct lilyq_planned *out)
     }
     out->logical_queues = topology->logical_count;
     out->left_out = run->topology->logical_count - topology->logical_count;
-    out->exchanges = topology->exchange_count;
-    out->queues = topology->queue_count;
-    out->bindings = topology->binding_count;
+    for (const struct lq_topology *at = topology; at; at = at->next) {
+        out->exchanges += at->exchange_count;
+        out->queues += at->queue_count;
+        out->bindings += at->binding_count;
+    }
     out->has_quorum_dlq = lq_has_quorum_dlq(run->chosen);
     for (size_t i = 0; i < topology->logical_count; ++i) {
         out->external += lq_owner(&topology->logicals[i]) == LQ_EXTERNAL;

@@ -9,6 +9,7 @@
 #include "lint/lint.h"
 #include "model/topology.h"
 #include "policy/own_policies.h"
+#include "records/records.h"
 #include "rehearse/rehearse.h"
 #include "render/diff.h"
 #include "render/dlq.h"
@@ -46,6 +47,14 @@ struct lilyq {
     const char *definitions_file;    /* the first one loaded, or NULL */
     /* `topology` and the objects of definitions files; NULL without any */
     const struct lq_topology *wanted;
+    /* The same, with its list, while lq_session_enter() narrows `wanted`. */
+    const struct lq_topology *vhosts;
+    struct lq_topology entered;
+    const char *home_vhost; /* of what names none, in a run on several */
+    const struct lq_records *records; /* NULL without the whole file */
+    /* the definitions files of the last earlier plan */
+    const struct lq_json_source *earlier_files;
+    size_t earlier_file_count;
     struct lq_apply_report report;
     struct lq_diff_document drift;
     bool compared; /* there is a drift to render */

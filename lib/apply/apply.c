@@ -110,6 +110,18 @@ static enum lq_status declare_routes(struct lq_job *job)
                            : status;
 }
 
+static enum lq_status compare(struct lq_job *job)
+{
+    struct lq_diags *const diags = job->stages.diags;
+    const struct lq_diags before = *diags;
+    const enum lq_status status = lq_job_compare(job);
+
+    if (job->options->checked) {
+        lq_diags_rewind(diags, &before);
+    }
+    return status;
+}
+
 /*
  * An apply compares; sets the policies that need no new route; declares the
  * routes of the others; sets those; and declares the rest.
@@ -117,10 +129,13 @@ static enum lq_status declare_routes(struct lq_job *job)
 static enum lq_status run_stages(struct lq_job *job)
 {
     const struct lq_apply_options *const options = job->options;
-    enum lq_status status = lq_job_compare(job);
+    enum lq_status status = compare(job);
 
     if (options->mode == LILYQ_DRY_RUN) {
         return end_dry_run(job, status);
+    }
+    if (options->check_only) {
+        return status;
     }
     if (status == LQ_OK && options->mode == LILYQ_PREFLIGHT &&
         options->before) {
@@ -185,7 +200,7 @@ enum lq_status lq_apply(struct lq_broker *broker,
         return LQ_NOMEM;
     }
     out->ending = ending_of(&job, status);
-    if (status == LQ_OK && options->hooks.progress) {
+    if (status == LQ_OK && options->hooks.progress && !options->check_only) {
         options->hooks.progress(options->hooks.data, job.stages.total,
                                 job.stages.total);
     }

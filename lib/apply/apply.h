@@ -68,6 +68,18 @@ struct lq_apply_report {
     size_t record_count;
 };
 
+/* The reports on each vhost: the parts of a report, or else itself. */
+static inline size_t lq_apply_part_count(const struct lq_apply_report *report)
+{
+    return report->parts ? report->part_count : 1;
+}
+
+static inline const struct lq_apply_report *
+lq_apply_part(const struct lq_apply_report *report, size_t index)
+{
+    return report->parts ? &report->parts[index] : report;
+}
+
 /*
  * Begins a report in which nothing is done yet. When out of memory, it stays as
  * it is.

@@ -54,6 +54,10 @@ enum lq_status lq_job_await_durable(struct lq_job *job, uint64_t declared_at)
     if (!job->options->await_durable || !may_have_created_quorum(job)) {
         return LQ_OK;
     }
+    if (job->options->durable_at) {
+        *job->options->durable_at = until;
+        return LQ_OK;
+    }
     while (status == LQ_OK && lq_now_millis() < until) {
         const uint64_t left = lq_millis_until(until);
 

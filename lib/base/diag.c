@@ -238,6 +238,7 @@ static void add(struct lq_diags *diags, enum lq_severity severity,
     if (diag) {
         diag->severity = severity;
         diag->text = text;
+        diag->vhost = diags->vhost;
         diag->place = place ? *place : (struct lq_place){0};
     }
 }
@@ -375,7 +376,15 @@ const char *lq_diag_line(struct lq_arena *arena, const struct lq_diag *diag)
     const char *const kind = diag->severity == LQ_WARNING ? "warning: " : "";
 
     return lq_format(arena, "%s%s%s%s", place, *place ? ": " : "", kind,
-                     diag->text);
+                     lq_in_vhost(arena, diag->vhost, diag->text));
+}
+
+const char *lq_in_vhost(struct lq_arena *arena, const char *vhost,
+                        const char *text)
+{
+    return vhost ? lq_format(arena, "vhost '%s': %s",
+                             lq_printable(arena, vhost, strlen(vhost)), text)
+                 : text;
 }
 
 struct ranked {

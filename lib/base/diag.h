@@ -37,7 +37,8 @@ enum lq_severity { LQ_ERROR, LQ_WARNING };
 struct lq_diag {
     struct lq_place place;
     enum lq_severity severity;
-    const char *text; /* one line, no full stop, without the place */
+    const char *text;  /* one line, no full stop, without the place */
+    const char *vhost; /* that it is about, in a run on several; or NULL */
 };
 
 /* The first errors are kept, up to this number; later ones are only counted. */
@@ -54,6 +55,7 @@ struct lq_diags {
     struct lq_array logins; /* struct lq_login, to be kept out of all texts */
     size_t error_count;     /* including those that are not kept */
     size_t error_reported;  /* error_count at the last "and more" */
+    const char *vhost;      /* of the problems that are added; or NULL */
 };
 
 void lq_diags_init(struct lq_diags *diags, struct lq_arena *arena);
@@ -139,6 +141,10 @@ const char *lq_place_text(struct lq_arena *arena, const struct lq_place *place);
  * a JSON place as "file: queues[3]: text").
  */
 const char *lq_diag_line(struct lq_arena *arena, const struct lq_diag *diag);
+
+/* "vhost 'shop': TEXT"; the text itself if `vhost` is NULL. */
+const char *lq_in_vhost(struct lq_arena *arena, const char *vhost,
+                        const char *text);
 
 /*
  * Sorts by file (in the order noted, then first met), then by line. A problem

@@ -22,6 +22,7 @@ struct endpoint {
     struct lq_connection proxy;       /* of the same; no host: none */
     enum lilyq_broker_check check;    /* of the same */
     bool check_writes;
+    bool is_default; /* no URL was given */
 };
 
 static const struct endpoint *endpoint_of(const struct lilyq_url *url)
@@ -104,6 +105,7 @@ static enum lq_status read_url(const char *url, bool is_management,
     if (source) {
         endpoint->place.file = lq_strdup(diags->arena, source);
     }
+    endpoint->is_default = !url;
     status = read_ways(url, is_management, &told, endpoint);
     hand_on(&told, &endpoint->place, diags);
     if (status != LQ_OK) {
@@ -364,6 +366,7 @@ enum lq_status lq_resolve(const struct lilyq_connection *connection,
         .begun = lq_now_millis(),
         .check = api ? api->check : LILYQ_CHECK_NONE,
         .check_writes = api && api->check_writes,
+        .is_default = broker->is_default,
     };
     if (!out->ways) {
         return LQ_NOMEM;

@@ -23,6 +23,7 @@ struct lq_route {
     const struct lq_management_settings *management;
     enum lilyq_broker_check check; /* for lq_check_broker() */
     bool check_writes;
+    bool is_default; /* no URL names the broker */
 };
 
 /*

@@ -9,6 +9,14 @@
 
 #include <string.h>
 
+void lq_objects_add_default_type(struct lq_objects *objects,
+                                 struct lq_default_type *type)
+{
+    *(objects->default_types ? &objects->last_default_type->next
+                             : &objects->default_types) = type;
+    objects->last_default_type = type;
+}
+
 /* The vhost whose default counts while none is chosen: "/", or the only one. */
 static const char *assumed_vhost(const struct lq_default_type *types)
 {

@@ -197,16 +197,140 @@ static bool choose_vhost(const struct lq_definitions_input *input,
     return !*out || lq_vhost_check(*out, diags) == LQ_OK;
 }
 
+/* The plan of entries, to which a vhost's objects are to be added. */
+static struct lq_topology begin_plan(const struct lq_definitions_input *input,
+                                     const struct lq_topology *entries)
+{
+    static const struct lq_topology no_entries;
+    struct lq_topology plan = entries ? *entries : no_entries;
+
+    plan.entries = entries ? entries : &no_entries;
+    plan.skips_policies = input->skip_policies;
+    return plan;
+}
+
+static void add_objects(const struct lq_definitions_input *input,
+                        const struct lq_objects *objects,
+                        struct lq_diags *diags, struct lq_topology *plan)
+{
+    lq_objects_set_types(objects, diags, plan);
+    lq_objects_set_operator_policies(objects, diags->arena, plan);
+    /* the change from a former version may well be to correct it */
+    if (!input->earlier) {
+        lq_objects_check(objects, diags);
+    }
+    lq_objects_merge(objects, diags, plan);
+}
+
+/* One virtual host among several. */
+struct vhost_part {
+    struct lq_topology plan;
+    struct lq_objects objects;
+    struct vhost_part *next;
+};
+
+/* The virtual hosts in the order in which the files name them. */
+struct vhost_parts {
+    const struct lq_definitions_input *input;
+    const char *home; /* of what names no vhost */
+    struct lq_map by_name;
+    struct vhost_part *first;
+    struct vhost_part **end;
+};
+
+/* Finds or adds the part of a vhost; NULL when out of memory. */
+static struct vhost_part *part_of(struct vhost_parts *parts, const char *vhost,
+                                  const struct lq_topology *entries)
+{
+    const char *const name = vhost ? vhost : parts->home;
+    struct vhost_part *part = lq_map_get(&parts->by_name, name);
+
+    if (!part && (part = lq_alloc(parts->by_name.arena, sizeof(*part)))) {
+        part->plan = begin_plan(parts->input, entries);
+        part->plan.vhost = name;
+        part->plan.listed = true;
+        part->objects.end = &part->objects.first;
+        *parts->end = part;
+        parts->end = &part->next;
+        (void)lq_map_keep(&parts->by_name, name, part);
+    }
+    return part;
+}
+
+/* Moves everything to its vhost's part, in one pass. */
+static void distribute(struct lq_objects *all, struct vhost_parts *parts)
+{
+    struct vhost_part *part = NULL;
+    struct lq_object *at = NULL;
+    struct lq_default_type *type = NULL;
+
+    while ((at = all->first) && (part = part_of(parts, at->vhost, NULL))) {
+        all->first = at->next;
+        at->next = NULL;
+        *part->objects.end = at;
+        part->objects.end = &at->next;
+    }
+    while ((at = all->operator_policies)) {
+        all->operator_policies = at->next;
+        part = lq_map_get(&parts->by_name, at->vhost ? at->vhost : parts->home);
+        if (part) {
+            at->next = part->objects.operator_policies;
+            part->objects.operator_policies = at;
+        }
+    }
+    while ((type = all->default_types)) {
+        all->default_types = type->next;
+        type->next = NULL;
+        part = lq_map_get(&parts->by_name,
+                          type->vhost ? type->vhost : parts->home);
+        if (part) {
+            lq_objects_add_default_type(&part->objects, type);
+        }
+    }
+}
+
+/* Plans each vhost; returns the first, or NULL when out of memory. */
+static struct lq_topology *plan_each(const struct lq_definitions_input *input,
+                                     const struct lq_topology *entries,
+                                     struct lq_objects *objects,
+                                     struct lq_diags *diags)
+{
+    const struct vhost_list all = list_vhosts(objects, NULL, diags->arena);
+    const char *const only = all.first ? all.first : objects->original_vhost;
+    struct vhost_parts parts = {
+        .input = input, .home = input->vhost, .end = &parts.first};
+
+    if (!parts.home) {
+        parts.home = all.count <= 1 && only ? only : "/";
+    }
+    lq_map_init(&parts.by_name, diags->arena);
+    if (!objects->first || (entries && entries->logical_count > 0)) {
+        (void)part_of(&parts, NULL, entries);
+    }
+    distribute(objects, &parts);
+    for (struct vhost_part *at = parts.first; at; at = at->next) {
+        at->plan.next = at->next ? &at->next->plan : NULL;
+        at->objects.incomplete = objects->incomplete;
+        diags->vhost = parts.first->next ? at->plan.vhost : NULL;
+        if (lq_vhost_check(at->plan.vhost, diags) == LQ_OK) {
+            keep_wanted(&at->objects, NULL, input->skip_policies, diags);
+            add_objects(input, &at->objects, diags, &at->plan);
+        }
+        diags->vhost = NULL;
+    }
+    return parts.first ? &parts.first->plan : NULL;
+}
+
 enum lq_status lq_definitions_plan(const struct lq_definitions_input *input,
                                    const struct lq_topology *entries,
                                    struct lq_diags *diags,
                                    const struct lq_topology **out)
 {
-    static const struct lq_topology no_entries;
     const size_t errors = diags->error_count;
     struct lq_topology *const plan = lq_alloc(diags->arena, sizeof(*plan));
-    struct lq_objects objects = {.end = &objects.first};
-    bool chosen = false;
+    struct lq_objects objects = {.end = &objects.first,
+                                 .records = input->records};
+    size_t vhosts = 0;
 
     for (size_t i = 0; i < input->count; ++i) {
         lq_objects_read(&input->files[i], diags, &objects);
@@ -218,22 +342,20 @@ enum lq_status lq_definitions_plan(const struct lq_definitions_input *input,
     if (input->from_vhost) {
         deploy_vhost(input, &objects, diags);
     }
-    *plan = entries ? *entries : no_entries;
-    plan->entries = entries ? entries : &no_entries;
-    plan->skips_policies = input->skip_policies;
-    plan->portable =
-        !input->vhost && list_vhosts(&objects, NULL, diags->arena).count == 0;
-    chosen = choose_vhost(input, &objects, diags, &plan->vhost);
-    if (chosen) {
-        lq_objects_set_types(&objects, diags, plan);
-        lq_objects_set_operator_policies(&objects, diags->arena, plan);
+    if (!input->vhost || input->all_vhosts) {
+        vhosts = list_vhosts(&objects, NULL, diags->arena).count;
     }
-    /* the change from a former version may well be to correct it */
-    if (!input->earlier) {
+    if (input->listed || (input->all_vhosts && vhosts > 1)) {
+        *out = plan_each(input, entries, &objects, diags);
+        return lq_diags_status(diags, errors);
+    }
+    *plan = begin_plan(input, entries);
+    plan->portable = !input->vhost && vhosts == 0;
+    plan->has_parameters = objects.has_parameters;
+    if (choose_vhost(input, &objects, diags, &plan->vhost)) {
+        add_objects(input, &objects, diags, plan);
+    } else if (!input->earlier) {
         lq_objects_check(&objects, diags);
-    }
-    if (chosen) {
-        lq_objects_merge(&objects, diags, plan);
     }
     *out = plan;
     return lq_diags_status(diags, errors);

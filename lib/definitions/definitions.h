@@ -16,14 +16,21 @@ struct lq_definitions_input {
     const char *vhost;      /* NULL: their only one */
     const char *from_vhost; /* what the files call `vhost`; NULL: the same */
     bool skip_policies;
+    /*
+     * If the files have several, plan each. `vhost`, or else "/", then only
+     * gets the entries, and the objects that name none.
+     */
+    bool all_vhosts;
+    bool listed;  /* plan so even if they have one, or none */
+    bool records; /* the caller covers users, permissions and parameters */
     bool earlier; /* a former version: it may have nothing for the vhost */
 };
 
 /*
- * Reads and checks the files, and adds the objects of one virtual host to the
- * plan of entries, which may be NULL. Ends of bindings that neither has become
- * external. Reports every problem. LQ_OK, LQ_INVALID or LQ_NOMEM; `out` lives
- * in the arena of `diags`.
+ * Reads and checks the files, and adds the objects of one virtual host, or of
+ * each, to the plan of entries, which may be NULL. Ends of bindings that
+ * neither has become external. Reports every problem. LQ_OK, LQ_INVALID or
+ * LQ_NOMEM; `out` lives in the arena of `diags`.
  */
 enum lq_status lq_definitions_plan(const struct lq_definitions_input *input,
                                    const struct lq_topology *entries,

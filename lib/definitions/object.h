@@ -43,9 +43,11 @@ struct lq_default_type {
 /* The objects of all files, in input order. */
 struct lq_objects {
     struct lq_object *first;
-    struct lq_object **end;     /* where the next one is linked */
-    size_t count;               /* that were read */
-    bool incomplete;            /* some could not be read */
+    struct lq_object **end; /* where the next one is linked */
+    size_t count;           /* that were read */
+    bool incomplete;        /* some could not be read */
+    bool has_parameters;
+    bool records;               /* as in the input */
     const char *original_vhost; /* of the export of a single vhost, or NULL */
     struct lq_object *operator_policies;
     struct lq_default_type *default_types; /* in input order */
@@ -55,6 +57,10 @@ struct lq_objects {
 /* read.c: appends the objects of a file, and reports those of a wrong shape. */
 void lq_objects_read(const struct lq_json_source *file, struct lq_diags *diags,
                      struct lq_objects *objects);
+
+/* default_type.c: appends one, whose `next` is NULL. */
+void lq_objects_add_default_type(struct lq_objects *objects,
+                                 struct lq_default_type *type);
 
 /*
  * default_type.c: gives `plan` the default queue type of its vhost, and the

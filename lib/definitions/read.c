@@ -288,7 +288,6 @@ static enum lq_status add_object(struct file_reader *reader,
 static void note_default_type(struct file_reader *reader, const json_t *value,
                               const char *vhost, unsigned line)
 {
-    struct lq_objects *const objects = reader->objects;
     const char *const type = lq_read_default_type(value, reader->arena);
     struct lq_default_type *const item =
         type ? lq_alloc(reader->arena, sizeof(*item)) : NULL;
@@ -299,9 +298,7 @@ static void note_default_type(struct file_reader *reader, const json_t *value,
     item->vhost = vhost ? lq_strdup(reader->arena, vhost) : NULL;
     item->type = type;
     item->place = (struct lq_place){.file = reader->file->file, .line = line};
-    *(objects->default_types ? &objects->last_default_type->next
-                             : &objects->default_types) = item;
-    objects->last_default_type = item;
+    lq_objects_add_default_type(reader->objects, item);
 }
 
 static enum lq_status take_element(void *data,
@@ -315,6 +312,7 @@ static enum lq_status take_element(void *data,
         return add_object(reader, element, (enum lq_object_kind)list);
     }
     if (list < LIST_COUNT && lq_str_equal(lists[list], "parameters")) {
+        reader->objects->has_parameters = true;
         lq_objects_note_parameter(reader->objects, element, reader->arena);
     }
     if (list == LIST_VHOSTS) {
@@ -372,7 +370,7 @@ static void warn_unmanaged(const struct file_reader *reader)
             lq_buffer_add(&names, lists[i]);
         }
     }
-    if (names.length > 0) {
+    if (names.length > 0 && !reader->objects->records) {
         lq_warning(reader->diags, &place, "not managed by lilyq: %s",
                    lq_buffer_text(&names));
     }

@@ -158,6 +158,7 @@ struct lq_lint_finding {
     const char *advice;        /* likewise */
     const char *reason;        /* why it is ignored; NULL: it counts */
     size_t order;              /* its number in the order of finding */
+    const char *vhost;         /* in a report on several; or NULL */
 };
 
 struct lq_queue_graph;
@@ -173,6 +174,10 @@ struct lq_lint_report {
     size_t ignored;
     bool has_entries; /* were checked besides `graph` */
     bool has_source;  /* a broker or its definitions were read */
+    /* The reports on each vhost, which this one sums up; else none. */
+    const struct lq_lint_report *parts;
+    size_t part_count;
+    const char *vhost; /* of such a part; NULL: it is about the files */
 };
 
 /*

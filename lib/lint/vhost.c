@@ -223,10 +223,12 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
     lq_vhost_check_policies(lint);
     lq_vhost_check_intent(lint);
     lq_vhost_check_objects(lint);
-    if (unverified) {
+    if (unverified && !lint->is_part) {
         add_finding(lint, NULL, LQ_LINT_VERSION_NOT_SHOWN, unverified);
     }
-    check_accepted(lint);
+    if (!lint->is_part) {
+        check_accepted(lint);
+    }
     if (lint->findings.count > 1) {
         qsort(lint->findings.items, lint->findings.count,
               sizeof(struct lq_lint_finding), compare_findings);

@@ -31,6 +31,7 @@ struct lq_vhost_lint {
      * files define are reported. */
     const struct lq_topology *input;
     struct lq_array warnings; /* struct lq_diag, about lines of those files */
+    bool is_part; /* of several: a later lint has what is about no vhost */
     /* Private to this folder. */
     const struct lq_place **places; /* with `input`, for each queue; or NULL */
     struct lq_array findings;       /* struct lq_lint_finding */

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "base/writer.h"
+#include "records/records.h"
 #include "render/plan.h"
 #include "render/text.h"
 #include "json/write.h"
@@ -20,6 +21,8 @@ struct tallies {
     struct tally queues;
     struct tally bindings;
     struct tally policies;
+    struct tally records;
+    bool has_policies;
     size_t external_unverified; /* bindings */
 };
 
@@ -29,14 +32,12 @@ static const enum lq_result order[LQ_RESULT_COUNT] = {
     LQ_DECLARED, LQ_PENDING, LQ_VERIFIED,  LQ_UNVERIFIED,
     LQ_CONFLICT, LQ_FAILED,  LQ_UNCERTAIN, LQ_NOT_DONE};
 
-static struct tally count_up(const struct lq_outcome *outcomes, size_t count)
+static void count_up(const struct lq_outcome *outcomes, size_t count,
+                     struct tally *tally)
 {
-    struct tally tally = {{0}};
-
     for (size_t i = 0; i < count; ++i) {
-        ++tally.of[outcomes[i].result];
+        ++tally->of[outcomes[i].result];
     }
-    return tally;
 }
 
 static size_t count_external_unverified(const struct lq_topology *topology,
@@ -54,13 +55,21 @@ static size_t count_external_unverified(const struct lq_topology *topology,
 static void count_all(const struct lq_topology *topology,
                       const struct lq_apply_report *report, struct tallies *out)
 {
-    out->exchanges = count_up(report->exchanges, topology->exchange_count);
-    out->queues = count_up(report->queues, topology->queue_count);
-    out->bindings = count_up(report->bindings, topology->binding_count);
-    out->policies = count_up(report->policy_outcomes,
-                             report->policies ? report->policies->count : 0);
-    out->external_unverified =
-        count_external_unverified(topology, report->bindings);
+    *out = (struct tallies){.has_policies = false};
+    for (size_t i = 0; i < lq_apply_part_count(report);
+         ++i, topology = topology->next) {
+        const struct lq_apply_report *const part = lq_apply_part(report, i);
+
+        count_up(part->exchanges, topology->exchange_count, &out->exchanges);
+        count_up(part->queues, topology->queue_count, &out->queues);
+        count_up(part->bindings, topology->binding_count, &out->bindings);
+        count_up(part->policy_outcomes,
+                 part->policies ? part->policies->count : 0, &out->policies);
+        out->has_policies |= part->policies != NULL;
+        out->external_unverified +=
+            count_external_unverified(topology, part->bindings);
+    }
+    count_up(report->record_outcomes, report->record_count, &out->records);
 }
 
 /* Of one resource. */
@@ -88,6 +97,7 @@ struct apply_printer {
     const struct lq_apply_report *report;
     bool whole; /* name what was not done, and describe new queues */
     struct tallies tallies;
+    const char *vhost; /* that lines name; or NULL */
 };
 
 /* Whether a run like this is about such results. */
@@ -112,7 +122,8 @@ static bool has_column(const struct apply_printer *printer,
 
     return is_expected(printer->report->mode, result) ||
            tallies->exchanges.of[result] || tallies->queues.of[result] ||
-           tallies->bindings.of[result] || tallies->policies.of[result];
+           tallies->bindings.of[result] || tallies->policies.of[result] ||
+           tallies->records.of[result];
 }
 
 static const char *heading(enum lq_result result)
@@ -193,14 +204,24 @@ static void write_reason(struct apply_printer *printer,
     lq_write_text(&printer->writer, "\n");
 }
 
+static void begin_line(struct apply_printer *printer, enum lq_result result)
+{
+    lq_write_text(&printer->writer, word_of(result));
+    if (printer->vhost) {
+        lq_write_text(&printer->writer, "vhost '");
+        lq_write_shown(&printer->writer, printer->vhost);
+        lq_write_text(&printer->writer, "': ");
+    }
+}
+
 /* `queue` is the planned one of that name; NULL: it is something else. */
 static void write_named(struct apply_printer *printer,
                         const struct lq_outcome *outcome, const char *kind,
                         const char *name, const struct lq_queue *queue)
 {
     if (is_listed(printer, outcome->result)) {
-        lq_write_texts(&printer->writer, word_of(outcome->result), kind, " '",
-                       NULL);
+        begin_line(printer, outcome->result);
+        lq_write_texts(&printer->writer, kind, " '", NULL);
         lq_write_shown(&printer->writer, name);
         lq_write_text(&printer->writer, "'");
         if (queue && printer->whole && outcome->result == LQ_PENDING) {
@@ -218,8 +239,8 @@ static void write_binding(struct apply_printer *printer,
     struct lq_writer *const writer = &printer->writer;
 
     if (is_listed(printer, outcome->result)) {
-        lq_write_texts(writer, word_of(outcome->result),
-                       "binding from exchange '", NULL);
+        begin_line(printer, outcome->result);
+        lq_write_text(writer, "binding from exchange '");
         lq_write_shown(writer, binding->source);
         lq_write_text(writer, binding->to_exchange ? "' to exchange '"
                                                    : "' to queue '");
@@ -232,10 +253,10 @@ static void write_binding(struct apply_printer *printer,
 }
 
 static void write_resources(struct apply_printer *printer,
-                            const struct lq_topology *topology)
+                            const struct lq_topology *topology,
+                            const struct lq_apply_report *report)
 {
-    const struct lq_apply_report *const report = printer->report;
-
+    printer->vhost = topology->listed ? topology->vhost : NULL;
     for (size_t i = 0; report->policies && i < report->policies->count; ++i) {
         write_named(printer, &report->policy_outcomes[i], "policy",
                     report->policies->list[i].name, NULL);
@@ -253,6 +274,29 @@ static void write_resources(struct apply_printer *printer,
     }
 }
 
+static void list_records(struct apply_printer *printer)
+{
+    const struct lq_apply_report *const report = printer->report;
+    struct lq_arena arena;
+
+    lq_arena_init(&arena);
+    for (size_t i = 0; i < report->record_count; ++i) {
+        const struct lq_outcome *const outcome = &report->record_outcomes[i];
+
+        if (is_listed(printer, outcome->result)) {
+            lq_write_texts(
+                &printer->writer, word_of(outcome->result),
+                lq_record_label(lq_record_at(report->records, i), &arena),
+                NULL);
+            write_reason(printer, outcome);
+        }
+    }
+    if (arena.failed) {
+        lq_writer_fail(&printer->writer, LQ_NOMEM);
+    }
+    lq_arena_free(&arena);
+}
+
 enum lq_status lq_apply_text_render(const struct lq_topology *topology,
                                     const struct lq_apply_report *report,
                                     bool whole, const struct lilyq_sink *sink)
@@ -265,16 +309,26 @@ enum lq_status lq_apply_text_render(const struct lq_topology *topology,
     write_row(&printer, "exchanges", &printer.tallies.exchanges);
     write_row(&printer, "queues   ", &printer.tallies.queues);
     write_row(&printer, "bindings ", &printer.tallies.bindings);
-    if (report->policies) {
+    if (printer.tallies.has_policies) {
         write_row(&printer, "policies ", &printer.tallies.policies);
     }
-    write_resources(&printer, topology);
+    if (report->records) {
+        write_row(&printer, "records  ", &printer.tallies.records);
+        list_records(&printer);
+    }
+    for (size_t i = 0; i < lq_apply_part_count(report);
+         ++i, topology = topology->next) {
+        write_resources(&printer, topology, lq_apply_part(report, i));
+    }
     return lq_writer_end(&printer.writer);
 }
 
 struct apply_document {
     struct lq_json json;
     struct lq_arena *arena;
+    const struct lq_topology *topology;
+    const struct lq_apply_report *report;
+    const char *vhost; /* that items name; or NULL */
 };
 
 static const char *ending_word(enum lilyq_ending ending)
@@ -299,7 +353,7 @@ static const char *cause_word(enum lilyq_cause cause)
     return words[cause];
 }
 
-/* Only policies can be `updated`. */
+/* Only policies and records can be `updated`. */
 static void write_tally(struct lq_json *json, const char *kind,
                         const struct tally *tally)
 {
@@ -307,7 +361,8 @@ static void write_tally(struct lq_json *json, const char *kind,
     for (size_t i = 0; i < LQ_RESULT_COUNT; ++i) {
         const enum lq_result result = order[i];
 
-        if (result == LQ_UPDATED && !lq_str_equal(kind, "policies")) {
+        if (result == LQ_UPDATED && !lq_str_equal(kind, "policies") &&
+            !lq_str_equal(kind, "records")) {
             continue;
         }
         lq_json_count(json, count_word(result), tally->of[result]);
@@ -323,8 +378,11 @@ static void write_summary(struct lq_json *json,
     write_tally(json, "exchanges", &tallies->exchanges);
     write_tally(json, "queues", &tallies->queues);
     write_tally(json, "bindings", &tallies->bindings);
-    if (report->policies) {
+    if (tallies->has_policies) {
         write_tally(json, "policies", &tallies->policies);
+    }
+    if (report->records) {
+        write_tally(json, "records", &tallies->records);
     }
     lq_json_object_end(json);
 }
@@ -360,6 +418,9 @@ static void write_result(struct apply_document *document,
 {
     struct lq_json *const json = &document->json;
 
+    if (document->vhost) {
+        lq_json_text(json, "vhost", document->vhost);
+    }
     lq_json_text(json, "result", result_word(outcome->result));
     if (outcome->code) {
         lq_json_integer(json, "code", outcome->code);
@@ -395,39 +456,34 @@ static void write_broker(struct lq_json *json,
 
 static void write_exchanges(struct apply_document *document,
                             const struct lq_topology *topology,
-                            const struct lq_outcome *outcomes)
+                            const struct lq_apply_report *report)
 {
-    lq_json_lines_begin(&document->json, "exchanges");
     for (size_t i = 0; i < topology->exchange_count; ++i) {
         const struct lq_exchange *const exchange = &topology->exchanges[i];
 
         lq_json_object_begin(&document->json, NULL);
         lq_json_text(&document->json, "name", exchange->name);
-        write_outcome(document, exchange->ownership, &outcomes[i]);
+        write_outcome(document, exchange->ownership, &report->exchanges[i]);
     }
-    lq_json_lines_end(&document->json);
 }
 
 static void write_queues(struct apply_document *document,
                          const struct lq_topology *topology,
-                         const struct lq_outcome *outcomes)
+                         const struct lq_apply_report *report)
 {
-    lq_json_lines_begin(&document->json, "queues");
     for (size_t i = 0; i < topology->queue_count; ++i) {
         const struct lq_queue *const queue = &topology->queues[i];
 
         lq_json_object_begin(&document->json, NULL);
         lq_json_text(&document->json, "name", queue->name);
-        write_outcome(document, lq_queue_owner(queue), &outcomes[i]);
+        write_outcome(document, lq_queue_owner(queue), &report->queues[i]);
     }
-    lq_json_lines_end(&document->json);
 }
 
 static void write_bindings(struct apply_document *document,
                            const struct lq_topology *topology,
-                           const struct lq_outcome *outcomes)
+                           const struct lq_apply_report *report)
 {
-    lq_json_lines_begin(&document->json, "bindings");
     for (size_t i = 0; i < topology->binding_count; ++i) {
         const struct lq_binding *const binding = &topology->bindings[i];
 
@@ -442,19 +498,57 @@ static void write_bindings(struct apply_document *document,
                 &document->json, "arguments",
                 lq_arguments_json(binding->arguments, binding->argument_count));
         }
-        write_outcome(document, lq_owner(binding->logical), &outcomes[i]);
+        write_outcome(document, lq_owner(binding->logical),
+                      &report->bindings[i]);
     }
-    lq_json_lines_end(&document->json);
 }
 
 static void write_policies(struct apply_document *document,
+                           const struct lq_topology *topology,
                            const struct lq_apply_report *report)
 {
-    lq_json_lines_begin(&document->json, "policies");
-    for (size_t i = 0; i < report->policies->count; ++i) {
+    (void)topology;
+    for (size_t i = 0; report->policies && i < report->policies->count; ++i) {
         lq_json_object_begin(&document->json, NULL);
         lq_json_text(&document->json, "name", report->policies->list[i].name);
         write_result(document, &report->policy_outcomes[i]);
+    }
+}
+
+/* Writes one list with the items of all vhosts. */
+static void write_list(struct apply_document *document, const char *key,
+                       void (*write)(struct apply_document *,
+                                     const struct lq_topology *,
+                                     const struct lq_apply_report *))
+{
+    const struct lq_topology *at = document->topology;
+
+    lq_json_lines_begin(&document->json, key);
+    for (size_t i = 0; i < lq_apply_part_count(document->report);
+         ++i, at = at->next) {
+        document->vhost = at->listed ? at->vhost : NULL;
+        write(document, at, lq_apply_part(document->report, i));
+    }
+    document->vhost = NULL;
+    lq_json_lines_end(&document->json);
+}
+
+static void write_records(struct apply_document *document)
+{
+    const struct lq_apply_report *const report = document->report;
+
+    lq_json_lines_begin(&document->json, "records");
+    for (size_t i = 0; i < report->record_count; ++i) {
+        json_t *const key =
+            lq_record_json(lq_record_at(report->records, i), document->arena);
+
+        lq_json_object_begin(&document->json, NULL);
+        for (void *at = json_object_iter(key); at;
+             at = json_object_iter_next(key, at)) {
+            lq_json_value(&document->json, json_object_iter_key(at),
+                          json_incref(json_object_iter_value(at)));
+        }
+        write_result(document, &report->record_outcomes[i]);
     }
     lq_json_lines_end(&document->json);
 }
@@ -464,7 +558,8 @@ enum lq_status lq_apply_json_render(const struct lq_topology *topology,
                                     struct lq_arena *arena,
                                     const struct lilyq_sink *sink)
 {
-    struct apply_document document = {.arena = arena};
+    struct apply_document document = {
+        .arena = arena, .topology = topology, .report = report};
     struct tallies tallies;
 
     count_all(topology, report, &tallies);
@@ -476,11 +571,14 @@ enum lq_status lq_apply_json_render(const struct lq_topology *topology,
     write_broker(&document.json, report);
     write_summary(&document.json, report, &tallies);
     write_framework_counts(&document.json, &tallies);
-    write_exchanges(&document, topology, report->exchanges);
-    write_queues(&document, topology, report->queues);
-    write_bindings(&document, topology, report->bindings);
-    if (report->policies) {
-        write_policies(&document, report);
+    write_list(&document, "exchanges", write_exchanges);
+    write_list(&document, "queues", write_queues);
+    write_list(&document, "bindings", write_bindings);
+    if (tallies.has_policies) {
+        write_list(&document, "policies", write_policies);
+    }
+    if (report->records) {
+        write_records(&document);
     }
     return lq_json_end(&document.json);
 }

@@ -52,9 +52,9 @@ static void write_graph(struct lq_writer *writer, const struct lq_graph *graph,
     }
 }
 
-enum lq_status lq_defined_tree_render(const struct lq_topology *topology,
-                                      struct lq_arena *arena,
-                                      const struct lilyq_sink *sink)
+static enum lq_status write_vhost(const struct lq_topology *topology,
+                                  struct lq_arena *arena,
+                                  const struct lilyq_sink *sink)
 {
     struct lq_graph graph;
     struct lq_writer writer;
@@ -77,4 +77,26 @@ enum lq_status lq_defined_tree_render(const struct lq_topology *topology,
         lq_write_text(&writer, "\n");
     }
     return lq_arena_status(arena, lq_writer_end(&writer));
+}
+
+enum lq_status lq_defined_tree_render(const struct lq_topology *topology,
+                                      struct lq_arena *arena,
+                                      const struct lilyq_sink *sink)
+{
+    enum lq_status status = LQ_OK;
+
+    for (const struct lq_topology *at = topology; at && status == LQ_OK;
+         at = at->next) {
+        struct lq_writer writer;
+
+        lq_writer_init(&writer, sink);
+        if (at->listed) {
+            lq_write_text(&writer, at == topology ? "vhost " : "\nvhost ");
+            lq_write_shown(&writer, at->vhost);
+            lq_write_text(&writer, "\n");
+        }
+        status = lq_writer_end(&writer);
+        status = status == LQ_OK ? write_vhost(at, arena, sink) : status;
+    }
+    return status;
 }

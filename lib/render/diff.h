@@ -3,6 +3,7 @@
 
 #include "compare/compare.h"
 #include "lilyq.h"
+#include "records/records.h"
 
 #include <stdbool.h>
 
@@ -12,9 +13,10 @@ struct lq_diff_document {
     struct lq_diff diff;       /* by logical queue, in the order of the plan */
     struct lq_array accepted;  /* struct lq_finding, no longer in `diff` */
     struct lq_diff neighbours; /* may be another topology's; not in `diff` */
-    bool has_policies;         /* lilyq's own policies are part of it */
-    bool lacks_policies;       /* they are not, which may matter */
-    bool since_review;         /* LILYQ_OPTION_SINCE_REVIEW */
+    struct lq_array records; /* struct lq_record_finding; `diff` counts them */
+    bool has_policies;       /* lilyq's own policies are part of it */
+    bool lacks_policies;     /* they are not, which may matter */
+    bool since_review;       /* LILYQ_OPTION_SINCE_REVIEW */
     enum lilyq_source_kind kind;
     const char *source;  /* an address or a file, printable */
     const char *vhost;   /* of the source; NULL: it has none */
@@ -47,6 +49,9 @@ enum lq_status lq_diff_github_render(const struct lq_diff_document *about,
                                      const struct lilyq_diff_style *style,
                                      struct lq_arena *arena,
                                      const struct lilyq_sink *sink) LQ_CHECK;
+
+/* What to do about a record, in one sentence without a full stop. */
+const char *lq_record_advice(const struct lq_record_finding *finding);
 
 /* Findings in words; all texts are printable. */
 

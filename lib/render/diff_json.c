@@ -206,6 +206,9 @@ static void write_finding(struct diff_document *document,
     lq_json_text(json, "kind",
                  lq_finding_kind_name(lq_finding_kind(finding->code)));
     lq_json_text(json, "code", lq_finding_code(finding->code));
+    if (finding->vhost) {
+        write_text(document, "vhost", finding->vhost);
+    }
     write_resource(document, finding);
     write_owner(document, finding);
     if (finding->field) {
@@ -247,6 +250,20 @@ static void write_apart(struct diff_document *document, const char *key,
     lq_json_lines_end(&document->json);
 }
 
+static void write_records(struct diff_document *document,
+                          const struct lq_array *list)
+{
+    const struct lq_record_finding *const findings = list->items;
+
+    lq_json_lines_begin(&document->json, "records");
+    for (size_t i = 0; i < list->count; ++i) {
+        lq_json_value(
+            &document->json, NULL,
+            json_incref(lq_record_finding_json(&findings[i], document->arena)));
+    }
+    lq_json_lines_end(&document->json);
+}
+
 enum lq_status lq_diff_json_render(const struct lq_diff_document *about,
                                    const struct lilyq_diff_style *style,
                                    struct lq_arena *arena,
@@ -274,6 +291,9 @@ enum lq_status lq_diff_json_render(const struct lq_diff_document *about,
     }
     if (about->neighbours.findings.count > 0) {
         write_apart(&document, "neighbours", &about->neighbours.findings);
+    }
+    if (about->records.count > 0) {
+        write_records(&document, &about->records);
     }
     return lq_json_end(json);
 }

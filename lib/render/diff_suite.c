@@ -15,9 +15,8 @@ struct diff_cases {
 };
 
 /* "queue missing": the code as people write it. */
-static const char *title_of(enum lq_finding_code code, struct lq_arena *arena)
+static const char *title_of(const char *word, struct lq_arena *arena)
 {
-    const char *const word = lq_finding_code(code);
     char *const title = lq_copy(arena, word, strlen(word));
 
     for (char *at = title; at && *at; ++at) {
@@ -40,12 +39,20 @@ static bool is_last_of_its_kind(const struct lq_diff *diff, size_t index)
            !lq_str_equal(lq_finding_advice(next), lq_finding_advice(finding));
 }
 
+static const char *subject_of(const struct lq_finding *finding,
+                              struct lq_arena *arena)
+{
+    return lq_in_vhost(arena,
+                       finding->resource == LQ_VHOST ? NULL : finding->vhost,
+                       lq_finding_subject(finding, arena));
+}
+
 /* "queue 'a': x-max-length is 1, plan says 2", and the advice below it */
 static const char *text_of(const struct diff_cases *builder, size_t index)
 {
     const struct lq_diff *const diff = &builder->about->diff;
     const struct lq_finding *const finding = lq_diff_at(diff, index);
-    const char *const subject = lq_finding_subject(finding, builder->arena);
+    const char *const subject = subject_of(finding, builder->arena);
     const char *const detail = lq_finding_detail(finding, builder->arena);
     const bool advised = is_last_of_its_kind(diff, index);
 
@@ -54,11 +61,8 @@ static const char *text_of(const struct diff_cases *builder, size_t index)
                      advised ? lq_finding_advice(finding) : "");
 }
 
-static void judge(const struct lq_finding *finding, unsigned fail_on,
-                  struct lq_row *row)
+static void judge(enum lilyq_finding kind, unsigned fail_on, struct lq_row *row)
 {
-    const enum lilyq_finding kind = lq_finding_kind(finding->code);
-
     if ((fail_on >> kind & 1U) != 0) {
         row->level = LQ_ROW_ERROR;
         row->result = LQ_ROW_FAILS;
@@ -78,9 +82,9 @@ static enum lq_status build_row(const struct diff_cases *builder, size_t index)
     struct lq_row *const row = &builder->rows[index];
 
     row->code = lq_finding_code(finding->code);
-    row->title = title_of(finding->code, builder->arena);
+    row->title = title_of(row->code, builder->arena);
     row->text = text_of(builder, index);
-    judge(finding, builder->fail_on, row);
+    judge(lq_finding_kind(finding->code), builder->fail_on, row);
     return row->title && row->text ? LQ_OK : LQ_NOMEM;
 }
 
@@ -141,7 +145,7 @@ static void add_objects(struct diff_cases *builder, size_t next)
 
     for (; next < diff->findings.count; ++next) {
         const struct lq_finding *const finding = lq_diff_at(diff, next);
-        const char *const name = lq_finding_subject(finding, builder->arena);
+        const char *const name = subject_of(finding, builder->arena);
 
         if (!item || !lq_str_equal(item->name, name)) {
             item = &builder->cases[builder->count++];
@@ -157,17 +161,41 @@ static void add_objects(struct diff_cases *builder, size_t next)
     }
 }
 
+/* A case for each record with findings. */
+static void add_records(struct diff_cases *builder)
+{
+    const struct lq_array *const list = &builder->about->records;
+    const struct lq_record_finding *const findings = list->items;
+    struct lq_row *row = builder->rows + builder->about->diff.findings.count;
+
+    for (size_t i = 0; i < list->count; ++i, ++row) {
+        const struct lq_record *const record = findings[i].record;
+
+        if (i == 0 || findings[i - 1].record != record) {
+            builder->cases[builder->count++] = (struct lq_case){
+                lq_record_label(record, builder->arena), record->place.file,
+                record->place.line, row, 0};
+        }
+        ++builder->cases[builder->count - 1].count;
+        row->code = findings[i].code;
+        row->title = title_of(row->code, builder->arena);
+        row->text = lq_format(builder->arena, "%s\n%s", findings[i].text,
+                              lq_record_advice(&findings[i]));
+        judge(findings[i].kind, builder->fail_on, row);
+    }
+}
+
 static enum lq_status build(struct diff_cases *builder)
 {
     const struct lq_topology *const plan = builder->about->plan;
     const size_t count = builder->about->diff.findings.count;
+    const size_t all = count + builder->about->records.count;
     enum lq_status status = LQ_OK;
     size_t next = 0;
 
-    builder->rows =
-        lq_alloc_array(builder->arena, count, sizeof(*builder->rows));
+    builder->rows = lq_alloc_array(builder->arena, all, sizeof(*builder->rows));
     builder->cases = lq_alloc_array(
-        builder->arena, plan->logical_count + 2 + (plan->entries ? count : 0),
+        builder->arena, plan->logical_count + 2 + (plan->entries ? all : 0),
         sizeof(*builder->cases));
     if (!builder->rows || !builder->cases) {
         return LQ_NOMEM;
@@ -180,6 +208,7 @@ static enum lq_status build(struct diff_cases *builder)
     }
     if (status == LQ_OK && plan->entries) {
         add_objects(builder, next);
+        add_records(builder);
         return LQ_OK;
     }
     if (status == LQ_OK) {

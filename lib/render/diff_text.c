@@ -38,7 +38,7 @@ struct lines {
     struct lq_array list; /* struct line *, in order of appearance */
 };
 
-static const struct sign *sign_of(const struct lq_finding *finding)
+static const struct sign *sign_for(enum lilyq_finding kind)
 {
     static const struct sign signs[LILYQ_FINDING_COUNT] = {
         [LILYQ_MISSING] = {"+", "\033[32m"},
@@ -49,7 +49,12 @@ static const struct sign *sign_of(const struct lq_finding *finding)
         [LILYQ_NOTE] = {"*", "\033[34m"},
     };
 
-    return &signs[lq_finding_kind(finding->code)];
+    return &signs[kind];
+}
+
+static const struct sign *sign_of(const struct lq_finding *finding)
+{
+    return sign_for(lq_finding_kind(finding->code));
 }
 
 #define SIGN_COLUMNS 4U
@@ -84,6 +89,7 @@ static bool is_same_resource(const struct lq_finding *a,
                              const struct lq_finding *b)
 {
     return a->resource == b->resource && a->binding == b->binding &&
+           a->vhost == b->vhost &&
            (a->resource == LQ_VHOST || lq_str_equal(a->name, b->name));
 }
 
@@ -326,7 +332,8 @@ static void gather_unseen(struct diff_printer *printer, struct lines *out)
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
 
-        if (lq_finding_kind(finding->code) == LILYQ_UNVERIFIED) {
+        if (lq_finding_kind(finding->code) == LILYQ_UNVERIFIED &&
+            !finding->vhost) {
             lines_add(out, finding);
         }
     }
@@ -357,19 +364,20 @@ static const char *heading(const struct diff_printer *printer,
                            const struct lq_finding *finding)
 {
     const struct lq_logical *const logical = finding->logical;
-    const char *const name =
-        logical ? logical->entry->name : printer->about->vhost;
+    const char *const vhost =
+        finding->vhost ? finding->vhost : printer->about->vhost;
+    const char *const name = logical ? logical->entry->name : vhost;
     const char *shown = NULL;
 
     if (finding->resource == LQ_POLICY) {
-        return "policies";
+        return lq_in_vhost(printer->arena, finding->vhost, "policies");
     }
     if (!name) {
         return printer->about->plan->entries ? "definitions"
                                              : "no longer planned";
     }
     shown = lq_printable(printer->arena, name, strlen(name));
-    return logical ? shown
+    return logical ? lq_in_vhost(printer->arena, finding->vhost, shown)
                    : lq_format(printer->arena, "virtual host '%s'", shown);
 }
 
@@ -434,6 +442,7 @@ static void write_groups(struct diff_printer *printer)
         const struct lq_arena_mark mark = lq_arena_mark(printer->arena);
 
         while (end < count && findings[end].logical == first->logical &&
+               findings[end].vhost == first->vhost &&
                (findings[end].resource == LQ_POLICY) ==
                    (first->resource == LQ_POLICY)) {
             ++end;
@@ -447,6 +456,41 @@ static void write_groups(struct diff_printer *printer)
     }
     if (!printer->style->whole) {
         write_unseen(printer, &unseen);
+    }
+}
+
+const char *lq_record_advice(const struct lq_record_finding *finding)
+{
+    static const char *const advice[LILYQ_FINDING_COUNT] = {
+        [LILYQ_MISSING] = "set with 'lilyq apply --whole-file'",
+        [LILYQ_DIFFERENT] =
+            "change the file to match, or the broker with 'lilyq apply "
+            "--whole-file --update'; passwords need '--update-passwords'",
+        [LILYQ_UNEXPECTED] = "lilyq deletes none: add it to the file, or "
+                             "remove it with rabbitmqctl",
+        [LILYQ_UNVERIFIED] = "to verify, use '--whole-file' as an "
+                             "administrator, with the file's variables set"};
+
+    return advice[finding->kind] ? advice[finding->kind] : "nothing to do";
+}
+
+/* Writes each finding about a record, or else the advice for each kind. */
+static void write_records(struct diff_printer *printer, bool advises)
+{
+    const struct lq_array *const list = &printer->about->records;
+    const struct lq_record_finding *const findings = list->items;
+    bool told[LILYQ_FINDING_COUNT] = {false};
+
+    for (size_t i = 0; i < list->count; ++i) {
+        const struct lq_record_finding *const at = &findings[i];
+
+        if (!advises || !told[at->kind]) {
+            write_item(printer, sign_for(at->kind),
+                       advises ? lq_format(printer->arena, "records: %s",
+                                           lq_record_advice(at))
+                               : at->text);
+        }
+        told[at->kind] = true;
     }
 }
 
@@ -485,10 +529,17 @@ enum lq_status lq_diff_text_render(const struct lq_diff_document *about,
     if (shown.diff.findings.count > 0) {
         write_groups(&printer);
     }
-    if (shown.diff.findings.count > 0 && !about->since_review) {
+    if (about->records.count > 0) {
+        write_heading(&printer, "records");
+        write_records(&printer, false);
+        lq_write_text(&printer.writer, "\n");
+    }
+    if (shown.diff.findings.count + about->records.count > 0 &&
+        !about->since_review) {
         lq_write_texts(&printer.writer, style->colour ? LQ_BOLD : "",
                        "What to do", style->colour ? LQ_PLAIN : "", "\n", NULL);
         write_advice(&printer);
+        write_records(&printer, true);
     }
     return lq_writer_end(&printer.writer);
 }

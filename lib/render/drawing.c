@@ -30,11 +30,12 @@ struct language {
                        const struct lq_edge *edge);
 };
 
+/* `title` is that of the files' nodes; `*groups` counts the groups so far. */
 static void write_nodes(struct lq_writer *writer, const struct lq_graph *graph,
-                        const struct language *language)
+                        const struct language *language, const char *title,
+                        size_t *groups)
 {
     const struct lq_logical *group = NULL;
-    size_t groups = 0;
     bool defined = false;
 
     for (size_t i = 0; i < graph->node_count; ++i) {
@@ -45,9 +46,9 @@ static void write_nodes(struct lq_writer *writer, const struct lq_graph *graph,
             lq_write_text(writer, i > 0 ? language->end_group : "");
             if (node->logical) {
                 language->begin_group(writer, node->logical->entry->name,
-                                      groups++);
+                                      (*groups)++);
             } else if (node->label) {
-                language->begin_group(writer, "definitions", groups++);
+                language->begin_group(writer, title, (*groups)++);
                 defined = true;
             } else {
                 lq_write_text(writer, language->begin_shared);
@@ -64,17 +65,25 @@ static enum lq_status render(const struct lq_topology *topology,
                              struct lq_arena *arena,
                              const struct lilyq_sink *sink)
 {
-    struct lq_graph graph;
     struct lq_writer writer;
+    size_t groups = 0;
 
-    if (lq_graph_build(topology, arena, &graph) != LQ_OK) {
-        return LQ_NOMEM;
-    }
     lq_writer_init(&writer, sink);
     lq_write_text(&writer, language->head);
-    write_nodes(&writer, &graph, language);
-    for (size_t i = 0; i < graph.edge_count; ++i) {
-        language->write_edge(&writer, &graph, &graph.edges[i]);
+    for (const struct lq_topology *at = topology; at; at = at->next) {
+        struct lq_graph graph;
+
+        if (lq_graph_build(at, arena, &graph) != LQ_OK) {
+            return LQ_NOMEM;
+        }
+        graph.prefix = at->listed ? lq_format(arena, "v%zu_", groups) : "";
+        write_nodes(&writer, &graph, language,
+                    at->listed ? lq_format(arena, "vhost %s", at->vhost)
+                               : "definitions",
+                    &groups);
+        for (size_t i = 0; i < graph.edge_count; ++i) {
+            language->write_edge(&writer, &graph, &graph.edges[i]);
+        }
     }
     lq_write_text(&writer, topology->logical_count > 0 ? language->legend : "");
     lq_write_text(&writer, language->end);
@@ -161,12 +170,13 @@ static void write_dot_text(struct lq_writer *writer, const char *text,
  * here, so that no other name gives the same ID; where the ID is shown, as in
  * the titles of an SVG, it still looks like a backslash.
  */
-static void write_dot_id(struct lq_writer *writer,
+static void write_dot_id(struct lq_writer *writer, const struct lq_graph *graph,
                          const struct lq_graph_node *node)
 {
-    lq_write_text(writer, is_buckets(node) ? "\"buckets "
-                          : node->is_queue ? "\"queue "
-                                           : "\"exchange ");
+    const char *const kind = node->is_queue ? "queue " : "exchange ";
+
+    lq_write_texts(writer, "\"", graph->prefix,
+                   is_buckets(node) ? "buckets " : kind, NULL);
     write_dot_text(writer, node->name, "&#92;");
     lq_write_text(writer, "\"");
 }
@@ -222,9 +232,8 @@ static void write_dot_node(struct lq_writer *writer,
                            const struct lq_graph *graph,
                            const struct lq_graph_node *node)
 {
-    (void)graph;
     lq_write_text(writer, "    ");
-    write_dot_id(writer, node);
+    write_dot_id(writer, graph, node);
     if (is_buckets(node)) {
         write_dot_buckets(writer, node);
         return;
@@ -281,11 +290,10 @@ static void write_dot_edge(struct lq_writer *writer,
                            const struct lq_graph *graph,
                            const struct lq_edge *edge)
 {
-    (void)graph;
     lq_write_text(writer, "  ");
-    write_dot_id(writer, edge->from);
+    write_dot_id(writer, graph, edge->from);
     lq_write_text(writer, " -> ");
-    write_dot_id(writer, edge->to);
+    write_dot_id(writer, graph, edge->to);
     lq_write_text(writer, " [");
     write_dot_edge_label(writer, edge);
     lq_write_texts(writer, ", color=\"", edge_colour(edge), "\"]\n", NULL);
@@ -400,7 +408,7 @@ static void write_mermaid_id(struct lq_writer *writer,
 {
     const size_t index = (size_t)(node - graph->nodes);
 
-    lq_write_text(writer, node->is_queue ? "q" : "x");
+    lq_write_texts(writer, graph->prefix, node->is_queue ? "q" : "x", NULL);
     lq_write_number(writer,
                     node->is_queue ? index - graph->exchange_count : index);
 }

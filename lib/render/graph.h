@@ -54,6 +54,9 @@ struct lq_graph {
     struct lq_edge *edges;
     size_t edge_count;
     size_t entry_edge_count; /* the later ones are of definitions files */
+    /* Set by who draws: "v2_" sets its nodes apart from other vhosts'; or "".
+     */
+    const char *prefix;
 };
 
 /* Builds the graph in `arena`, in linear time: LQ_OK or LQ_NOMEM. */

@@ -42,6 +42,9 @@ static void write_finding(struct lq_json *json,
     lq_json_text(json, "code", rule->code);
     lq_json_text(json, "slug", rule->slug);
     lq_json_text(json, "severity", lq_lint_severity_word(rule->severity));
+    if (finding->vhost) {
+        lq_json_text(json, "vhost", finding->vhost);
+    }
     lq_json_text_or_null(json, "queue", queue_of(finding));
     lq_json_text_or_null(
         json, "key",

@@ -31,9 +31,11 @@ const char *lq_lint_message(const struct lq_lint_report *report,
             ? ""
             : lq_lint_rule_versions(lq_lint_rule(finding->code), arena);
 
-    return lq_format(arena, "%s%s%s%s%s%s", label, *label ? " " : "",
-                     finding->text, *versions ? " (" : "", versions,
-                     *versions ? ")" : "");
+    return lq_in_vhost(arena, finding->vhost,
+                       lq_format(arena, "%s%s%s%s%s%s", label,
+                                 *label ? " " : "", finding->text,
+                                 *versions ? " (" : "", versions,
+                                 *versions ? ")" : ""));
 }
 
 struct lint_printer {
@@ -60,15 +62,17 @@ static struct finding_group *group_of(struct lint_printer *printer,
                                       const struct lq_lint_finding *finding)
 {
     struct finding_group *group = NULL;
+    const char *key = NULL;
 
     if (!finding->queue || finding->reason) {
         return NULL;
     }
-    group = lq_map_get(&printer->groups, finding->text);
+    key = lq_in_vhost(printer->arena, finding->vhost, finding->text);
+    group = lq_map_get(&printer->groups, key);
     if (!group) {
         group = lq_alloc(printer->arena, sizeof(*group));
         if (group) {
-            (void)lq_map_keep(&printer->groups, finding->text, group);
+            (void)lq_map_keep(&printer->groups, key, group);
         }
     }
     return group;
@@ -304,6 +308,8 @@ static enum lq_status add_case(struct lint_cases *builder,
         item->file = logical->entry->place.file;
         item->line = logical->entry->place.line;
     }
+    item->name =
+        lq_in_vhost(builder->arena, builder->report->vhost, item->name);
     while (status == LQ_OK && *at < builder->report->findings.count &&
            lq_lint_at(builder->report, *at)->logical == logical &&
            lq_lint_at(builder->report, *at)->queue == queue) {
@@ -335,14 +341,6 @@ static enum lq_status build(struct lint_cases *builder,
     enum lq_status status = LQ_OK;
     size_t at = 0;
 
-    builder->rows =
-        lq_alloc_array(builder->arena, builder->report->findings.count,
-                       sizeof(*builder->rows));
-    builder->cases = lq_alloc_array(builder->arena, entries + queues + 1,
-                                    sizeof(*builder->cases));
-    if (!builder->rows || !builder->cases) {
-        return LQ_NOMEM;
-    }
     for (size_t i = 0; i < entries && status == LQ_OK; ++i) {
         if (is_shown(builder->report, &topology->logicals[i], i, at)) {
             status = add_case(builder, &topology->logicals[i], NULL, &at);
@@ -359,10 +357,24 @@ enum lq_status lq_lint_suite(const struct lq_topology *topology,
                              enum lilyq_severity fails_from,
                              struct lq_arena *arena, struct lq_suite *out)
 {
-    struct lint_cases builder = {
-        .report = report, .fails_from = fails_from, .arena = arena};
-    const enum lq_status status = build(&builder, topology);
+    const struct lq_lint_report *const parts =
+        report->parts ? report->parts : report;
+    const size_t count = report->parts ? report->part_count : 1;
+    struct lint_cases builder = {.fails_from = fails_from, .arena = arena};
+    size_t cases = count + (topology ? topology->logical_count : 0);
+    enum lq_status status = LQ_OK;
 
+    for (size_t i = 0; i < count; ++i) {
+        cases += parts[i].graph ? parts[i].graph->count : 0;
+    }
+    builder.rows =
+        lq_alloc_array(arena, report->findings.count, sizeof(*builder.rows));
+    builder.cases = lq_alloc_array(arena, cases, sizeof(*builder.cases));
+    status = builder.rows && builder.cases ? LQ_OK : LQ_NOMEM;
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        builder.report = &parts[i];
+        status = build(&builder, topology);
+    }
     *out = (struct lq_suite){.name = "lilyq lint",
                              .class_name = "lilyq.lint",
                              .cases = builder.cases,

@@ -104,13 +104,20 @@ static void write_logical(struct lq_json *json,
 static void write_summary(struct lq_json *json,
                           const struct lq_topology *topology)
 {
+    struct lq_topology sum = *topology;
+
+    for (const struct lq_topology *at = topology->next; at; at = at->next) {
+        sum.exchange_count += at->exchange_count;
+        sum.queue_count += at->queue_count;
+        sum.binding_count += at->binding_count;
+    }
     lq_json_object_begin(json, "summary");
-    lq_json_count(json, "logical_queues", topology->logical_count);
-    lq_json_count(json, "exchanges", topology->exchange_count);
-    lq_json_count(json, "queues", topology->queue_count);
-    lq_json_count(json, "bindings", topology->binding_count);
-    lq_json_count(json, "buckets", topology->bucket_count);
-    lq_json_capacity(json, "worst_case", &topology->capacity);
+    lq_json_count(json, "logical_queues", sum.logical_count);
+    lq_json_count(json, "exchanges", sum.exchange_count);
+    lq_json_count(json, "queues", sum.queue_count);
+    lq_json_count(json, "bindings", sum.binding_count);
+    lq_json_count(json, "buckets", sum.bucket_count);
+    lq_json_capacity(json, "worst_case", &sum.capacity);
     lq_json_object_end(json);
 }
 
@@ -135,13 +142,23 @@ static void write_logicals(struct lq_json *json,
     lq_json_lines_end(json);
 }
 
-/*
- * A list with a virtual host is one of definitions: it has only what is
- * managed, and nothing beyond declarations.
- */
-static bool is_listed(enum lq_ownership ownership, const char *vhost)
+/* How the objects of one topology are listed. */
+struct plan_listing {
+    const char *vhost; /* that each one names; or NULL */
+    bool declares; /* as definitions: only what is managed, without origins */
+};
+
+/* `vhost` is that of definitions, unless each topology has its own. */
+static struct plan_listing listing_of(const struct lq_topology *topology,
+                                      const char *vhost)
 {
-    return !vhost || ownership == LQ_FRAMEWORK_MANAGED;
+    return (struct plan_listing){topology->listed ? topology->vhost : vhost,
+                                 vhost != NULL};
+}
+
+static bool is_listed(enum lq_ownership ownership, struct plan_listing listing)
+{
+    return !listing.declares || ownership == LQ_FRAMEWORK_MANAGED;
 }
 
 static void write_name(struct lq_json *json, const char *key, const char *name,
@@ -164,51 +181,75 @@ static void write_arguments(struct lq_json *json,
     lq_json_object_end(json);
 }
 
-static void write_exchange(struct lq_json *json,
-                           const struct lq_exchange *exchange,
-                           const char *vhost)
+static void write_exchanges(struct lq_json *json,
+                            const struct lq_topology *topology,
+                            struct plan_listing listing)
 {
-    write_name(json, "name", exchange->name, vhost);
-    lq_json_text(json, "type", lq_exchange_type(exchange));
-    lq_json_bool(json, "durable", !exchange->transient);
-    lq_json_bool(json, "auto_delete", exchange->auto_delete);
-    lq_json_bool(json, "internal", exchange->internal);
-    write_arguments(json, exchange->arguments, exchange->argument_count);
-    if (!vhost) {
-        write_origin(json, exchange->ownership,
-                     lq_exchange_role_word(exchange->role), exchange->logical);
+    for (size_t i = 0; i < topology->exchange_count; ++i) {
+        const struct lq_exchange *const exchange = &topology->exchanges[i];
+
+        if (!is_listed(exchange->ownership, listing)) {
+            continue;
+        }
+        write_name(json, "name", exchange->name, listing.vhost);
+        lq_json_text(json, "type", lq_exchange_type(exchange));
+        lq_json_bool(json, "durable", !exchange->transient);
+        lq_json_bool(json, "auto_delete", exchange->auto_delete);
+        lq_json_bool(json, "internal", exchange->internal);
+        write_arguments(json, exchange->arguments, exchange->argument_count);
+        if (!listing.declares) {
+            write_origin(json, exchange->ownership,
+                         lq_exchange_role_word(exchange->role),
+                         exchange->logical);
+        }
+        lq_json_object_end(json);
     }
-    lq_json_object_end(json);
 }
 
-static void write_queue(struct lq_json *json, const struct lq_queue *queue,
-                        const char *vhost)
+static void write_queues(struct lq_json *json,
+                         const struct lq_topology *topology,
+                         struct plan_listing listing)
 {
-    write_name(json, "name", queue->name, vhost);
-    lq_json_bool(json, "durable", queue->durable);
-    lq_json_bool(json, "auto_delete", queue->auto_delete);
-    write_arguments(json, queue->arguments, queue->argument_count);
-    if (!vhost) {
-        write_origin(json, lq_queue_owner(queue),
-                     lq_queue_role_word(queue->role), queue->logical);
+    for (size_t i = 0; i < topology->queue_count; ++i) {
+        const struct lq_queue *const queue = &topology->queues[i];
+
+        if (!is_listed(lq_queue_owner(queue), listing)) {
+            continue;
+        }
+        write_name(json, "name", queue->name, listing.vhost);
+        lq_json_bool(json, "durable", queue->durable);
+        lq_json_bool(json, "auto_delete", queue->auto_delete);
+        write_arguments(json, queue->arguments, queue->argument_count);
+        if (!listing.declares) {
+            write_origin(json, lq_queue_owner(queue),
+                         lq_queue_role_word(queue->role), queue->logical);
+        }
+        lq_json_object_end(json);
     }
-    lq_json_object_end(json);
 }
 
-static void write_binding(struct lq_json *json,
-                          const struct lq_binding *binding, const char *vhost)
+static void write_bindings(struct lq_json *json,
+                           const struct lq_topology *topology,
+                           struct plan_listing listing)
 {
-    write_name(json, "source", binding->source, vhost);
-    lq_json_text(json, "destination", binding->destination);
-    lq_json_text(json, "destination_type",
-                 binding->to_exchange ? "exchange" : "queue");
-    lq_json_text(json, "routing_key", binding->routing_key);
-    write_arguments(json, binding->arguments, binding->argument_count);
-    if (!vhost) {
-        write_origin(json, lq_owner(binding->logical),
-                     lq_queue_role_word(binding->role), binding->logical);
+    for (size_t i = 0; i < topology->binding_count; ++i) {
+        const struct lq_binding *const binding = &topology->bindings[i];
+
+        if (!is_listed(lq_owner(binding->logical), listing)) {
+            continue;
+        }
+        write_name(json, "source", binding->source, listing.vhost);
+        lq_json_text(json, "destination", binding->destination);
+        lq_json_text(json, "destination_type",
+                     binding->to_exchange ? "exchange" : "queue");
+        lq_json_text(json, "routing_key", binding->routing_key);
+        write_arguments(json, binding->arguments, binding->argument_count);
+        if (!listing.declares) {
+            write_origin(json, lq_owner(binding->logical),
+                         lq_queue_role_word(binding->role), binding->logical);
+        }
+        lq_json_object_end(json);
     }
-    lq_json_object_end(json);
 }
 
 /* The names of the members are those of a RabbitMQ definitions file. */
@@ -217,24 +258,18 @@ static void write_resources(struct lq_json *json,
                             const char *vhost)
 {
     lq_json_lines_begin(json, "exchanges");
-    for (size_t i = 0; i < topology->exchange_count; ++i) {
-        if (is_listed(topology->exchanges[i].ownership, vhost)) {
-            write_exchange(json, &topology->exchanges[i], vhost);
-        }
+    for (const struct lq_topology *at = topology; at; at = at->next) {
+        write_exchanges(json, at, listing_of(at, vhost));
     }
     lq_json_lines_end(json);
     lq_json_lines_begin(json, "queues");
-    for (size_t i = 0; i < topology->queue_count; ++i) {
-        if (is_listed(lq_queue_owner(&topology->queues[i]), vhost)) {
-            write_queue(json, &topology->queues[i], vhost);
-        }
+    for (const struct lq_topology *at = topology; at; at = at->next) {
+        write_queues(json, at, listing_of(at, vhost));
     }
     lq_json_lines_end(json);
     lq_json_lines_begin(json, "bindings");
-    for (size_t i = 0; i < topology->binding_count; ++i) {
-        if (is_listed(lq_owner(topology->bindings[i].logical), vhost)) {
-            write_binding(json, &topology->bindings[i], vhost);
-        }
+    for (const struct lq_topology *at = topology; at; at = at->next) {
+        write_bindings(json, at, listing_of(at, vhost));
     }
     lq_json_lines_end(json);
 }
@@ -245,16 +280,20 @@ static void write_policies(struct lq_json *json,
                            const char *vhost, const struct lq_policy_set *set)
 {
     lq_json_lines_begin(json, "policies");
-    for (size_t i = 0; i < topology->policy_count; ++i) {
-        json_t *const policy = lq_policy_json(&topology->policies[i]);
+    for (const struct lq_topology *at = topology; at; at = at->next) {
+        const char *const in = listing_of(at, vhost).vhost;
 
-        lq_json_value(json, NULL,
-                      vhost
-                          ? lq_json_with(policy, "vhost", lq_json_string(vhost))
-                          : policy);
+        for (size_t i = 0; i < at->policy_count; ++i) {
+            json_t *const policy = lq_policy_json(&at->policies[i]);
+
+            lq_json_value(json, NULL,
+                          in ? lq_json_with(policy, "vhost", lq_json_string(in))
+                             : policy);
+        }
     }
     for (size_t i = 0; set && i < set->own.count; ++i) {
-        write_name(json, "name", set->own.list[i].name, vhost);
+        write_name(json, "name", set->own.list[i].name,
+                   listing_of(topology, vhost).vhost);
         lq_json_own_policy(json, &set->own.list[i]);
         lq_json_object_end(json);
     }
@@ -277,15 +316,39 @@ static void write_warnings(struct lq_json *json, const struct lq_diags *diags)
         const struct lq_diag *const diag = lq_diags_at(diags, i);
 
         if (diag->severity == LQ_WARNING) {
-            write_warning(json, diags->arena, diag->text);
+            write_warning(json, diags->arena,
+                          lq_in_vhost(diags->arena, diag->vhost, diag->text));
         }
     }
     lq_json_lines_end(json);
 }
 
+/* Writes each list of an object, which may be NULL, as a member. */
+static void write_records(struct lq_json *json, json_t *records)
+{
+    for (void *at = json_object_iter(records); at;
+         at = json_object_iter_next(records, at)) {
+        const json_t *const list = json_object_iter_value(at);
+
+        lq_json_lines_begin(json, json_object_iter_key(at));
+        for (size_t i = 0; i < json_array_size(list); ++i) {
+            lq_json_value(json, NULL, json_incref(json_array_get(list, i)));
+        }
+        lq_json_lines_end(json);
+    }
+}
+
 enum lq_status lq_plan_json_render(const struct lq_topology *topology,
                                    const struct lq_diags *diags,
                                    const struct lilyq_sink *sink)
+{
+    return lq_whole_plan_json_render(topology, NULL, diags, sink);
+}
+
+enum lq_status lq_whole_plan_json_render(const struct lq_topology *topology,
+                                         json_t *records,
+                                         const struct lq_diags *diags,
+                                         const struct lilyq_sink *sink)
 {
     struct lq_json json;
 
@@ -299,8 +362,10 @@ enum lq_status lq_plan_json_render(const struct lq_topology *topology,
     if (topology->entries) {
         write_policies(&json, topology, NULL, NULL);
         lq_json_bool(&json, "definitions", true);
-        lq_json_text_or_null(&json, "vhost", topology->vhost);
+        lq_json_text_or_null(&json, "vhost",
+                             topology->listed ? NULL : topology->vhost);
     }
+    write_records(&json, records);
     write_warnings(&json, diags);
     return lq_json_end(&json);
 }
@@ -315,17 +380,32 @@ enum lq_status lq_definitions_render(const struct lq_topology *topology,
     lq_json_begin(&json, sink);
     if (with_vhost) {
         lq_json_lines_begin(&json, "vhosts");
-        lq_json_object_begin(&json, NULL);
-        lq_json_text(&json, "name", vhost);
-        lq_json_object_end(&json);
+        for (const struct lq_topology *at = topology; at; at = at->next) {
+            write_name(&json, "name", listing_of(at, vhost).vhost, NULL);
+            lq_json_object_end(&json);
+        }
         lq_json_lines_end(&json);
     }
-    if (topology->policy_count > 0) {
+    if (topology->policy_count > 0 || topology->listed) {
         write_policies(&json, topology, vhost, policies);
     } else if (policies) {
         lq_json_policies(&json, policies);
     }
     write_resources(&json, topology, vhost);
+    return lq_json_end(&json);
+}
+
+enum lq_status lq_whole_definitions_render(const struct lq_topology *topology,
+                                           json_t *records,
+                                           const struct lq_policy_set *policies,
+                                           const struct lilyq_sink *sink)
+{
+    struct lq_json json;
+
+    lq_json_begin(&json, sink);
+    write_records(&json, records);
+    write_policies(&json, topology, "/", policies);
+    write_resources(&json, topology, "/");
     return lq_json_end(&json);
 }
 

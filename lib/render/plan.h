@@ -18,6 +18,12 @@ enum lq_status lq_plan_json_render(const struct lq_topology *topology,
                                    const struct lq_diags *diags,
                                    const struct lilyq_sink *sink) LQ_CHECK;
 
+/* The same with the lists of lq_records_document(), unless NULL. */
+enum lq_status
+lq_whole_plan_json_render(const struct lq_topology *topology, json_t *records,
+                          const struct lq_diags *diags,
+                          const struct lilyq_sink *sink) LQ_CHECK;
+
 /* The members that describe the main queue of an entry. */
 void lq_json_main_queue(struct lq_json *json, const struct lq_entry *entry);
 
@@ -54,6 +60,12 @@ enum lq_status lq_definitions_render(const struct lq_topology *topology,
                                      const char *vhost, bool with_vhost,
                                      const struct lq_policy_set *policies,
                                      const struct lilyq_sink *sink) LQ_CHECK;
+
+/* The same for `listed` topologies, with the lists of lq_records_document(). */
+enum lq_status
+lq_whole_definitions_render(const struct lq_topology *topology, json_t *records,
+                            const struct lq_policy_set *policies,
+                            const struct lilyq_sink *sink) LQ_CHECK;
 
 struct lq_kubernetes_options {
     const char *cluster;

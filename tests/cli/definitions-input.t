@@ -76,8 +76,6 @@ run "$lilyq" diff --definitions objects.json --no-policies policies.json
 has "$err" "'--no-policies' skips its policies" 'unless they are skipped'
 
 jq '.queues += [{name: "z", vhost: "other"}]' d.json >two.json
-run "$lilyq" plan two.json
-like "$status $err" "^2 .*several vhosts, 'shop', 'other'" 'one of several vhosts must be named'
 run "$lilyq" plan -o tree --vhost other two.json
 is "$out" 'queue z' 'which leaves its objects'
 has "$err" "skipped: 'shop'" 'and names the rest'

@@ -1,0 +1,82 @@
+#include "api/importer.h"
+
+#include "base/buffer.h"
+#include "render/plan.h"
+
+/* Objects in one request: it stays well within the API's size and time. */
+#define IMPORT_MAX 100
+
+static int collect(void *buffer, const char *bytes, size_t length)
+{
+    lq_buffer_add_bytes(buffer, bytes, length);
+    return 0;
+}
+
+/* Imports the declarations among the requests. The others only wait. */
+static enum lq_status import(const struct lq_importer *importer,
+                             const struct lq_request *requests, size_t count)
+{
+    struct lq_exchange exchanges[IMPORT_MAX];
+    struct lq_queue queues[IMPORT_MAX];
+    struct lq_binding bindings[IMPORT_MAX];
+    struct lq_topology part = {
+        .exchanges = exchanges, .queues = queues, .bindings = bindings};
+    struct lq_arena arena;
+    struct lq_buffer body;
+    const struct lilyq_sink sink = {collect, &body};
+    struct lq_response response;
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < count; ++i) {
+        if (requests[i].kind == LQ_DECLARE_EXCHANGE) {
+            exchanges[part.exchange_count++] = *requests[i].of.exchange;
+        } else if (requests[i].kind == LQ_DECLARE_QUEUE) {
+            queues[part.queue_count++] = *requests[i].of.queue;
+        } else if (requests[i].kind == LQ_BIND_QUEUE) {
+            bindings[part.binding_count++] = *requests[i].of.binding;
+        }
+    }
+    lq_arena_init(&arena);
+    lq_buffer_init(&body, &arena);
+    status = lq_definitions_render(&part, importer->vhost, false, NULL, &sink);
+    if (lq_arena_status(&arena, status) == LQ_OK) {
+        status = lq_management_post(importer->management, "definitions",
+                                    lq_buffer_text(&body), &response);
+        if (status == LQ_OK) {
+            status = lq_management_accept(importer->management, &response);
+        }
+    }
+    status = lq_arena_status(&arena, status);
+    lq_arena_free(&arena);
+    return status;
+}
+
+/* An import that fails does not say what it has declared. */
+static enum lq_status run_batch(struct lq_broker *broker,
+                                const struct lq_batch *batch)
+{
+    enum lq_status status = LQ_OK;
+    size_t done = 0;
+
+    for (size_t i = 0; i < batch->count; ++i) {
+        batch->answers[i] = (struct lq_answer){.kind = LQ_UNSENT};
+    }
+    while (status == LQ_OK && done < batch->count &&
+           !(batch->tick && batch->tick(batch->data, done))) {
+        const size_t left = batch->count - done;
+        const size_t end = done + (left < IMPORT_MAX ? left : IMPORT_MAX);
+
+        status = import((const struct lq_importer *)broker,
+                        batch->requests + done, end - done);
+        for (; done < end; ++done) {
+            batch->answers[done].kind = status == LQ_OK ? LQ_DONE : LQ_UNKNOWN;
+        }
+    }
+    return status;
+}
+
+struct lq_importer lq_importer_of(struct lq_management *management,
+                                  const char *vhost)
+{
+    return (struct lq_importer){{.run = run_batch}, management, vhost};
+}
