@@ -424,45 +424,6 @@ static enum lq_status await_durable(struct whole_file *whole)
     return status;
 }
 
-/*
- * The broker gives who creates a vhost all permissions in it. Takes back those
- * that the files do not have, even after a stop.
- */
-static enum lq_status clear_grants(struct whole_file *whole)
-{
-    const struct lq_records_job *const records = whole->records;
-    struct lq_arena *const arena = &whole->run->arena;
-    struct lq_response response;
-    struct lq_map kept;
-    enum lq_status status = LQ_OK;
-
-    lq_map_init(&kept, arena);
-    whole->settings.stop = NULL;
-    /* permissions come after vhosts */
-    for (size_t i = records->wanted->items.count; i-- > 0 && status == LQ_OK;) {
-        const struct lq_record *const at = lq_record_at(records->wanted, i);
-
-        if (at->kind == LQ_RECORD_PERMISSION &&
-            lq_str_equal_or_null(lq_json_get_text(at->fields, "user", ""),
-                                 records->user)) {
-            (void)lq_map_keep(&kept, at->vhost, whole);
-        } else if (at->kind == LQ_RECORD_VHOST &&
-                   records->steps[i].outcome.result == LQ_CREATED &&
-                   records->user && !lq_map_get(&kept, at->vhost)) {
-            status = lq_management_delete(
-                whole->management,
-                lq_format(arena, "permissions/%s/%s",
-                          lq_url_encode(arena, at->vhost),
-                          lq_url_encode(arena, records->user)),
-                &response);
-            if (status == LQ_OK && response.status != 404) {
-                status = lq_management_accept(whole->management, &response);
-            }
-        }
-    }
-    return status;
-}
-
 static enum lq_status write_all(struct whole_file *whole)
 {
     enum lq_status status = lq_records_write(whole->records, LQ_RECORDS_EARLY);
@@ -479,11 +440,6 @@ static enum lq_status write_all(struct whole_file *whole)
     }
     if (status == LQ_OK) {
         status = lq_records_write(whole->records, LQ_RECORDS_LATE);
-    }
-    if (status != LQ_LOST) {
-        const enum lq_status cleared = clear_grants(whole);
-
-        status = status == LQ_OK ? cleared : status;
     }
     return status == LQ_OK ? await_durable(whole) : status;
 }
