@@ -208,7 +208,8 @@ static void add_amount(const struct demand *demand, struct amount *sum,
     sum->messages += count;
     sum->bytes +=
         count < queue->messages ? bytes / queue->messages * count : bytes;
-    if (queue->bytes == 0 && backlog->property_bytes == 0) {
+    if (queue->bytes == 0 && backlog->property_bytes == 0 &&
+        (backlog->is_measured || LQ_FROM_ENTRY(demand->target->planned))) {
         sum->unsized += count;
     }
 }
@@ -347,8 +348,8 @@ static void check_limits(const struct demand *demand, struct lq_diags *diags)
                !surely_fits(demand, after->bytes)) {
         (void)lq_error(diags, demand->target->planned->place,
                        "queue '%s' gets a lower limit in bytes, and the broker "
-                       "does not report the size of its messages: plan "
-                       "x-overflow = reject-publish, or consume them first",
+                       "does not report the size of its messages: run again "
+                       "once it has statistics, or consume them first",
                        demand->name);
     }
 }

@@ -8,14 +8,15 @@
 /* What a queue holds. The message count is that of `queue`. */
 struct lq_backlog {
     struct lq_live_queue *queue;
-    bool is_own;       /* of a migrated group, so that the user may read it */
-    bool is_deleted;   /* by the migration */
-    bool has_amqp10;   /* messages with a sign of AMQP 1.0 */
-    bool is_moved;     /* lilyq publishes its messages again */
-    bool to_quorum;    /* they move to a quorum queue */
-    bool needs_size;   /* its bytes count towards a replaced queue */
-    uint64_t held;     /* at-least-once dead letters among the messages */
-    uint64_t expiring; /* known to have a short expiration of their own */
+    bool is_own;      /* of a migrated group, so that the user may read it */
+    bool is_deleted;  /* by the migration */
+    bool has_amqp10;  /* messages with a sign of AMQP 1.0 */
+    bool is_moved;    /* lilyq publishes its messages again */
+    bool to_quorum;   /* they move to a quorum queue */
+    bool needs_size;  /* its bytes count towards a replaced queue */
+    bool is_measured; /* as far as it can be; no earlier refusal stopped that */
+    uint64_t held;    /* at-least-once dead letters among the messages */
+    uint64_t expiring;       /* known to have a short expiration of their own */
     uint64_t property_bytes; /* 0: unknown */
 };
 

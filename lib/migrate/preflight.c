@@ -506,6 +506,7 @@ enum lq_status lq_preflight_messages(struct lq_session *session,
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < flows->backlogs.count && status == LQ_OK; ++i) {
+        backlogs[i]->is_measured = true;
         if (should_inspect(flows, backlogs[i])) {
             status = unless_refused(session, inspect(session, backlogs[i]));
         }

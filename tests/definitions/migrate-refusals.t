@@ -1,0 +1,158 @@
+#!/bin/bash
+#
+# What 'lilyq migrate' refuses or warns of for a definitions file: all reasons
+# come in one run, nothing is written, and each piece of advice works.
+
+# shellcheck disable=SC2034 # for node.sh
+node_plugins=rabbitmq_consistent_hash_exchange,rabbitmq_federation,rabbitmq_shovel
+unset BROKER_PORT # a broker of its own
+# shellcheck source=tests/definitions/lib.sh
+. "${BASH_SOURCE[0]%/*}/lib.sh"
+
+migrate() {
+    run "$lilyq" migrate --url "$url" "${managed[@]}" "$@"
+    printf '%s\n' "$out" "$err" >>"$seen"
+    err=$(tr -s '\n ' ' ' <<<"$err")
+}
+
+# queues NAME=ARGUMENTS...: base.json has them, bound to "in" with their names
+queues() {
+    jq -n '$ARGS.positional | map(capture("(?<name>[^=]*)=(?<arguments>.*)")) | {
+        exchanges: [{name: "in", type: "topic"}],
+        queues: map(.arguments |= ("{\(.)}" | fromjson)),
+        bindings: map({source: "in", destination: .name, routing_key: .name}),
+        policies: []}' --args "$@" >base.json
+}
+
+# arguments QUEUE ARGUMENTS: a filter that adds them
+arguments() {
+    echo "(.queues[] | select(.name == \"$1\").arguments) += {$2}"
+}
+
+# fill COUNT QUEUE...
+fill() {
+    pika 'for queue in sys.argv[3:]:
+    for number in range(int(sys.argv[2])):
+        channel.basic_publish("", queue, str(number))' "$@"
+}
+
+# kept COUNT QUEUE...: takes their messages
+kept() {
+    local queue
+    for queue in "${@:2}"; do
+        is "$(pika 'while (got := channel.basic_get(sys.argv[2], auto_ack=True))[0]:
+    print(int(got[2]))' "$queue")" "$(seq 0 $(($1 - 1)))" "'$queue' has its messages, in order"
+    done
+}
+
+# set_policy KIND NAME PATTERN DEFINITION
+set_policy() {
+    api PUT "$1/$vhost/$2" "$(jq -n --arg pattern "$3" \
+        "{\$pattern, definition: {$4}, \"apply-to\": \"queues\"}")"
+}
+
+# shovel NAME FROM TO: it is defined in another vhost
+shovel() {
+    local -r uri=amqp://$BROKER_USER:$BROKER_PASSWORD@127.0.0.1:$BROKER_PORT/$vhost
+    api PUT "parameters/shovel/$elsewhere/$1" "{\"value\": {\"src-uri\": \"$uri\",
+        \"src-queue\": \"$2\", \"dest-uri\": \"$uri\", \"dest-queue\": \"$3\"}}"
+}
+
+new_vhost
+elsewhere=$vhost
+
+# What a queue is, and what leads to it.
+new_vhost
+queues log='"x-queue-type": "stream"' idle='"x-expires": 600000' brief= hashed= \
+    federated= shovelled= named= parked= fails= temporary= capped=
+write '.queues += [{name: "session", auto_delete: true}, {name: "outbox"}]
+    | .exchanges += [{name: "ring", type: "x-consistent-hash"}, {name: "out", type: "direct"}]
+    | .bindings += [{source: "ring", destination: "hashed", routing_key: "1"}]
+    | del(.bindings[] | select(.destination == "named"))'"
+    | $(arguments fails '"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "parked"')"
+mv d.json base.json
+apply base.json "${managed[@]}"
+exits 0 'the old file is applied'
+set_policy policies upstream '^federated$' '"federation-upstream-set": "all"'
+set_policy policies short '^temporary[.]' '"message-ttl": 1'
+set_policy operator-policies unused '^capped[.]' '"expires": 1000'
+shovel feed outbox shovelled
+moved=(brief hashed federated shovelled named parked temporary capped)
+fill 5 "${moved[@]}"
+change='(.queues[] | select(.name != "outbox" and .name != "fails").arguments)
+    += {"x-max-length-bytes": 100000} | .exchanges[2].type = "fanout"'
+write "$change | $(arguments brief '"x-expires": 5000')"
+before=$(contents)
+migrate d.json
+exits 4 'the new file is refused'
+is "$(contents)" "$before" 'and nothing is written'
+for reason in "'log' is of type 'stream'" "'session' is auto-delete" \
+    "'idle' is deleted with its messages after 600000 ms" \
+    "'brief' would be deleted with its messages after 5000 ms" \
+    "'hashed' is bound to exchange 'ring' of type 'x-consistent-hash'" \
+    "'federated' is federated by policy 'upstream'" \
+    "'shovelled' is the destination of shovel 'feed' in vhost '$elsewhere'" \
+    "'named' has no binding" "'parked' gets the dead letters of queue 'fails' by name" \
+    "'temporary.lilyq-migrate', for which policy 'short' would set message-ttl = 1" \
+    "operator policy 'unused' would set expires = 1000" \
+    "exchange 'out' cannot be replaced"; do
+    has "$err" "$reason" "one run says: $reason"
+done
+
+mapfile -t patterns < <(grep -o "with the pattern '[^']*" <<<"$err" | cut -d "'" -f 2)
+set_policy policies short "${patterns[0]}" '"message-ttl": 1'
+set_policy operator-policies unused "${patterns[1]}" '"expires": 1000'
+for gone in queues/"$vhost"/{log,session,idle} "exchanges/$vhost/out" \
+    "policies/$vhost/upstream" "parameters/shovel/$elsewhere/feed" \
+    "bindings/$vhost/e/ring/q/hashed/1"; do
+    api DELETE "$gone"
+done
+write "$change"
+migrate d.json --publishers-stopped
+exits 0 'with the advice followed, it migrates'
+kept 5 "${moved[@]}"
+run "$lilyq" diff --url "$url" "${managed[@]}" d.json --fail-on missing,different
+exits 0 'and the broker has all of the file'
+
+# What the new queue would drop, and what it loses.
+new_vhost
+queues ring='"x-max-length": 5' fewer= smaller= sooner= later= ranked='"x-max-priority": 5' dead=
+apply base.json
+mirrored='"dead-letter-exchange": "in", "dead-letter-routing-key": "dead", "queue-mode": "lazy"'
+at_least 4.0 || mirrored+=', "ha-mode": "all"'
+set_policy policies classic '^ranked' "$mirrored"
+fill 5 ring fewer smaller sooner later ranked
+change='.queues[].arguments += {"x-queue-type": "quorum"} | del(.queues[].arguments["x-max-priority"])'
+change+=" | $(arguments later '"x-message-ttl": 600000')"
+write "$change | $(arguments fewer '"x-max-length": 4') |
+    $(arguments smaller '"x-max-length-bytes": 4') | $(arguments sooner '"x-message-ttl": 2000')"
+before=$(contents)
+migrate d.json
+exits 4 'a backlog that the new queue would drop is refused'
+is "$(contents)" "$before" 'and nothing is written'
+has "$err" "'fewer' holds 5 messages, but its limit would be 4" 'for its length'
+like "$err" "'smaller' holds [0-9]+ bytes[a-z ]*, but its limit would be 4" 'for its size'
+has "$err" "'sooner' holds 5 messages, which its TTL of 2000 ms would expire" 'for its TTL'
+hasnt "$err" "'ring' holds" 'but not a full queue that keeps its limit'
+
+write "$change | $(arguments fewer '"x-max-length": 5')"
+migrate d.json -n -o json
+is "$(jq -c '[.steps[] | select(.kind == "declare-queue" and (.name | endswith("migrate"))).arguments
+    | [.["x-overflow"], .["x-max-length"], .["x-message-ttl"]]] | unique' <<<"$out")" \
+    '[["reject-publish",null,null]]' 'no temporary queue has a limit or a TTL'
+new_user operator '.*' '.*' '.*'
+api PUT "users/$user" "{\"password\": \"$user_password\", \"tags\": \"management\"}"
+LILYQ_PASSWORD=$user_password url=$user_url migrate d.json -n
+exits 3 'a user who sees no shovels is not refused'
+has "$err" 'does not show shovels to this user' 'but warned'
+migrate d.json
+exits 0 'with room for the backlog, it migrates'
+has "$err" "'ranked' loses dead-letter-exchange = in, dead-letter-routing-key = dead of policy 'classic'" \
+    'the keys of a policy for classic queues are named'
+at_least 4.0 || has "$err" 'quorum queues ignore a policy with ha-mode' 'with the cause'
+has "$err" "'ranked' loses the priorities" 'and so are priorities'
+has "$err" "the TTL of 5 messages in queue 'later' starts again" 'and a TTL that starts again'
+kept 5 ring fewer smaller sooner later ranked
+
+no_password_shown
+done_testing
