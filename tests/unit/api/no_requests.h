@@ -18,6 +18,19 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
     return LQ_OK;
 }
 
+enum lq_status lq_operator_policy_guard(
+    struct lq_records_job *records, const struct lq_policy_job *like,
+    const struct lq_topology *plan, const struct lq_live *live,
+    const struct lilyq_connection *connection)
+{
+    (void)records;
+    (void)like;
+    (void)plan;
+    (void)live;
+    (void)connection;
+    return LQ_OK;
+}
+
 enum lq_status lq_live_ask_types(const struct lq_management_settings *settings,
                                  const struct lq_topology *plan,
                                  struct lq_diags *diags, struct lq_live *live)
