@@ -78,14 +78,13 @@ for slug in dead-letter-{unroutable,cycle} delivery-limit-drops queue-expires \
     header-ignored; do
     shown_by[$slug]=any-topology
 done
-while read -r slug; do
-    ok "the hazard of $slug is shown" \
+not_shown=$(sed -n '/^It leaves out the codes/,/^\.S[hs] /p' "$root/man/lilyq-lint.7" |
+    grep -oE 'LQ[0-9]{3}' | paste -s -d ' ')
+while read -r code slug; do
+    [[ $not_shown == *$code* ]] || ok "the hazard of $slug is shown" \
         test -x "$root/tests/hazards/${shown_by[$slug]:-$slug}.t"
-done < <(awk '/^\.It Cm LQ/ { slug = $4 } /^Shown on/ { print slug }' \
-    "$root/man/lilyq-lint.7")
-is "$(awk '/^\.It Cm LQ/ { if (code) print code; code = $3 }
-    /^Shown on/ { code = "" } /^\.Sh EXAMPLES/ && code { print code }' \
-    "$root/man/lilyq-lint.7" | paste -s -d ' ')" \
+done < <(sed -n 's/^\.It Cm LQ/LQ/p' "$root/man/lilyq-lint.7")
+is "$not_shown" \
     'LQ011 LQ020 LQ021 LQ023 LQ026 LQ027 LQ028 LQ029 LQ030 LQ031 LQ032 LQ044 LQ045 LQ046 LQ056 LQ063 LQ064 LQ065' \
     'only findings about the input and its limits, or about too old a version, are not shown'
 
