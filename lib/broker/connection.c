@@ -1,6 +1,7 @@
 #include "broker/connection.h"
 
 #include "base/clock.h"
+#include "base/shell.h"
 #include "base/text.h"
 
 #include <openssl/x509_vfy.h>
@@ -24,6 +25,23 @@ enum lq_status lq_vhost_check(const char *name, struct lq_diags *diags)
                : lq_error(diags, NULL,
                           "vhost must be at most %d bytes of UTF-8, not '%s'",
                           VHOST_MAX_BYTES, name);
+}
+
+const char *lq_vhost_advice(const struct lq_connection *connection,
+                            struct lq_arena *arena)
+{
+    const char *const vhost = lq_shell_quoted(arena, connection->vhost);
+    const char *const user =
+        connection->username ? connection->username : "USER";
+    /* a name that begins with a dash must not be taken for an option */
+    const bool dashed = *connection->vhost == '-';
+
+    return lq_format(
+        arena,
+        "; to create it: rabbitmqctl add_vhost %s%s && rabbitmqctl "
+        "set_permissions %s%s %s%s '.*' '.*' '.*'",
+        dashed ? "-- " : "", vhost, dashed ? "--vhost=" : "-p ", vhost,
+        *user == '-' ? "-- " : "", lq_shell_quoted(arena, user));
 }
 
 void lq_connection_settle(struct lq_connection *connection)

@@ -60,6 +60,13 @@ bool lq_is_vhost(const char *name);
 enum lq_status lq_vhost_check(const char *name,
                               struct lq_diags *diags) LQ_CHECK;
 
+/*
+ * "; to create it: rabbitmqctl ...", which also gives the user of a settled
+ * connection all permissions in its virtual host.
+ */
+const char *lq_vhost_advice(const struct lq_connection *connection,
+                            struct lq_arena *arena);
+
 /* Fills in the default of everything that is not set. */
 void lq_connection_settle(struct lq_connection *connection);
 

@@ -48,9 +48,10 @@ fault login "$refused" 'API: access is refused: Login failed\x1b[31m (401)' \
     'a wrong password'
 fault forbidden "$refused" 'API: access is refused (403)' \
     'a refusal without a reason'
-fault novhost "$refused" 'API: there is no such virtual host, or this user may not use it: Not Found (404)' \
+create="; to create it: rabbitmqctl add_vhost / && rabbitmqctl set_permissions -p / someone '.*' '.*' '.*'"
+fault novhost "$refused" 'API: there is no such virtual host, or this user may not use it: Not Found (404)'"$create" \
     'a virtual host that is not there'
-fault vhost "$refused" 'API: there is no such virtual host: vhost_not_found (400)' \
+fault vhost "$refused" 'API: there is no such virtual host: vhost_not_found (400)'"$create" \
     'a virtual host that is not there, in other words'
 fault broken "$lost" 'API: the request failed: it broke (500)' 'an API that fails'
 fault silent500 "$lost" 'API: the request failed (500)' 'an API that fails in silence'

@@ -27,11 +27,14 @@ static enum lq_status turned_away(struct lq_link *link,
                             "the broker takes no more connections: %s (530)",
                             text);
     }
+    if (close->reply_code == AMQP_NOT_ALLOWED && strstr(text, "not found")) {
+        return lq_amqp_fail(
+            link, LQ_REFUSED, "there is no such virtual host: %s (530)%s", text,
+            lq_vhost_advice(&link->connection, link->diags->arena));
+    }
     if (close->reply_code == AMQP_NOT_ALLOWED) {
-        return lq_amqp_fail(link, LQ_REFUSED, "%s: %s (530)",
-                            strstr(text, "not found")
-                                ? "there is no such virtual host"
-                                : "this user may not use the virtual host",
+        return lq_amqp_fail(link, LQ_REFUSED,
+                            "this user may not use the virtual host: %s (530)",
                             text);
     }
     return lq_amqp_closed(link, close);

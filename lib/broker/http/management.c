@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/http/link.h"
+#include "broker/url.h"
 #include "json/parse.h"
 
 #include <limits.h>
@@ -560,6 +561,24 @@ static bool is_wrong_prefix(struct lq_management *management)
            (response.status == 404 || response.status == 406);
 }
 
+/* How to create the virtual host if a refusal says that it is missing, or "".
+ */
+static const char *vhost_advice(const struct lq_management *management,
+                                const struct lq_response *response,
+                                const char *reason)
+{
+    struct lq_arena *const arena = management->diags->arena;
+    const char *const last = strrchr(response->url, '/');
+    const bool lists_vhost =
+        last &&
+        lq_str_equal(last + 1, lq_url_encode(arena, management->peer.vhost));
+
+    return strstr(reason, "vhost_not_found") ||
+                   (response->status == 404 && *reason && lists_vhost)
+               ? lq_vhost_advice(&management->peer, arena)
+               : "";
+}
+
 /* Reports that a request was not granted. */
 static enum lq_status refused(struct lq_management *management,
                               const struct lq_response *response)
@@ -579,8 +598,9 @@ static enum lq_status refused(struct lq_management *management,
             status);
     }
     return lq_management_fail(management, status >= 500 ? LQ_LOST : LQ_REFUSED,
-                              "%s%s%s (%d)", status_words(status, reason),
-                              *reason ? ": " : "", reason, status);
+                              "%s%s%s (%d)%s", status_words(status, reason),
+                              *reason ? ": " : "", reason, status,
+                              vhost_advice(management, response, reason));
 }
 
 enum lq_status lq_management_expect(struct lq_management *management,
