@@ -95,10 +95,13 @@ static enum exit_code conclude(const struct invocation *invocation,
         report_note(reporter,
                     "v2 cannot express %s; these work on any topology:",
                     words_count(arena, imported->impossible, "queue"));
+        if (!file) {
+            report_note(reporter, "  lilyq export > definitions.json");
+        }
         report_note(reporter, "  lilyq plan|diff|apply %s",
                     file && !lq_str_equal(file, "-")
                         ? lq_printable(arena, file, strlen(file))
-                        : "FILE, with the broker's exported definitions");
+                        : "definitions.json");
         report_note(reporter, "  lilyq lint --all-queues");
         report_note(reporter, "  lilyq dlq list --all-queues");
         report_note(reporter,
@@ -150,7 +153,7 @@ const struct command cmd_import = {
         "changes nothing.\n"
         "\n"
         "It needs the management API (--management-url) or exported "
-        "definitions.",
+        "definitions. 'lilyq export' prints any topology as it is.",
     .examples = "  lilyq import --definitions rabbit.json > lilyq.ini\n",
     .common = {"definitions", "management-url", "queue"},
     .operands = OPERAND_NONE,

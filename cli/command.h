@@ -53,7 +53,7 @@ struct command {
     enum exit_code (*run)(struct invocation *invocation); /* NULL for a group */
 };
 
-#define COMMAND_COUNT 25
+#define COMMAND_COUNT 26
 
 /* In the order of 'lilyq help'. */
 extern const struct command *const commands[COMMAND_COUNT];
@@ -110,6 +110,7 @@ extern const struct command cmd_policies;
 extern const struct command cmd_permissions;
 extern const struct command cmd_alerts;
 extern const struct command cmd_import;
+extern const struct command cmd_export;
 extern const struct command cmd_init;
 extern const struct command cmd_keys;
 extern const struct command cmd_completion;

@@ -903,6 +903,17 @@ lilyq_import(struct lilyq *run, const struct lilyq_source *source,
 LILYQ_API enum lilyq_status lilyq_render_import(struct lilyq *run,
                                                 const struct lilyq_sink *sink);
 
+/*
+ * Writes the topology of the connection's virtual host as a sorted definitions
+ * file without secrets; with LILYQ_OPTION_WHOLE_FILE, every virtual host and
+ * the users, permissions and parameters. It needs the management API and no
+ * plan. `hooks` may be NULL. Returns as a function that renders, or
+ * LILYQ_REFUSED or LILYQ_LOST before it writes anything.
+ */
+LILYQ_API enum lilyq_status
+lilyq_export(struct lilyq *run, const struct lilyq_connection *connection,
+             const struct lilyq_hooks *hooks, const struct lilyq_sink *sink);
+
 /* How serious a finding of lilyq_lint() is. */
 enum lilyq_severity {
     LILYQ_SEVERITY_NOTE,    /* good to know */

@@ -81,12 +81,13 @@ static enum lq_status expect_entries(struct lilyq *run,
     }
     return import->entries.count > 0
                ? LQ_OK
-               : lq_error(&run->diags, &place,
-                          "vhost '%s' has nothing to import: no retries or "
-                          "dead letters in %s; plan, diff and apply take a "
-                          "definitions file as it is",
-                          vhost,
-                          lq_counted(&run->arena, live->queues.count, "queue"));
+               : lq_error(
+                     &run->diags, &place,
+                     "vhost '%s' has nothing to import: no retries or "
+                     "dead letters in %s; plan, diff and apply take a "
+                     "definitions file as it is, such as 'lilyq export' prints",
+                     vhost,
+                     lq_counted(&run->arena, live->queues.count, "queue"));
 }
 
 static size_t count_buckets(const struct lq_import *import)

@@ -164,15 +164,6 @@ static struct lq_finding *add(struct undefined_search *search,
     return &item->finding;
 }
 
-/* Whether a queue belongs to a connection, so that no file can define it. */
-static bool is_temporary(const struct lq_live *live, const char *name)
-{
-    const struct lq_live_queue *const queue = lq_live_queue(live, name);
-
-    return !queue || queue->exclusive == LQ_LIVE_YES ||
-           lq_name_is_reserved(name);
-}
-
 /* The queue that `lilyq migrate` made this one for, or NULL. */
 static const char *original_of(const struct undefined_search *search,
                                const char *queue)
@@ -221,7 +212,7 @@ static void check_binding(struct undefined_search *search,
 
     if (lq_is_system_binding(search->live, binding) ||
         (!binding->to_exchange &&
-         (is_temporary(search->live, binding->destination) ||
+         (lq_is_connection_queue(search->live, binding->destination) ||
           is_stand_in(search, binding->destination) ||
           (search->as_notes &&
            find(search, LQ_QUEUE, binding->destination)->leftover)))) {
@@ -242,7 +233,7 @@ static void check_queue(struct undefined_search *search, const char *name)
 {
     struct lq_finding *finding = NULL;
 
-    if (is_temporary(search->live, name) ||
+    if (lq_is_connection_queue(search->live, name) ||
         lq_is_system_queue(search->live, name)) {
         return;
     }

@@ -6,8 +6,7 @@
 #include "definitions/object.h"
 
 #include "base/text.h"
-
-#include <string.h>
+#include "live/planned.h"
 
 void lq_objects_add_default_type(struct lq_objects *objects,
                                  struct lq_default_type *type)
@@ -39,20 +38,8 @@ static bool applies(const struct lq_default_type *type, const char *vhost)
 static void set_type(struct lq_queue *queue, const char *type,
                      struct lq_arena *arena)
 {
-    static const char key[] = "x-queue-type";
-    const size_t count = queue->argument_count;
-    struct lq_argument *arguments = NULL;
-
-    if (!queue->durable || queue->auto_delete ||
-        lq_argument_find(queue->arguments, count, key)) {
-        return;
-    }
-    arguments = lq_alloc_array(arena, count + 1, sizeof(*arguments));
-    if (arguments) {
-        memcpy(arguments, queue->arguments, count * sizeof(*arguments));
-        arguments[count] = (struct lq_argument){key, LQ_LONGSTR, type, 0};
-        queue->arguments = arguments;
-        queue->argument_count = count + 1;
+    if (queue->durable && !queue->auto_delete &&
+        lq_planned_set_type(queue, type, arena)) {
         queue->default_typed = true;
     }
 }

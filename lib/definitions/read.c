@@ -95,16 +95,11 @@ static void read_exchange(struct file_reader *reader, json_t *value,
     struct lq_live_exchange found = {0};
 
     lq_read_exchange(&reader->intake, value, &found);
-    out->as.exchange = (struct lq_exchange){
-        .name = found.name,
-        .ownership = is_external(value) ? LQ_EXTERNAL : LQ_FRAMEWORK_MANAGED,
-        .place = &out->place,
-        .type = found.type,
-        .transient = found.durable == LQ_LIVE_NO,
-        .auto_delete = found.auto_delete == LQ_LIVE_YES,
-        .internal = found.internal == LQ_LIVE_YES,
-        .arguments = lq_planned_table_of(&found.arguments, reader->arena),
-        .argument_count = found.arguments.count};
+    out->as.exchange = lq_planned_exchange_of(&found, reader->arena);
+    out->as.exchange.place = &out->place;
+    if (is_external(value)) {
+        out->as.exchange.ownership = LQ_EXTERNAL;
+    }
     if (untyped && lq_check_ok(&reader->intake.check)) {
         warn(reader, out, NULL, "has no 'type', and is taken to be direct");
     }
@@ -117,14 +112,9 @@ static void read_queue(struct file_reader *reader, json_t *value,
     const char *type = NULL;
 
     lq_read_queue(&reader->intake, value, &found);
-    out->as.queue = (struct lq_queue){
-        .name = found.name,
-        .durable = found.durable != LQ_LIVE_NO,
-        .auto_delete = found.auto_delete == LQ_LIVE_YES,
-        .arguments = lq_planned_table_of(&found.arguments, reader->arena),
-        .argument_count = found.arguments.count,
-        .place = &out->place,
-        .external = is_external(value)};
+    out->as.queue = lq_planned_queue_of(&found, reader->arena);
+    out->as.queue.place = &out->place;
+    out->as.queue.external = is_external(value);
     if (!lq_check_ok(&reader->intake.check)) {
         return;
     }

@@ -326,7 +326,7 @@ static void ask_all(struct api *api,
     if (wants->exclusive && wants->expected_queues >= MANY_QUEUES) {
         count_queues_early(api, settings);
     }
-    whole = ask_definitions(api);
+    whole = !wants->lists && ask_definitions(api);
     if (!whole) {
         ask_lists(api, wants);
     }

@@ -83,6 +83,50 @@ struct lq_argument *lq_planned_table_of(const struct lq_live_arguments *table,
     return arguments;
 }
 
+struct lq_exchange lq_planned_exchange_of(const struct lq_live_exchange *found,
+                                          struct lq_arena *arena)
+{
+    return (struct lq_exchange){
+        .name = found->name,
+        .ownership = LQ_FRAMEWORK_MANAGED,
+        .type = found->type,
+        .transient = found->durable == LQ_LIVE_NO,
+        .auto_delete = found->auto_delete == LQ_LIVE_YES,
+        .internal = found->internal == LQ_LIVE_YES,
+        .arguments = lq_planned_table_of(&found->arguments, arena),
+        .argument_count = found->arguments.count};
+}
+
+struct lq_queue lq_planned_queue_of(const struct lq_live_queue *found,
+                                    struct lq_arena *arena)
+{
+    return (struct lq_queue){.name = found->name,
+                             .durable = found->durable != LQ_LIVE_NO,
+                             .auto_delete = found->auto_delete == LQ_LIVE_YES,
+                             .arguments =
+                                 lq_planned_table_of(&found->arguments, arena),
+                             .argument_count = found->arguments.count};
+}
+
+bool lq_planned_set_type(struct lq_queue *queue, const char *type,
+                         struct lq_arena *arena)
+{
+    static const char key[] = "x-queue-type";
+    const size_t count = queue->argument_count;
+    struct lq_argument *const arguments =
+        lq_argument_find(queue->arguments, count, key)
+            ? NULL
+            : lq_alloc_array(arena, count + 1, sizeof(*arguments));
+
+    if (arguments) {
+        memcpy(arguments, queue->arguments, count * sizeof(*arguments));
+        arguments[count] = (struct lq_argument){key, LQ_LONGSTR, type, 0};
+        queue->arguments = arguments;
+        queue->argument_count = count + 1;
+    }
+    return arguments != NULL;
+}
+
 struct lq_binding *lq_planned_binding_of(const struct lq_live_binding *binding,
                                          struct lq_arena *arena)
 {

@@ -17,6 +17,16 @@ struct lq_live_arguments lq_live_table_of(const struct lq_argument *arguments,
 struct lq_argument *lq_planned_table_of(const struct lq_live_arguments *table,
                                         struct lq_arena *arena);
 
+/* A broker's exchange or queue as a planned one; unknown is as in an import. */
+struct lq_exchange lq_planned_exchange_of(const struct lq_live_exchange *found,
+                                          struct lq_arena *arena);
+struct lq_queue lq_planned_queue_of(const struct lq_live_queue *found,
+                                    struct lq_arena *arena);
+
+/* Gives a queue an x-queue-type unless it has one; whether it did. */
+bool lq_planned_set_type(struct lq_queue *queue, const char *type,
+                         struct lq_arena *arena);
+
 /* A broker's binding as a planned one; NULL when out of memory. */
 struct lq_binding *lq_planned_binding_of(const struct lq_live_binding *binding,
                                          struct lq_arena *arena);

@@ -10,6 +10,7 @@
 struct lq_live_wants {
     bool policies;  /* operator policies too */
     bool exclusive; /* exclusive queues too, if anything may be bound to one */
+    bool lists;     /* never the definitions, which only some users get */
     bool sums;      /* LQ_LIVE_HAS_SUMS, if the user may see them */
     bool figures;   /* messages and consumers of queues; slow on big brokers */
     bool limits;    /* what keeps a queue from being declared: `max_queues`,

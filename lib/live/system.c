@@ -49,6 +49,14 @@ bool lq_is_system_queue(const struct lq_live *live, const char *name)
            lq_live_text(lq_live_queue(live, name), PURPOSE_ARGUMENT);
 }
 
+bool lq_is_connection_queue(const struct lq_live *live, const char *name)
+{
+    const struct lq_live_queue *const queue = lq_live_queue(live, name);
+
+    return !queue || queue->exclusive == LQ_LIVE_YES ||
+           lq_name_is_reserved(name);
+}
+
 bool lq_is_system_binding(const struct lq_live *live,
                           const struct lq_live_binding *binding)
 {

@@ -21,6 +21,12 @@ bool lq_is_system_exchange(const struct lq_live *live, const char *name);
 bool lq_is_system_queue(const struct lq_live *live, const char *name);
 
 /*
+ * Whether a queue belongs to a connection, so that no file can define it: it is
+ * exclusive, server-named, or not listed.
+ */
+bool lq_is_connection_queue(const struct lq_live *live, const char *name);
+
+/*
  * Whether a binding is a default binding, or has a system object at one end.
  * The exchanges named amq.… are for everybody's use, and do not count.
  */

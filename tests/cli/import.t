@@ -372,7 +372,7 @@ refuses() {
 }
 
 "$definitions" <<<'queue plain' >plain.json
-refuses 'queues without retries' "plain.json: vhost '/' has nothing to import: no retries or dead letters in 1 queue; plan, diff and apply take a definitions file as it is" \
+refuses 'queues without retries' "plain.json: vhost '/' has nothing to import: no retries or dead letters in 1 queue; plan, diff and apply take a definitions file as it is, such as 'lilyq export' prints" \
     --definitions plain.json
 refuses 'a queue that is not there' "orders.json: no queue 'order' has retries or dead letters" \
     --definitions orders.json --queue order

@@ -1,0 +1,265 @@
+/* Writes what a broker holds as a definitions file. */
+
+#include "api/session.h"
+
+#include "apply/policy_order.h"
+#include "base/text.h"
+#include "live/cluster.h"
+#include "live/defaults.h"
+#include "live/planned.h"
+#include "live/source.h"
+#include "live/system.h"
+#include "model/names.h"
+#include "render/plan.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A broker while it is read. */
+struct export_job {
+    struct lq_diags *diags;
+    struct lq_arena *arena;
+    struct lq_route route;
+    struct lq_management_settings management;
+    const struct lilyq_hooks *hooks;
+};
+
+/* A live object, and the text that it is sorted by. */
+struct sorted_object {
+    const char *key;
+    const void *object;
+};
+
+static void keep(struct lq_array *list, const char *key, const void *object,
+                 struct lq_arena *arena)
+{
+    struct sorted_object *const slot = lq_array_push(list, arena);
+
+    if (slot) {
+        *slot = (struct sorted_object){key, object};
+    }
+}
+
+static int compare_keys(const void *left, const void *right)
+{
+    return strcmp(((const struct sorted_object *)left)->key,
+                  ((const struct sorted_object *)right)->key);
+}
+
+/* Sorts a list, and returns room for as many items of `size`; else empties it.
+ */
+static void *sort(struct lq_array *list, size_t size, struct lq_arena *arena)
+{
+    void *const room = lq_alloc_array(arena, list->count, size);
+
+    list->count = room ? list->count : 0;
+    if (list->count > 1) {
+        qsort(list->items, list->count, sizeof(struct sorted_object),
+              compare_keys);
+    }
+    return room;
+}
+
+static const void *object_at(const struct lq_array *list, size_t index)
+{
+    return ((const struct sorted_object *)list->items)[index].object;
+}
+
+static void take_exchanges(const struct lq_live *live, struct lq_topology *out)
+{
+    const struct lq_live_exchange *const *const all = live->exchanges.items;
+    struct lq_exchange *items = NULL;
+    struct lq_array list;
+
+    lq_array_init(&list, sizeof(struct sorted_object));
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        if (!lq_is_system_exchange(live, all[i]->name)) {
+            keep(&list, all[i]->name, all[i], live->arena);
+        }
+    }
+    out->exchanges = items = sort(&list, sizeof(*items), live->arena);
+    out->exchange_count = list.count;
+    for (size_t i = 0; i < list.count; ++i) {
+        items[i] = lq_planned_exchange_of(object_at(&list, i), live->arena);
+    }
+}
+
+static bool is_stand_in(const char *queue)
+{
+    size_t length = 0;
+
+    return lq_name_ends(queue, LQ_TEMPORARY_SUFFIX, &length);
+}
+
+static bool is_exported(const struct lq_live *live, const char *queue)
+{
+    return !lq_is_connection_queue(live, queue) &&
+           !lq_is_system_queue(live, queue) && !is_stand_in(queue);
+}
+
+/*
+ * A queue keeps the arguments that it was declared with, since old brokers
+ * compare an application's declaration with those. It gets its type only where
+ * declaring it anew might give another.
+ */
+static struct lq_queue queue_of(const struct lq_live *live,
+                                const struct lq_live_queue *found)
+{
+    struct lq_queue queue = lq_planned_queue_of(found, live->arena);
+
+    if (found->type &&
+        !lq_str_equal_or_null(found->type, live->default_queue_type)) {
+        lq_planned_set_type(&queue, found->type, live->arena);
+    }
+    return queue;
+}
+
+static void take_queues(const struct lq_live *live, struct lq_diags *diags,
+                        struct lq_topology *out)
+{
+    struct lq_queue *items = NULL;
+    struct lq_array list;
+
+    lq_array_init(&list, sizeof(struct sorted_object));
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        if (is_exported(live, queue->name)) {
+            keep(&list, queue->name, queue, live->arena);
+        } else if (is_stand_in(queue->name)) {
+            lq_warning(diags, NULL,
+                       "queue '%s' of vhost '%s' is left out: export again "
+                       "when 'lilyq migrate' has finished",
+                       queue->name, live->vhost);
+        }
+    }
+    out->queues = items = sort(&list, sizeof(*items), live->arena);
+    out->queue_count = list.count;
+    for (size_t i = 0; i < list.count; ++i) {
+        items[i] = queue_of(live, object_at(&list, i));
+    }
+}
+
+static void take_bindings(const struct lq_live *live, struct lq_topology *out)
+{
+    struct lq_binding *items = NULL;
+    struct lq_array list;
+
+    lq_array_init(&list, sizeof(struct sorted_object));
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+
+        if (!lq_is_system_binding(live, at) &&
+            (at->to_exchange || is_exported(live, at->destination))) {
+            keep(&list, lq_live_binding_id(at, live->arena), at, live->arena);
+        }
+    }
+    out->bindings = items = sort(&list, sizeof(*items), live->arena);
+    for (size_t i = 0; i < list.count; ++i) {
+        const struct lq_binding *const binding =
+            lq_planned_binding_of(object_at(&list, i), live->arena);
+
+        if (binding) {
+            items[out->binding_count++] = *binding;
+        }
+    }
+}
+
+static void take_policies(const struct lq_live *live, struct lq_topology *out)
+{
+    static const char copy[] = LQ_FORMER_POLICY_PREFIX;
+    struct lq_policy *items = NULL;
+    struct lq_array list;
+
+    lq_array_init(&list, sizeof(struct sorted_object));
+    for (size_t i = 0; i < live->policies.count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(&live->policies, i);
+
+        if (strncmp(policy->name, copy, strlen(copy)) != 0) {
+            keep(&list, policy->name, policy, live->arena);
+        }
+    }
+    out->policies = items = sort(&list, sizeof(*items), live->arena);
+    out->policy_count = list.count;
+    for (size_t i = 0; i < list.count; ++i) {
+        items[i] = lq_planned_policy_of(object_at(&list, i), live->arena);
+    }
+}
+
+/* Reads the lists, which are the same for every user and have the true types.
+ */
+static enum lq_status read_vhost(const struct export_job *job,
+                                 const char *vhost, struct lq_topology *out)
+{
+    static const struct lq_live_wants wants = {.policies = true, .lists = true};
+    static const struct lq_topology typed = {.default_queue_type = "classic"};
+    struct lq_management_settings management = job->management;
+    const struct lq_live_source source = {&job->route, &management, &wants,
+                                          job->hooks};
+    struct lq_live live = {0};
+    enum lq_status status = LQ_OK;
+
+    management.peer.vhost = vhost;
+    status = lq_live_persist(&source, job->diags, &live);
+    if (status == LQ_OK) {
+        status = lq_live_ask_types(&management, &typed, job->diags, &live);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (!lq_live_has(&live, LQ_LIVE_HAS_POLICIES)) {
+        lq_warning(job->diags, NULL,
+                   "policies are left out: this user needs the tag "
+                   "'policymaker' to see them");
+    }
+    out->vhost = live.vhost;
+    take_exchanges(&live, out);
+    take_queues(&live, job->diags, out);
+    take_bindings(&live, out);
+    take_policies(&live, out);
+    return lq_arena_status(job->arena, LQ_OK);
+}
+
+static enum lq_status export(struct export_job *job,
+                             const struct lilyq_connection *connection,
+                             const struct lilyq_sink *sink) {
+    static const struct lq_topology nothing;
+    struct lq_topology topology = nothing;
+    enum lq_status status = lq_resolve(connection, job->diags, &job->route);
+
+    if (status == LQ_OK){status = lq_resolve_management(connection, &job->route,
+                                                        job->diags,
+                                                        &job->management);}
+if (status == LQ_OK)
+{
+    status = read_vhost(job, job->management.peer.vhost, &topology);
+}
+if (status == LQ_OK) {
+    status =
+        lq_cluster_warn(&job->management, &nothing, topology.vhost, job->diags);
+}
+return status == LQ_OK
+           ? lq_definitions_render(&topology, topology.vhost, false, NULL, sink)
+           : status;
+}
+
+enum lilyq_status lilyq_export(struct lilyq *run,
+                               const struct lilyq_connection *connection,
+                               const struct lilyq_hooks *hooks,
+                               const struct lilyq_sink *sink)
+{
+    static const struct lilyq_hooks no_hooks;
+    const size_t first = run->diags.items.count;
+    struct export_job job = {.diags = &run->diags,
+                             .arena = &run->arena,
+                             .hooks = hooks ? hooks : &no_hooks};
+
+    return lq_session_end(
+        run, first,
+        connection && lq_has_management(connection)
+            ? export(&job, connection, lq_session_sink(run, sink))
+            : lq_error(&run->diags, NULL,
+                       "the management API is needed to list what a broker "
+                       "holds: give its URL with '--management-url'"));
+}
