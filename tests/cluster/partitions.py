@@ -68,7 +68,7 @@ def copies(test):
 def assert_no_witness(test, user):
     replay = ("dlq", "replay", "jobs", "--expect", "1", "--allow-no-consumer")
     for plan, command, status in ((OLD, ("diff",), 1), (OLD, ("apply",), 1), (NEW, ("migrate",), 4),
-                                  (OLD, ("prune", "--dry-run"), 4),
+                                  (OLD, ("prune", "--dry-run"), 4), (OLD, ("export",), 1),
                                   (OLD, replay, 4)):
         said = test.run(plan, *command, *user, status=status).stderr
         assert MINORITY in said and not re.search(r"\bstart\b", said), said
