@@ -1,40 +1,138 @@
-"""Times a migration from classic to quorum queues; fails if entries do not share waits."""
+"""Times migrations from classic to quorum queues, each beside its baseline.
 
+A goal is what lilyq should reach. A limit is near today's figure, and guards against a
+slowdown. Exits with 1 if a figure is over its limit.
+"""
+
+import json
+import os
+import subprocess
 import time
 
-from fixture import entry, fixture
+import pika
 
-MESSAGES = 100  # in each main queue
-MAX_RATIO = {1: 1, 10: 1.5, 100: 5}  # to the time of one entry, by number of entries
+import broker
+from fixture import Fixture, entry, fixture
+
+BACKLOG = 100_000  # messages
+BODY_BYTES = 1024
+FEW = 100  # messages in each of several queues
+KEYS = 1000
 
 
-def plan(names, queue_type):
-    return "".join(entry(name, queue_type=queue_type, retry_attempts=3) for name in names)
+def definitions(names: list[str], queue_type: str) -> str:
+    """Return a file in which each queue gets all that its own topic exchange gets."""
+    flags = {"durable": True, "auto_delete": False}
+    return json.dumps({
+        "exchanges": [{"name": name, "type": "topic", **flags} for name in names],
+        "queues": [{"name": name, "arguments": {"x-queue-type": queue_type}, **flags}
+                   for name in names],
+        "bindings": [{"source": name, "destination": name, "destination_type": "queue",
+                      "routing_key": "#"} for name in names]})
 
 
-def measure(entries):
-    """Return the seconds that a migration takes, which must keep every message."""
-    names = [f"jobs{number}" for number in range(entries)]
+def run(test: Fixture, command: str, text: str) -> tuple[float, float]:
+    """Run lilyq on definitions, which must succeed; return its seconds and peak MiB."""
+    file, peak = test.file.with_name("definitions.json"), test.file.with_name("peak")
+    file.write_text(text)
+    user, port, api_port = (broker.setting(name) for name in ("USER", "PORT", "API_PORT"))
+    start = time.monotonic()
+    subprocess.run(
+        ["/usr/bin/time", "-o", peak, "-f", "%M", os.environ["LILYQ"], command, "-q", file,
+         "--url", f"amqp://{user}@{broker.HOST}:{port}/{test.vhost.name}",
+         "--management-url", f"http://{broker.HOST}:{api_port}"],
+        env={**os.environ, "LILYQ_PASSWORD": broker.setting("PASSWORD")},
+        stdout=subprocess.DEVNULL, check=True)
+    return time.monotonic() - start, int(peak.read_text()) / 1024
+
+
+def fill(test: Fixture, names: list[str], messages: int, keys: int) -> None:
+    """Declare classic queues, and give each numbered messages that have no id."""
+    run(test, "apply", definitions(names, "classic"))
+    channel = test.vhost.channel.connection.channel()  # without confirms
+    persistent = pika.BasicProperties(delivery_mode=2)
+    for name in names:
+        for number in range(messages):
+            channel.basic_publish(name, f"key{number % keys}", f"{number:{BODY_BYTES}}", persistent)
+    broker.wait_until(lambda: all(test.vhost.ready(name) == messages for name in names),
+                      "the queues are filled")
+
+
+def migrate(queues: int, messages: int, keys: int = 1) -> tuple[float, float]:
+    """Return the seconds and peak MiB of a migration, which must keep every message."""
+    names = [f"jobs{number}" for number in range(queues)]
     with fixture() as test:
-        test.run(plan(names, "classic"), "apply")
-        for name in names:
-            test.fill(range(MESSAGES), key=name)
+        fill(test, names, messages, keys)
+        figures = run(test, "migrate", definitions(names, "quorum"))
+        assert all(test.take(name) == list(range(messages)) for name in names)
+    return figures
+
+
+def shovel_twice(messages: int) -> float:
+    """Return the seconds of the two moves by which RabbitMQ's guide replaces a queue."""
+    with fixture() as test:
+        fill(test, ["jobs"], messages, 1)
+        uri, path = f"amqp:///{test.vhost.name}", f"parameters/shovel/{test.vhost.name}"
+        for name in "temporary", "new":
+            test.vhost.channel.queue_declare(name, durable=True,
+                                             arguments={"x-queue-type": "quorum"})
         start = time.monotonic()
-        test.run(plan(names, "quorum"), "migrate")
+        for source, target in ("jobs", "temporary"), ("temporary", "new"):
+            broker.api("PUT", f"{path}/{source}", {"value": {
+                "src-uri": uri, "src-queue": source, "dest-uri": uri, "dest-queue": target,
+                "ack-mode": "on-confirm", "src-prefetch-count": 1000,
+                "src-delete-after": messages}})
+            while broker.api("GET", path):  # it deletes itself
+                time.sleep(0.1)
         seconds = time.monotonic() - start
-        assert all(test.take(name) == list(range(MESSAGES)) for name in names)
+        assert test.vhost.ready("new") == messages
     return seconds
 
 
-def main():
-    seconds, missed = {}, False
-    print("entries  seconds  ratio  at most")
-    for entries, most in MAX_RATIO.items():
-        seconds[entries] = measure(entries)
-        ratio = seconds[entries] / seconds[1]
-        missed |= ratio > most
-        print(f"{entries:7}  {seconds[entries]:7.1f}  {ratio:5.2f}  {most:7}", flush=True)
-    return missed
+def migrate_entries(entries: int) -> float:
+    """Return the seconds that entries of five queues take, which must keep every message."""
+    names = [f"jobs{number}" for number in range(entries)]
+
+    def plan(queue_type: str) -> str:
+        return "".join(entry(name, queue_type=queue_type, retry_attempts=3) for name in names)
+
+    with fixture() as test:
+        test.run(plan("classic"), "apply")
+        for name in names:
+            test.fill(range(FEW), key=name)
+        start = time.monotonic()
+        test.run(plan("quorum"), "migrate")
+        seconds = time.monotonic() - start
+        assert all(test.take(name) == list(range(FEW)) for name in names)
+    return seconds
+
+
+def report(name: str, figure: float, goal: float, limit: float) -> bool:
+    """Print a figure beside its goal and its limit; return whether it is over the limit."""
+    verdict = "OVER THE LIMIT" if figure > limit else "goal missed" if figure > goal else "met"
+    print(f"{name:52} {figure:7.2f} {goal:5} {limit:5}  {verdict}", flush=True)
+    return figure > limit
+
+
+def compare(name: str, seconds: float, baseline: float, goal: float, limit: float) -> bool:
+    """Report the ratio of two times."""
+    return report(f"{name}: {seconds:.1f} s, {baseline:.1f} s", seconds / baseline, goal, limit)
+
+
+def main() -> bool:
+    """Measure everything; return whether a figure is over its limit."""
+    print(f"{'':52} {'figure':>7} {'goal':>5} {'limit':>5}")
+    seconds, mebibytes = migrate(1, BACKLOG)
+    over = [
+        compare(f"{BACKLOG} messages to two shovels", seconds, shovel_twice(BACKLOG), 1.5, 2.2),
+        report(f"{BACKLOG} messages, MiB", mebibytes, 100, 30),
+        compare(f"{KEYS} routing keys to one", migrate(1, KEYS, KEYS)[0], migrate(1, KEYS)[0],
+                1.2, 1.2),
+        compare("10 queues to one", migrate(10, FEW)[0], migrate(1, FEW)[0], 1.5, 1.5)]
+    one = migrate_entries(1)
+    over += [compare(f"{entries} entries to one", migrate_entries(entries), one, most, most)
+             for entries, most in ((10, 1.5), (100, 5))]
+    return any(over)
 
 
 if __name__ == "__main__":
