@@ -284,6 +284,35 @@ def reverts_into_a_full_queue_at_its_delivery_limit(test):
     assert set(test.take(dead)) == set(range(105)), result
 
 
+def reverts_into_a_full_defined_queue_at_its_delivery_limit(test):
+    """The queue has no dead-letter exchange, and its messages differ only in their keys."""
+    arguments = {"x-queue-type": "quorum", "x-max-length": 10, "x-overflow": "reject-publish",
+                 "x-delivery-limit": 1}
+    file = test.file.with_name("definitions.json")
+    file.write_text(json.dumps({
+        "queues": [{"name": "jobs", "durable": True, "auto_delete": False, "arguments": arguments}],
+        "bindings": [{"source": "amq.topic", "destination": "jobs", "destination_type": "queue",
+                      "routing_key": "#"}]}))
+    keys, channel = [f"key{number}" for number in range(40)], test.vhost.connect()
+    test.lilyq.require("apply", file.name)
+    for key in keys[:10]:
+        channel.basic_publish("amq.topic", key, "same")
+    for _ in range(10):
+        channel.basic_get("jobs")
+    broker.disconnect(channel)
+    broker.wait_until(lambda: test.vhost.ready("jobs") == 10, "all are requeued")
+    leave_temporary_queue(test, "classic")
+    test.vhost.channel.queue_bind(TEMPORARY, "amq.topic", "#")
+    test.vhost.channel.queue_unbind("jobs", "amq.topic", "#")
+    for key in keys[10:]:
+        test.vhost.channel.basic_publish("amq.topic", key, "same")
+    result = test.lilyq.require("migrate", file.name)
+    test.vhost.reconnect()
+    found = [test.vhost.channel.basic_get("jobs", auto_ack=True)[0].routing_key
+             for _ in range(test.vhost.ready("jobs"))]
+    assert sorted(found) == sorted(keys), (found, result)
+
+
 def resumes_only_with_room_for_retries(test):
     test.run(entry(**SLOW_RETRY), "apply")
     leave_temporary_queue(test, "classic")
@@ -428,6 +457,7 @@ CASES = [
     (returns_to_service_when_held_messages_block_a_resume,),
     (does_not_resume_into_a_queue_that_drops_its_head,),
     (prunes_the_temporary_queue_of_a_former_bucket,),
+    (reverts_into_a_full_defined_queue_at_its_delivery_limit,),
     (keeps_routing_keys_and_cc, False),
     (keeps_routing_keys_and_cc, True),
 ]
