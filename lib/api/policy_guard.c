@@ -308,9 +308,9 @@ static void judge(struct lq_policy_job *job, const struct risk_count *count)
     struct lq_arena *const arena = job->diags->arena;
     const struct lq_drop_consent *const consent = &job->consent;
     struct lq_array losses;
-    const struct lq_loss total = with_earlier(
-        consent,
-        lq_policy_losses(&job->risks, &count->by_name, arena, &losses));
+    const struct lq_loss total =
+        with_earlier(consent, lq_policy_losses(&job->risks, &count->by_name,
+                                               arena, &losses));
     const bool agreed = consent->given && total.known &&
                         consent->least <= total.messages &&
                         total.messages <= consent->most;

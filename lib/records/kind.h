@@ -75,6 +75,12 @@ struct lq_record_match lq_record_match(const struct lq_records_job *job,
 json_t *lq_without_secrets(const char *key, const json_t *value,
                            struct lq_arena *arena);
 
+/*
+ * secret.c: skips the credentials in what follows "://", even a password with
+ * a '/' that is not encoded.
+ */
+const char *lq_uri_host(const char *authority);
+
 /* secret.c: whether a text is ${env:NAME} as a whole. */
 bool lq_is_reference(const char *text);
 

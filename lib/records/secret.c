@@ -91,22 +91,35 @@ static bool is_password(const char *key, const json_t *value)
            (strstr(key, "password") || strstr(key, "secret"));
 }
 
+const char *lq_uri_host(const char *authority)
+{
+    const char *host = authority;
+
+    if (strcspn(authority, ":@") >= strcspn(authority, "/") &&
+        !strchr(authority, ':')) {
+        return host;
+    }
+    for (const char *at = authority; *at; ++at) {
+        if (*at == '?' &&
+            at[1 + strspn(at + 1, "abcdefghijklmnopqrstuvwxyz_")] == '=') {
+            break;
+        }
+        host = *at == '@' ? at + 1 : host;
+    }
+    return host;
+}
+
 /* A URI without its user, its password, and the password of its TLS key. */
 static const char *bare_uri(const char *text, struct lq_arena *arena)
 {
     const char *const scheme = strstr(text, "://");
-    const char *const start = scheme ? scheme + 3 : text;
-    const char *const last = strrchr(start, '@');
-    const char *host = start + strcspn(start, ":@/?#");
     const char *found = NULL;
 
     if (!scheme) {
         return text;
     }
-    /* after a host and port, an '@' belongs to the vhost or to the query */
-    host += *host == ':' ? 1 + strspn(host + 1, "0123456789") : 0;
-    text = lq_format(arena, "%.*s%s", (int)(start - text), text,
-                     last && !strchr("/?#", *host) ? last + 1 : start);
+    text = lq_format(arena, "%.*s://%s", (int)(scheme - text), text,
+                     lq_uri_host(scheme + 3));
     while ((found = strstr(text, "?password=")) ||
            (found = strstr(text, "&password="))) {
         const char *const next = strchr(found + 1, '&');
@@ -188,37 +201,61 @@ const char *lq_percent_decoded(const char *text, struct lq_arena *arena)
                : text;
 }
 
+/* Whether two URIs to one place have other credentials, if both tell them. */
+static bool has_other_login(const struct secret_merge *merge,
+                            const char *wanted, const char *there)
+{
+    struct lq_arena *const arena = merge->arena;
+
+    return !lq_str_equal(wanted, bare_uri(wanted, arena)) &&
+           !(merge->job->live->earlier &&
+             lq_str_equal(there, bare_uri(there, arena))) &&
+           !lq_str_equal(lq_percent_decoded(wanted, arena),
+                         lq_percent_decoded(there, arena));
+}
+
 /* The text to write: the broker's secret stays unless it is to be replaced. */
 static const char *merge_text(struct secret_merge *merge, const char *key,
                               const json_t *value, const json_t *actual)
 {
-    struct lq_arena *const arena = merge->arena;
     const char *const text = json_string_value(value);
     const bool password = is_password(key, value);
     const char *wanted = text;
-    const char *there = same_place(text, actual, arena);
+    const char *there = same_place(text, actual, merge->arena);
 
-    if (there && lq_str_equal(there, text)) {
+    if (lq_str_equal_or_null(there, text)) {
         return text; /* or the same reference, in an earlier file */
     }
     if (is_uri_key(key) || (password && lq_is_reference(text))) {
         wanted = expand(merge, text);
     }
+    if (!wanted) {
+        return there ? there : text;
+    }
     there = password ? json_string_value(actual)
-                     : same_place(wanted ? wanted : text, actual, arena);
-    if (!wanted || !there) {
-        return wanted ? wanted : (there ? there : text);
+                     : same_place(wanted, actual, merge->arena);
+    if (there && (password ? !lq_str_equal(wanted, there)
+                           : has_other_login(merge, wanted, there))) {
+        merge->match.secret_differs = true;
+        there = merge->job->update_passwords ? NULL : there;
     }
-    if (password ? lq_str_equal(wanted, there)
-                 : lq_str_equal(wanted, bare_uri(wanted, arena)) ||
-                       lq_str_equal(lq_percent_decoded(wanted, arena),
-                                    lq_percent_decoded(there, arena)) ||
-                       (merge->job->live->earlier &&
-                        lq_str_equal(there, bare_uri(there, arena)))) {
-        return there;
+    return there ? there : wanted;
+}
+
+/* Gives an object the passwords of the broker's that it leaves out. */
+static void keep_passwords(json_t *value, json_t *actual,
+                           struct lq_arena *arena)
+{
+    const char *name = NULL;
+    json_t *member = NULL;
+
+    json_object_foreach(actual, name, member)
+    {
+        if (json_is_object(value) && is_password(name, member) &&
+            !json_object_get(value, name)) {
+            lq_set_member(value, name, json_incref(member), arena);
+        }
     }
-    merge->match.secret_differs = true;
-    return merge->job->update_passwords ? wanted : there;
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): no deeper than LQ_JSON_DEPTH_MAX */
@@ -244,12 +281,7 @@ static void merge_value(struct secret_merge *merge, const char *key,
     {
         merge_value(merge, name, member, json_object_get(actual, name));
     }
-    json_object_foreach(json_is_object(value) ? actual : NULL, name, member)
-    {
-        if (is_password(name, member) && !json_object_get(value, name)) {
-            lq_set_member(value, name, json_incref(member), merge->arena);
-        }
-    }
+    keep_passwords(value, actual, merge->arena);
 }
 
 /* What a user logs in with: at most one of the first two. */

@@ -20,7 +20,7 @@ static const char *const type_words[] = {
     "a list of strings",
     "a regular expression",
     "base64",
-    "an amqp:// or amqps:// URI with its password percent-encoded",
+    "an amqp:// or amqps:// URI with its password and vhost percent-encoded",
     ""};
 
 /* Each row holds for all the members that it names. */
@@ -139,9 +139,11 @@ static bool is_uri(const char *text)
         (strncmp(text, "amqp:", 5) != 0 && strncmp(text, "amqps:", 6) != 0)) {
         return lq_is_reference(text);
     }
-    at += 3;
-    end = at + strcspn(at, "/?#");
-    at += at + strcspn(at, "@") < end ? strcspn(at, "@") + 1 : 0;
+    end = at + 3 + strcspn(at + 3, "/?#");
+    at = lq_uri_host(at + 3);
+    if (at > end) {
+        return false;
+    }
     if (*at == '[' || at + strcspn(at, "$") < end) {
         return true; /* IPv6, or a variable */
     }

@@ -89,6 +89,7 @@ static void refuses_what_a_broker_would(void **state)
         {OPERATOR("'dead-letter-exchange':'x'"), "cannot have 'dead-letter"},
         {OPERATOR("'max-length':-1"), "at least 0"},
         {OPERATOR(""), "must have a key"},
+        {UPSTREAM("'amqp://u:1#hunter@h'"), "percent-encoded"},
         {UPSTREAM("'amqp://u:hunter/2@h'"), "percent-encoded"},
         {UPSTREAM("['amqp://h','u:hunter2@h']"), "amqp://"},
         {PARAMETER("shovel", "'src-uri':'amqp://'"),
@@ -217,6 +218,10 @@ static void compares_credentials_apart_from_uris(void **state)
     static const char live[] = UPSTREAM("'amqp://a:hunter2@h'");
     static const char *const cases[][3] = {
         {UPSTREAM("'amqp://h'"), live, ""},
+        {UPSTREAM("'amqps://h:1?certfile=a@b'"),
+         UPSTREAM("'amqps://a:hunter2@h:1?certfile=c@b'"),
+         "parameter-different"},
+        {UPSTREAM("'amqp://h'"), UPSTREAM("'amqp://a:1?hunter@h'"), ""},
         {UPSTREAM("'${env:URI}'"), live, ""},
         {UPSTREAM("'amqp://a:${env:PW}@h'"), live, ""},
         {UPSTREAM("'amqp://a:${env:ODD}@h'"),
