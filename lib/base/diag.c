@@ -188,6 +188,7 @@ const char *lq_redact(struct lq_arena *arena, const struct lq_login *login,
 void lq_diags_init(struct lq_diags *diags, struct lq_arena *arena)
 {
     diags->arena = arena;
+    diags->vhost = NULL;
     diags->error_count = 0;
     diags->error_reported = LQ_ERRORS_MAX;
     lq_array_init(&diags->items, sizeof(struct lq_diag));
