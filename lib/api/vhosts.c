@@ -1,7 +1,5 @@
 #include "api/vhosts.h"
 
-#include "base/text.h"
-
 static const struct lq_topology no_entries;
 
 bool lq_topology_is_empty(const struct lq_topology *plan)
@@ -9,16 +7,8 @@ bool lq_topology_is_empty(const struct lq_topology *plan)
     return plan->exchange_count + plan->queue_count + plan->policy_count == 0;
 }
 
-/* Copies of topologies as a list, with one for each vhost. */
-struct topology_list {
-    struct lq_map by_vhost;
-    const struct lq_topology *first;
-    struct lq_topology *last;
-};
-
-/* Appends a topology for that vhost, unless the list has one. */
-static void append(struct topology_list *list, const struct lq_topology *plan,
-                   const char *vhost)
+void lq_topology_list_add(struct lq_topology_list *list,
+                          const struct lq_topology *plan, const char *vhost)
 {
     struct lq_topology *const copy =
         lq_map_get(&list->by_vhost, vhost)
@@ -35,20 +25,20 @@ static void append(struct topology_list *list, const struct lq_topology *plan,
     }
 }
 
-/* A list of the topologies; one that names no vhost is for the run's home. */
-static struct topology_list list_of(struct lilyq *run,
-                                    const struct lq_topology *at)
+struct lq_topology_list lq_topology_list_of(struct lilyq *run,
+                                            const struct lq_topology *at)
 {
-    struct topology_list list = {.first = NULL};
+    struct lq_topology_list list = {.first = NULL};
 
     lq_map_init(&list.by_vhost, &run->arena);
     for (; at; at = at->next) {
-        append(&list, at, at->vhost ? at->vhost : run->home_vhost);
+        lq_topology_list_add(&list, at,
+                             at->vhost ? at->vhost : run->home_vhost);
     }
     return list;
 }
 
-static struct lq_topology empty_topology(const struct lilyq *run)
+struct lq_topology lq_empty_topology(const struct lilyq *run)
 {
     return (struct lq_topology){.entries = &no_entries,
                                 .skips_policies = run->wanted->skips_policies,
@@ -61,9 +51,10 @@ enum lq_status lq_session_add_records(struct lilyq *run)
                                            run->config.definitions.count,
                                            LQ_RECORDS_WANTED, run->home_vhost};
     const struct lq_place place = {.file = run->definitions_file};
-    const struct lq_topology empty = empty_topology(run);
+    const struct lq_topology empty = lq_empty_topology(run);
     const bool bare = !run->wanted->next && lq_topology_is_empty(run->wanted);
-    struct topology_list list = list_of(run, bare ? NULL : run->wanted);
+    struct lq_topology_list list =
+        lq_topology_list_of(run, bare ? NULL : run->wanted);
     struct lq_records *const records = lq_alloc(&run->arena, sizeof(*records));
     const enum lq_status status =
         records ? lq_records_read(&input, &run->diags, records) : LQ_NOMEM;
@@ -73,7 +64,8 @@ enum lq_status lq_session_add_records(struct lilyq *run)
     }
     for (size_t i = 0; i < records->items.count; ++i) {
         if (lq_record_at(records, i)->vhost) {
-            append(&list, &empty, lq_record_at(records, i)->vhost);
+            lq_topology_list_add(&list, &empty,
+                                 lq_record_at(records, i)->vhost);
         }
     }
     run->records = records;
@@ -96,129 +88,4 @@ void lq_session_enter(struct lilyq *run, const struct lq_topology *plan)
     run->ranked = run->topology;
     run->chosen = run->topology;
     run->diags.vhost = plan ? plan->vhost : NULL;
-}
-
-static void join_findings(struct lilyq *run, const struct lq_array *from,
-                          struct lq_array *to)
-{
-    to->item_size = sizeof(struct lq_finding);
-    for (size_t i = 0; i < from->count; ++i) {
-        struct lq_finding *const slot = lq_array_push(to, &run->arena);
-
-        if (slot) {
-            *slot = ((const struct lq_finding *)from->items)[i];
-            slot->vhost = run->wanted->vhost;
-        }
-    }
-}
-
-void lq_session_join_drift(struct lilyq *run, struct lq_diff_document *all)
-{
-    const struct lq_diff_document *const one = &run->drift;
-
-    join_findings(run, &one->diff.findings, &all->diff.findings);
-    join_findings(run, &one->accepted, &all->accepted);
-    join_findings(run, &one->neighbours.findings, &all->neighbours.findings);
-    for (size_t i = 0; i < LILYQ_FINDING_COUNT; ++i) {
-        all->diff.counts[i] += one->diff.counts[i];
-    }
-    all->plan = run->vhosts;
-    all->has_policies = one->has_policies;
-    all->lacks_policies |= one->lacks_policies;
-    all->kind = one->kind;
-    all->source = one->source ? one->source : all->source;
-    all->version = one->version;
-}
-
-void lq_drift_add_records(struct lq_diff_document *drift,
-                          const struct lq_records_job *records)
-{
-    drift->records = records->findings;
-    for (size_t i = 0; i < LILYQ_FINDING_COUNT; ++i) {
-        drift->diff.counts[i] += records->counts[i];
-    }
-}
-
-/* Compares the records with those of the files that the earlier plan had. */
-static enum lq_status change_records(struct lilyq *run)
-{
-    const struct lq_records_input input = {run->earlier_files,
-                                           run->earlier_file_count,
-                                           LQ_RECORDS_EARLIER, run->home_vhost};
-    struct lq_records before;
-    struct lq_records_job job = {
-        .wanted = run->records, .live = &before, .diags = &run->diags};
-    enum lq_status status = lq_records_read(&input, &run->diags, &before);
-
-    if (status == LQ_OK) {
-        status = lq_records_compare(&job);
-    }
-    lq_drift_add_records(&run->drift, &job);
-    return status;
-}
-
-enum lq_status lq_vhosts_change(struct lilyq *run,
-                                const struct lilyq_source *source,
-                                const struct lq_topology *before)
-{
-    const struct lq_topology empty = empty_topology(run);
-    const struct topology_list old = list_of(run, before);
-    struct topology_list planned = list_of(run, run->vhosts);
-    struct lq_diff_document all = {.plan = NULL};
-    enum lq_status status = LQ_OK;
-
-    for (const struct lq_topology *at = old.first; at; at = at->next) {
-        append(&planned, &empty, at->vhost);
-    }
-    for (const struct lq_topology *at = planned.first; at && status == LQ_OK;
-         at = at->next) {
-        const struct lq_topology *const was =
-            lq_map_get(&old.by_vhost, at->vhost);
-        const struct lq_diff_given given = {.before = was ? was : &empty};
-
-        lq_session_enter(run, at);
-        status = lq_session_diff(run, source, NULL, &given);
-        if (status == LQ_OK) {
-            lq_session_join_drift(run, &all);
-        }
-        lq_session_enter(run, NULL);
-    }
-    run->drift = all;
-    return status == LQ_OK && run->records ? change_records(run) : status;
-}
-
-void lq_session_add_parameters(struct lilyq *run)
-{
-    const char *const from = lq_option_text(run, LILYQ_OPTION_FROM_VHOST);
-    const struct lq_records_input input = {
-        run->config.definitions.items, run->config.definitions.count,
-        LQ_RECORDS_EARLIER, from ? from : run->drift.vhost};
-    struct lq_records_job job = {.counts = {0}};
-    struct lq_records records = {.shown = 0};
-    struct lq_diags ignored;
-
-    lq_diags_init(&ignored, &run->arena);
-    lq_array_init(&job.findings, sizeof(struct lq_record_finding));
-    lq_arena_note(&run->arena, lq_records_read(&input, &ignored, &records));
-    for (size_t i = 0; i < records.items.count; ++i) {
-        const struct lq_record *const record = lq_record_at(&records, i);
-        const bool fits = (record->kind == LQ_RECORD_OPERATOR_POLICY ||
-                           record->kind == LQ_RECORD_PARAMETER) &&
-                          (run->wanted->portable ||
-                           lq_str_equal_or_null(record->vhost, input.vhost));
-        struct lq_record_finding *const slot =
-            fits ? lq_array_push(&job.findings, &run->arena) : NULL;
-
-        if (slot) {
-            *slot = (struct lq_record_finding){
-                .kind = LILYQ_UNVERIFIED,
-                .code = "parameter-unverified",
-                .record = record,
-                .text = lq_format(&run->arena,
-                                  "%s: not compared without '--whole-file'",
-                                  lq_record_label(record, &run->arena))};
-            ++job.counts[LILYQ_UNVERIFIED];
-        }
-    }
-    lq_drift_add_records(&run->drift, &job);
 }

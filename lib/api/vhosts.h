@@ -7,6 +7,24 @@
 
 #include "api/session.h"
 
+/* Copies of topologies as a list, with one for each vhost. */
+struct lq_topology_list {
+    struct lq_map by_vhost;
+    const struct lq_topology *first;
+    struct lq_topology *last;
+};
+
+/* Appends a topology for that vhost, unless the list has one. */
+void lq_topology_list_add(struct lq_topology_list *list,
+                          const struct lq_topology *plan, const char *vhost);
+
+/* A list of the topologies; one that names no vhost is for the run's home. */
+struct lq_topology_list lq_topology_list_of(struct lilyq *run,
+                                            const struct lq_topology *at);
+
+/* A listed topology without objects, and still without a vhost. */
+struct lq_topology lq_empty_topology(const struct lilyq *run);
+
 /* Whether a vhost is to have no exchange, queue or policy. */
 bool lq_topology_is_empty(const struct lq_topology *plan);
 

@@ -6,6 +6,7 @@
 #define TESTS_UNIT_API_NO_REQUESTS_H
 
 #include "api/policy_guard.h"
+#include "api/vhosts.h"
 #include "broker/check.h"
 #include "live/cluster.h"
 #include "live/defaults.h"
@@ -18,17 +19,26 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
     return LQ_OK;
 }
 
-enum lq_status lq_operator_policy_guard(
-    struct lq_records_job *records, const struct lq_policy_job *like,
-    const struct lq_topology *plan, const struct lq_live *live,
-    const struct lilyq_connection *connection)
+enum lq_status lq_whole_file_diff(struct lilyq *run,
+                                  const struct lilyq_source *source,
+                                  const struct lilyq_hooks *hooks)
 {
-    (void)records;
-    (void)like;
-    (void)plan;
-    (void)live;
+    (void)run;
+    (void)source;
+    (void)hooks;
+    return LQ_INVALID;
+}
+
+enum lq_status lq_whole_file_apply(struct lilyq *run,
+                                   const struct lilyq_connection *connection,
+                                   const struct lilyq_apply_options *options,
+                                   const struct lilyq_hooks *hooks)
+{
+    (void)run;
     (void)connection;
-    return LQ_OK;
+    (void)options;
+    (void)hooks;
+    return LQ_INVALID;
 }
 
 enum lq_status lq_live_ask_types(const struct lq_management_settings *settings,
