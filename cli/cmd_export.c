@@ -2,12 +2,33 @@
 
 #include "command.h"
 #include "connection.h"
-#include "definitions.h"
 #include "input.h"
 #include "output.h"
 #include "watch.h"
 
-static const struct option_row *const options[] = {&option_env, NULL};
+static const struct option_row whole_option = {
+    .name = "whole-file",
+    .help = "every vhost, with users, permissions and parameters"};
+
+static const struct option_row *const options[] = {&whole_option, &option_env,
+                                                   NULL};
+
+/* Starts the run; lilyq.ini, if there is one, may name the broker. */
+static enum exit_code prepare(struct invocation *invocation, bool whole,
+                              struct target *target)
+{
+    static const struct option_pair pair = {&whole_option, &option_vhost};
+    enum exit_code code = option_pairs_agree(invocation, &pair, 1)
+                              ? input_optional(invocation)
+                              : EXIT_INVALID;
+
+    if (code == EXIT_DONE) {
+        code = input_conclude(
+            invocation, lilyq_set_option_number(
+                            invocation->run, LILYQ_OPTION_WHOLE_FILE, whole));
+    }
+    return code == EXIT_DONE ? connection_find_view(invocation, target) : code;
+}
 
 static enum exit_code run_command(struct invocation *invocation)
 {
@@ -16,11 +37,9 @@ static enum exit_code run_command(struct invocation *invocation)
     struct target target;
     struct watch watch;
     enum lilyq_status status = LILYQ_OK;
-    enum exit_code code = input_optional(invocation);
+    const bool whole = option_text(invocation, &whole_option) != NULL;
+    enum exit_code code = prepare(invocation, whole, &target);
 
-    if (code == EXIT_DONE) {
-        code = connection_find_view(invocation, &target);
-    }
     if (code != EXIT_DONE) {
         return code;
     }
@@ -31,8 +50,15 @@ static enum exit_code run_command(struct invocation *invocation)
     /* rendering_end() says why the output failed */
     code = watch_outcome(invocation, &watch, output.error ? LILYQ_OK : status,
                          "exported");
-    return code == EXIT_DONE ? rendering_end(invocation, status, &output)
-                             : code;
+    if (code == EXIT_DONE) {
+        code = rendering_end(invocation, status, &output);
+    }
+    if (code == EXIT_DONE && whole) {
+        report_note(&invocation->reporter,
+                    "passwords and the credentials of URIs are left out; to "
+                    "give them as ${env:NAME}, see lilyq-whole-file(7)");
+    }
+    return code;
 }
 
 const struct command cmd_export = {
@@ -49,7 +75,7 @@ const struct command cmd_export = {
         "(--management-url), and changes nothing.",
     .examples = "  lilyq export --management-url http://localhost:15672 > "
                 "definitions.json\n",
-    .common = {"management-url", "vhost"},
+    .common = {"management-url", "vhost", "whole-file"},
     .operands = OPERAND_NONE,
     .options = {options, connection_options},
     .run = run_command,

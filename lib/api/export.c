@@ -4,12 +4,16 @@
 
 #include "apply/policy_order.h"
 #include "base/text.h"
+#include "broker/check.h"
 #include "live/cluster.h"
 #include "live/defaults.h"
+#include "live/object.h"
 #include "live/planned.h"
 #include "live/source.h"
 #include "live/system.h"
 #include "model/names.h"
+#include "records/records.h"
+#include "rehearse/scratch.h"
 #include "render/plan.h"
 
 #include <stdlib.h>
@@ -22,6 +26,9 @@ struct export_job {
     struct lq_route route;
     struct lq_management_settings management;
     const struct lilyq_hooks *hooks;
+    bool whole;                   /* every virtual host, and the records */
+    struct lq_records records;    /* if `whole` */
+    struct lq_topology *topology; /* the first of those that were read */
 };
 
 /* A live object, and the text that it is sorted by. */
@@ -46,8 +53,7 @@ static int compare_keys(const void *left, const void *right)
                   ((const struct sorted_object *)right)->key);
 }
 
-/* Sorts a list, and returns room for as many items of `size`; else empties it.
- */
+/* Sorts a list and returns room for as many items; without room, empties it. */
 static void *sort(struct lq_array *list, size_t size, struct lq_arena *arena)
 {
     void *const room = lq_alloc_array(arena, list->count, size);
@@ -82,6 +88,11 @@ static void take_exchanges(const struct lq_live *live, struct lq_topology *out)
     for (size_t i = 0; i < list.count; ++i) {
         items[i] = lq_planned_exchange_of(object_at(&list, i), live->arena);
     }
+}
+
+static bool has_prefix(const char *name, const char *prefix)
+{
+    return name && strncmp(name, prefix, strlen(prefix)) == 0;
 }
 
 static bool is_stand_in(const char *queue)
@@ -167,7 +178,6 @@ static void take_bindings(const struct lq_live *live, struct lq_topology *out)
 
 static void take_policies(const struct lq_live *live, struct lq_topology *out)
 {
-    static const char copy[] = LQ_FORMER_POLICY_PREFIX;
     struct lq_policy *items = NULL;
     struct lq_array list;
 
@@ -176,7 +186,7 @@ static void take_policies(const struct lq_live *live, struct lq_topology *out)
         const struct lq_live_policy *const policy =
             lq_live_policy_at(&live->policies, i);
 
-        if (strncmp(policy->name, copy, strlen(copy)) != 0) {
+        if (!has_prefix(policy->name, LQ_FORMER_POLICY_PREFIX)) {
             keep(&list, policy->name, policy, live->arena);
         }
     }
@@ -187,33 +197,36 @@ static void take_policies(const struct lq_live *live, struct lq_topology *out)
     }
 }
 
-/* Reads the lists, which are the same for every user and have the true types.
+/*
+ * Reads the lists: they are the same for every user, and have the true types.
+ * `record` is that of the virtual host, or NULL.
  */
 static enum lq_status read_vhost(const struct export_job *job,
-                                 const char *vhost, struct lq_topology *out)
+                                 const struct lq_record *record,
+                                 struct lq_topology *out)
 {
     static const struct lq_live_wants wants = {.policies = true, .lists = true};
     static const struct lq_topology typed = {.default_queue_type = "classic"};
     struct lq_management_settings management = job->management;
-    const struct lq_live_source source = {&job->route, &management, &wants,
-                                          job->hooks};
     struct lq_live live = {0};
     enum lq_status status = LQ_OK;
 
-    management.peer.vhost = vhost;
-    status = lq_live_persist(&source, job->diags, &live);
-    if (status == LQ_OK) {
+    management.peer.vhost = record ? record->vhost : management.peer.vhost;
+    status = lq_live_ask(&management, &wants, job->diags, &live);
+    if (status == LQ_OK && !record) {
         status = lq_live_ask_types(&management, &typed, job->diags, &live);
+    } else if (record && !lq_read_default_type(record->fields, job->arena)) {
+        /* a file with a default gives that to its queues, even "classic" */
+        live.default_queue_type = "classic";
     }
     if (status != LQ_OK) {
         return status;
     }
     if (!lq_live_has(&live, LQ_LIVE_HAS_POLICIES)) {
         lq_warning(job->diags, NULL,
-                   "policies are left out: this user needs the tag "
-                   "'policymaker' to see them");
+                   "policies are left out: this user may not see them");
     }
-    out->vhost = live.vhost;
+    *out = (struct lq_topology){.vhost = live.vhost, .listed = true};
     take_exchanges(&live, out);
     take_queues(&live, job->diags, out);
     take_bindings(&live, out);
@@ -221,27 +234,91 @@ static enum lq_status read_vhost(const struct export_job *job,
     return lq_arena_status(job->arena, LQ_OK);
 }
 
+/* Reads the records but those of rehearsals, which are about to be deleted. */
+static enum lq_status read_records(struct export_job *job)
+{
+    const enum lq_status status =
+        lq_records_fetch(&job->management, job->diags, &job->records);
+    const struct lq_record **const items = job->records.items.items;
+    size_t kept = 0;
+
+    if (status == LQ_OK && job->records.shown != (1U << LQ_RECORD_KINDS) - 1) {
+        (void)lq_error(job->diags, NULL,
+                       "'--whole-file' needs a user with the tag "
+                       "'administrator'; without it, one vhost is exported");
+        return LQ_REFUSED;
+    }
+    for (size_t i = 0; i < job->records.items.count; ++i) {
+        if (!has_prefix(items[i]->vhost, LQ_SCRATCH_PREFIX)) {
+            items[kept++] = items[i];
+        }
+    }
+    job->records.items.count = kept;
+    return status;
+}
+
+/* Reads the records, and the topology of each virtual host among them. */
+static enum lq_status read_whole(struct export_job *job)
+{
+    enum lq_status status = read_records(job);
+    struct lq_topology *last = NULL;
+
+    for (size_t i = 0; status == LQ_OK && i < job->records.items.count &&
+                       lq_record_at(&job->records, i)->kind == LQ_RECORD_VHOST;
+         ++i) {
+        struct lq_topology *const next =
+            last ? lq_alloc(job->arena, sizeof(*next)) : job->topology;
+
+        status = next ? read_vhost(job, lq_record_at(&job->records, i), next)
+                      : LQ_NOMEM;
+        if (last) {
+            last->next = next;
+        }
+        last = next;
+    }
+    return status;
+}
+
+/* One attempt of lq_persist(). */
+static enum lq_status read_broker(void *data)
+{
+    struct export_job *const job = data;
+
+    job->management.stop = job->hooks->stop;
+    job->management.data = job->hooks->data;
+    job->management.peer.deadline = lq_route_deadline(&job->route);
+    lq_cluster_skip_minority(&job->management, job->diags);
+    return job->whole ? read_whole(job) : read_vhost(job, NULL, job->topology);
+}
+
 static enum lq_status export(struct export_job *job,
                              const struct lilyq_connection *connection,
                              const struct lilyq_sink *sink) {
     static const struct lq_topology nothing;
-    struct lq_topology topology = nothing;
-    enum lq_status status = lq_resolve(connection, job->diags, &job->route);
+    struct lq_diags *const diags = job->diags;
+    enum lq_status status = lq_resolve(connection, diags, &job->route);
 
     if (status == LQ_OK){status = lq_resolve_management(connection, &job->route,
-                                                        job->diags,
+                                                        diags,
                                                         &job->management);}
 if (status == LQ_OK)
 {
-    status = read_vhost(job, job->management.peer.vhost, &topology);
+    status = lq_persist(&job->route, job->hooks, diags, read_broker, job);
 }
 if (status == LQ_OK) {
-    status =
-        lq_cluster_warn(&job->management, &nothing, topology.vhost, job->diags);
+    status = lq_check_broker(&job->route, &job->management, job->hooks, diags);
 }
-return status == LQ_OK
-           ? lq_definitions_render(&topology, topology.vhost, false, NULL, sink)
-           : status;
+if (status == LQ_OK) {
+    status = lq_cluster_warn(&job->management, &nothing, job->topology->vhost,
+                             diags);
+}
+if (status != LQ_OK) {
+    return status;
+}
+return lq_whole_definitions_render(
+    job->topology,
+    job->whole ? lq_records_document(&job->records, job->arena) : NULL, NULL,
+    sink);
 }
 
 enum lilyq_status lilyq_export(struct lilyq *run,
@@ -251,8 +328,12 @@ enum lilyq_status lilyq_export(struct lilyq *run,
 {
     static const struct lilyq_hooks no_hooks;
     const size_t first = run->diags.items.count;
+    struct lq_topology topology = {.listed = true};
     struct export_job job = {.diags = &run->diags,
                              .arena = &run->arena,
+                             .whole =
+                                 lq_option_number(run, LILYQ_OPTION_WHOLE_FILE),
+                             .topology = &topology,
                              .hooks = hooks ? hooks : &no_hooks};
 
     return lq_session_end(
