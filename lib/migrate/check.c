@@ -97,8 +97,8 @@ static void check_bindings(const struct checker *checker)
         (void)lq_error(
             checker->diags, NULL,
             "queue '%s' must be replaced, and would lose its binding to "
-            "exchange '%s' with key '%s', whose exact arguments the management "
-            "API does not show: unbind it, and bind it again afterwards",
+            "exchange '%s' with key '%s', whose arguments the management API "
+            "does not report exactly: unbind it, and bind it again afterwards",
             shown(checker, other->destination), shown(checker, other->source),
             shown(checker, other->routing_key));
     }
@@ -300,6 +300,24 @@ static void check_refusals(const struct checker *checker)
     }
 }
 
+/* An export that was taken during a migration has its temporary queues. */
+static void check_names(const struct checker *checker)
+{
+    const struct lq_topology *const plan = checker->about->plan;
+
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+
+        if (!LQ_FROM_ENTRY(queue) && lq_is_temporary(queue->name)) {
+            (void)lq_error(checker->diags, queue->place,
+                           "queue '%s' is named as a temporary queue of a "
+                           "migration: take it out of the file, and give its "
+                           "bindings to the original",
+                           shown(checker, queue->name));
+        }
+    }
+}
+
 /* Policies that are not shown may be harmless. */
 static void warn_if_unseen(const struct checker *checker,
                            enum lq_live_part part, const char *what)
@@ -326,8 +344,9 @@ void lq_migration_check(const struct lq_migration_input *about,
     struct lq_replace_query query = {.live = about->live,
                                      .before = has_policies ? &present : NULL,
                                      .after = about->policies,
-                                     .publishers_stopped = about->publishers_stopped,
-        .policies_wait = migration->policies_wait,
+                                     .publishers_stopped =
+                                         about->publishers_stopped,
+                                     .policies_wait = migration->policies_wait,
                                      .arena = diags->arena};
     const struct checker checker = {about, migration, diags, query.before,
                                     &query};
@@ -335,6 +354,7 @@ void lq_migration_check(const struct lq_migration_input *about,
 
     check_findings(&checker, &migration->diff);
     check_findings(&checker, &migration->extras);
+    check_names(&checker);
     check_bindings(&checker);
     check_refusals(&checker);
     for (size_t i = 0; i < migration->replaced.count; ++i) {

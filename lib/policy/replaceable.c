@@ -2,11 +2,15 @@
 
 #include "base/text.h"
 #include "model/names.h"
+#include "policy/meeting.h"
 #include "policy/risk.h"
 
 #include <string.h>
 
 #define NAME_MAX_BYTES 255
+
+/* A policy of the file that changes the old queue is set after its deletion. */
+#define EVERYWHERE ", on the broker and in the file"
 
 #define EMPTY_AND_APPLY                                                        \
     "stop its publishers, let its consumers empty it, delete it and run "      \
@@ -110,8 +114,7 @@ static bool check_expires(struct replacement *it,
         return false;
     }
     if (expires.policy) {
-        advice = lq_format(it->arena,
-                           "raise expires in %s to %d until it is migrated",
+        advice = lq_format(it->arena, "raise expires in %s to %d" EVERYWHERE,
                            policy_text(it, &expires), LQ_HARMLESS_MILLIS);
     } else if (facts == &it->after) {
         advice = "migrate without x-expires, and set expires by a policy "
@@ -141,7 +144,7 @@ static void add_temporary_policy(struct replacement *it,
                   shown(it, setting.value->text)),
         lq_format(it->arena,
                   "exclude that queue with the pattern "
-                  "'^(?!.*[.]%s$).*(?:%s)'",
+                  "'^(?!.*[.]%s$).*(?:%s)'" EVERYWHERE,
                   &LQ_TEMPORARY_SUFFIX[1], shown(it, setting.policy->pattern)));
 }
 
@@ -252,7 +255,8 @@ static void check_federation(struct replacement *it)
                                 : "is",
                           policy_text(it, &setting)),
                 lq_format(it->arena,
-                          "take %s out of that policy until it is migrated",
+                          "take %s out of that policy until the queue is "
+                          "migrated" EVERYWHERE,
                           keys[i / 3]));
             return;
         }
@@ -374,6 +378,18 @@ static void check_all(struct replacement *it)
     }
 }
 
+/* The policies of a migration wait if they would change an old queue. */
+static bool policies_wait(const struct replacement *it)
+{
+    const struct lq_live_policy *const now = it->before.in_force.policy.policy;
+    const struct lq_live_policy *const then =
+        lq_facts_of_live(it->live, it->query->after, it->arena)
+            .in_force.policy.policy;
+
+    return it->query->policies_wait ||
+           (now && then ? !lq_policy_is_same(now, then) : now != then);
+}
+
 struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
                                      const struct lq_queue *planned)
 {
@@ -392,7 +408,7 @@ struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
         it.before = lq_facts_of_live(it.live, query->before, arena);
         it.after = lq_facts_of_planned(planned, query->after, arena);
         it.temporary = lq_facts_of_planned(&temporary, query->after, arena);
-        it.early = query->policies_wait
+        it.early = policies_wait(&it)
                        ? lq_facts_of_planned(&temporary, query->before, arena)
                        : it.temporary;
         it.temporary.planned = it.early.planned = NULL;

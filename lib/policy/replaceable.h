@@ -36,7 +36,7 @@ struct lq_replace_query {
     const struct lq_live *live;
     const struct lq_policies *before; /* now; NULL: none */
     const struct lq_policies *after;  /* for the new queues; NULL: none */
-    bool policies_wait;      /* temporary queues are under `before` at first */
+    bool policies_wait;      /* because of any queue: see struct lq_migration */
     bool publishers_stopped; /* the user says so */
     struct lq_arena *arena;
     /* Private and zero at first: who dead-letters to a queue by its name. */

@@ -1,0 +1,196 @@
+/* What is checked before the queues of a definitions file are replaced. */
+#include "migrate/check.h"
+
+#include "live/planned.h"
+#include "migrate/capacity.h"
+
+#include "../policy/policy_fixture.h"
+
+enum { JOBS, WAIT, QUEUE_COUNT };
+
+static const struct lq_place place = {.file = "d.json", .line = 1};
+static const struct lq_topology no_entries;
+static const struct lq_binding bindings[] = {{.source = "amq.direct",
+                                              .routing_key = "a",
+                                              .destination = "jobs",
+                                              .place = &place},
+                                             {.source = "amq.direct",
+                                              .routing_key = "b",
+                                              .destination = "jobs.wait",
+                                              .place = &place}};
+
+#define BY_NAME "x-dead-letter-exchange= x-dead-letter-routing-key=jobs"
+
+struct scene {
+    struct fixture *fixture;
+    struct lq_queue queues[QUEUE_COUNT];
+    struct lq_topology plan;
+    struct lq_live live;
+    struct lq_migration migration;
+};
+
+static void define_queue(struct scene *scene, size_t index, const char *text)
+{
+    struct lq_arena *const arena = &scene->fixture->arena;
+    const struct lq_live_arguments table = definition_of(arena, text);
+
+    scene->queues[index] =
+        (struct lq_queue){.name = bindings[index].destination,
+                          .durable = true,
+                          .arguments = lq_planned_table_of(&table, arena),
+                          .argument_count = table.count,
+                          .place = &place};
+}
+
+/* The broker has queues with these arguments, and 10 messages in "jobs". */
+static void open_scene(struct scene *scene, struct fixture *fixture,
+                       const char *jobs, const char *wait)
+{
+    *scene = (struct scene){.fixture = fixture,
+                            .plan = {.entries = &no_entries,
+                                     .queues = scene->queues,
+                                     .queue_count = QUEUE_COUNT,
+                                     .bindings = bindings,
+                                     .binding_count = COUNT(bindings)}};
+    define_queue(scene, JOBS, jobs);
+    define_queue(scene, WAIT, wait);
+    assert_int_equal(lq_live_of(&scene->plan, &fixture->arena, &scene->live),
+                     LQ_OK);
+    scene->live.parts = ~0U;
+    scene->live.version = "3.13.7";
+    lq_live_queue(&scene->live, "jobs")->messages = 10;
+}
+
+/* Returns the problems, a line each. */
+static const char *check(struct scene *scene)
+{
+    struct lq_arena *const arena = &scene->fixture->arena;
+    const struct lq_matcher matcher = fake_matcher(arena);
+    struct lq_policies policies;
+    const struct lq_migration_input input = {.plan = &scene->plan,
+                                             .live = &scene->live,
+                                             .policies = &policies,
+                                             .publishers_stopped = true};
+    struct lq_flows flows;
+    struct lq_diags diags;
+    const char *lines = "";
+
+    lq_diags_init(&diags, arena);
+    assert_int_equal(lq_policies_init(&policies, &scene->live, &matcher, arena),
+                     LQ_OK);
+    assert_int_equal(lq_migration_plan(&input, arena, &scene->migration),
+                     LQ_OK);
+    assert_int_equal(lq_flows_find(&input, &scene->migration, arena, &flows),
+                     LQ_OK);
+    lq_migration_check(&input, &scene->migration, &diags);
+    lq_capacity_check(&flows, &diags);
+    for (size_t i = 0; i < diags.items.count; ++i) {
+        lines = lq_format(arena, "%s%s\n", lines,
+                          lq_diag_line(arena, lq_diags_at(&diags, i)));
+    }
+    return lines;
+}
+
+static void refuses_a_backlog_only_if_the_new_queue_drops_it(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state, "x-max-length=8 x-overflow=reject-publish", "");
+    define_queue(&scene, JOBS, "x-max-length=10");
+    assert_string_equal(check(&scene), "");
+    define_queue(&scene, JOBS, "x-max-length=9");
+    assert_non_null(strstr(check(&scene), "1: queue 'jobs' holds 10 messages"));
+}
+
+static void refuses_a_ttl_that_ends_during_the_run(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state, "x-message-ttl=5000", "");
+    define_queue(&scene, JOBS, "x-message-ttl=6000");
+    assert_non_null(
+        strstr(check(&scene), "1: warning: the TTL of 10 messages"));
+    define_queue(&scene, JOBS, "x-message-ttl=4000");
+    assert_non_null(strstr(check(&scene), "TTL of 4000 ms would expire"));
+    define_queue(&scene, JOBS, "x-message-ttl=6000");
+    add_policy(&scene.live, "young jobs", 0, "message-ttl=3000");
+    assert_non_null(strstr(check(&scene), "TTL of 3000 ms would expire"));
+    lq_live_queue(&scene.live, "jobs")->messages = 0;
+    assert_string_equal(check(&scene), "");
+}
+
+static void refuses_while_dead_letters_may_come_by_name(void **state)
+{
+    struct scene scene;
+    struct lq_live_queue *source = NULL;
+
+    open_scene(&scene, *state, "", BY_NAME " x-message-ttl=7200000");
+    source = lq_live_queue(&scene.live, "jobs.wait");
+    define_queue(&scene, JOBS, "x-queue-type=quorum");
+    assert_string_equal(check(&scene), "");
+    source->messages = 1;
+    assert_non_null(strstr(check(&scene), "until the first queue is empty"));
+    source->consumers = 1;
+    assert_non_null(strstr(check(&scene), "stop the consumers of the first"));
+}
+
+static void gives_a_delay_queues_policy_to_its_temporary_queue(void **state)
+{
+    struct scene scene;
+    const struct lq_queue *temporary = NULL;
+
+    open_scene(&scene, *state, "", "");
+    add_policy(&scene.live, "delay wait", 0,
+               "dead-letter-exchange=amq.direct dead-letter-routing-key=a "
+               "message-ttl=5000");
+    define_queue(&scene, WAIT, "x-max-length=7");
+    assert_string_equal(check(&scene), "");
+    temporary = (*(struct lq_replaced **)scene.migration.replaced.items)
+                    ->planned[LQ_TEMPORARY];
+    assert_int_equal(lq_argument_of_key(temporary, "message-ttl")->number,
+                     5000);
+    assert_string_equal(
+        lq_argument_of_key(temporary, "dead-letter-routing-key")->text, "a");
+    assert_null(lq_argument_of_key(temporary, "max-length"));
+}
+
+static void names_only_the_keys_that_lapse(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state, "", "");
+    add_policy(&scene.live, "ha ^jobs", 1,
+               "dead-letter-exchange=x ha-mode=all max-length=50 "
+               "max-length-bytes=9000");
+    add_policy(&scene.live, "all ^jobs", 0, "max-length=50");
+    define_queue(&scene, JOBS, "x-queue-type=quorum x-max-length-bytes=9000");
+    assert_string_equal(
+        check(&scene),
+        "d.json:1: warning: queue 'jobs' loses dead-letter-exchange = x of "
+        "policy 'ha': quorum queues ignore a policy with ha-mode, so give them "
+        "one without the ha- keys\n");
+}
+
+static void refuses_a_file_with_a_temporary_queue(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state, "", "");
+    scene.queues[WAIT].name = "jobs.lilyq-migrate";
+    scene.plan.binding_count = 1;
+    assert_non_null(strstr(check(&scene), "is named as a temporary queue"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(refuses_a_backlog_only_if_the_new_queue_drops_it),
+        TEST(refuses_a_ttl_that_ends_during_the_run),
+        TEST(refuses_while_dead_letters_may_come_by_name),
+        TEST(gives_a_delay_queues_policy_to_its_temporary_queue),
+        TEST(names_only_the_keys_that_lapse),
+        TEST(refuses_a_file_with_a_temporary_queue),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
