@@ -2,6 +2,7 @@
 
 #include "records/kind.h"
 
+#include "broker/url.h"
 #include "policy/pcre.h"
 
 #include <string.h>
@@ -11,7 +12,8 @@ struct record_check {
     struct lq_records_job *job;
     struct lq_arena *arena;
     json_t *overview;
-    json_t *nodes;
+    bool lacks_shovel;
+    bool lacks_federation;
     bool root_is_empty; /* vhost "/" has no queue */
 };
 
@@ -39,26 +41,6 @@ static bool exists(const struct lq_records_job *job, enum lq_record_kind kind,
 {
     return lq_records_find(job->wanted, kind, first, second) ||
            lq_records_find(job->live, kind, first, second);
-}
-
-/* False too if no node lists its applications, as without statistics. */
-static bool lacks_plugin(const struct record_check *check, const char *plugin)
-{
-    for (size_t i = 0; i < json_array_size(check->nodes); ++i) {
-        const json_t *const list =
-            json_object_get(json_array_get(check->nodes, i), "applications");
-        bool lacks = json_array_size(list) > 0;
-
-        for (size_t j = 0; lacks && j < json_array_size(list); ++j) {
-            lacks =
-                strncmp(lq_json_get_text(json_array_get(list, j), "name", ""),
-                        plugin, strlen(plugin)) != 0;
-        }
-        if (lacks) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* The broker lets only a user of a vhost give a shovel a direct URI to it. */
@@ -90,16 +72,15 @@ static const char *check_parameter(const struct record_check *check,
     const char *const component = lq_record_text(record, "component");
     const json_t *const value = json_object_get(record->fields, "value");
     const bool shovel = lq_str_equal(component, "shovel");
-    const char *const plugin =
-        shovel ? "rabbitmq_shovel" : "rabbitmq_federation";
     const char *problem = NULL;
 
-    if ((shovel || strncmp(component, "federation-upstream", 19) == 0) &&
-        lacks_plugin(check, plugin)) {
-        return lq_format(
-            check->arena,
-            "needs a plugin: run 'rabbitmq-plugins enable %s' on every node",
-            plugin);
+    if (shovel ? check->lacks_shovel
+               : check->lacks_federation &&
+                     strstr(component, "federation-upstream")) {
+        return lq_format(check->arena,
+                         "needs a plugin: run 'rabbitmq-plugins enable "
+                         "rabbitmq_%s' on every node",
+                         shovel ? "shovel" : "federation");
     }
     problem = shovel ? check_direct_uri(check, value, "src-uri") : NULL;
     return shovel && !problem ? check_direct_uri(check, value, "dest-uri")
@@ -309,6 +290,47 @@ static enum lq_status decide(const struct record_check *check, size_t index)
     return LQ_OK;
 }
 
+/* Whether there are parameters whose component begins with that name. */
+static bool has_component(const struct lq_records *records, const char *name)
+{
+    for (size_t i = 0; i < records->items.count; ++i) {
+        if (strncmp(lq_record_text(lq_record_at(records, i), "component"), name,
+                    strlen(name)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * The nodes' lists of plugins are statistics, which a new broker lacks. So this
+ * sends a parameter without its URI: the broker must refuse it, and says
+ * whether it knows the component.
+ */
+static enum lq_status ask_plugin(const struct lq_records_job *job,
+                                 struct lq_management *api,
+                                 const char *component, bool *lacks)
+{
+    struct lq_arena *const arena = job->diags->arena;
+    const char *const vhost =
+        job->live->items.count > 0 ? lq_record_at(job->live, 0)->vhost : NULL;
+    struct lq_response response = {.body = ""};
+    enum lq_status status = LQ_OK;
+
+    if (vhost && has_component(job->wanted, component) &&
+        !has_component(job->live, component)) {
+        status =
+            lq_management_put(api,
+                              lq_format(arena, "parameters/%s/%s/lilyq-probe",
+                                        component, lq_url_encode(arena, vhost)),
+                              "{\"value\":{}}", &response);
+    }
+    *lacks = status == LQ_OK && response.status == 400 &&
+             strstr(lq_strndup(arena, response.body, response.length),
+                    lq_format(arena, "component %s not found", component));
+    return status;
+}
+
 static enum lq_status ask_broker(struct record_check *check,
                                  struct lq_management *api)
 {
@@ -331,8 +353,11 @@ static enum lq_status ask_broker(struct record_check *check,
             job->diags, &check->overview);
     }
     if (status == LQ_OK) {
-        status = lq_records_get(api, "nodes?columns=applications.name",
-                                job->diags, &check->nodes);
+        status = ask_plugin(job, api, "shovel", &check->lacks_shovel);
+    }
+    if (status == LQ_OK) {
+        status = ask_plugin(job, api, "federation-upstream",
+                            &check->lacks_federation);
     }
     check->root_is_empty = lq_records_vhost(job->wanted, "/") != NULL;
     if (status == LQ_OK &&

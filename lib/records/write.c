@@ -42,8 +42,12 @@ static const char *reason_of(const json_t *body,
         quotes |= strstr(reason, signs[i]) &&
                   !json_equal(value, lq_without_secrets("value", value, arena));
     }
+    reason += strncmp(reason, "Validation failed\n\n", 19) == 0 ? 19 : 0;
     return quotes ? "its reason is not shown, as it quotes a URI or a password"
-                  : lq_diags_shown(diags, reason, strlen(reason));
+                  : lq_diags_shown(
+                        diags, reason,
+                        strlen(reason) -
+                            (*reason && reason[strlen(reason) - 1] == '\n'));
 }
 
 /* This setting has a path of its own, which brokers before 4.1 lack. */
