@@ -120,9 +120,20 @@ static int send_unbind(struct lq_link *link, amqp_channel_t channel,
                        const struct lq_binding *binding)
 {
     amqp_queue_unbind_t method = lq_unbind_method(binding);
+    amqp_exchange_unbind_t between = {.destination = method.queue,
+                                      .source = method.exchange,
+                                      .routing_key = method.routing_key};
 
-    return amqp_send_method(link->state, channel, AMQP_QUEUE_UNBIND_METHOD,
-                            &method);
+    if (!lq_amqp_arguments(link, binding->arguments, binding->argument_count,
+                           NULL, &method.arguments)) {
+        return AMQP_STATUS_NO_MEMORY;
+    }
+    between.arguments = method.arguments;
+    return binding->to_exchange
+               ? amqp_send_method(link->state, channel,
+                                  AMQP_EXCHANGE_UNBIND_METHOD, &between)
+               : amqp_send_method(link->state, channel,
+                                  AMQP_QUEUE_UNBIND_METHOD, &method);
 }
 
 static int send_queue_deletion(struct lq_link *link, amqp_channel_t channel,
@@ -204,7 +215,8 @@ static amqp_method_number_t reply_to(const struct lq_request *request)
         return request->of.binding->to_exchange ? AMQP_EXCHANGE_BIND_OK_METHOD
                                                 : AMQP_QUEUE_BIND_OK_METHOD;
     case LQ_UNBIND_QUEUE:
-        return AMQP_QUEUE_UNBIND_OK_METHOD;
+        return request->of.binding->to_exchange ? AMQP_EXCHANGE_UNBIND_OK_METHOD
+                                                : AMQP_QUEUE_UNBIND_OK_METHOD;
     case LQ_DELETE_QUEUE:
     case LQ_DELETE_IDLE_QUEUE:
         return AMQP_QUEUE_DELETE_OK_METHOD;

@@ -247,6 +247,7 @@ static bool is_expected(const struct lq_frame *frame)
     case AMQP_EXCHANGE_DECLARE_OK_METHOD:
     case AMQP_QUEUE_DECLARE_OK_METHOD:
     case AMQP_EXCHANGE_BIND_OK_METHOD:
+    case AMQP_EXCHANGE_UNBIND_OK_METHOD:
     case AMQP_QUEUE_BIND_OK_METHOD:
     case AMQP_QUEUE_UNBIND_OK_METHOD:
     case AMQP_QUEUE_DELETE_OK_METHOD:
