@@ -3,6 +3,7 @@
 #include "connection.h"
 #include "definitions.h"
 #include "input.h"
+#include "policy.h"
 #include "steps.h"
 #include "watch.h"
 
@@ -33,12 +34,20 @@ static const struct option_row only_option = {
     .name = "only",
     .kind = OPTION_QUEUES,
     .metavar = "QUEUE",
-    .help = "only what this entry left, which may be one of the '--against' "
-            "file; may be given several times"};
+    .help = "only what this entry left, or this object of definitions; it may "
+            "be a former one, and be given several times"};
+static const struct option_row owns_vhost_option = {
+    .name = "owns-vhost",
+    .help = "no other topology shares the virtual host: delete all that the "
+            "definitions lack"};
+static const struct option_row no_owns_vhost_option = {
+    .name = "no-owns-vhost",
+    .help = "allow other topologies, even if [broker] owns_vhost is set"};
 
 static const struct option_row *const options[] = {
-    &expect_option,       &against_option,       &only_option,
-    &move_letters_option, &steps_no_lock_option, NULL};
+    &expect_option,        &against_option,       &only_option,
+    &move_letters_option,  &steps_no_lock_option, &owns_vhost_option,
+    &no_owns_vhost_option, &option_no_policies,   NULL};
 
 /* Shows the steps at a terminal, and asks for the number of queues. */
 static bool ask(const struct invocation *invocation, size_t queues)
@@ -112,17 +121,44 @@ static enum lilyq_status prune_named(struct lilyq *run,
                               : status;
 }
 
+/* Only definitions files can own a virtual host here. */
+static enum exit_code set_ownership(struct invocation *invocation,
+                                    struct stepping *stepping)
+{
+    static const struct option_row *const owning[] = {&owns_vhost_option, NULL};
+    bool owns = option_text(invocation, &owns_vhost_option) != NULL;
+    enum exit_code code = EXIT_DONE;
+
+    (void)stepping;
+    if (!definitions_file(invocation)) {
+        return options_absent(invocation, owning,
+                              "needs a definitions file; for entries, use "
+                              "'--against'")
+                   ? EXIT_DONE
+                   : EXIT_INVALID;
+    }
+    if (!owns && !option_text(invocation, &no_owns_vhost_option)) {
+        code = input_answer(invocation, "owns_vhost", &owns);
+    }
+    return lilyq_set_option_number(invocation->run, LILYQ_OPTION_OWNS_VHOST,
+                                   owns) == LILYQ_OK
+               ? code
+               : command_out_of_memory(invocation);
+}
+
 static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct stepping prune = {"prune", "pruned", agree,
                                           prune_named};
+    static const struct option_pair owning = {&owns_vhost_option,
+                                              &no_owns_vhost_option};
     struct lilyq_steps_options wanted = {
         .no_lock = option_text(invocation, &steps_no_lock_option) != NULL,
         .move_letters = option_text(invocation, &move_letters_option) != NULL};
     struct lilyq_earlier earlier = {NULL, NULL, 0};
     struct input_file file;
 
-    if (!can_agree(invocation)) {
+    if (!option_pairs_agree(invocation, &owning, 1) || !can_agree(invocation)) {
         return EXIT_INVALID;
     }
     if (!option_names(invocation, &only_option, &wanted.queues)) {
@@ -138,7 +174,7 @@ static enum exit_code run_command(struct invocation *invocation)
         earlier = (struct lilyq_earlier){file.name, file.text, file.length};
         wanted.against = &earlier;
     }
-    return steps_run(invocation, &prune, &wanted);
+    return steps_run_prepared(invocation, prune, &wanted, set_ownership);
 }
 
 const struct command cmd_prune = {
@@ -154,6 +190,10 @@ const struct command cmd_prune = {
              "A removed entry or a former key of a main queue may just as well "
              "be somebody else's. Both stay unless --against names the earlier "
              "file that had them.\n"
+             "\n"
+             "With a definitions file it deletes the bindings, queues, "
+             "exchanges and policies that 'lilyq diff' with the same options "
+             "calls left over, but no route that dead letters need.\n"
              "\n"
              "The command checks everything first, shows the steps, and asks "
              "before it starts; without a terminal, --expect gives the number "

@@ -41,7 +41,7 @@ static bool takes_definitions(const struct command *command)
 {
     return command == &cmd_plan || command == &cmd_apply ||
            command == &cmd_diff || command == &cmd_lint ||
-           command == &cmd_migrate;
+           command == &cmd_migrate || command == &cmd_prune;
 }
 
 size_t definitions_count(const struct invocation *invocation,
@@ -117,7 +117,7 @@ enum exit_code definitions_prepare(struct invocation *invocation)
     if (!takes_definitions(invocation->command)) {
         report_error(&invocation->reporter,
                      "%s is a definitions file, but '%s' needs queue entries; "
-                     "plan, apply, diff, lint and migrate take it",
+                     "plan, apply, diff, lint, migrate and prune take it",
                      file, invocation->command->name);
         return EXIT_INVALID;
     }

@@ -218,7 +218,8 @@ static enum lq_status rank_part(struct lilyq *run, const struct lq_part *part,
     const struct lq_definitions_input input = {
         .files = run->config.definitions.items,
         .count = run->config.definitions.count,
-        .vhost = (*whole)->portable ? NULL : (*whole)->vhost,
+        .vhost = lq_option_text(run, LILYQ_OPTION_VHOST),
+        .from_vhost = lq_option_text(run, LILYQ_OPTION_FROM_VHOST),
         .skip_policies = (*whole)->skips_policies};
     bool *const marks =
         lq_alloc_array(&run->arena, entries->logical_count, sizeof(*marks));
@@ -268,6 +269,10 @@ static enum lq_status choose(struct lilyq *run, const char *const *names)
 
     if (!run->topology) {
         return lq_error(&run->diags, NULL, "there is no plan to choose from");
+    }
+    if (run->wanted && run->wanted->listed) {
+        return lq_error(&run->diags, NULL,
+                        "'--only' takes one vhost: choose it with '--vhost'");
     }
     if (run->wanted) {
         status = *names ? check_names(run, lq_whole(run->wanted), names)

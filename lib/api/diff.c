@@ -365,7 +365,7 @@ static void keep_chosen(const struct lilyq *run, struct lq_diff *diff)
     size_t kept = 0;
 
     if (run->wanted && run->wanted->whole) {
-        lq_diff_keep_part(run->wanted, run->diags.arena, diff);
+        lq_diff_keep_part(run->wanted, NULL, run->diags.arena, diff);
     }
     for (size_t i = 0; i < diff->findings.count; ++i) {
         if (is_wanted(run, &findings[i])) {

@@ -314,7 +314,10 @@ static void judge(struct lq_policy_job *job, const struct risk_count *count)
     const bool agreed = consent->given && total.known &&
                         consent->least <= total.messages &&
                         total.messages <= consent->most;
-    const char *const advice = advice_for(total, consent, arena);
+    const char *const advice =
+        job->deletes
+            ? "let the messages be consumed first, or delete the policy by hand"
+            : advice_for(total, consent, arena);
 
     for (size_t i = 0; i < losses.count; ++i) {
         const struct lq_queue_loss *const loss =

@@ -1,10 +1,15 @@
 #include "api/steps.h"
 
+#include "api/choose.h"
 #include "api/option.h"
+#include "api/policy_guard.h"
 #include "base/text.h"
+#include "live/planned.h"
+#include "live/status.h"
 #include "migrate/preflight.h"
 #include "migrate/prune.h"
 #include "migrate/replicas.h"
+#include "migrate/unwanted.h"
 #include "transfer/depth.h"
 
 /* Reads the depths, and waits for fresh ones if a total may be outdated. */
@@ -55,6 +60,75 @@ static enum lq_status count_messages(struct lq_steps_job *job,
     return status;
 }
 
+/*
+ * Counts the queues that definitions may delete or unbind: what an unbound one
+ * still holds needs its dead-letter route. Also finds the shovels of any vhost.
+ */
+static enum lq_status count_unwanted(struct lq_steps_job *job,
+                                     const struct lq_prune_case *about)
+{
+    struct lq_arena *const arena = &job->run->arena;
+    struct lq_diff files;
+    struct lq_diff entries;
+    struct lq_steps steps;
+    struct lq_map listed;
+    struct lq_session *const session = &job->session;
+    enum lq_status status = lq_unwanted_find(about, arena, &files, &entries);
+
+    lq_array_init(&steps.items, sizeof(struct lq_step));
+    lq_map_init(&listed, arena);
+    for (size_t i = 0; i < files.findings.count; ++i) {
+        const struct lq_finding *const finding = lq_diff_at(&files, i);
+        const struct lq_live_queue *const queue =
+            finding->resource == LQ_QUEUE ||
+                    (finding->binding && !finding->to_exchange)
+                ? lq_live_queue(about->live, finding->name)
+                : NULL;
+
+        if (queue && queue->exclusive != LQ_LIVE_YES &&
+            lq_target_of_type(queue->type) != LQ_TARGET_STREAM &&
+            !lq_map_get(&listed, queue->name)) {
+            (void)lq_map_keep(&listed, queue->name, &listed);
+            lq_steps_add(&steps,
+                         &(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
+                                           .name = queue->name},
+                         arena);
+        }
+    }
+    if (status == LQ_OK && steps.items.count > 0) {
+        status = lq_session_open_management(session);
+        status = status == LQ_OK
+                     ? lq_live_ask_shovels(session->management, &session->live)
+                     : status;
+    }
+    return status == LQ_OK ? count_messages(job, &steps) : status;
+}
+
+/* Refuses to delete policies if that would remove messages, or may. */
+static enum lq_status guard_policies(struct lq_steps_job *job)
+{
+    struct lq_arena *const arena = &job->run->arena;
+    struct lq_array deleted;
+    struct lq_own_policies list = {.name = NULL};
+    struct lq_policy_job guard = {.diags = &job->run->diags,
+                                  .hooks = job->hooks,
+                                  .policies = &list,
+                                  .deletes = true};
+    enum lq_status status = lq_unwanted_risks(&job->steps, &job->session.live,
+                                              arena, &deleted, &guard.risks);
+
+    list.list = deleted.items;
+    list.count = deleted.count;
+    guard.steps = lq_alloc_array(arena, list.count + 1, sizeof(*guard.steps));
+    guard.outcomes =
+        lq_alloc_array(arena, list.count + 1, sizeof(*guard.outcomes));
+    if (lq_arena_status(arena, status) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    status = lq_policy_guard(&guard, job->connection);
+    return status == LQ_OK && guard.conflict ? LQ_REFUSED : status;
+}
+
 static bool has_entry(const struct lq_topology *plan, const char *name)
 {
     for (size_t i = 0; plan && i < plan->logical_count; ++i) {
@@ -63,6 +137,18 @@ static bool has_entry(const struct lq_topology *plan, const char *name)
         }
     }
     return false;
+}
+
+/* Whether either plan, or the broker, has an object of that name. */
+static bool has_object(const struct lq_prune_case *about, const char *name,
+                       struct lq_arena *arena)
+{
+    const struct lq_map policies = lq_policy_index(about->live, arena);
+
+    return lq_wanted_has(lq_whole(about->plan), name) ||
+           (about->before && lq_wanted_has(about->before, name)) ||
+           lq_live_queue(about->live, name) ||
+           lq_live_exchange(about->live, name) || lq_map_get(&policies, name);
 }
 
 /* Adds an error for each chosen name that neither plan has. */
@@ -74,7 +160,11 @@ static enum lq_status check_names(struct lilyq *run,
     for (const char *const *name = about->only; name && *name; ++name) {
         const struct lq_logical *logical = NULL;
 
-        if (!has_entry(about->before, *name)) {
+        if (run->wanted && !has_object(about, *name, &run->arena)) {
+            status =
+                lq_error(&run->diags, NULL,
+                         "no queue, exchange or policy is named '%s'", *name);
+        } else if (!run->wanted && !has_entry(about->before, *name)) {
             status = lq_worse(status, lq_session_entry(run, *name, &logical));
         }
     }
@@ -102,26 +192,50 @@ static enum lq_status plan(struct lq_steps_job *job,
                            : status;
 }
 
+/* Finds the two plans, and the part of them that is to be pruned. */
+static enum lq_status read_case(struct lq_steps_job *job,
+                                struct lq_prune_case *about)
+{
+    struct lilyq *const run = job->run;
+    const struct lilyq_earlier *const against = job->options->against;
+    enum lq_status status = LQ_OK;
+
+    if (against) {
+        status = run->wanted
+                     ? lq_session_any_earlier(run, against, &about->before)
+                     : lq_session_earlier(run, against, &about->before);
+    }
+    if (lq_option_number(run, LILYQ_OPTION_PRUNE_ONLY)) {
+        about->only = job->options->queues;
+    }
+    about->plan = run->wanted ? run->wanted : run->topology;
+    status = status == LQ_OK ? check_names(run, about) : status;
+    if (status == LQ_OK && run->wanted && about->only) {
+        status = lq_session_choose_part(run, about->only);
+        about->plan = run->wanted;
+    }
+    return status;
+}
+
 static enum lq_status derive(struct lq_steps_job *job)
 {
-    struct lq_prune_case about = {.plan = job->run->topology,
-                                  .live = &job->session.live,
-                                  .moves_letters = job->options->move_letters};
-    enum lq_status status =
-        job->options->against
-            ? lq_session_earlier(job->run, job->options->against, &about.before)
-            : LQ_OK;
+    struct lilyq *const run = job->run;
+    struct lq_prune_case about = {
+        .live = &job->session.live,
+        .owns_vhost = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST) != 0,
+        /* The dry run that found these steps has warned already. */
+        .quiet = job->options->steps && !job->options->dry_run,
+        .moves_letters = job->options->move_letters};
+    enum lq_status status = read_case(job, &about);
 
-    /* The dry run that found these steps has warned already. */
-    about.quiet = job->options->steps && !job->options->dry_run;
-    if (lq_option_number(job->run, LILYQ_OPTION_PRUNE_ONLY)) {
-        about.only = job->options->queues;
-    }
-    if (status == LQ_OK) {
-        status = check_names(job->run, &about);
+    if (status == LQ_OK && run->wanted) {
+        status = count_unwanted(job, &about);
     }
     if (status == LQ_OK) {
         status = plan(job, &about);
+    }
+    if (status == LQ_OK && run->wanted) {
+        status = guard_policies(job);
     }
     for (size_t i = 0; i < job->steps.items.count; ++i) {
         job->report->queues +=
@@ -163,6 +277,8 @@ enum lilyq_status lilyq_prune(struct lilyq *run,
                                .report = out,
                                .derive = derive,
                                .begin = lock};
+    const enum lq_status status = lq_steps_job_run(&job);
 
-    return lq_session_end(run, first, lq_steps_job_run(&job));
+    run->steps.lists_all = run->wanted != NULL;
+    return lq_session_end(run, first, status);
 }

@@ -149,6 +149,7 @@ struct lq_policy_job {
     const struct lilyq_hooks *hooks;
     struct lq_management_settings management;
     struct lq_drop_consent consent;
+    bool deletes; /* the policies are to go: only for api/policy_guard.h */
     /* set by lq_policy_job_compare() */
     const struct lq_own_policies *policies;
     struct lq_policy_step *steps;

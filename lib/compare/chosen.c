@@ -1,6 +1,6 @@
 #include "compare/chosen.h"
 
-/* `names` has a set for each enum lq_resource. */
+/* `names` has a set for each enum lq_resource; for bindings, of sources. */
 static bool is_in_part(const struct lq_topology *part,
                        const struct lq_map *names,
                        const struct lq_finding *finding)
@@ -17,12 +17,16 @@ static bool is_in_part(const struct lq_topology *part,
         return part->logical_count > 0;
     }
     if (resource == LQ_BINDING) {
+        if (lq_map_get(&names[LQ_BINDING], finding->binding->source)) {
+            return true;
+        }
         resource = finding->to_exchange ? LQ_EXCHANGE : LQ_QUEUE;
     }
     return resource == LQ_VHOST || lq_map_get(&names[resource], finding->name);
 }
 
-void lq_diff_keep_part(const struct lq_topology *part, struct lq_arena *arena,
+void lq_diff_keep_part(const struct lq_topology *part,
+                       const char *const *others, struct lq_arena *arena,
                        struct lq_diff *diff)
 {
     struct lq_finding *const findings = diff->findings.items;
@@ -40,6 +44,14 @@ void lq_diff_keep_part(const struct lq_topology *part, struct lq_arena *arena,
     }
     for (size_t i = 0; i < part->policy_count; ++i) {
         (void)lq_map_keep(&names[LQ_POLICY], part->policies[i].name, names);
+    }
+    for (; others && *others; ++others) {
+        if (!lq_map_get(&names[LQ_EXCHANGE], *others)) {
+            (void)lq_map_keep(&names[LQ_BINDING], *others, names);
+        }
+        (void)lq_map_keep(&names[LQ_EXCHANGE], *others, names);
+        (void)lq_map_keep(&names[LQ_QUEUE], *others, names);
+        (void)lq_map_keep(&names[LQ_POLICY], *others, names);
     }
     for (size_t i = 0; i < diff->findings.count; ++i) {
         if (!is_in_part(part, names, &findings[i])) {

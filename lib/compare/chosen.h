@@ -6,9 +6,11 @@
 
 /*
  * Of the findings about `part->whole`, keeps those about the objects of the
- * part, the bindings to them, its entries and the virtual host.
+ * part, the bindings to them, its entries and the virtual host. `others` may
+ * name objects that are left over, up to a NULL, to keep with their bindings.
  */
-void lq_diff_keep_part(const struct lq_topology *part, struct lq_arena *arena,
+void lq_diff_keep_part(const struct lq_topology *part,
+                       const char *const *others, struct lq_arena *arena,
                        struct lq_diff *diff);
 
 #endif

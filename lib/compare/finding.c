@@ -552,6 +552,12 @@ unsigned lq_finding_mender(const struct lq_finding *finding)
         [LQ_BINDING_OF_GONE_ENTRY] = LILYQ_MENDS_PRUNE,
         [LQ_EXCHANGE_OF_V1] = LILYQ_MENDS_PRUNE,
         [LQ_QUEUE_OF_V1] = LILYQ_MENDS_PRUNE,
+        [LQ_BINDING_EXTRA] = LILYQ_MENDS_PRUNE,
+        [LQ_POLICY_ORPHANED] = LILYQ_MENDS_PRUNE,
+        [LQ_EXCHANGE_UNDEFINED] = LILYQ_MENDS_PRUNE,
+        [LQ_QUEUE_UNDEFINED] = LILYQ_MENDS_PRUNE,
+        [LQ_BINDING_UNDEFINED] = LILYQ_MENDS_PRUNE,
+        [LQ_POLICY_UNDEFINED] = LILYQ_MENDS_PRUNE,
     };
 
     if (finding->code == LQ_POLICY_MISSING ||
@@ -562,7 +568,7 @@ unsigned lq_finding_mender(const struct lq_finding *finding)
         return finding->resource == LQ_POLICY ? LILYQ_MENDS_POLICIES
                                               : LILYQ_MENDS_APPLY;
     }
-    return LQ_FROM_ENTRY(finding) ? others[finding->code] : 0;
+    return finding->reweights ? 0 : others[finding->code];
 }
 
 bool lq_finding_is_of_gone(const struct lq_finding *finding)

@@ -1,6 +1,8 @@
 #include "migrate/execute.h"
 
 #include "apply/apply.h"
+#include "base/text.h"
+#include "broker/url.h"
 #include "migrate/demand.h"
 #include "migrate/exchange.h"
 #include "migrate/leader.h"
@@ -11,6 +13,8 @@
 
 /* For a quorum queue to count what it was sent. */
 #define COMMIT_MILLIS 50
+
+#define HTTP_NOT_FOUND 404
 
 /* Queues that are deleted on one reading of the bindings. */
 #define DELETIONS_PER_GUARD 64
@@ -284,11 +288,36 @@ static enum lq_status set_policies(const struct lq_stage *stage)
                            : status;
 }
 
+/* In order; one that is gone already counts as deleted. */
+static enum lq_status delete_policies(const struct lq_stage *stage)
+{
+    struct lq_session *const session = stage->execution->session;
+    struct lq_arena *const arena = session->diags->arena;
+    enum lq_status status = lq_session_open_management(session);
+
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        struct lq_response response;
+
+        status = lq_management_delete(
+            session->management,
+            lq_format(arena, "policies/%s/%s",
+                      lq_url_encode(arena, session->connection.vhost),
+                      lq_url_encode(arena, stage->steps[i].name)),
+            &response);
+        if (status == LQ_OK && response.status != HTTP_NOT_FOUND) {
+            status = lq_management_accept(session->management, &response);
+        }
+    }
+    return status;
+}
+
 static enum lq_status run_stage(const struct lq_stage *stage)
 {
     switch (stage->steps->kind) {
     case LQ_STEP_SET_POLICY:
         return set_policies(stage);
+    case LQ_STEP_DELETE_POLICY:
+        return delete_policies(stage);
     case LQ_STEP_DECLARE_EXCHANGE:
         return send_requests(stage);
     case LQ_STEP_DECLARE_QUEUE:

@@ -482,12 +482,15 @@ enum lq_status lq_leftovers_find(struct lq_leftovers *left)
     lq_map_init(&left->binding_index, left->arena);
     lq_map_init(&left->exchange_index, left->arena);
     lq_array_init(&diff.findings, sizeof(struct lq_finding));
-    status =
-        left->before
-            ? lq_change(left->before, left->plan, left->arena, &diff)
-            : lq_diff_unexpected(left->plan, left->live, left->arena, &diff);
+    if (left->found) {
+        diff = *left->found;
+    } else if (left->before) {
+        status = lq_change(left->before, left->plan, left->arena, &diff);
+    } else {
+        status = lq_diff_unexpected(left->plan, left->live, left->arena, &diff);
+    }
     if (status == LQ_OK && left->before) {
-        status = lq_own_init(&earlier, left->before, left->arena);
+        status = lq_own_init(&earlier, lq_v2_part(left->before), left->arena);
     }
     if (status == LQ_OK) {
         status = build_graph(left);

@@ -2,6 +2,7 @@
 #ifndef LQ_MIGRATE_LEFTOVER_H
 #define LQ_MIGRATE_LEFTOVER_H
 
+#include "compare/finding.h"
 #include "graph/graph.h"
 #include "live/live.h"
 #include "model/topology.h"
@@ -51,6 +52,7 @@ struct lq_leftovers {
     const struct lq_topology *before; /* as in struct lq_prune_case */
     const char *const *only;          /* likewise */
     const struct lq_live *live;
+    const struct lq_diff *found; /* beside definitions; NULL: to be compared */
     struct lq_arena *arena;
     /* set by lq_leftovers_find() */
     struct lq_array queues;    /* struct lq_left_queue * */

@@ -2,8 +2,10 @@
 
 #include "base/text.h"
 #include "compare/compare.h"
+#include "compare/defined.h"
 #include "compare/unfinished.h"
 #include "migrate/leftover.h"
+#include "migrate/unwanted.h"
 #include "model/names.h"
 
 #include <string.h>
@@ -19,6 +21,14 @@ struct pruner {
 static const char *shown(const struct pruner *pruner, const char *name)
 {
     return lq_printable(pruner->arena, name, strlen(name));
+}
+
+/* A plan with definitions is its chosen part already. */
+static bool is_chosen(const struct pruner *pruner,
+                      const struct lq_logical *logical)
+{
+    return pruner->about->plan->entries ||
+           lq_left_is_chosen(&pruner->left, logical);
 }
 
 /* A binding by which somebody else's messages reach what goes. */
@@ -114,7 +124,7 @@ static void check_migrations(const struct pruner *pruner,
     for (size_t i = 0; plan && i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
 
-        if (lq_left_is_chosen(&pruner->left, queue->logical) &&
+        if (is_chosen(pruner, queue->logical) &&
             !lq_map_get(checked, queue->name)) {
             (void)lq_map_keep(checked, queue->name, checked);
             check_migration(pruner, queue->name);
@@ -125,7 +135,7 @@ static void check_migrations(const struct pruner *pruner,
 /* Adds an error for each binding by which others use what goes. */
 static void check_bindings(const struct pruner *pruner)
 {
-    const struct lq_live *const live = pruner->about->live;
+    const struct lq_live *const live = pruner->left.live;
 
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
@@ -232,43 +242,42 @@ static void check_queue(const struct pruner *pruner,
  */
 static enum lq_status check_plan(const struct pruner *pruner)
 {
+    static const char *const nouns[] = {[LQ_EXCHANGE] = "exchange",
+                                        [LQ_QUEUE] = "queue",
+                                        [LQ_BINDING] = "the binding of queue",
+                                        [LQ_POLICY] = "policy"};
     const struct lq_prune_case *const about = pruner->about;
-    const struct lq_finding *first = NULL;
     struct lq_diff diff;
     const enum lq_status status =
         lq_diff(about->plan, about->live, pruner->arena, &diff);
 
+    lq_diff_defined_policies(about->plan, about->live, pruner->arena, &diff);
     for (size_t i = 0; i < diff.findings.count && status == LQ_OK; ++i) {
-        const enum lilyq_finding kind =
-            lq_finding_kind(lq_diff_at(&diff, i)->code);
+        const struct lq_finding *const finding = lq_diff_at(&diff, i);
+        const enum lilyq_finding kind = lq_finding_kind(finding->code);
+        const bool harmless =
+            about->plan->entries &&
+            lq_finding_remedy(finding->code) == LQ_REMEDY_LEAVE;
 
-        if (!first &&
-            lq_left_is_chosen(&pruner->left, lq_diff_at(&diff, i)->logical) &&
+        if (is_chosen(pruner, finding->logical) && !harmless &&
             (kind == LILYQ_MISSING || kind == LILYQ_DIFFERENT)) {
-            first = lq_diff_at(&diff, i);
+            (void)lq_error(
+                pruner->diags, NULL,
+                "the broker is not as planned yet: %s '%s' is %s; %s",
+                finding->to_exchange ? "the binding of exchange"
+                                     : nouns[finding->resource],
+                shown(pruner, finding->name), lq_finding_kind_name(kind),
+                about->plan->entries ? "'lilyq diff' says what to do first"
+                                     : "run 'lilyq migrate' first");
+            break;
         }
-    }
-    if (first) {
-        (void)lq_error(pruner->diags, NULL,
-                       "the broker is not as planned yet: %s '%s' is %s; run "
-                       "'lilyq migrate' first",
-                       first->resource == LQ_EXCHANGE  ? "exchange"
-                       : first->resource == LQ_BINDING ? "the binding of queue"
-                                                       : "queue",
-                       shown(pruner, first->name),
-                       lq_finding_kind_name(lq_finding_kind(first->code)));
     }
     return status;
 }
 
 static void add_step(const struct pruner *pruner, struct lq_step step)
 {
-    struct lq_step *const place =
-        lq_array_push(&pruner->steps->items, pruner->arena);
-
-    if (place) {
-        *place = step;
-    }
+    lq_steps_add(pruner->steps, &step, pruner->arena);
 }
 
 static void unbind(const struct pruner *pruner, enum lq_left_phase phase)
@@ -401,6 +410,48 @@ static void derive(const struct pruner *pruner)
     delete_exchanges(pruner, LQ_LEFT_FAMILIES);
 }
 
+/* Takes the steps for definitions, and leaves the entries what is then live. */
+static enum lq_status begin_with_definitions(struct pruner *pruner)
+{
+    const struct lq_prune_case *const about = pruner->about;
+    struct lq_live *const after = lq_alloc(pruner->arena, sizeof(*after));
+    struct lq_diff *const entries = lq_alloc(pruner->arena, sizeof(*entries));
+    struct lq_diff files;
+
+    if (!after || !entries ||
+        lq_unwanted_find(about, pruner->arena, &files, entries) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    pruner->left.live = after;
+    pruner->left.found = entries;
+    return lq_unwanted_steps(about, &files, pruner->diags, pruner->steps,
+                             after);
+}
+
+/* Checks the steps so far, which are those for definitions. */
+static void check_defined(const struct pruner *pruner)
+{
+    const struct lq_live *const live = pruner->about->live;
+
+    if (pruner->about->plan->entries &&
+        !lq_live_has(live, LQ_LIVE_HAS_POLICIES)) {
+        (void)lq_error(pruner->diags, NULL,
+                       "the management API does not show this user the "
+                       "policies, which may set dead-letter routes");
+    }
+    for (size_t i = 0; i < pruner->steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(pruner->steps, i);
+
+        if (step->kind == LQ_STEP_DELETE_QUEUE) {
+            check_queue(pruner, &(struct lq_left_queue){
+                                    .name = step->name,
+                                    .live = lq_live_queue(live, step->name),
+                                    .role = LQ_ROLE_MAIN,
+                                    .phase = LQ_LEFT_FAMILIES});
+        }
+    }
+}
+
 enum lq_status lq_prune(const struct lq_prune_case *about,
                         struct lq_diags *diags, struct lq_steps *out)
 {
@@ -415,12 +466,18 @@ enum lq_status lq_prune(const struct lq_prune_case *about,
                                      .arena = diags->arena}};
     const struct lq_leftovers *const left = &pruner.left;
     const size_t errors = diags->error_count;
-    enum lq_status status = lq_leftovers_find(&pruner.left);
+    enum lq_status status = LQ_OK;
 
     lq_array_init(&out->items, sizeof(struct lq_step));
+    if (about->plan->entries && begin_with_definitions(&pruner) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    status = lq_leftovers_find(&pruner.left);
     check_kept(&pruner);
-    if (status == LQ_OK &&
-        left->queues.count + left->bindings.count + left->exchanges.count > 0) {
+    if (status == LQ_OK && out->items.count + left->queues.count +
+                                   left->bindings.count +
+                                   left->exchanges.count >
+                               0) {
         struct lq_map checked;
 
         lq_map_init(&checked, diags->arena);
@@ -428,6 +485,7 @@ enum lq_status lq_prune(const struct lq_prune_case *about,
         check_migrations(&pruner, about->plan, &checked);
         check_migrations(&pruner, about->before, &checked);
         check_bindings(&pruner);
+        check_defined(&pruner);
         for (size_t i = 0; i < left->queues.count; ++i) {
             check_queue(&pruner, lq_left_queue_at(left, i));
         }

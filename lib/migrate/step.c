@@ -35,7 +35,8 @@ const char *lq_step_precondition(const struct lq_step *step)
         [LQ_STEP_DELETE_QUEUE] = ("the queue is empty, with no consumer, new "
                                   "binding or offline member"),
         [LQ_STEP_DELETE_EXCHANGE] = "the exchange has no new binding",
-        [LQ_STEP_SET_POLICY] = "no other policy conflicts"};
+        [LQ_STEP_SET_POLICY] = "no other policy conflicts",
+        [LQ_STEP_DELETE_POLICY] = "the policies that remain remove no message"};
 
     return step->kind == LQ_STEP_UNBIND && !step->partner
                ? "the plan does not have the binding"
@@ -66,7 +67,8 @@ const char *lq_step_code(enum lq_step_kind kind)
         [LQ_STEP_DRAIN] = "drain",
         [LQ_STEP_DELETE_QUEUE] = "delete-queue",
         [LQ_STEP_DELETE_EXCHANGE] = "delete-exchange",
-        [LQ_STEP_SET_POLICY] = "set-policy"};
+        [LQ_STEP_SET_POLICY] = "set-policy",
+        [LQ_STEP_DELETE_POLICY] = "delete-policy"};
 
     return codes[kind];
 }
@@ -114,6 +116,8 @@ const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena)
         return lq_format(arena, "delete queue '%s'", name);
     case LQ_STEP_SET_POLICY:
         return lq_format(arena, "set policy '%s'", name);
+    case LQ_STEP_DELETE_POLICY:
+        return lq_format(arena, "delete policy '%s'", name);
     case LQ_STEP_DELETE_EXCHANGE:
         break;
     }

@@ -22,10 +22,11 @@ enum lq_step_kind {
     LQ_STEP_DRAIN,        /* waits until a bucket's own TTL has emptied it */
     LQ_STEP_DELETE_QUEUE, /* only when it is empty and has no consumers */
     LQ_STEP_DELETE_EXCHANGE, /* only when nothing is bound to or from it */
-    LQ_STEP_SET_POLICY
+    LQ_STEP_SET_POLICY,
+    LQ_STEP_DELETE_POLICY
 };
 
-#define LQ_STEP_KIND_COUNT (LQ_STEP_SET_POLICY + 1)
+#define LQ_STEP_KIND_COUNT (LQ_STEP_DELETE_POLICY + 1)
 
 struct lq_policy;
 

@@ -315,7 +315,10 @@ static void write_steps(struct steps_printer *printer)
 
     for (size_t i = 0; i < total; i += count) {
         count = count_alike(printer->steps, i);
-        count = printer->whole || count < LEAST_TOGETHER ? 1 : count;
+        count = printer->whole || printer->about->lists_all ||
+                        count < LEAST_TOGETHER
+                    ? 1
+                    : count;
         write_item(
             printer,
             printer->summary ? "+ " : numbers_text(printer->arena, i, count),

@@ -14,6 +14,7 @@ struct lq_steps_document {
     const char *vhost;
     const char *version; /* of the broker; NULL: not known */
     struct lq_steps steps;
+    bool lists_all; /* no steps share a line: prune of definitions */
     struct lq_disk_needs disk;
     struct lilyq_steps_report report; /* what became of them */
     struct lq_array copies;           /* struct lq_queue_copy * */

@@ -1,0 +1,582 @@
+/*
+ * All that is left over goes at first. Each round then builds the broker that
+ * this would leave, and keeps what is needed there, until nothing more is.
+ */
+#include "migrate/unwanted.h"
+
+#include "apply/policy_risk.h"
+#include "base/text.h"
+#include "compare/chosen.h"
+#include "compare/compare.h"
+#include "compare/defined.h"
+#include "graph/graph.h"
+#include "live/planned.h"
+#include "policy/pcre.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct unwanted_object {
+    const struct lq_finding *finding;
+    const char *stays; /* why, printable; NULL: it goes */
+    /* of a binding: itself, and the next one from the same exchange */
+    const struct lq_live_binding *binding;
+    struct unwanted_object *next;
+};
+
+struct unwanted_search {
+    const struct lq_live *live;
+    struct lq_arena *arena;
+    struct lq_matcher matcher;
+    struct unwanted_object *objects; /* one for each finding */
+    size_t count;
+    /* by enum lq_resource, then by name or lq_live_binding_id() */
+    struct lq_map index[LQ_VHOST];
+    struct lq_map by_source;      /* the first binding from each exchange */
+    struct lq_queue_graph before; /* of `live` without the policies that go */
+    struct lq_queue_graph after;  /* of this round */
+    struct lq_policies policies;  /* that stay */
+    bool changed;                 /* this round has kept something */
+};
+
+static const char *shown(const struct unwanted_search *search, const char *text)
+{
+    return lq_printable(search->arena, text, strlen(text));
+}
+
+static bool goes(const struct unwanted_search *search,
+                 enum lq_resource resource, const char *id)
+{
+    const struct unwanted_object *const object =
+        lq_map_get(&search->index[resource], id);
+
+    return object && !object->stays;
+}
+
+static bool binding_goes(const struct unwanted_search *search,
+                         const struct lq_live_binding *binding)
+{
+    return lq_map_get(&search->by_source, binding->source) &&
+           goes(search, LQ_BINDING, lq_live_binding_id(binding, search->arena));
+}
+
+/* Keeps an object that would go; the reason is "TEXT 'NAME'". */
+static void keep(struct unwanted_search *search, struct unwanted_object *object,
+                 const char *text, const char *name)
+{
+    if (object && !object->stays) {
+        object->stays = name ? lq_format(search->arena, "%s '%s'", text,
+                                         shown(search, name))
+                             : text;
+        search->changed = true;
+    }
+}
+
+static struct unwanted_object *find(const struct unwanted_search *search,
+                                    enum lq_resource resource, const char *id)
+{
+    return id ? lq_map_get(&search->index[resource], id) : NULL;
+}
+
+/* Indexes the objects that the broker has; the others lose their finding. */
+static void index_objects(struct unwanted_search *search)
+{
+    const struct lq_live *const live = search->live;
+    const struct lq_map policies = lq_policy_index(live, search->arena);
+    const struct lq_map *const present[LQ_VHOST] = {
+        [LQ_EXCHANGE] = &live->exchange_index,
+        [LQ_QUEUE] = &live->queue_index,
+        [LQ_POLICY] = &policies};
+
+    for (size_t i = 0; i < search->count; ++i) {
+        struct unwanted_object *const object = &search->objects[i];
+        const struct lq_finding *const found = object->finding;
+
+        if (found->binding) {
+            (void)lq_map_keep(
+                &search->index[LQ_BINDING],
+                lq_planned_binding_id(found->binding, search->arena), object);
+        } else if (lq_map_get(present[found->resource], found->name)) {
+            (void)lq_map_keep(&search->index[found->resource], found->name,
+                              object);
+        } else {
+            object->finding = NULL;
+        }
+    }
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+        struct unwanted_object *const object =
+            find(search, LQ_BINDING, lq_live_binding_id(at, search->arena));
+        struct unwanted_object *first = NULL;
+
+        if (object && !object->binding) {
+            object->binding = at;
+            first = lq_map_keep(&search->by_source, at->source, object);
+        }
+        if (first && first != object) {
+            object->next = first->next;
+            first->next = object;
+        }
+    }
+}
+
+/* Keeps the queues that cannot be proven empty and unused. */
+static void keep_unprovable(struct unwanted_search *search)
+{
+    const struct lq_live *const live = search->live;
+    const struct lq_live_shovel *const shovels = live->shovels.items;
+
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+        struct unwanted_object *const object =
+            find(search, LQ_QUEUE, queue->name);
+
+        if (queue->exclusive == LQ_LIVE_YES) {
+            keep(search, object, "it is exclusive, and goes with its owner",
+                 NULL);
+        } else if (lq_target_of_type(queue->type) == LQ_TARGET_STREAM) {
+            keep(search, object,
+                 "a stream cannot be proven empty; delete it by hand", NULL);
+        }
+    }
+    for (size_t i = 0; i < live->shovels.count; ++i) {
+        keep(search, find(search, LQ_QUEUE, shovels[i].queue),
+             "it is an end of shovel", shovels[i].name);
+    }
+}
+
+/* The broker without the policies that go. */
+static struct lq_live without_policies(const struct unwanted_search *search)
+{
+    const struct lq_array *const all = &search->live->policies;
+    struct lq_live_policy *const *const items = all->items;
+    struct lq_live out = *search->live;
+
+    out.arena = search->arena;
+    lq_array_init(&out.policies, all->item_size);
+    for (size_t i = 0; i < all->count; ++i) {
+        if (!goes(search, LQ_POLICY, items[i]->name)) {
+            lq_arena_note(out.arena,
+                          lq_live_add_policy(&out, &out.policies, items[i]));
+        }
+    }
+    return out;
+}
+
+/* The broker without all that goes so far. */
+static void build_after(const struct unwanted_search *search,
+                        struct lq_live *out)
+{
+    const struct lq_live *const live = search->before.live;
+    struct lq_live_exchange *const *const exchanges = live->exchanges.items;
+    struct lq_live_queue *const *const queues = live->queues.items;
+    struct lq_arena *const arena = search->arena;
+
+    lq_live_init(out, live->vhost, arena);
+    out->version = live->version;
+    out->default_queue_type = live->default_queue_type;
+    out->parts = live->parts;
+    out->policies = live->policies;
+    out->operator_policies = live->operator_policies;
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        if (!goes(search, LQ_EXCHANGE, exchanges[i]->name)) {
+            lq_arena_note(arena, lq_live_add_exchange(out, exchanges[i]));
+        }
+    }
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        if (!goes(search, LQ_QUEUE, queues[i]->name)) {
+            lq_arena_note(arena, lq_live_add_queue(out, queues[i]));
+        }
+    }
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+        struct lq_live_binding *const copy =
+            binding_goes(search, at) ? NULL : lq_alloc(arena, sizeof(*copy));
+
+        if (copy) {
+            *copy = *at;
+            copy->next = NULL;
+            lq_arena_note(arena, lq_live_add_binding(out, copy));
+        }
+    }
+}
+
+/* Deleting an end of a binding would delete the binding. */
+static void keep_ends(struct unwanted_search *search)
+{
+    const struct lq_live *const after = search->after.live;
+
+    for (size_t i = 0; i < after->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(after, i);
+
+        if (*at->source && !lq_name_is_road(at->source)) {
+            keep(search, find(search, LQ_EXCHANGE, at->source),
+                 at->to_exchange ? "that would delete its binding to exchange"
+                                 : "that would delete its binding to queue",
+                 at->destination);
+            keep(search,
+                 find(search, at->to_exchange ? LQ_EXCHANGE : LQ_QUEUE,
+                      at->destination),
+                 "that would delete its binding from exchange", at->source);
+        }
+    }
+}
+
+/* Keeps what an exchange that stays needs. */
+static void check_exchange(struct unwanted_search *search,
+                           const struct lq_live_exchange *exchange)
+{
+    struct lq_queue_facts facts = {.arguments = &exchange->arguments};
+
+    lq_arena_note(search->arena,
+                  lq_policies_find(&search->policies, LQ_TARGET_EXCHANGE,
+                                   exchange->name, &facts.in_force));
+    keep(search,
+         find(search, LQ_EXCHANGE,
+              lq_setting_of(&facts, "alternate-exchange").text),
+         "it is the alternate exchange of", exchange->name);
+    if (exchange->auto_delete == LQ_LIVE_YES &&
+        !lq_live_is_source(search->after.live, exchange->name)) {
+        keep(search, lq_map_get(&search->by_source, exchange->name),
+             "the broker would delete with it the auto-delete exchange",
+             exchange->name);
+    }
+}
+
+static bool is_same_key(struct lq_routing_key a, struct lq_routing_key b)
+{
+    return a.is_pattern == b.is_pattern && lq_str_equal(a.text, b.text);
+}
+
+/* Whether an empty queue loses the bindings that bring it such keys. */
+static bool is_former_key(const struct unwanted_search *search,
+                          const struct lq_queue_node *node,
+                          struct lq_routing_key key)
+{
+    const struct lq_live_queue *const queue = node->queue;
+    bool former = false;
+
+    if (node->key || node->in || !queue->counted || queue->messages > 0) {
+        return false;
+    }
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(search->live, queue->name);
+         at; at = at->next) {
+        if (is_same_key(lq_binding_keys(search->before.router, at), key)) {
+            if (!binding_goes(search, at)) {
+                return false;
+            }
+            former = true;
+        }
+    }
+    return former;
+}
+
+static bool stays_routed(const struct unwanted_search *search,
+                         const struct lq_queue_node *node,
+                         struct lq_routing_key key)
+{
+    return lq_router_route(search->after.router, node->exchange, key).routed ==
+           LQ_MATCH_YES;
+}
+
+/* Whether a binding may take dead letters that nothing else will. */
+static bool is_needed(const struct unwanted_search *search,
+                      const struct lq_queue_edge *edge,
+                      const struct lq_live_binding *binding)
+{
+    const struct lq_routing_key keys =
+        lq_binding_keys(search->before.router, binding);
+
+    if (!edge->key.is_pattern) {
+        return keys.is_pattern
+                   ? lq_topic_match(keys.text, edge->key) != LQ_MATCH_NO
+                   : is_same_key(keys, edge->key);
+    }
+    return lq_topic_match(keys.text, edge->key) != LQ_MATCH_NO &&
+           !stays_routed(search, edge->from, keys);
+}
+
+/* Keeps the route of the dead letters with the key of an edge, if need be. */
+static void keep_route(struct unwanted_search *search,
+                       const struct lq_queue_edge *edge)
+{
+    static const char why[] = "it is on the dead-letter route of queue";
+    struct lq_router *const router = search->before.router;
+    const struct lq_queue_node *const node = edge->from;
+    struct lq_routing routing;
+
+    if (stays_routed(search, node, edge->key) ||
+        is_former_key(search, node, edge->key)) {
+        return;
+    }
+    routing = lq_router_route(router, node->exchange, edge->key);
+    for (size_t i = 0; i < routing.count; ++i) {
+        if (!routing.items[i].binding) {
+            keep(search, find(search, LQ_QUEUE, routing.items[i].queue->name),
+                 why, node->queue->name);
+        }
+    }
+    for (size_t i = 0; lq_router_passed(router, i); ++i) {
+        for (struct unwanted_object *at =
+                 lq_map_get(&search->by_source, lq_router_passed(router, i));
+             at; at = at->next) {
+            if (!at->stays && is_needed(search, edge, at->binding)) {
+                keep(search, at, why, node->queue->name);
+            }
+        }
+    }
+}
+
+/* Keeps what a queue that stays needs. */
+static void check_queue(struct unwanted_search *search,
+                        const struct lq_queue_node *node)
+{
+    keep(search, find(search, LQ_EXCHANGE, node->exchange),
+         "it is the dead-letter exchange of queue", node->queue->name);
+    for (const struct lq_queue_edge *at = node->out; at; at = at->next_out) {
+        if (!at->next_out || !is_same_key(at->key, at->next_out->key)) {
+            keep_route(search, at);
+        }
+    }
+}
+
+/* Routes come last: they are judged with the exchanges that are sure to stay.
+ */
+static enum lq_status run_round(struct unwanted_search *search,
+                                struct lq_live *after)
+{
+    const struct lq_live_exchange *const *exchanges = NULL;
+
+    search->changed = false;
+    build_after(search, after);
+    if (lq_queue_graph_build(after, &search->matcher, search->arena,
+                             &search->after) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    keep_ends(search);
+    exchanges = after->exchanges.items;
+    for (size_t i = 0; i < after->exchanges.count; ++i) {
+        check_exchange(search, exchanges[i]);
+    }
+    if (search->changed) {
+        return LQ_OK;
+    }
+    for (size_t i = 0; i < search->after.count; ++i) {
+        check_queue(search, lq_graph_node(&search->before,
+                                          search->after.nodes[i].queue->name));
+    }
+    return LQ_OK;
+}
+
+static enum lq_status decide(struct unwanted_search *search,
+                             const struct lq_live *before,
+                             struct lq_live *after)
+{
+    struct lq_pcre *pcre = NULL;
+    enum lq_status status = lq_pcre_open(search->arena, &pcre);
+
+    keep_unprovable(search);
+    if (status == LQ_OK) {
+        search->matcher = lq_pcre_matcher(pcre);
+        status = lq_worse(lq_policies_init(&search->policies, before,
+                                           &search->matcher, search->arena),
+                          lq_queue_graph_build(before, &search->matcher,
+                                               search->arena, &search->before));
+    }
+    search->changed = true;
+    while (status == LQ_OK && search->changed) {
+        status = lq_arena_status(search->arena, run_round(search, after));
+    }
+    lq_pcre_close(pcre);
+    return status;
+}
+
+static struct lq_step step_of(const struct unwanted_search *search,
+                              const struct lq_finding *finding)
+{
+    static const enum lq_step_kind kinds[] = {
+        [LQ_EXCHANGE] = LQ_STEP_DELETE_EXCHANGE,
+        [LQ_QUEUE] = LQ_STEP_DELETE_QUEUE,
+        [LQ_BINDING] = LQ_STEP_UNBIND,
+        [LQ_POLICY] = LQ_STEP_DELETE_POLICY};
+    const struct lq_queue_node *const node =
+        finding->resource == LQ_QUEUE
+            ? lq_graph_node(&search->before, finding->name)
+            : NULL;
+
+    return (struct lq_step){
+        .kind = kinds[finding->resource],
+        .name = finding->name,
+        .binding = finding->binding,
+        .role = node && node->purpose == LQ_PURPOSE_DLQ ? LQ_ROLE_DEAD_LETTER
+                                                        : LQ_ROLE_MAIN,
+        .type = node && lq_queue_is(node, "quorum") ? LQ_QUORUM : LQ_CLASSIC};
+}
+
+static void add_steps(const struct unwanted_search *search,
+                      enum lq_resource resource, struct lq_diags *warnings,
+                      struct lq_steps *steps)
+{
+    for (size_t i = 0; i < search->count; ++i) {
+        const struct unwanted_object *const object = &search->objects[i];
+        struct lq_step step;
+
+        if (!object->finding || object->finding->resource != resource ||
+            (resource == LQ_BINDING && !object->binding)) {
+            continue;
+        }
+        step = step_of(search, object->finding);
+        if (!object->stays) {
+            lq_steps_add(steps, &step, search->arena);
+        } else if (warnings) {
+            lq_warning(warnings, NULL, "will not %s: %s",
+                       lq_step_text(&step, search->arena), object->stays);
+        }
+    }
+}
+
+static int compare_priorities(const void *left, const void *right)
+{
+    const struct lq_live_policy *const *const a = left;
+    const struct lq_live_policy *const *const b = right;
+
+    if ((*a)->priority != (*b)->priority) {
+        return (*a)->priority < (*b)->priority ? -1 : 1;
+    }
+    return strcmp((*a)->name, (*b)->name);
+}
+
+/* The least priority first, so that no policy that goes comes into force. */
+static void add_policy_steps(const struct unwanted_search *search,
+                             struct lq_steps *steps)
+{
+    const struct lq_array *const all = &search->live->policies;
+    const struct lq_live_policy **const sorted =
+        lq_alloc_array(search->arena, all->count + 1, sizeof(void *));
+
+    for (size_t i = 0; sorted && i < all->count; ++i) {
+        sorted[i] = lq_live_policy_at(all, i);
+    }
+    if (!sorted) {
+        return;
+    }
+    qsort(sorted, all->count, sizeof(void *), compare_priorities);
+    for (size_t i = 0; i < all->count; ++i) {
+        if (goes(search, LQ_POLICY, sorted[i]->name)) {
+            lq_steps_add(steps,
+                         &(struct lq_step){.kind = LQ_STEP_DELETE_POLICY,
+                                           .name = sorted[i]->name},
+                         search->arena);
+        }
+    }
+}
+
+enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
+                                 const struct lq_diff *found,
+                                 struct lq_diags *diags, struct lq_steps *steps,
+                                 struct lq_live *after)
+{
+    static const enum lq_resource order[] = {LQ_BINDING, LQ_QUEUE, LQ_EXCHANGE};
+    struct lq_arena *const arena = diags->arena;
+    struct unwanted_search search = {
+        .live = about->live, .arena = arena, .count = found->findings.count};
+    struct lq_live before;
+
+    search.objects =
+        lq_alloc_array(arena, search.count + 1, sizeof(*search.objects));
+    if (!search.objects) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < LQ_VHOST; ++i) {
+        lq_map_init(&search.index[i], arena);
+    }
+    lq_map_init(&search.by_source, arena);
+    for (size_t i = 0; i < search.count; ++i) {
+        search.objects[i].finding = lq_diff_at(found, i);
+    }
+    index_objects(&search);
+    before = without_policies(&search);
+    if (decide(&search, &before, after) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    add_policy_steps(&search, steps);
+    for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); ++i) {
+        add_steps(&search, order[i], about->quiet ? NULL : diags, steps);
+    }
+    return lq_arena_status(arena, LQ_OK);
+}
+
+enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
+                                struct lq_arena *arena, struct lq_diff *files,
+                                struct lq_diff *entries)
+{
+    const struct lq_topology *const whole = lq_whole(about->plan);
+    struct lq_diff all;
+    const enum lq_status status =
+        about->before ? lq_change(about->before, whole, arena, &all)
+                      : lq_diff_all(whole, about->live, NULL, arena, &all);
+
+    *files = (struct lq_diff){.counts = {0}};
+    lq_array_init(&files->findings, sizeof(struct lq_finding));
+    *entries = *files;
+    for (size_t i = 0; status == LQ_OK && i < all.findings.count; ++i) {
+        const struct lq_finding *const finding = lq_diff_at(&all, i);
+        const bool undefined = lq_finding_is_undefined(finding);
+
+        if (lq_finding_mender(finding) == LILYQ_MENDS_PRUNE &&
+            (about->owns_vhost || !undefined)) {
+            lq_diff_add(undefined || !LQ_FROM_ENTRY(finding) ? files : entries,
+                        finding, arena);
+        }
+    }
+    if (about->plan->whole) {
+        lq_diff_keep_part(about->plan, about->only, arena, files);
+    }
+    return lq_arena_status(arena, status);
+}
+
+enum lq_status lq_unwanted_risks(const struct lq_steps *steps,
+                                 const struct lq_live *live,
+                                 struct lq_arena *arena,
+                                 struct lq_array *deleted, struct lq_array *out)
+{
+    static const struct lq_topology nothing;
+    struct lq_pcre *pcre = NULL;
+    struct lq_matcher matcher;
+    struct lq_transition change = {
+        .before = live, .matcher = &matcher, .arena = arena};
+    enum lq_status status = LQ_OK;
+
+    lq_array_init(deleted, sizeof(struct lq_policy));
+    lq_array_init(out, sizeof(struct lq_policy_risk));
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+        struct lq_policy *const slot = step->kind == LQ_STEP_DELETE_POLICY
+                                           ? lq_array_push(deleted, arena)
+                                           : NULL;
+
+        /* to the objects, that is a policy that matches no name any more */
+        if (slot) {
+            *slot = (struct lq_policy){
+                .name = step->name, .pattern = "(?!)", .apply_to = "all"};
+        }
+    }
+    change.write_count = deleted->count;
+    change.writes =
+        lq_alloc_array(arena, deleted->count + 1, sizeof(*change.writes));
+    if (!change.writes || deleted->count == 0) {
+        return lq_arena_status(arena, LQ_OK);
+    }
+    for (size_t i = 0; i < deleted->count; ++i) {
+        change.writes[i].wanted = (struct lq_policy *)deleted->items + i;
+    }
+    status = lq_pcre_open(arena, &pcre);
+    if (status == LQ_OK) {
+        matcher = lq_pcre_matcher(pcre);
+        status = lq_transition_init(&change, &nothing);
+    }
+    status = status == LQ_OK ? lq_policy_risks(&change, out) : status;
+    lq_pcre_close(pcre);
+    return status;
+}

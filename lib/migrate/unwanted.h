@@ -1,0 +1,47 @@
+/*
+ * What definitions files no longer want, and which of it can go. Does no I/O.
+ */
+#ifndef LQ_MIGRATE_UNWANTED_H
+#define LQ_MIGRATE_UNWANTED_H
+
+#include "compare/finding.h"
+#include "migrate/prune.h"
+
+/*
+ * Finds what a diff with the same options calls left over, and sorts it by
+ * whether definitions `files` or `entries` left it. LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
+                                struct lq_arena *arena, struct lq_diff *files,
+                                struct lq_diff *entries) LQ_CHECK;
+
+/*
+ * Appends the steps that delete what was `found`: policies, bindings, queues,
+ * then exchanges. `after` is what the broker holds then. These stay, each with
+ * a warning:
+ *
+ *  - a binding or queue without which a dead letter may reach no queue;
+ *  - an end of a binding that stays, such as another team's;
+ *  - a dead-letter or alternate exchange of what stays;
+ *  - the last binding of an auto-delete exchange that stays;
+ *  - a stream, an exclusive queue, and a queue that a shovel names.
+ *
+ * It does not ask whether a queue to delete is empty. LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
+                                 const struct lq_diff *found,
+                                 struct lq_diags *diags, struct lq_steps *steps,
+                                 struct lq_live *after) LQ_CHECK;
+
+/*
+ * Lists, as struct lq_policy_risk, the messages that the steps could remove by
+ * deleting policies; `deleted` gets what the risks name as their `policy`.
+ * LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_unwanted_risks(const struct lq_steps *steps,
+                                 const struct lq_live *live,
+                                 struct lq_arena *arena,
+                                 struct lq_array *deleted,
+                                 struct lq_array *out) LQ_CHECK;
+
+#endif
