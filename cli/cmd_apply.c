@@ -4,6 +4,7 @@
 #include "input.h"
 #include "output.h"
 #include "policy.h"
+#include "remedy.h"
 #include "watch.h"
 
 #include "base/buffer.h"
@@ -440,6 +441,7 @@ static enum exit_code finish(struct invocation *invocation,
     }
     code = conclude(invocation, report, mode, target);
     input_tell_left_out(invocation, "applied");
+    remedy_report_commands(invocation, false);
     if (policies && !definitions_only(invocation)) {
         report_policies(invocation, report);
     }

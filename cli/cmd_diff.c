@@ -248,33 +248,6 @@ static const char *name_there(const struct command *command,
                : NULL;
 }
 
-/* Adds the files; only apply takes definitions. */
-static void add_operands(struct lq_buffer *buffer,
-                         const struct invocation *invocation,
-                         const struct command *command)
-{
-    const char *files = "";
-    const char *vhost = NULL;
-
-    if (command == &cmd_apply || !definitions_file(invocation)) {
-        for (size_t i = 0; i < invocation->options.operand_count; ++i) {
-            remedy_add_word(buffer, invocation->options.operands[i]);
-        }
-        return;
-    }
-    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_DEFINITIONS_VHOST,
-                              &vhost);
-    if (vhost && !option_text(invocation, &option_vhost)) {
-        remedy_add_word(buffer, "--vhost");
-        remedy_add_word(buffer, vhost);
-    }
-    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_ENTRY_FILES, &files);
-    for (size_t length = 0; *files; files += length + 1) {
-        length = strcspn(files, "\n");
-        remedy_add_word(buffer, lq_strndup(buffer->arena, files, length));
-    }
-}
-
 /* "lilyq migrate --vhost shop orders.ini": with the options of this one */
 static const char *command_line(const struct invocation *invocation,
                                 const struct command *command,
@@ -297,12 +270,9 @@ static const char *command_line(const struct invocation *invocation,
         !lq_str_equal(command->name, "apply")) {
         lq_buffer_add(&buffer, " --management-url URL"); /* none is known */
     }
-    if (command == &cmd_apply && drift->menders & LILYQ_MENDS_POLICIES &&
-        definitions_file(invocation) &&
-        !option_text(invocation, &option_policies)) {
-        lq_buffer_add(&buffer, " --policies");
+    for (size_t i = 0; i < given->operand_count; ++i) {
+        remedy_add_word(&buffer, given->operands[i]);
     }
-    add_operands(&buffer, invocation, command);
     return words_shown(invocation->arena, lq_buffer_text(&buffer));
 }
 
@@ -319,12 +289,11 @@ static void tell_commands(const struct invocation *invocation,
     };
     unsigned menders = drift->menders;
 
-    /* prune would not know the objects that only definitions files want */
     if (definitions_file(invocation)) {
-        menders &= ~(unsigned)LILYQ_MENDS_PRUNE;
+        remedy_report_commands(invocation, drift->kind == LILYQ_SOURCE_AMQP);
+        return;
     }
-    if (menders & LILYQ_MENDS_POLICIES ||
-        (menders & LILYQ_MENDS_MIGRATE && !definitions_file(invocation))) {
+    if (menders & (LILYQ_MENDS_POLICIES | LILYQ_MENDS_MIGRATE)) {
         menders &= ~(unsigned)LILYQ_MENDS_APPLY;
     }
     for (size_t i = 0; i < sizeof(mendings) / sizeof(mendings[0]); ++i) {

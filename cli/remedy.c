@@ -159,6 +159,83 @@ static const char *info_text(const struct invocation *invocation,
     return text;
 }
 
+/* Whether an option of diff or apply matters to the command that they advise.
+ */
+static bool is_passed_on(const struct command *command,
+                         const struct option_row *row)
+{
+    static const char *const of_prune[] = {"against", "owns-vhost",
+                                           "no-owns-vhost"};
+
+    for (size_t i = 0; i < sizeof(of_prune) / sizeof(of_prune[0]); ++i) {
+        if (lq_str_equal(row->name, of_prune[i])) {
+            return command == &cmd_prune;
+        }
+    }
+    return row != &option_quiet && row != &option_verbose &&
+           row != &option_color && row != &option_no_color &&
+           (option_applies(command, row) || row == &option_only);
+}
+
+/* Takes the next field of LILYQ_INFO_COMMANDS. */
+static const char *next_field(struct lq_arena *arena, const char **text)
+{
+    const size_t length = strcspn(*text, "\t\n");
+    const char *const field = lq_strndup(arena, *text, length);
+
+    *text += length + 1;
+    return field;
+}
+
+static const char *advised_line(const struct invocation *invocation,
+                                const char *name, const char *added)
+{
+    const struct options *const given = &invocation->options;
+    const struct command *command = &cmd_apply;
+    struct lq_buffer line;
+
+    for (size_t i = 0; i < COMMAND_COUNT; ++i) {
+        command = lq_str_equal(commands[i]->name, name) ? commands[i] : command;
+    }
+    lq_buffer_init(&line, invocation->arena);
+    lq_buffer_add(&line, lq_format(line.arena, "lilyq %s", command->name));
+    for (size_t i = 0; i < given->count; ++i) {
+        const struct option_row *const row = given->values[i].row;
+
+        if (is_passed_on(command, row) &&
+            !strstr(lq_format(line.arena, "%s ", added),
+                    lq_format(line.arena, " --%s ", row->name))) {
+            remedy_add_option(&line, &given->values[i]);
+        }
+    }
+    lq_buffer_add(&line, added);
+    add_operands(&line, "", given);
+    return lq_buffer_text(&line);
+}
+
+void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
+{
+    struct lq_arena *const arena = invocation->arena;
+    const bool asks = report_can_ask(&invocation->reporter);
+
+    for (const char *at = info_text(invocation, LILYQ_INFO_COMMANDS);
+         at && *at;) {
+        const char *const purpose = next_field(arena, &at);
+        const char *const name = next_field(arena, &at);
+        const char *const options = next_field(arena, &at);
+        const char *const agreement = next_field(arena, &at);
+        const bool needs_api = lacks_api && !lq_str_equal(name, "apply");
+
+        report_note(
+            &invocation->reporter, "%s%s: %s", purpose,
+            password_note(invocation),
+            advised_line(invocation, name,
+                         lq_format(arena, "%s%s%s", options,
+                                   asks ? "" : agreement,
+                                   needs_api ? " --management-url URL" : "")));
+    }
+}
+
 void remedy_report_duplicates(const struct invocation *invocation)
 {
     int64_t count = 0;

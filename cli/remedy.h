@@ -26,6 +26,13 @@ const char *remedy_command(const struct invocation *invocation,
  */
 void remedy_report(const struct invocation *invocation, const char *queue);
 
+/*
+ * Prints the commands that end what a diff or apply of definitions has found,
+ * with its files and the options that matter. `lacks_api`: no URL is known.
+ */
+void remedy_report_commands(const struct invocation *invocation,
+                            bool lacks_api);
+
 /* The part of remedy_report() that even a quiet run which succeeds must tell.
  */
 void remedy_report_duplicates(const struct invocation *invocation);

@@ -231,6 +231,12 @@ enum lilyq_info {
     LILYQ_INFO_SET_RECORD_COUNT,
     /* number: those that conflict, or that the broker would refuse */
     LILYQ_INFO_RECORD_CONFLICT_COUNT,
+    /*
+     * Text: the program's commands that end the drift of definitions, after a
+     * diff or an apply with conflicts, in order. Each is a line with tabs
+     * between its purpose, its name, further options, and those that agree.
+     */
+    LILYQ_INFO_COMMANDS,
 };
 
 /*

@@ -1,5 +1,6 @@
 #include "api/apply.h"
 
+#include "api/advise.h"
 #include "api/policy_guard.h"
 #include "api/vhosts.h"
 #include "apply/apply.h"
@@ -375,6 +376,10 @@ enum lq_status lq_vhost_apply_run(struct lq_vhost_apply *job)
     if (!job->options.checked) {
         warn_unfinished(job, status);
     }
+    if (job->report->ending == LILYQ_ENDED_CONFLICT && job->options.live &&
+        !(job->policies && job->setting.conflict)) {
+        lq_advise_apply(job->run, &job->live, job->policies != NULL);
+    }
     return status;
 }
 
@@ -482,6 +487,7 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
     enum lq_status status = LQ_OK;
 
     *out = (struct lilyq_report){.ending = LILYQ_ENDED_UNTOUCHED};
+    run->commands = NULL;
     options = options ? options : &no_options;
     if (!run->chosen) {
         return lq_session_end(

@@ -1,5 +1,6 @@
 #include "api/session.h"
 
+#include "api/advise.h"
 #include "api/vhosts.h"
 #include "base/text.h"
 #include "broker/route.h"
@@ -151,6 +152,7 @@ struct comparison {
     const struct lilyq_policy_options *policies; /* to compare; NULL: none */
     unsigned parts; /* that the source shows: enum lq_live_part */
     bool owns_vhost;
+    struct lq_live live; /* the last that was compared; else it has no arena */
     struct lq_diff_given given;
     struct lq_diff_document drift;
 };
@@ -168,6 +170,7 @@ static enum lq_status compare(struct comparison *job,
                                 lq_live_has(live, LQ_LIVE_HAS_POLICIES) &&
                                 lq_has_quorum_dlq(job->run->topology);
     job->parts = live->parts;
+    job->live = *live;
     job->drift.source = live->source;
     job->drift.vhost = live->vhost;
     job->drift.version = live->version;
@@ -225,7 +228,8 @@ compare_management(struct comparison *job,
         status = compare(job, &live);
     }
     if (status == LQ_OK &&
-        lq_diff_needs_figures(whole_plan(job->run), &live, &job->drift.diff)) {
+        (lq_diff_needs_figures(whole_plan(job->run), &live, &job->drift.diff) ||
+         lq_advice_needs_figures(&live, &job->drift.diff, job->owns_vhost))) {
         status = lq_live_persist_counting(&source, diags, &live);
     }
     management.stop = job->hooks->stop;
@@ -328,7 +332,8 @@ static void summarise(const struct lilyq *run, struct lq_arena *arena,
 
         /* what may be another plan's goes only when an earlier one had it */
         if (mender != LILYQ_MENDS_PRUNE || !lq_finding_is_of_gone(finding) ||
-            drift->kind == LILYQ_SOURCE_EARLIER) {
+            drift->kind == LILYQ_SOURCE_EARLIER || !LQ_FROM_ENTRY(finding) ||
+            lq_finding_is_undefined(finding)) {
             out->menders |= mender;
         }
     }
@@ -418,9 +423,13 @@ static void set_apart(struct lilyq *run, struct lq_diff_document *drift)
 /* Keeps what was found to be rendered. */
 static void conclude(struct comparison *job, enum lq_status status)
 {
+    const struct lq_compared compared = {job->live.arena ? &job->live : NULL,
+                                         job->given.before, job->owns_vhost};
+
     if (status == LQ_OK) {
         keep_chosen(job->run, &job->drift.diff);
         set_apart(job->run, &job->drift);
+        lq_advise_diff(job->run, &compared, &job->drift.diff);
         job->run->drift = job->drift;
     }
 }
@@ -433,6 +442,7 @@ static void publish(struct lilyq *run, enum lq_status status,
     run->compared = status == LQ_OK;
     if (status == LQ_OK) {
         summarise(run, &run->arena, out);
+        lq_advise_whole_file(run);
     }
 }
 
@@ -488,6 +498,7 @@ static enum lq_status diff(struct lilyq *run, const struct lilyq_source *source,
 {
     struct lq_diff_given given = {.before = NULL};
 
+    run->commands = NULL;
     if (!run->topology) {
         return lq_error(&run->diags, NULL, "there is no plan to compare");
     }

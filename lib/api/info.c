@@ -164,7 +164,13 @@ static int64_t record_conflict_count(const struct lilyq *run)
     return count_records(run, LQ_CONFLICT) + count_records(run, LQ_FAILED);
 }
 
+static const char *commands(const struct lilyq *run)
+{
+    return run->commands;
+}
+
 static const struct info_getter getters[] = {
+    [LILYQ_INFO_COMMANDS] = {.text = commands},
     [LILYQ_INFO_VHOST_COUNT] = {.number = vhost_count},
     [LILYQ_INFO_SET_RECORD_COUNT] = {.number = set_record_count},
     [LILYQ_INFO_RECORD_CONFLICT_COUNT] = {.number = record_conflict_count},

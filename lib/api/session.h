@@ -57,8 +57,9 @@ struct lilyq {
     size_t earlier_file_count;
     struct lq_apply_report report;
     struct lq_diff_document drift;
-    bool compared; /* there is a drift to render */
-    bool linted;   /* `lint` holds what was found */
+    const char *commands; /* LILYQ_INFO_COMMANDS */
+    bool compared;        /* there is a drift to render */
+    bool linted;          /* `lint` holds what was found */
     struct lq_lint_report lint;
     const struct lilyq_sink *sink; /* of lq_session_sink() */
     struct lilyq_sink guarded;

@@ -1,6 +1,7 @@
 #include "apply/job.h"
 
 #include "base/text.h"
+#include "compare/advice.h"
 #include "compare/amqp.h"
 #include "compare/answer.h"
 #include "compare/defined.h"
@@ -317,6 +318,8 @@ static enum lq_status compare_live(struct lq_job *job)
     job->stages.total = 0;
     assume_all(job);
     if (status == LQ_OK) {
+        lq_diff_advise(job->plan, job->options->live, job->stages.diags->arena,
+                       &diff);
         take_all(job, &diff);
     }
     return status;

@@ -1,5 +1,7 @@
 #include "compare/chosen.h"
 
+#include "compare/advice.h"
+
 /* `names` has a set for each enum lq_resource; for bindings, of sources. */
 static bool is_in_part(const struct lq_topology *part,
                        const struct lq_map *names,
@@ -22,7 +24,9 @@ static bool is_in_part(const struct lq_topology *part,
         }
         resource = finding->to_exchange ? LQ_EXCHANGE : LQ_QUEUE;
     }
-    return resource == LQ_VHOST || lq_map_get(&names[resource], finding->name);
+    return resource == LQ_VHOST ||
+           lq_map_get(&names[resource],
+                      lq_finding_planned_name(finding, names->arena));
 }
 
 void lq_diff_keep_part(const struct lq_topology *part,

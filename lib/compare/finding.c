@@ -169,17 +169,16 @@ static const char *advise_on_orphan(const struct lq_finding *finding)
                               "it with its queues";
 }
 
-#define UNDEFINED "add to the definitions file, or delete by hand"
+#define UNDEFINED                                                              \
+    "add to the definitions file, or delete with 'lilyq prune --owns-vhost'"
 #define UNBIND                                                                 \
     "messages still take this route, as apply never unbinds: add the binding " \
-    "to the file, or delete it by hand"
+    "to the file, or delete it with 'lilyq prune'"
 #define UPDATE "update with 'lilyq apply --policies'"
 #define FIXED_EXCHANGE                                                         \
     "an exchange cannot be changed in place: change the file to match, use a " \
-    "new name, or stop the publishers, delete the exchange and apply"
-#define FIXED_QUEUE                                                            \
-    "a queue cannot be changed in place: change the file to match, use a new " \
-    "name, or empty the queue, delete it and apply"
+    "new name, or stop the publishers, delete the exchange with all its "      \
+    "bindings, and apply"
 #define BOUND                                                                  \
     "a binding needs it: add it to the file, or have its owner declare it"
 #define UNPLANNED                                                              \
@@ -189,16 +188,14 @@ static const char *advise_on_orphan(const struct lq_finding *finding)
     "a consistent-hash exchange ignores a second binding to a destination, "   \
     "and stops routing there when either is deleted: stop the publishers, "    \
     "delete every binding between the two, then apply"
-#define LEFT "apply deletes nothing: delete by hand what is no longer in use"
+#define LEFT                                                                   \
+    "apply deletes nothing: once it is no longer in use, run 'lilyq prune "    \
+    "--against FILE' with the file that had it"
 
-/* For objects of a definitions file, which migrate and prune never touch. */
+/* For objects of a definitions file, where it differs from that for entries. */
 static const char *const defined_advice[LQ_FINDING_CODE_COUNT] = {
     [LQ_EXCHANGE_PROPERTY_DIFFERENT] = FIXED_EXCHANGE,
     [LQ_EXCHANGE_ARGUMENT_DIFFERENT] = FIXED_EXCHANGE,
-    [LQ_QUEUE_PROPERTY_DIFFERENT] = FIXED_QUEUE,
-    [LQ_QUEUE_PROPERTY_CHANGED] = FIXED_QUEUE,
-    [LQ_QUEUE_ARGUMENT_DIFFERENT] = FIXED_QUEUE,
-    [LQ_QUEUE_ARGUMENT_CHANGED] = FIXED_QUEUE,
     [LQ_EXTERNAL_EXCHANGE_MISSING] = BOUND,
     [LQ_EXTERNAL_QUEUE_MISSING] = BOUND,
     [LQ_QUEUE_NEAR_BOUND] =
@@ -206,9 +203,7 @@ static const char *const defined_advice[LQ_FINDING_CODE_COUNT] = {
         "messages: check the consumers",
     [LQ_EXCHANGE_ORPHANED] = LEFT,
     [LQ_QUEUE_ORPHANED] = LEFT,
-    [LQ_BINDING_LEFT] = UNBIND,
-    [LQ_QUEUE_STAND_IN] = "it may hold messages: run 'lilyq migrate' again "
-                          "with the entries that began the migration",
+    [LQ_QUEUE_STAND_IN] = "it may hold messages: run 'lilyq migrate' again",
 };
 
 static const struct finding_row rows[] = {
@@ -568,7 +563,8 @@ unsigned lq_finding_mender(const struct lq_finding *finding)
         return finding->resource == LQ_POLICY ? LILYQ_MENDS_POLICIES
                                               : LILYQ_MENDS_APPLY;
     }
-    return finding->reweights ? 0 : others[finding->code];
+    return finding->reweights || finding->irreplaceable ? 0
+                                                        : others[finding->code];
 }
 
 bool lq_finding_is_of_gone(const struct lq_finding *finding)
@@ -595,6 +591,9 @@ const char *lq_finding_advice(const struct lq_finding *finding)
 {
     const struct finding_row *const row = &rows[finding->code];
 
+    if (finding->advice) {
+        return finding->advice;
+    }
     if (is_exclusive(finding)) {
         return "another connection owns an exclusive queue of this name: close "
                "that connection, or rename the entry";

@@ -164,6 +164,10 @@ struct lq_finding {
                        that the plan keeps */
     bool reweights; /* a consistent-hash exchange has, or is to have, another
                        binding to the same destination */
+    /* These three are set by lq_diff_advise(). */
+    bool irreplaceable; /* migrate would refuse the queue */
+    bool by_name;       /* it would unless the publishers have stopped */
+    const char *advice; /* NULL: that of the code */
     const struct lq_place *place; /* in a definitions file, or NULL */
     const char *vhost;            /* in a diff of several; else NULL */
 };
@@ -198,7 +202,7 @@ bool lq_finding_is_foreign(const struct lq_finding *finding);
  */
 bool lq_finding_in_place(enum lq_finding_code code);
 
-/* What to do about it, in one sentence without a full stop. A constant. */
+/* What to do about it, in one sentence without a full stop; printable. */
 const char *lq_finding_advice(const struct lq_finding *finding);
 
 /* Every difference, in the order of the plan. */

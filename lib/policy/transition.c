@@ -28,8 +28,7 @@ struct lq_live lq_live_with_policies(const struct lq_live *live,
     return future;
 }
 
-/* Adds what `to` lacks. A binding that both have does no harm twice. */
-static void add_objects(struct lq_live *to, const struct lq_live *from)
+void lq_live_add_missing(struct lq_live *to, const struct lq_live *from)
 {
     struct lq_live_exchange *const *const exchanges = from->exchanges.items;
     struct lq_live_queue *const *const queues = from->queues.items;
@@ -98,8 +97,8 @@ static void find_after(struct lq_transition *transition,
     all.parts = before->parts;
     all.policies = before->policies;
     all.operator_policies = before->operator_policies;
-    add_objects(&all, before);
-    add_objects(&all, &planned);
+    lq_live_add_missing(&all, before);
+    lq_live_add_missing(&all, &planned);
     all = written_side(transition, &all);
     all = lq_live_with_policies(&all, list, transition->write_count, arena);
     transition->after = written_side(transition, &all);

@@ -81,4 +81,10 @@ struct lq_live lq_live_with_policies(const struct lq_live *live,
                                      const struct lq_policy *list, size_t count,
                                      struct lq_arena *arena);
 
+/*
+ * Adds the exchanges and queues that `to` lacks, and all bindings: one that
+ * both have does no harm twice. A lack of memory is noted in the arena of `to`.
+ */
+void lq_live_add_missing(struct lq_live *to, const struct lq_live *from);
+
 #endif

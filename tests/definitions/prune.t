@@ -101,6 +101,38 @@ write '.bindings[0].routing_key = "us.#"'
 on_broker prune d.json --expect 0
 like "$status $err" '^4 .*not as planned yet' 'a route goes only once its successor is there'
 
+# follow [OPTION...]: runs diff, and then each command that it prints, in a shell
+follow() {
+    local line
+    on_broker diff "$@"
+    said=$out$err failures=''
+    while IFS= read -r line; do
+        PATH=${lilyq%/*}:$PATH bash -c "$line" </dev/null >/dev/null 2>&1 || failures+="$line; "
+    done < <(sed -n 's/^lilyq: to [^:]*: lilyq /lilyq /p' <<<"$err")
+    on_broker diff "$@"
+}
+
+deploy '.queues += [{name: "retired"}, {name: "by name"}] | '"$(policy old old 0 '"max-length": 5')"
+write '.queues += [{name: "by name", arguments: {"x-max-length": 5}}] |
+    .bindings[0].routing_key = "us.#" | .policies[0].definition["max-length"] = 9'
+mv d.json "team's file.json"
+apply "team's file.json" "${managed[@]}"
+like "$status $err" "^4 .*lilyq migrate .*--publishers-stopped --policies" 'apply prints the command'
+follow --owns-vhost "team's file.json"
+is "$status $failures" '0 ' 'the commands of diff end the drift, word for word'
+
+deploy '.queues += [{name: "full"}, {name: "empty"}, {name: "log", arguments: {"x-queue-type": "stream"}}]'
+pika 'channel.basic_publish("", "full", b"")'
+declare_queue neighbour '{"durable": true}'
+api POST "bindings/$vhost/e/in/q/neighbour" '{"routing_key": "theirs"}'
+write '.exchanges[0].type = "direct" |
+    .queues += [{name: "new"}, {name: "neighbour"}, {name: "log", arguments: {"x-queue-type": "quorum"}}]'
+follow --owns-vhost d.json
+is "$failures" '' 'beside conflicts that no command ends, none is refused'
+is "$(names queues)" 'full log neighbour new work work.dlq' 'they do the rest'
+has "$said" "to queue 'neighbour' with key 'theirs'" 'advice to delete an exchange names what goes with it'
+like "$said" 'cannot be replaced, as it is of type .stream' 'and a stream is not sent to migrate'
+
 # beside entries, each kind of input leaves the other's objects alone
 new_vhost
 queue first 'retry_attempts = 1' 'retry_backoff_millis = 1000' >lilyq.ini

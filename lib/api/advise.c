@@ -1,0 +1,382 @@
+#include "api/advise.h"
+
+#include "api/vhosts.h"
+#include "apply/policy_risk.h"
+#include "base/shell.h"
+#include "base/text.h"
+#include "compare/advice.h"
+#include "compare/compare.h"
+#include "compare/defined.h"
+#include "graph/part.h"
+#include "live/planned.h"
+#include "migrate/unwanted.h"
+#include "policy/replaceable.h"
+#include "policy/transition.h"
+
+#include <string.h>
+
+struct adviser {
+    struct lilyq *run;
+    struct lq_arena *arena;
+    const struct lq_topology *plan;
+    const struct lq_diff *diff;
+    unsigned menders; /* enum lilyq_mender */
+    bool by_name;     /* a queue to migrate gets its messages by name */
+    bool blocked;     /* a conflict that no command ends */
+};
+
+/* Names for '--only'. */
+struct name_list {
+    struct lq_array items; /* const char *, up to a NULL once it is complete */
+    struct lq_map index;
+};
+
+static struct name_list no_names(struct lq_arena *arena)
+{
+    struct name_list list;
+
+    lq_array_init(&list.items, sizeof(const char *));
+    lq_map_init(&list.index, arena);
+    return list;
+}
+
+static void add_name(struct name_list *list, const char *name)
+{
+    const char **const slot =
+        name && lq_map_get(&list->index, name)
+            ? NULL
+            : lq_array_push(&list->items, list->index.arena);
+
+    if (slot) {
+        *slot = name;
+    }
+    if (slot && name) {
+        (void)lq_map_keep(&list->index, name, list);
+    }
+}
+
+static bool blocks(const struct lq_finding *finding)
+{
+    return finding->irreplaceable ||
+           (finding->reweights &&
+            lq_finding_kind(finding->code) == LILYQ_MISSING) ||
+           (lq_finding_remedy(finding->code) == LQ_REMEDY_NONE &&
+            !lq_finding_mender(finding));
+}
+
+static struct adviser begin(struct lilyq *run, const struct lq_diff *diff)
+{
+    struct adviser it = {.run = run,
+                         .arena = &run->arena,
+                         .plan = lq_session_wanted(run),
+                         .diff = diff};
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const finding = lq_diff_at(diff, i);
+
+        it.blocked |= blocks(finding);
+        if (!blocks(finding)) {
+            it.menders |= lq_finding_mender(finding);
+            it.by_name |= finding->by_name;
+        }
+    }
+    return it;
+}
+
+/* Whether '--only' with these names leaves out every such conflict. */
+static bool avoids_conflicts(const struct adviser *it, const char *const *names)
+{
+    struct lq_part part;
+
+    if (lq_part_find(lq_whole(it->plan), names, it->arena, &part) != LQ_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < it->diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(it->diff, i);
+        const struct lq_map *const set =
+            at->resource == LQ_EXCHANGE || at->to_exchange ? &part.exchanges
+                                                           : &part.queues;
+
+        if (blocks(at) &&
+            (at->resource == LQ_POLICY ||
+             lq_map_get(set, lq_finding_planned_name(at, it->arena)))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Adds a line of LILYQ_INFO_COMMANDS. `only` may be NULL. */
+static void add_command(const struct adviser *it, const char *start,
+                        const char *const *only, const char *agreement)
+{
+    struct lq_buffer line;
+
+    lq_buffer_init(&line, it->arena);
+    lq_buffer_add(&line, it->run->commands ? it->run->commands : "");
+    lq_buffer_add(&line, start);
+    if (it->plan == &it->run->entered) {
+        lq_buffer_add(&line, " --vhost ");
+        lq_buffer_add(&line, lq_shell_quoted(it->arena, it->plan->vhost));
+    }
+    for (; only && *only; ++only) {
+        lq_buffer_add(&line, " --only ");
+        lq_buffer_add(&line, lq_shell_quoted(it->arena, *only));
+    }
+    lq_buffer_add(&line, lq_format(it->arena, "\t%s\n", agreement));
+    it->run->commands = lq_buffer_text(&line);
+}
+
+/* Migrate, which declares what is missing too, or else apply. */
+static void advise_deploy(const struct adviser *it)
+{
+    const bool policies = it->menders & LILYQ_MENDS_POLICIES;
+    const char *start = policies
+                            ? "to set the policies and declare what is missing"
+                              "\tapply\t"
+                            : "to declare what is missing\tapply\t";
+    struct name_list names = no_names(it->arena);
+
+    for (size_t i = 0; it->blocked && i < it->diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(it->diff, i);
+
+        if (!blocks(at) &&
+            (lq_finding_mender(at) & ~(unsigned)LILYQ_MENDS_PRUNE)) {
+            add_name(&names, lq_finding_planned_name(at, it->arena));
+        }
+    }
+    add_name(&names, NULL);
+    if (!(it->menders & ~(unsigned)LILYQ_MENDS_PRUNE) || it->arena->failed ||
+        (it->blocked && !avoids_conflicts(it, names.items.items))) {
+        return;
+    }
+    if (it->menders & LILYQ_MENDS_MIGRATE) {
+        start = it->by_name ? "to migrate the queues, once nobody publishes to "
+                              "them by name\tmigrate\t " LQ_PUBLISHERS_STOPPED
+                            : "to migrate the queues\tmigrate\t";
+    }
+    add_command(
+        it, lq_format(it->arena, "%s%s", start, policies ? " --policies" : ""),
+        names.items.items, "");
+}
+
+/* What the broker holds once the plan is deployed. Unknown counts become 0. */
+static enum lq_status find_deployed(const struct adviser *it,
+                                    const struct lq_live *live,
+                                    struct lq_live *out)
+{
+    const struct lq_topology *const plan = it->plan;
+
+    if (lq_live_of(plan, it->arena, out) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const char *const name = plan->queues[i].name;
+        const struct lq_live_queue *const now = lq_live_queue(live, name);
+        struct lq_live_queue *const then = lq_live_queue(out, name);
+
+        then->counted = true;
+        then->messages = now ? now->messages : 0;
+    }
+    lq_live_add_missing(out, live);
+    out->version = live->version;
+    out->shovels = live->shovels;
+    out->operator_policies = live->operator_policies;
+    out->policies = lq_live_with_policies(live, plan->policies,
+                                          plan->policy_count, it->arena)
+                        .policies;
+    return lq_arena_status(it->arena, LQ_OK);
+}
+
+/* The queues and policies that prune would refuse to delete for messages. */
+static struct name_list find_busy(const struct adviser *it,
+                                  const struct lq_live *live,
+                                  const struct lq_steps *steps)
+{
+    struct name_list busy = no_names(it->arena);
+    struct lq_array deleted;
+    struct lq_array risks;
+
+    lq_arena_note(it->arena,
+                  lq_unwanted_risks(steps, live, it->arena, &deleted, &risks));
+    for (size_t i = 0; i < risks.count; ++i) {
+        const struct lq_policy_risk *const risk =
+            (const struct lq_policy_risk *)risks.items + i;
+
+        if (risk->parts->queue->messages > (risk->in_bytes ? 0 : risk->most)) {
+            add_name(&busy, risk->policy->name);
+        }
+    }
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+        const struct lq_live_queue *const queue =
+            step->kind == LQ_STEP_DELETE_QUEUE && step->role != LQ_ROLE_RETRY
+                ? lq_live_queue(live, step->name)
+                : NULL;
+
+        if (queue && (queue->messages > 0 || queue->consumers > 0)) {
+            add_name(&busy, step->name);
+        }
+    }
+    return busy;
+}
+
+/*
+ * Limits a prune to the objects that are not busy, and derives its steps again.
+ * False if that would still be refused.
+ */
+static bool narrow(const struct adviser *it, const struct name_list *busy,
+                   struct lq_prune_case *about, struct lq_steps *steps)
+{
+    struct name_list names = no_names(it->arena);
+    struct lq_topology *const part = lq_alloc(it->arena, sizeof(*part));
+    struct lq_diags unheard;
+
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        if (!lq_map_get(&busy->index, step->name)) {
+            add_name(&names,
+                     step->logical ? step->logical->entry->name : step->name);
+        }
+    }
+    add_name(&names, NULL);
+    if (it->arena->failed || names.items.count == 1 ||
+        !avoids_conflicts(it, names.items.items)) {
+        return false;
+    }
+    /* the names alone choose every step that counts here */
+    *part = (struct lq_topology){.entries = it->plan->entries,
+                                 .whole = lq_whole(it->plan)};
+    about->plan = part;
+    about->only = names.items.items;
+    lq_diags_init(&unheard, it->arena);
+    return lq_prune(about, &unheard, steps) != LQ_NOMEM;
+}
+
+/* Derives prune's steps for the broker as the other commands will leave it. */
+static void advise_prune(const struct adviser *it,
+                         const struct lq_compared *compared)
+{
+    struct lq_live deployed;
+    struct lq_prune_case about = {.plan = it->plan,
+                                  .live = &deployed,
+                                  .before = compared->before,
+                                  .owns_vhost = compared->owns_vhost};
+    struct lq_diags unheard; /* it knows no counts, so it refuses */
+    struct lq_steps steps;
+    struct name_list busy;
+    size_t queues = 0;
+
+    lq_diags_init(&unheard, it->arena);
+    if (find_deployed(it, compared->live, &deployed) != LQ_OK ||
+        lq_prune(&about, &unheard, &steps) == LQ_NOMEM) {
+        return;
+    }
+    busy = find_busy(it, &deployed, &steps);
+    if (((busy.items.count > 0 || it->blocked) &&
+         !narrow(it, &busy, &about, &steps)) ||
+        steps.items.count == 0) {
+        return;
+    }
+    for (size_t i = 0; i < steps.items.count; ++i) {
+        queues += lq_step_at(&steps, i)->kind == LQ_STEP_DELETE_QUEUE;
+    }
+    add_command(it, "to delete what is left over\tprune\t", about.only,
+                lq_format(it->arena, " --expect %zu", queues));
+}
+
+bool lq_advice_needs_figures(const struct lq_live *live,
+                             const struct lq_diff *diff, bool owns_vhost)
+{
+    for (size_t i = 0;
+         !lq_live_has(live, LQ_LIVE_HAS_FIGURES) && i < diff->findings.count;
+         ++i) {
+        const struct lq_finding *const finding = lq_diff_at(diff, i);
+
+        if (finding->code == LQ_BINDING_EXTRA ||
+            (owns_vhost && lq_finding_is_undefined(finding) &&
+             lq_finding_mender(finding))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void lq_advise_diff(struct lilyq *run, const struct lq_compared *compared,
+                    struct lq_diff *diff)
+{
+    const struct lq_topology *const plan = lq_session_wanted(run);
+    struct lq_compared seen = *compared;
+    struct lq_live assumed;
+    struct adviser it;
+
+    if (diff->findings.count == 0 || (!seen.live && !plan->entries)) {
+        return;
+    }
+    if (!seen.live) {
+        seen.live = &assumed;
+        if (lq_live_of(seen.before ? seen.before : plan, &run->arena,
+                       &assumed) != LQ_OK) {
+            return;
+        }
+    }
+    lq_diff_advise(plan, seen.live, &run->arena, diff);
+    /* no command takes a vhost for which the files have nothing */
+    if (!plan->entries ||
+        (plan == &run->entered && lq_topology_is_empty(plan))) {
+        return;
+    }
+    it = begin(run, diff);
+    /* the one apply of a whole file comes last, so its prune has to wait */
+    if (run->records && !(it.menders & LILYQ_MENDS_MIGRATE) &&
+        it.menders != LILYQ_MENDS_PRUNE) {
+        return;
+    }
+    advise_deploy(&it);
+    if (it.menders & LILYQ_MENDS_PRUNE) {
+        advise_prune(&it, &seen);
+    }
+}
+
+void lq_advise_whole_file(struct lilyq *run)
+{
+    const struct lq_record_finding *const records = run->drift.records.items;
+    struct adviser it;
+
+    if (!run->records) {
+        return;
+    }
+    it = begin(run, &run->drift.diff);
+    it.menders &= LILYQ_MENDS_APPLY | LILYQ_MENDS_POLICIES;
+    for (size_t i = 0; i < run->drift.records.count; ++i) {
+        if (records[i].kind == LILYQ_MISSING ||
+            records[i].kind == LILYQ_DIFFERENT) {
+            it.menders |= LILYQ_MENDS_APPLY;
+        }
+    }
+    if (!it.blocked) {
+        advise_deploy(&it);
+    }
+}
+
+void lq_advise_apply(struct lilyq *run, const struct lq_live *live,
+                     bool updates_policies)
+{
+    const struct lq_topology *const plan = lq_session_wanted(run);
+    struct lq_diff diff;
+    struct adviser it;
+
+    if (!plan->entries || lq_diff(plan, live, &run->arena, &diff) != LQ_OK) {
+        return;
+    }
+    lq_diff_defined_policies(plan, live, &run->arena, &diff);
+    lq_diff_advise(plan, live, &run->arena, &diff);
+    it = begin(run, &diff);
+    /* any other command would be the one that was just refused */
+    if ((it.menders & LILYQ_MENDS_MIGRATE) ||
+        (!run->records && (it.blocked || ((it.menders & LILYQ_MENDS_POLICIES) &&
+                                          !updates_policies)))) {
+        advise_deploy(&it);
+    }
+}

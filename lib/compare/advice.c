@@ -1,0 +1,180 @@
+#include "compare/advice.h"
+
+#include "base/buffer.h"
+#include "base/text.h"
+#include "live/planned.h"
+#include "model/names.h"
+#include "policy/pcre.h"
+#include "policy/replaceable.h"
+#include "policy/transition.h"
+
+#include <string.h>
+
+/* How many bindings a text names before it only counts. */
+#define MOST_NAMED 10
+
+static const char *shown(const char *text, struct lq_arena *arena)
+{
+    return lq_printable(arena, text, strlen(text));
+}
+
+static bool touches(const struct lq_finding *about, const char *source,
+                    const char *destination, bool to_exchange)
+{
+    const bool is_exchange = about->resource == LQ_EXCHANGE;
+
+    return (is_exchange && lq_str_equal(source, about->name)) ||
+           (is_exchange == to_exchange &&
+            lq_str_equal(destination, about->name));
+}
+
+const char *lq_lost_bindings_text(const struct lq_topology *plan,
+                                  const struct lq_live *live,
+                                  const struct lq_finding *about,
+                                  struct lq_arena *arena)
+{
+    const char *text = "";
+    struct lq_map planned;
+    size_t count = 0;
+
+    lq_map_init(&planned, arena);
+    for (size_t i = 0; i < lq_whole(plan)->binding_count; ++i) {
+        const struct lq_binding *const at = &lq_whole(plan)->bindings[i];
+
+        if (touches(about, at->source, at->destination, at->to_exchange)) {
+            (void)lq_map_keep(&planned, lq_planned_binding_id(at, arena),
+                              &planned);
+        }
+    }
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+
+        if (touches(about, at->source, at->destination, at->to_exchange) &&
+            *at->source && !lq_name_is_road(at->source) &&
+            !lq_map_get(&planned, lq_live_binding_id(at, arena)) &&
+            ++count <= MOST_NAMED) {
+            text = lq_format(
+                arena, "%s%s exchange '%s' to %s '%s' with key '%s'", text,
+                count > 1 ? "," : "", shown(at->source, arena),
+                at->to_exchange ? "exchange" : "queue",
+                shown(at->destination, arena), shown(at->routing_key, arena));
+        }
+    }
+    return count == 0
+               ? ""
+               : lq_format(arena,
+                           "; deleting it also deletes %s that apply does not "
+                           "bring back:%s%s",
+                           lq_counted(arena, count, "binding"), text,
+                           count > MOST_NAMED ? ", ..." : "");
+}
+
+const char *lq_finding_planned_name(const struct lq_finding *finding,
+                                    struct lq_arena *arena)
+{
+    size_t length = 0;
+
+    return finding->code == LQ_QUEUE_STAND_IN &&
+                   lq_name_ends(finding->name, LQ_TEMPORARY_SUFFIX, &length)
+               ? lq_strndup(arena, finding->name, length)
+               : finding->name;
+}
+
+static const struct lq_queue *planned_queue(const struct lq_topology *plan,
+                                            const struct lq_finding *finding,
+                                            struct lq_arena *arena)
+{
+    const char *const name = lq_finding_planned_name(finding, arena);
+
+    for (size_t i = 0; !finding->declared && i < plan->queue_count; ++i) {
+        if (lq_str_equal(plan->queues[i].name, name)) {
+            return &plan->queues[i];
+        }
+    }
+    return finding->declared;
+}
+
+static void advise_on_queue(const struct lq_topology *plan,
+                            struct lq_replace_query *query,
+                            struct lq_finding *finding)
+{
+    struct lq_arena *const arena = query->arena;
+    const struct lq_queue *const queue = planned_queue(plan, finding, arena);
+    const struct lq_array found =
+        queue ? lq_replace_obstacles(query, queue) : (struct lq_array){0};
+    const struct lq_obstacle *const obstacles = found.items;
+
+    for (size_t i = 0; i < found.count && !finding->irreplaceable; ++i) {
+        const struct lq_obstacle *const at = &obstacles[i];
+
+        if (at->kind == LQ_OBSTACLE_BY_NAME) {
+            finding->by_name = true;
+            finding->advice = lq_format(
+                arena, "'lilyq migrate' replaces the queue, but it %s: %s",
+                at->reason, at->advice);
+        } else if (at->refuses) {
+            finding->irreplaceable = true;
+            finding->advice = lq_format(
+                arena,
+                "a queue cannot be changed in place, and this one cannot be "
+                "replaced, as it %s: change the file to match, use a new name, "
+                "or %s%s",
+                at->reason, at->advice,
+                at->kind <= LQ_OBSTACLE_EXPIRES
+                    ? lq_lost_bindings_text(plan, query->live, finding, arena)
+                    : "");
+        }
+    }
+}
+
+static void advise_on_queues(const struct lq_topology *plan,
+                             const struct lq_live *live, struct lq_arena *arena,
+                             struct lq_diff *diff)
+{
+    const struct lq_live future =
+        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
+    struct lq_finding *const findings = diff->findings.items;
+    struct lq_pcre *pcre = NULL;
+    struct lq_matcher matcher;
+    struct lq_policies before;
+    struct lq_policies after;
+    struct lq_replace_query query = {
+        .live = live, .before = &before, .after = &after, .arena = arena};
+    enum lq_status status = lq_pcre_open(arena, &pcre);
+
+    if (status == LQ_OK) {
+        matcher = lq_pcre_matcher(pcre);
+        status = lq_worse(lq_policies_init(&before, live, &matcher, arena),
+                          lq_policies_init(&after, &future, &matcher, arena));
+    }
+    for (size_t i = 0; status == LQ_OK && i < diff->findings.count; ++i) {
+        if (lq_finding_mender(&findings[i]) == LILYQ_MENDS_MIGRATE) {
+            advise_on_queue(plan, &query, &findings[i]);
+        }
+    }
+    lq_pcre_close(pcre);
+    lq_arena_note(arena, status);
+}
+
+void lq_diff_advise(const struct lq_topology *plan, const struct lq_live *live,
+                    struct lq_arena *arena, struct lq_diff *diff)
+{
+    struct lq_finding *const findings = diff->findings.items;
+    bool migrates = false;
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        struct lq_finding *const at = &findings[i];
+
+        if (at->resource == LQ_EXCHANGE && at->field &&
+            lq_finding_remedy(at->code) == LQ_REMEDY_NONE) {
+            at->advice =
+                lq_format(arena, "%s%s", lq_finding_advice(at),
+                          lq_lost_bindings_text(plan, live, at, arena));
+        }
+        migrates |=
+            plan->entries && lq_finding_mender(at) == LILYQ_MENDS_MIGRATE;
+    }
+    if (migrates) {
+        advise_on_queues(plan, live, arena, diff);
+    }
+}
