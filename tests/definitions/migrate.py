@@ -173,7 +173,8 @@ def declares_what_is_missing(test):
     run(test, definitions(queue("jobs")), "apply")
     test.fill(range(3))
     new = definitions(queue("jobs", max_length=9), queue("dead"), policies=[
-        policy("jobs", "^jobs$", dead_letter_exchange="dlx"), policy("dead", "^dead$", max_length=99)])
+        policy("jobs", "^jobs$", dead_letter_exchange="dlx"),
+        policy("dead", "^dead$", max_length=99)])
     new["exchanges"].append({"name": "dlx", "type": "fanout", "durable": True})
     new["bindings"] += [binding("dlx", "dead"), binding("amq.direct", "shop", "in", "exchange")]
     run(test, new, "migrate")

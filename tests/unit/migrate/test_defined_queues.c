@@ -16,11 +16,11 @@
     }
 #define QUEUE(text, list)                                                      \
     {                                                                          \
-        .name = text, .durable = true, .arguments = list,                      \
+        .name = (text), .durable = true, .arguments = (list),                  \
         .argument_count = COUNT(list), .place = &place                         \
     }
 #define BINDING(from, key, to)                                                 \
-    .source = from, .routing_key = key, .destination = to, .place = &place
+    .source = (from), .routing_key = (key), .destination = (to), .place = &place
 
 static const struct lq_place place = {.file = "d.json"};
 static const struct lq_topology no_entries;
