@@ -1337,8 +1337,8 @@ struct lilyq_steps_options {
     const char *actor;    /* who does it, for others, such as "jane@host" */
     bool no_lock;         /* others may be working on these dead letters */
     /* of lilyq_migrate() */
-    const char *const *queues; /* names of the entries to bring to the plan,
-                                  ending with NULL; NULL: all */
+    const char *const *queues; /* names as for lilyq_choose(), of what to bring
+                                  to the plan, ending with NULL; NULL: all */
     /* of lilyq_prune() */
     const struct lilyq_earlier *against; /* an earlier plan: only what it had
                                             goes; NULL: whatever seems to be of
