@@ -1,6 +1,7 @@
 #include "migrate/check.h"
 
 #include "base/text.h"
+#include "compare/advice.h"
 #include "compare/answer.h"
 #include "compare/compare.h"
 #include "migrate/lapses.h"
@@ -38,6 +39,13 @@ static bool concerns(const struct checker *checker,
            lq_migration_includes(checker->about, finding->logical);
 }
 
+static const char *lost_bindings(const struct checker *checker,
+                                 const struct lq_finding *about)
+{
+    return lq_lost_bindings_text(checker->about->plan, checker->about->live,
+                                 about, checker->diags->arena);
+}
+
 static void check_exchange(const struct checker *checker,
                            const struct lq_finding *finding)
 {
@@ -48,9 +56,10 @@ static void check_exchange(const struct checker *checker,
 
     (void)lq_error(checker->diags, finding->place,
                    "exchange '%s' cannot be replaced while others publish to "
-                   "it: %s; stop them, delete it and run 'lilyq apply'",
+                   "it: %s; stop them, delete it and run 'lilyq apply'%s",
                    shown(checker, finding->name),
-                   lq_difference_text(&difference, checker->diags->arena));
+                   lq_difference_text(&difference, checker->diags->arena),
+                   lost_bindings(checker, finding));
 }
 
 static void check_finding(const struct checker *checker,
@@ -109,11 +118,13 @@ static void check_obstacles(const struct checker *checker,
 {
     const struct lq_array found = lq_replace_obstacles(checker->query, queue);
     const struct lq_obstacle *const items = found.items;
+    const struct lq_finding about = lq_about_queue(queue);
 
     for (size_t i = 0; i < found.count; ++i) {
         const char *const text = lq_format(
-            checker->diags->arena, "queue '%s' %s: %s",
-            shown(checker, queue->name), items[i].reason, items[i].advice);
+            checker->diags->arena, "queue '%s' %s: %s%s",
+            shown(checker, queue->name), items[i].reason, items[i].advice,
+            items[i].deletes ? lost_bindings(checker, &about) : "");
 
         if (items[i].refuses) {
             (void)lq_error(checker->diags, queue->place, "%s", text);

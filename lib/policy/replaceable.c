@@ -12,9 +12,9 @@
 /* A policy of the file that changes the old queue is set after its deletion. */
 #define EVERYWHERE ", on the broker and in the file"
 
-#define EMPTY_AND_APPLY                                                        \
-    "stop its publishers, let its consumers empty it, delete it and run "      \
-    "'lilyq apply'"
+static const char empty_and_apply[] =
+    "stop its publishers, let its consumers empty it, delete it and run "
+    "'lilyq apply'";
 
 /* One queue while it is judged. */
 struct replacement {
@@ -43,8 +43,11 @@ static void add(struct replacement *it, enum lq_obstacle_kind kind,
 
     if (place) {
         *place = (struct lq_obstacle){
-            kind, kind <= LQ_OBSTACLE_TYPE || !LQ_FROM_ENTRY(it->planned),
-            reason, advice};
+            .kind = kind,
+            .refuses = kind <= LQ_OBSTACLE_TYPE || !LQ_FROM_ENTRY(it->planned),
+            .deletes = kind <= LQ_OBSTACLE_TYPE || advice == empty_and_apply,
+            .reason = reason,
+            .advice = advice};
     }
 }
 
@@ -78,12 +81,12 @@ static bool check_kind(struct replacement *it)
             lq_format(it->arena,
                       "would be of type '%s', which reading does not empty",
                       shown(it, type)),
-            EMPTY_AND_APPLY);
+            empty_and_apply);
     } else if (strlen(it->temporary_name) > NAME_MAX_BYTES) {
         add(it, LQ_OBSTACLE_NAME,
             "has a name that is too long for the suffix '" LQ_TEMPORARY_SUFFIX
             "' of its temporary queue",
-            EMPTY_AND_APPLY);
+            empty_and_apply);
     }
     return it->obstacles.count == 0;
 }
@@ -108,7 +111,7 @@ static bool check_expires(struct replacement *it,
                           const struct lq_queue_facts *facts)
 {
     const struct lq_setting expires = lq_setting_of(facts, "x-expires");
-    const char *advice = EMPTY_AND_APPLY;
+    const char *advice = empty_and_apply;
 
     if (!is_short(&expires)) {
         return false;

@@ -27,6 +27,7 @@ enum lq_obstacle_kind {
 struct lq_obstacle {
     enum lq_obstacle_kind kind;
     bool refuses; /* false: only a warning, as most are for an entry's queue */
+    bool deletes; /* the advice ends in the deletion of the queue */
     const char *reason;
     const char *advice; /* the way that does work */
 };

@@ -77,6 +77,8 @@ set_policy policies upstream '^federated$' '"federation-upstream-set": "all"'
 set_policy policies short '^temporary[.]' '"message-ttl": 1'
 set_policy operator-policies unused '^capped[.]' '"expires": 1000'
 shovel feed outbox shovelled
+api POST "bindings/$vhost/e/out/q/outbox" '{"routing_key": "theirs"}'
+api POST "bindings/$vhost/e/amq.topic/q/log" '{"routing_key": "audit"}'
 moved=(brief hashed federated shovelled named parked temporary capped)
 fill 5 "${moved[@]}"
 change='(.queues[] | select(.name != "outbox" and .name != "fails").arguments)
@@ -98,6 +100,9 @@ for reason in "'log' is of type 'stream'" "'session' is auto-delete" \
     "exchange 'out' cannot be replaced"; do
     has "$err" "$reason" "one run says: $reason"
 done
+like "$err" "'log' is of type[^:]*:[^:]*deleting it also deletes[^:]*:[^:]*'amq.topic'" \
+    "advice to delete a queue names others' bindings"
+like "$err" "apply'; deleting it also deletes[^:]*:[^:]*'outbox'" 'and so does that for an exchange'
 
 mapfile -t patterns < <(grep -o "with the pattern '[^']*" <<<"$err" | cut -d "'" -f 2)
 set_policy policies short "${patterns[0]}" '"message-ttl": 1'
