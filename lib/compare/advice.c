@@ -120,7 +120,7 @@ static void advise_on_queue(const struct lq_topology *plan,
                 "replaced, as it %s: change the file to match, use a new name, "
                 "or %s%s",
                 at->reason, at->advice,
-                at->kind <= LQ_OBSTACLE_EXPIRES
+                at->deletes
                     ? lq_lost_bindings_text(plan, query->live, finding, arena)
                     : "");
         }

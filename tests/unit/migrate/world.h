@@ -203,6 +203,7 @@ static inline void world_do(struct world *world, const struct lq_step *step)
         world_delete(world, step->name);
         return;
     case LQ_STEP_SET_POLICY:
+    case LQ_STEP_DELETE_POLICY:
         return;
     case LQ_STEP_DELETE_EXCHANGE:
         world_drop(world, step->name);
