@@ -2,7 +2,7 @@
 
 A scenario ends in sync, with the export that the broker's import of the new file gives,
 or in the refusal that edits.py lists, with nothing changed. Every confirmed message must
-be in its queue, in order. Start this program through definitions.t.
+be in its queue, and the backlog in order. Start this program through definitions.t.
 """
 
 import collections
@@ -30,6 +30,7 @@ from program import DONE, REFUSED, Lilyq
 
 DRIFT, KILLED = 3, -9
 MAX_COMMANDS = 12
+TRANSFER_EXCHANGE = "lilyq.migrate."  # it stays, for consumers that publish to it again
 INTERVAL = 0.2  # seconds between the messages that are published during a change
 HELD_PATIENCE = 60  # seconds without a delivery, after which a missing message is lost
 
@@ -41,7 +42,8 @@ def export(vhost):
         queue["arguments"].setdefault("x-queue-type", "classic")
         queue.pop("type", None)
     return {json.dumps({**item, "vhost": None}, sort_keys=True)
-            for part in ("exchanges", "queues", "bindings", "policies") for item in found[part]}
+            for part in ("exchanges", "queues", "bindings", "policies") for item in found[part]
+            if not item.get("source", item.get("name")).startswith(TRANSFER_EXCHANGE)}
 
 
 def advised(result):
@@ -108,15 +110,16 @@ class Traffic:
             channel.connection.sleep(0.2)
         return found
 
-    def problems(self, check_order):
+    def problems(self, keeps_place):
+        """Yield losses, and disorder among the messages for which keeps_place(queue, number)."""
         found = self.consume()
         lost = collections.Counter(route.queue for number, route in self.confirmed.items()
                                    if number not in found[route.queue])
         if lost:
             yield "lost", counts(lost)
-        for queue, numbers in found.items() if check_order else ():
-            first_copies = [number for number in dict.fromkeys(numbers)
-                            if number in self.confirmed and self.confirmed[number].ordered]
+        for queue, numbers in found.items():
+            first_copies = [number for number in dict.fromkeys(numbers) if number in self.confirmed
+                            and self.confirmed[number].ordered and keeps_place(queue, number)]
             if first_copies != sorted(first_copies):
                 yield "order", f"{queue}: {first_copies}"
 
@@ -152,12 +155,24 @@ class Operator:
         while (result := self.run("diff", *options, "new.json")).status == DRIFT:
             if not advised(result):
                 return result
+            if advised(result)[0][0] == "prune" and self.adopt_bindings(result):
+                continue
             result = self.agree_and_run(advised(result)[0])
             if result.status not in (DONE, KILLED):
                 return result
         if result.status == DONE and self.scenario.has_neighbour:
             return self.prune_former()
         return result
+
+    def adopt_bindings(self, result):
+        """Add another team's bindings to the file, once, if prune's advice warns of them."""
+        path = Path(self.lilyq.directory, "new.json")
+        wanted = {**self.scenario.new, "bindings": [
+            *self.scenario.new["bindings"], *self.scenario.foreign["bindings"]]}
+        if "another team" not in result.stderr or json.loads(path.read_text()) == wanted:
+            return False
+        path.write_text(json.dumps(wanted, indent=1))
+        return True
 
     def prune_former(self):
         """On a shared virtual host, only the former file shows what is left over."""
@@ -171,6 +186,11 @@ class Operator:
 
     def was_killed(self):
         return any(result.status == KILLED for result in self.results)
+
+    def may_reorder(self, queue):
+        """Whether a run was killed, or warned that messages have overtaken each other."""
+        warning = f"queue '{queue}' may be in another order"
+        return self.was_killed() or any(warning in result.stderr for result in self.results)
 
 
 def imported(scenario):
@@ -188,7 +208,7 @@ def judge_end(scenario, last, before, after):
             yield "sync", "the advice did not end the drift"
     elif last.status not in (DRIFT, REFUSED) or not re.search(
             scenario.refusal, last.stdout + last.stderr):
-        yield "refusal", f"none that names {scenario.refusal!r}"
+        yield "refusal", f"none that names {scenario.refusal!r}: {last.stdout}"
     wanted = before if scenario.refusal else imported(scenario)
     if after != wanted:
         yield "export", f"lacks {sorted(wanted - after)}; has too {sorted(after - wanted)}"
@@ -203,12 +223,13 @@ def play(scenario, operator, vhost):
     traffic = Traffic(vhost)
     for route in (scenario.routes + scenario.idle_routes) * edits.BACKLOG:
         traffic.publish(route)
-    before = export(vhost)
+    before, backlog = export(vhost), set(traffic.confirmed)
     through = balanced(operator.lilyq) if broker.nodes() else contextlib.nullcontext()
     with traffic.flowing(scenario.routes), through:
         last = operator.end_drift()
-    return [*judge_end(scenario, last, before, export(vhost)),
-            *traffic.problems(not operator.was_killed())], len(traffic.confirmed)
+    problems = [*judge_end(scenario, last, before, export(vhost)), *traffic.problems(
+        lambda queue, number: number in backlog or not operator.may_reorder(queue))]
+    return problems, len(traffic.confirmed)
 
 
 def judge(scenario):

@@ -200,7 +200,7 @@ def expire_soon(scenario):
 
 def lower_limit(scenario):
     scenario.named("queues", "dead")["arguments"]["x-max-length"] = BACKLOG // 2
-    scenario.refusal = "max-length"
+    scenario.refusal = "limit"
 
 
 def change_exchange(scenario):

@@ -49,7 +49,8 @@ class Lilyq:
             "LILYQ_URL": f"amqp://{broker.setting('USER')}@{address}/{self.vhost.name}",
             "LILYQ_PASSWORD": broker.setting("PASSWORD"),
             "LILYQ_MANAGEMENT_URL": f"http://{broker.HOST}:{self._port('API_PORT')}"}
-        patience = [] if arguments[0] == "plan" else ["--connect-timeout", str(broker.PATIENCE)]
+        offline = arguments[0] == "plan" or arguments[:2] == ("diff", "--against")
+        patience = [] if offline else ["--connect-timeout", str(broker.PATIENCE)]
         self.process = subprocess.Popen(
             [os.environ["LILYQ"], *arguments, *patience], cwd=self.directory, env=environment,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
