@@ -39,7 +39,7 @@ def content(trial):
             yield f"a '{message.group}' message has changed"
         # Removing former routes is what prune is for.
         if delivery.queue == trial.site.old.name and trial.scenario.command != "prune":
-            fanout = delivery.exchange.startswith("lilyq.replay.")
+            fanout = delivery.exchange.startswith(("lilyq.replay.", "lilyq.migrate."))
             route = delivery.exchange, "" if fanout else delivery.key
             by_name = route == ("", delivery.queue)
             if not by_name and (*route, delivery.queue) not in trial.after.bindings:
