@@ -342,6 +342,8 @@ void lq_advise_diff(struct lilyq *run, const struct lq_compared *compared,
 void lq_advise_whole_file(struct lilyq *run)
 {
     const struct lq_record_finding *const records = run->drift.records.items;
+    const char *update = "";
+    const char *passwords = "";
     struct adviser it;
 
     if (!run->records) {
@@ -350,12 +352,24 @@ void lq_advise_whole_file(struct lilyq *run)
     it = begin(run, &run->drift.diff);
     it.menders &= LILYQ_MENDS_APPLY | LILYQ_MENDS_POLICIES;
     for (size_t i = 0; i < run->drift.records.count; ++i) {
-        if (records[i].kind == LILYQ_MISSING ||
-            records[i].kind == LILYQ_DIFFERENT) {
+        if (records[i].kind == LILYQ_MISSING) {
             it.menders |= LILYQ_MENDS_APPLY;
+        } else if (records[i].kind == LILYQ_DIFFERENT) {
+            const bool secret =
+                lq_str_equal_or_null(records[i].field, "password");
+
+            passwords = secret ? " --update-passwords" : passwords;
+            update = secret ? update : " --update";
         }
     }
-    if (!it.blocked) {
+    if (!it.blocked && (*update || *passwords)) {
+        add_command(
+            &it,
+            lq_format(it.arena, "to set what differs%s\tapply\t%s%s%s",
+                      *passwords ? ", passwords too" : "", update, passwords,
+                      it.menders & LILYQ_MENDS_POLICIES ? " --policies" : ""),
+            NULL, "");
+    } else if (!it.blocked) {
         advise_deploy(&it);
     }
 }
