@@ -164,7 +164,8 @@ static void print_commands(struct output *output, const struct command *group,
             output_format(output, "%s%s:\n", gap, commands[i]->heading);
         }
         /* without gaps, the list must fit a screen */
-        if (verb && (*gap || commands[i] != &cmd_help)) {
+        if (verb && (*gap || (commands[i] != &cmd_help &&
+                              commands[i] != &cmd_completion))) {
             output_format(output, "  %-13s%s\n", verb, commands[i]->summary);
         }
     }
