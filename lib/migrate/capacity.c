@@ -529,9 +529,10 @@ static void check_target(const struct lq_flows *flows,
     } else {
         check_limits(&demand, diags);
     }
-    if (!LQ_FROM_ENTRY(target->planned)) {
+    if (item && !LQ_FROM_ENTRY(target->planned)) {
         check_ttl(flows, &demand, diags);
-    } else if (target->planned->role == LQ_ROLE_MAIN &&
+    } else if (target->planned->logical &&
+               target->planned->role == LQ_ROLE_MAIN &&
                demand.after.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS &&
                demand.after.ttl_millis < demand.before.ttl_millis) {
         check_shorter_ttl(flows, &demand, diags);
