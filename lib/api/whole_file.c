@@ -30,7 +30,7 @@ struct whole_file {
     struct lq_management_settings settings;
     struct lq_management *management;
     struct lq_records live;
-    struct lq_records_job *records;
+    struct lq_records_job records;
     struct lq_live empty; /* a new vhost, once one is needed */
     /* Of apply: */
     struct lq_vhost_apply *jobs;
@@ -74,6 +74,10 @@ static enum lq_status open_broker(struct whole_file *whole)
     whole->settings.peer.deadline = lq_route_deadline(&whole->route);
     whole->settings.stop = whole->hooks->stop;
     whole->settings.data = whole->hooks->data;
+    if (!whole->route.is_default) {
+        whole->records.amqp = (struct lq_login){whole->route.ways->username,
+                                                whole->route.ways->password};
+    }
     whole->route.check_writes = false; /* the vhost may not exist yet */
     status =
         lq_persist(&whole->route, whole->hooks, diags, fetch_records, whole);
@@ -93,13 +97,8 @@ static enum lq_status open_broker(struct whole_file *whole)
 static enum lq_status begin(struct whole_file *whole)
 {
     struct lilyq *const run = whole->run;
-    enum lq_status status = LQ_OK;
 
-    whole->records = lq_alloc(&run->arena, sizeof(*whole->records));
-    if (!whole->records) {
-        return LQ_NOMEM;
-    }
-    *whole->records = (struct lq_records_job){
+    whole->records = (struct lq_records_job){
         .wanted = run->records,
         .live = &whole->live,
         .diags = &run->diags,
@@ -109,12 +108,7 @@ static enum lq_status begin(struct whole_file *whole)
         .update = lq_option_number(run, LILYQ_OPTION_UPDATE),
         .update_passwords =
             lq_option_number(run, LILYQ_OPTION_UPDATE_PASSWORDS)};
-    status = open_broker(whole);
-    if (status == LQ_OK && !whole->route.is_default) {
-        whole->records->amqp = (struct lq_login){whole->route.ways->username,
-                                                 whole->route.ways->password};
-    }
-    return status;
+    return open_broker(whole);
 }
 
 /* The connection to a vhost, with the time that the run has left. */
@@ -236,8 +230,8 @@ enum lq_status lq_whole_file_diff(struct lilyq *run,
         lq_session_enter(run, NULL);
     }
     if (status == LQ_OK) {
-        status = lq_records_compare(whole.records);
-        lq_drift_add_records(&all, whole.records);
+        status = lq_records_compare(&whole.records);
+        lq_drift_add_records(&all, &whole.records);
     }
     run->drift = all;
     lq_management_close(whole.management);
@@ -265,17 +259,17 @@ static enum lq_status check_vhost(struct whole_file *whole,
         status = type ? lq_vhost_apply_read(job, type)
                       : new_vhost(whole, plan, &job->live);
     }
-    if (plan->default_queue_type && whole->records->update) {
+    if (plan->default_queue_type && whole->records.update) {
         job->live.default_queue_type = plan->default_queue_type;
     }
     if (status == LQ_OK && (type || !lq_topology_is_empty(plan))) {
-        status = lq_records_check_vhost(whole->records, plan, &job->live);
+        status = lq_records_check_vhost(&whole->records, plan, &job->live);
     }
     if (status == LQ_OK) {
         status = lq_vhost_apply_judge(job, &connection);
     }
     if (status == LQ_OK && type) {
-        status = lq_operator_policy_guard(whole->records, &job->setting, plan,
+        status = lq_operator_policy_guard(&whole->records, &job->setting, plan,
                                           &job->live, &connection);
     }
     if (status == LQ_OK) {
@@ -290,7 +284,7 @@ static enum lq_status check_all(struct whole_file *whole,
                                 bool *conflict)
 {
     struct lilyq *const run = whole->run;
-    enum lq_status status = lq_records_check(whole->records);
+    enum lq_status status = lq_records_check(&whole->records);
     bool found = false;
 
     for (size_t i = 0; status == LQ_OK && i < whole->count; ++i) {
@@ -307,7 +301,7 @@ static enum lq_status check_all(struct whole_file *whole,
                        " messages in all, which is not what '--expect' says",
                        whole->dropped);
     }
-    *conflict = status == LQ_OK && (found || whole->records->conflict);
+    *conflict = status == LQ_OK && (found || whole->records.conflict);
     return *conflict ? LQ_REFUSED : status;
 }
 
@@ -426,7 +420,7 @@ static enum lq_status await_durable(struct whole_file *whole)
 
 static enum lq_status write_all(struct whole_file *whole)
 {
-    enum lq_status status = lq_records_write(whole->records, LQ_RECORDS_EARLY);
+    enum lq_status status = lq_records_write(&whole->records, LQ_RECORDS_EARLY);
     struct lq_map open;
     bool known = false;
 
@@ -439,23 +433,30 @@ static enum lq_status write_all(struct whole_file *whole)
                              !known || lq_map_get(&open, job->plan->vhost));
     }
     if (status == LQ_OK) {
-        status = lq_records_write(whole->records, LQ_RECORDS_LATE);
+        status = lq_records_write(&whole->records, LQ_RECORDS_LATE);
     }
     return status == LQ_OK ? await_durable(whole) : status;
 }
 
-/* Gives the run's report the outcomes of the records, and its ending. */
-static void conclude(const struct whole_file *whole, enum lq_status status,
-                     bool conflict)
+/* Why a run failed outside the topologies. */
+static enum lilyq_cause cause_of(const struct lilyq_hooks *hooks,
+                                 enum lq_status status)
+{
+    if (status == LQ_LOST) {
+        return LILYQ_CAUSE_LOST;
+    }
+    return hooks->stop && hooks->stop(hooks->data) ? LILYQ_CAUSE_STOPPED
+                                                   : LILYQ_CAUSE_REFUSED;
+}
+
+/* Gives the run's report the outcomes of the records, and the addresses. */
+static void complete_report(const struct whole_file *whole)
 {
     struct lq_apply_report *const report = &whole->run->report;
     const bool dry = report->mode == LILYQ_DRY_RUN;
-    const struct lilyq_hooks *const hooks = whole->hooks;
 
-    for (size_t i = 0;
-         whole->records && whole->records->steps && i < report->record_count;
-         ++i) {
-        report->record_outcomes[i] = whole->records->steps[i].outcome;
+    for (size_t i = 0; whole->records.steps && i < report->record_count; ++i) {
+        report->record_outcomes[i] = whole->records.steps[i].outcome;
         if (!dry && report->record_outcomes[i].result == LQ_PENDING) {
             report->record_outcomes[i].result = LQ_NOT_DONE;
         }
@@ -468,19 +469,24 @@ static void conclude(const struct whole_file *whole, enum lq_status status,
             lq_management_address(&whole->run->arena, &whole->settings);
     }
     report->version = whole->jobs->report->version;
+}
+
+static void set_ending(const struct whole_file *whole, enum lq_status status,
+                       bool conflict)
+{
+    struct lq_apply_report *const report = &whole->run->report;
+
     if (status == LQ_OK) {
-        report->ending = dry ? LILYQ_ENDED_DRY : LILYQ_APPLIED;
+        report->ending =
+            report->mode == LILYQ_DRY_RUN ? LILYQ_ENDED_DRY : LILYQ_APPLIED;
     } else if (conflict) {
         report->ending = LILYQ_ENDED_CONFLICT;
         report->cause = LILYQ_CAUSE_CONFLICT;
-    } else if (whole->wrote || (whole->records && whole->records->wrote)) {
+    } else if (whole->wrote || whole->records.wrote) {
         report->ending = LILYQ_ENDED_PARTLY;
     }
     if (status != LQ_OK && report->cause == LILYQ_NO_CAUSE) {
-        const bool stopped = hooks->stop && hooks->stop(hooks->data);
-
-        report->cause = stopped ? LILYQ_CAUSE_STOPPED : LILYQ_CAUSE_REFUSED;
-        report->cause = status == LQ_LOST ? LILYQ_CAUSE_LOST : report->cause;
+        report->cause = cause_of(whole->hooks, status);
     }
 }
 
@@ -541,7 +547,8 @@ enum lq_status lq_whole_file_apply(struct lilyq *run,
     if (status == LQ_OK && options->mode != LILYQ_DRY_RUN) {
         status = write_all(&whole);
     }
-    conclude(&whole, status, conflict);
+    complete_report(&whole);
+    set_ending(&whole, status, conflict);
     lq_management_close(whole.management);
     return status;
 }

@@ -289,20 +289,28 @@ static void distribute(struct lq_objects *all, struct vhost_parts *parts)
     }
 }
 
+/* The only vhost of the files, or else "/". */
+static const char *default_home(const struct lq_objects *objects,
+                                struct lq_arena *arena)
+{
+    const struct vhost_list all = list_vhosts(objects, NULL, arena);
+    const char *const only = all.first ? all.first : objects->original_vhost;
+
+    return all.count <= 1 && only ? only : "/";
+}
+
 /* Plans each vhost; returns the first, or NULL when out of memory. */
 static struct lq_topology *plan_each(const struct lq_definitions_input *input,
                                      const struct lq_topology *entries,
                                      struct lq_objects *objects,
                                      struct lq_diags *diags)
 {
-    const struct vhost_list all = list_vhosts(objects, NULL, diags->arena);
-    const char *const only = all.first ? all.first : objects->original_vhost;
     struct vhost_parts parts = {
-        .input = input, .home = input->vhost, .end = &parts.first};
+        .input = input,
+        .home =
+            input->vhost ? input->vhost : default_home(objects, diags->arena),
+        .end = &parts.first};
 
-    if (!parts.home) {
-        parts.home = all.count <= 1 && only ? only : "/";
-    }
     lq_map_init(&parts.by_name, diags->arena);
     if (!objects->first || (entries && entries->logical_count > 0)) {
         (void)part_of(&parts, NULL, entries);

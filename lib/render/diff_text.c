@@ -471,7 +471,9 @@ const char *lq_record_advice(const struct lq_record_finding *finding)
         [LILYQ_UNVERIFIED] = "to verify, use '--whole-file' as an "
                              "administrator, with the file's variables set"};
 
-    return advice[finding->kind] ? advice[finding->kind] : "nothing to do";
+    return advice[finding->kind]
+               ? advice[finding->kind]
+               : "may be another team's; add it to the file if it is yours";
 }
 
 /* Writes each finding about a record, or else the advice for each kind. */
