@@ -82,6 +82,11 @@ static bool check_kind(struct replacement *it)
                       "would be of type '%s', which reading does not empty",
                       shown(it, type)),
             empty_and_apply);
+    } else if (it->planned->auto_delete && !LQ_FROM_ENTRY(it->planned)) {
+        add(it, LQ_OBSTACLE_AUTO_DELETE,
+            "would be auto-delete, so its first consumer to leave would delete "
+            "the moved messages",
+            empty_and_apply);
     } else if (strlen(it->temporary_name) > NAME_MAX_BYTES) {
         add(it, LQ_OBSTACLE_NAME,
             "has a name that is too long for the suffix '" LQ_TEMPORARY_SUFFIX

@@ -64,7 +64,7 @@ elsewhere=$vhost
 # What a queue is, and what leads to it.
 new_vhost
 queues log='"x-queue-type": "stream"' idle='"x-expires": 600000' brief= hashed= \
-    federated= shovelled= named= parked= fails= temporary= capped=
+    federated= shovelled= named= parked= fails= temporary= capped= passing=
 write '.queues += [{name: "session", auto_delete: true}, {name: "outbox"}]
     | .exchanges += [{name: "ring", type: "x-consistent-hash"}, {name: "out", type: "direct"}]
     | .bindings += [{source: "ring", destination: "hashed", routing_key: "1"}]
@@ -82,13 +82,15 @@ api POST "bindings/$vhost/e/amq.topic/q/log" '{"routing_key": "audit"}'
 moved=(brief hashed federated shovelled named parked temporary capped)
 fill 5 "${moved[@]}"
 change='(.queues[] | select(.name != "outbox" and .name != "fails").arguments)
-    += {"x-max-length-bytes": 100000} | .exchanges[2].type = "fanout"'
+    += {"x-max-length-bytes": 100000} | .exchanges[2].type = "fanout"
+    | (.queues[] | select(.name == "passing")).auto_delete = true'
 write "$change | $(arguments brief '"x-expires": 5000')"
 before=$(contents)
 migrate d.json
 exits 4 'the new file is refused'
 is "$(contents)" "$before" 'and nothing is written'
 for reason in "'log' is of type 'stream'" "'session' is auto-delete" \
+    "'passing' would be auto-delete" \
     "'idle' is deleted with its messages after 600000 ms" \
     "'brief' would be deleted with its messages after 5000 ms" \
     "'hashed' is bound to exchange 'ring' of type 'x-consistent-hash'" \
@@ -107,7 +109,7 @@ like "$err" "apply'; deleting it also deletes[^:]*:[^:]*'outbox'" 'and so does t
 mapfile -t patterns < <(grep -o "with the pattern '[^']*" <<<"$err" | cut -d "'" -f 2)
 set_policy policies short "${patterns[0]}" '"message-ttl": 1'
 set_policy operator-policies unused "${patterns[1]}" '"expires": 1000'
-for gone in queues/"$vhost"/{log,session,idle} "exchanges/$vhost/out" \
+for gone in queues/"$vhost"/{log,session,idle,passing} "exchanges/$vhost/out" \
     "policies/$vhost/upstream" "parameters/shovel/$elsewhere/feed" \
     "bindings/$vhost/e/ring/q/hashed/1"; do
     api DELETE "$gone"

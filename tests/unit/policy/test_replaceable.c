@@ -115,6 +115,17 @@ static void refuses_what_reading_does_not_empty(void **state)
     assert_true(only(&scene, LQ_OBSTACLE_EXCLUSIVE)->refuses);
 }
 
+static void lets_only_an_entry_become_auto_delete(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state, "");
+    scene.planned.auto_delete = true;
+    assert_true(only(&scene, LQ_OBSTACLE_AUTO_DELETE)->refuses);
+    scene.planned.place = NULL;
+    assert_int_equal(obstacles(&scene).count, 0);
+}
+
 static void needs_room_for_the_suffix(void **state)
 {
     char name[] = BYTES_200 BYTES_50;
@@ -238,6 +249,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(accepts_a_mirrored_queue_with_limits),
         TEST(refuses_what_reading_does_not_empty),
+        TEST(lets_only_an_entry_become_auto_delete),
         TEST(needs_room_for_the_suffix),
         TEST(refuses_a_short_expiry_from_any_source),
         TEST(refuses_policies_that_empty_the_temporary_queue),
