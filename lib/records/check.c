@@ -3,6 +3,7 @@
 #include "records/kind.h"
 
 #include "broker/url.h"
+#include "live/planned.h"
 #include "policy/pcre.h"
 
 #include <string.h>
@@ -12,8 +13,6 @@ struct record_check {
     struct lq_records_job *job;
     struct lq_arena *arena;
     json_t *overview;
-    bool lacks_shovel;
-    bool lacks_federation;
     bool root_is_empty; /* vhost "/" has no queue */
 };
 
@@ -41,6 +40,58 @@ static bool exists(const struct lq_records_job *job, enum lq_record_kind kind,
 {
     return lq_records_find(job->wanted, kind, first, second) ||
            lq_records_find(job->live, kind, first, second);
+}
+
+/*
+ * The nodes' lists of plugins are statistics, which a new broker lacks. So this
+ * sends a parameter without its URI: the broker must refuse it, and says
+ * whether it knows the component.
+ */
+static bool lacks_component(const struct lq_records_job *job,
+                            const char *component)
+{
+    struct lq_arena *const arena = job->diags->arena;
+    const char *const vhost =
+        job->live->items.count > 0 ? lq_record_at(job->live, 0)->vhost : NULL;
+    struct lq_management *api = NULL;
+    struct lq_response response;
+    struct lq_diags ignored;
+    bool lacks = false;
+
+    lq_diags_init(&ignored, arena);
+    lacks = vhost &&
+            lq_management_open(job->management, &ignored, &api) == LQ_OK &&
+            lq_management_put(api,
+                              lq_format(arena, "parameters/%s/%s/lilyq-probe",
+                                        component, lq_url_encode(arena, vhost)),
+                              "{\"value\":{}}", &response) == LQ_OK &&
+            strstr(lq_strndup(arena, response.body, response.length),
+                   lq_format(arena, "component %s not found", component));
+    lq_management_close(api);
+    return lacks;
+}
+
+/* The error if a component or policy key needs a plugin; otherwise NULL. */
+static const char *check_plugin(struct lq_records_job *job, const char *name)
+{
+    const bool shovel = lq_str_equal(name, "shovel");
+    enum lq_live_flag *const has =
+        shovel ? &job->has_shovel : &job->has_federation;
+
+    if (!shovel && !strstr(name, "federation-upstream")) {
+        return NULL;
+    }
+    if (*has == LQ_LIVE_UNKNOWN) {
+        *has = lacks_component(job, shovel ? name : "federation-upstream")
+                   ? LQ_LIVE_NO
+                   : LQ_LIVE_YES;
+    }
+    return *has == LQ_LIVE_YES
+               ? NULL
+               : lq_format(job->diags->arena,
+                           "needs a plugin: run 'rabbitmq-plugins enable "
+                           "rabbitmq_%s' on every node",
+                           shovel ? name : "federation");
 }
 
 /* The broker lets only a user of a vhost give a shovel a direct URI to it. */
@@ -71,20 +122,13 @@ static const char *check_parameter(const struct record_check *check,
 {
     const char *const component = lq_record_text(record, "component");
     const json_t *const value = json_object_get(record->fields, "value");
-    const bool shovel = lq_str_equal(component, "shovel");
-    const char *problem = NULL;
+    const char *problem = check_plugin(check->job, component);
 
-    if (shovel ? check->lacks_shovel
-               : check->lacks_federation &&
-                     strstr(component, "federation-upstream")) {
-        return lq_format(check->arena,
-                         "needs a plugin: run 'rabbitmq-plugins enable "
-                         "rabbitmq_%s' on every node",
-                         shovel ? "shovel" : "federation");
+    if (!problem && lq_str_equal(component, "shovel")) {
+        problem = check_direct_uri(check, value, "src-uri");
+        return problem ? problem : check_direct_uri(check, value, "dest-uri");
     }
-    problem = shovel ? check_direct_uri(check, value, "src-uri") : NULL;
-    return shovel && !problem ? check_direct_uri(check, value, "dest-uri")
-                              : problem;
+    return problem;
 }
 
 /* Why the broker would refuse a record, whose variables are replaced. */
@@ -290,47 +334,6 @@ static enum lq_status decide(const struct record_check *check, size_t index)
     return LQ_OK;
 }
 
-/* Whether there are parameters whose component begins with that name. */
-static bool has_component(const struct lq_records *records, const char *name)
-{
-    for (size_t i = 0; i < records->items.count; ++i) {
-        if (strncmp(lq_record_text(lq_record_at(records, i), "component"), name,
-                    strlen(name)) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/*
- * The nodes' lists of plugins are statistics, which a new broker lacks. So this
- * sends a parameter without its URI: the broker must refuse it, and says
- * whether it knows the component.
- */
-static enum lq_status ask_plugin(const struct lq_records_job *job,
-                                 struct lq_management *api,
-                                 const char *component, bool *lacks)
-{
-    struct lq_arena *const arena = job->diags->arena;
-    const char *const vhost =
-        job->live->items.count > 0 ? lq_record_at(job->live, 0)->vhost : NULL;
-    struct lq_response response = {.body = ""};
-    enum lq_status status = LQ_OK;
-
-    if (vhost && has_component(job->wanted, component) &&
-        !has_component(job->live, component)) {
-        status =
-            lq_management_put(api,
-                              lq_format(arena, "parameters/%s/%s/lilyq-probe",
-                                        component, lq_url_encode(arena, vhost)),
-                              "{\"value\":{}}", &response);
-    }
-    *lacks = status == LQ_OK && response.status == 400 &&
-             strstr(lq_strndup(arena, response.body, response.length),
-                    lq_format(arena, "component %s not found", component));
-    return status;
-}
-
 static enum lq_status ask_broker(struct record_check *check,
                                  struct lq_management *api)
 {
@@ -351,13 +354,6 @@ static enum lq_status ask_broker(struct record_check *check,
             api,
             "overview?columns=rabbitmq_version,is_op_policy_updating_enabled",
             job->diags, &check->overview);
-    }
-    if (status == LQ_OK) {
-        status = ask_plugin(job, api, "shovel", &check->lacks_shovel);
-    }
-    if (status == LQ_OK) {
-        status = ask_plugin(job, api, "federation-upstream",
-                            &check->lacks_federation);
     }
     check->root_is_empty = lq_records_vhost(job->wanted, "/") != NULL;
     if (status == LQ_OK &&
@@ -445,17 +441,38 @@ static bool loses_objects(const struct lq_record_step *step,
     return loses;
 }
 
+static void check_new_policy(struct lq_records_job *job,
+                             const struct lq_policy *policy)
+{
+    const char *problem = NULL;
+
+    for (size_t i = 0; !problem && i < policy->key_count; ++i) {
+        problem = check_plugin(job, policy->keys[i].key);
+    }
+    if (problem) {
+        lq_error(job->diags, policy->place, "policy '%s': %s", policy->name,
+                 problem);
+        job->conflict = true;
+    }
+}
+
 enum lq_status lq_records_check_vhost(struct lq_records_job *job,
                                       const struct lq_topology *plan,
                                       struct lq_live *live)
 {
     struct lq_arena *const arena = job->diags->arena;
+    const struct lq_map policies = lq_policy_index(live, arena);
 
     if (!exists(job, LQ_RECORD_VHOST, live->vhost, "")) {
         lq_error(job->diags, NULL,
                  "vhost '%s' is neither on the broker nor in 'vhosts'",
                  lq_printable(arena, live->vhost, strlen(live->vhost)));
         job->conflict = true;
+    }
+    for (size_t i = 0; i < plan->policy_count; ++i) {
+        if (!lq_map_get(&policies, plan->policies[i].name)) {
+            check_new_policy(job, &plan->policies[i]);
+        }
     }
     for (size_t i = 0; i < job->wanted->items.count; ++i) {
         const struct lq_record *const record = lq_record_at(job->wanted, i);

@@ -147,7 +147,14 @@ static void add_vhost(struct record_reader *reader, json_t *value)
 static void add_user(struct record_reader *reader, json_t *value)
 {
     const json_t *const administrator = json_object_get(value, "administrator");
+    const char *const password = lq_json_get_text(value, "password", "");
 
+    if (is_wanted(reader) && !strstr(password, "${env:") &&
+        (strstr(password, "${") || strstr(password, "{{"))) {
+        lq_warning(
+            reader->diags, &reader->place,
+            "a template in 'password' is not replaced; only ${env:NAME} is");
+    }
     if (json_is_boolean(administrator)) {
         fill_in(value, "tags",
                 json_string(json_is_true(administrator) ? "administrator" : ""),

@@ -131,8 +131,10 @@ struct lq_records_job {
     /* set by lq_records_check() */
     struct lq_record_step *steps; /* parallel to `wanted` */
     const char *user;             /* as the API names its login */
-    bool conflict;                /* nothing may be written */
-    bool wrote;                   /* something was written, or may have been */
+    enum lq_live_flag has_shovel; /* the plugin, once it is needed */
+    enum lq_live_flag has_federation;
+    bool conflict; /* nothing may be written */
+    bool wrote;    /* something was written, or may have been */
 };
 
 /* For diff: finds what differs. Does no I/O. LQ_OK or LQ_NOMEM. */
@@ -148,8 +150,8 @@ enum lq_status lq_records_check(struct lq_records_job *job) LQ_CHECK;
 
 /*
  * Then for the topology of each vhost: reports a conflict if the vhost exists
- * nowhere, or if the run's user would lose access to its objects. Gives `live`
- * the queue limit of the files. LQ_OK or LQ_NOMEM.
+ * nowhere, a new policy lacks its plugin, or the run's user would lose access
+ * to its objects. Gives `live` the queue limit of the files. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_records_check_vhost(struct lq_records_job *job,
                                       const struct lq_topology *plan,

@@ -410,16 +410,13 @@ static void merge_user(struct secret_merge *merge, const struct lq_record *user,
     struct lq_record_match *const match = &merge->match;
     struct user_secret wanted = secret_of(user->fields);
     struct user_secret there = secret_of(actual ? actual->fields : NULL);
-    const bool given = wanted.password || wanted.hash;
+    const char *const given = wanted.password ? wanted.password : wanted.hash;
+    const char *const former = there.password ? there.password : there.hash;
     enum lq_match same = LQ_MATCH_UNKNOWN;
 
-    if (!given ||
-        (!wanted.hash &&
-         lq_str_equal_or_null(wanted.password, there.password)) ||
-        (merge->job->live->earlier &&
-         (lq_str_equal_or_null(wanted.hash, there.hash)
-              ? wanted.hash != NULL
-              : !there.password && !there.hash))) {
+    /* a saved plan has no secret, and an earlier file may have the reference */
+    if (!given || (merge->job->live->earlier && !former) ||
+        (lq_is_reference(given) && lq_str_equal_or_null(given, former))) {
         same = LQ_MATCH_YES;
     } else if (resolve(merge, &wanted) && resolve(merge, &there)) {
         same = same_secret(merge, lq_record_user(user), &wanted, &there);

@@ -74,9 +74,10 @@ static const struct member_rule {
     {"federation-upstream-set", "upstream", TEXT, true, NULL}};
 
 static const char operator_keys[] =
-    "delivery-limit, expires, ha-mode, ha-params, ha-sync-mode, "
-    "max-in-memory-bytes, max-in-memory-length, max-length, max-length-bytes, "
-    "message-ttl, overflow, queue-version, target-group-size";
+    "delayed-retry-max, delayed-retry-min, delayed-retry-type, delivery-limit, "
+    "expires, ha-mode, ha-params, ha-sync-mode, max-in-memory-bytes, "
+    "max-in-memory-length, max-length, max-length-bytes, message-ttl, "
+    "overflow, queue-master-locator, queue-version, target-group-size";
 
 struct record_problems {
     struct lq_arena *arena;

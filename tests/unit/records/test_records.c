@@ -244,6 +244,25 @@ static void compares_credentials_apart_from_uris(void **state)
     check_findings(state, cases, COUNT(cases));
 }
 
+static void needs_no_secret_against_an_earlier_version(void **state)
+{
+    static const char wanted[] =
+        USER("'password':'${env:NONE}'") "," UPSTREAM("'amqp://a:hunter2@h'");
+    static const char *const earlier[] = {
+        wanted, USER("'limits':{}") "," UPSTREAM("'amqp://h'")};
+    struct fixture *const fixture = *state;
+
+    for (size_t i = 0; i < COUNT(earlier); ++i) {
+        const struct lq_records live =
+            read_as(LQ_RECORDS_EARLIER, earlier[i], &fixture->diags);
+        struct lq_records_job job = job_of(wanted, "", &fixture->diags);
+
+        job.live = &live;
+        assert_int_equal(lq_records_compare(&job), LQ_OK);
+        assert_int_equal(job.findings.count, 0);
+    }
+}
+
 /* What would be written for the first record. */
 static const char *body_of(const struct lq_records_job *job)
 {
@@ -309,6 +328,7 @@ int main(void)
         TEST(compares_meanings_and_not_spellings),
         TEST(verifies_passwords),
         TEST(compares_credentials_apart_from_uris),
+        TEST(needs_no_secret_against_an_earlier_version),
         TEST(keeps_the_secrets_of_the_broker_unless_asked),
         TEST(prints_lists_that_read_back_the_same),
     };
