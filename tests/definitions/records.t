@@ -1,0 +1,158 @@
+#!/bin/bash
+#
+# Users, permissions, limits and parameters with --whole-file: what is written, what is
+# refused before any write, and that no secret is shown.
+
+# shellcheck disable=SC2034 # for node.sh
+node_plugins=rabbitmq_shovel
+unset BROKER_PORT # a broker of its own
+# shellcheck source=tests/definitions/lib.sh
+. "${BASH_SOURCE[0]%/*}/lib.sh"
+
+reserve_port
+new_vhost
+url=${url%/*} vhost=shop
+export APP_PASSWORD=hunter2 FAR_PASSWORD='hunter/3'
+hash=c2FsdElNSHARCo75NnQiGBYAeyE= # of hunter2
+
+cat >base.json <<EOF
+{"vhosts": [{"name": "/", "description": "root"},
+            {"name": "shop", "metadata": {"description": "d", "tags": ["a"]}}],
+ "users": [{"name": "app", "password": "\${env:APP_PASSWORD}", "tags": "management, x",
+            "limits": {"max-channels": 9}},
+           {"name": "old", "password_hash": "$hash", "tags": ["monitoring"],
+            "hashing_algorithm": "rabbit_password_hashing_md5"},
+           {"name": "$BROKER_USER", "password": "hunter4", "tags": "administrator"}],
+ "permissions": [
+  {"vhost": "shop", "user": "app", "configure": "", "write": "^a", "read": "^a"},
+  {"vhost": "shop", "user": "$BROKER_USER", "configure": ".*", "write": ".*", "read": ".*"}],
+ "topic_permissions": [
+  {"vhost": "shop", "user": "app", "exchange": "amq.topic", "write": "^a", "read": ""}],
+ "global_parameters": [{"name": "g", "value": {"a": 1}},
+                       {"name": "internal_cluster_id", "value": "other"}],
+ "parameters": [
+  {"vhost": "shop", "component": "shovel", "name": "s", "value": {
+   "src-uri": "amqp://far:\${env:FAR_PASSWORD}@$closed", "src-queue": "in",
+   "dest-uri": "amqp:///shop", "dest-queue": "orders"}},
+  {"vhost": "shop", "component": "operator_policy", "name": "cap",
+   "value": {"pattern": "^orders", "definition": {"max-length": 100}}},
+  {"vhost": "shop", "component": "vhost-limits", "name": "limits", "value": {"max-queues": 1}}],
+ "queues": [{"vhost": "shop", "name": "orders"}]}
+EOF
+
+# whole COMMAND [OPTION...]: runs it on d.json
+whole() {
+    run "$lilyq" "$1" --whole-file -v --url "$url" "${managed[@]}" d.json "${@:2}"
+    printf '%s\n' "$out" "$err" >>"$seen"
+}
+
+contents() {
+    api GET definitions | jq -S 'map_values(arrays | sort)'
+}
+
+logs_in() {
+    curl -sf -o /dev/null -m "$patience" -u "$1" "http://127.0.0.1:$BROKER_API_PORT/api/whoami"
+}
+
+# refused STATUS TEXT FILTER [OPTION...]: nor is a further vhost made
+refused() {
+    local -r before=$(contents)
+    write "$3"' | .vhosts += [{name: "further"}]'
+    whole apply "${@:4}"
+    exits "$1" "refused: $2"
+    has "$err" "$2" 'with the cause'
+    is "$(contents)" "$before" 'and nothing is written'
+}
+
+# drifts CODE METHOD PATH [JSON]: diff names the change, and --update alone mends it
+drifts() {
+    api "${@:2}"
+    whole diff -o json
+    is "$status $(jq -r '[.findings[], .records[] | select(.kind != "note") | .code] | unique[]' <<<"$out")" \
+        "3 $1" "diff names $1"
+    [[ $1 != *-different ]] || refused 4 "change it with '--update'" .
+    write .
+    whole apply --update
+    exits 0 'apply mends it'
+}
+
+write .
+for format in tree json definitions; do
+    run env -u APP_PASSWORD -u FAR_PASSWORD "$lilyq" plan --whole-file -o "$format" d.json
+    like "$status $out" '^0 .*max-channels' "plan -o $format needs no variable"
+    printf '%s\n' "$out" "$err" >>"$seen"
+done
+
+APP_PASSWORD='' refused 2 "'APP_PASSWORD' is not set" .
+refused 4 'the user is neither on the broker' '.permissions[0].user = "nobody"'
+refused 4 'rabbitmq-plugins enable rabbitmq_federation' \
+    '.parameters[0] += {component: "federation-upstream", value: {uri: "amqp://"}}'
+refused 4 "policy 'f': needs a plugin" \
+    '.policies = [{vhost: "shop", name: "f", pattern: "f", definition: {"federation-upstream": "u"}}]'
+refused 4 "for vhost 'nowhere'" '.parameters[0].value["dest-uri"] = "amqp:///nowhere"'
+refused 4 'limit' '.queues += [{vhost: "shop", name: "second"}]'
+
+write .
+whole apply
+exits 0 'a new broker takes the file, though its user has another password there'
+like "$err" "user '$BROKER_USER': the password differs and stays" 'with a warning'
+ok 'a password from the environment logs in' logs_in app:hunter2
+ok 'so does that of a hash' logs_in old:hunter2
+is "$(api GET parameters/shovel/shop/s | jq -r '.value["src-uri"]')" \
+    "amqp://far:hunter%2F3@$closed" 'a password within a URI is encoded'
+isnt "$(api GET global-parameters/internal_cluster_id | jq -r .value)" other \
+    'the broker keeps its identity'
+
+for filter in '.users[2].tags = "monitoring"' '.users[2].limits = {"max-connections": 0}' \
+    '.permissions[1].read = ""' '.permissions[1].configure = "^other"'; do
+    refused 4 'lock out its own user' "$filter" --update
+done
+refused 4 'lock out its own user' . --update-passwords
+
+write 'del(.users[2].password)'
+cp d.json base.json
+write .
+whole diff
+exits 0 'the file is in sync'
+before=$(contents)
+whole apply --update --update-passwords
+is "$status $(contents)" "0 $before" 'a second apply changes nothing'
+
+drifts permission-different PUT permissions/shop/app '{"configure":"","write":".*","read":"^a"}'
+drifts topic-permission-missing DELETE topic-permissions/shop/app
+drifts vhost-different PUT vhosts/shop '{"description": "e", "tags": "a"}'
+drifts user-limit-different PUT user-limits/app/max-channels '{"value": 1}'
+drifts global-parameter-different PUT global-parameters/g '{"value": {"a": 2}}'
+
+api PUT users/app '{"password": "hunter5", "tags": "management"}'
+api PUT parameters/shovel/shop/s "$(jq ".parameters[0] | .value += {\"reconnect-delay\": 9,
+    \"src-uri\": \"amqp://far:hunter6@$closed\"}" d.json)"
+whole diff
+like "$status $out" "^3 .*'app': has another password.*'s': has another password" \
+    'rotated passwords are drift'
+whole apply --update
+is "$status $(api GET users/app | jq -c .tags)" '0 ["management","x"]' '--update sets the tags'
+ok 'and keeps the rotated password' logs_in app:hunter5
+is "$(api GET parameters/shovel/shop/s | jq -c '.value | [.["src-uri"], .["reconnect-delay"]]')" \
+    "[\"amqp://far:hunter6@$closed\",null]" 'and that in a URI'
+whole apply --update-passwords
+ok '--update-passwords puts it back' logs_in app:hunter2
+whole diff
+exits 0 'and that in a URI'
+
+url=$url/shop pika 'for _ in range(5): channel.basic_publish("", "orders", "m")'
+refused 4 "agree to drop up to 3 messages" '.parameters[1].value.definition["max-length"] = 2' --update
+whole apply --update --expect 3
+exits 0 'an operator policy drops messages only with --expect'
+
+write '.parameters[0] += {name: "t"} | .parameters[0].value["src-uri"] += "?heartbeat=x"'
+whole apply --update
+like "$status $err" "^5 .*'t': the broker refuses it" 'what only the broker can refuse is an error'
+
+write .
+LILYQ_PASSWORD=hunter2 run "$lilyq" apply --whole-file --username app "${managed[@]}" d.json
+like "$status $err" "^1 .*needs the tag 'administrator'" 'apply needs an administrator'
+
+no_password_shown
+unlike "$(<"$seen")" "hunter|$hash" 'no output shows a secret of the file or of the broker'
+done_testing
