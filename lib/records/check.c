@@ -465,8 +465,7 @@ enum lq_status lq_records_check_vhost(struct lq_records_job *job,
 
     if (!exists(job, LQ_RECORD_VHOST, live->vhost, "")) {
         lq_error(job->diags, NULL,
-                 "vhost '%s' is neither on the broker nor in 'vhosts'",
-                 lq_printable(arena, live->vhost, strlen(live->vhost)));
+                 "the vhost is neither on the broker nor in 'vhosts'");
         job->conflict = true;
     }
     for (size_t i = 0; i < plan->policy_count; ++i) {

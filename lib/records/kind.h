@@ -46,7 +46,11 @@ bool lq_has_word(const json_t *list, const char *word);
 void lq_set_member(json_t *object, const char *key, json_t *value,
                    struct lq_arena *arena);
 
-/* read.c: the JSON at a path of the API; NULL if the user may not read it. */
+/* read.c: reads the lists of an API, each under its name in a file. */
+void lq_records_take(json_t *lists, struct lq_diags *diags,
+                     struct lq_records *out);
+
+/* fetch.c: the JSON at a path of the API; NULL if the user may not read it. */
 enum lq_status lq_records_get(struct lq_management *api, const char *path,
                               struct lq_diags *diags, json_t **out) LQ_CHECK;
 

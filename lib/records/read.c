@@ -270,6 +270,9 @@ static void read_file(struct record_reader *reader,
                       const struct lq_json_source *file)
 {
     const size_t first = reader->records->items.count;
+    /* a broker may repeat a key; to allow that holds the whole file */
+    const unsigned duplicates =
+        reader->input->source == LQ_RECORDS_EXPORT ? LQ_JSON_DUPLICATES : 0;
     struct lq_diags syntax;
     struct lq_json_stream *stream = NULL;
     json_t *document = NULL;
@@ -279,9 +282,9 @@ static void read_file(struct record_reader *reader,
     lq_diags_init(&syntax, reader->arena);
     reader->scan = lq_json_scan_of(file->text, file->length);
     reader->place.file = file->file;
-    stream = lq_json_stream_open(
-        file->file, LQ_JSON_DUPLICATES | LQ_JSON_SECRET,
-        (struct lq_json_handler){take_element, reader}, &syntax);
+    stream = lq_json_stream_open(file->file, LQ_JSON_SECRET | duplicates,
+                                 (struct lq_json_handler){take_element, reader},
+                                 &syntax);
     if (stream) {
         lq_json_stream_feed(stream, file->text, file->length);
     }
@@ -402,65 +405,22 @@ enum lq_status lq_records_read(const struct lq_records_input *input,
     return lq_diags_status(diags, errors);
 }
 
-enum lq_status lq_records_get(struct lq_management *api, const char *path,
-                              struct lq_diags *diags, json_t **out)
+void lq_records_take(json_t *lists, struct lq_diags *diags,
+                     struct lq_records *out)
 {
-    struct lq_response response;
-    enum lq_status status = lq_management_get(api, path, &response);
-
-    *out = NULL;
-    if (status != LQ_OK ||
-        (lq_management_denies(&response) && !lq_str_equal(path, "whoami"))) {
-        return status;
-    }
-    status = lq_management_expect(api, &response);
-    if (status == LQ_OK) {
-        *out = lq_json_try(response.body, response.length, LQ_JSON_DUPLICATES,
-                           diags->arena);
-    }
-    if (status == LQ_OK && !json_is_array(*out) && !json_is_object(*out)) {
-        lq_error(diags, NULL, "%s: the answer is not that of a management API",
-                 response.url);
-        status = LQ_REFUSED;
-    }
-    return lq_arena_status(diags->arena, status);
-}
-
-enum lq_status lq_records_fetch(const struct lq_management_settings *settings,
-                                struct lq_diags *diags, struct lq_records *out)
-{
-    static const struct {
-        enum lq_record_kind kind;
-        const char *path;
-    } lists[] = {{LQ_RECORD_VHOST, "vhosts?disable_stats=true"},
-                 {LQ_RECORD_USER, "users"},
-                 {LQ_RECORD_TOPIC_PERMISSION, "topic-permissions"},
-                 {LQ_RECORD_PERMISSION, "permissions"},
-                 {LQ_RECORD_GLOBAL_PARAMETER, "global-parameters"},
-                 {LQ_RECORD_PARAMETER, "parameters"}};
     struct record_reader reader = begin(diags, out);
-    struct lq_management *api = NULL;
+    const char *key = NULL;
     json_t *list = NULL;
-    enum lq_status status = lq_management_open(settings, diags, &api);
-    bool sees_all = false; /* others get lists of their own vhosts only */
 
-    if (status == LQ_OK) {
-        status = lq_records_get(api, "whoami", diags, &list);
-        split_tags(list, diags->arena);
-        sees_all = lq_has_word(json_object_get(list, "tags"), "administrator");
-    }
-    for (size_t i = 0;
-         sees_all && status == LQ_OK && i < sizeof(lists) / sizeof(*lists);
-         ++i) {
-        status = lq_records_get(api, lists[i].path, diags, &list);
-        out->shown |= json_is_array(list)
-                          ? kinds_in(lq_record_kinds[lists[i].kind].list)
-                          : 0;
-        for (size_t j = 0; j < json_array_size(list); ++j) {
-            add_element(&reader, lists[i].kind, json_array_get(list, j));
+    json_object_foreach(lists, key, list)
+    {
+        const unsigned kinds = kinds_in(key);
+
+        out->shown |= kinds;
+        for (size_t i = 0; i < json_array_size(list); ++i) {
+            add_element(&reader, (enum lq_record_kind)__builtin_ctz(kinds),
+                        json_array_get(list, i));
         }
     }
-    lq_management_close(api);
     finish(&reader);
-    return lq_arena_status(diags->arena, status);
 }

@@ -335,7 +335,7 @@ static enum lq_match verify(const char *password,
 
 const char *lq_own_password(const struct lq_records_job *job, const char *user)
 {
-    struct lq_management_settings api = {.prefix = NULL};
+    const struct lq_connection *api = NULL;
 
     if (!user || !job->management) {
         return NULL;
@@ -343,11 +343,10 @@ const char *lq_own_password(const struct lq_records_job *job, const char *user)
     if (lq_str_equal_or_null(user, job->amqp.username)) {
         return job->amqp.password ? job->amqp.password : "";
     }
-    api = *job->management;
-    lq_management_settle(&api);
-    if (lq_str_equal_or_null(user, api.peer.username) ||
+    api = &job->management->peer;
+    if (lq_str_equal_or_null(user, api->username ? api->username : "guest") ||
         lq_str_equal_or_null(user, job->user)) {
-        return api.peer.password ? api.peer.password : "";
+        return api->password ? api->password : "guest";
     }
     return NULL;
 }
