@@ -249,7 +249,12 @@ static enum lq_status read_input(struct lilyq *run,
     }
     out->version = input->exported.version;
     if (run->config.definitions.count == 1) {
-        out->parts &= input->exported.parts;
+        /* a file of several vhosts is the broker's, so it has all exchanges */
+        const unsigned complete =
+            run->vhosts->next ? LQ_LIVE_HAS_EXCHANGES | LQ_LIVE_HAS_RESERVED
+                              : 0;
+
+        out->parts &= input->exported.parts | complete;
     }
     if (!run->vhosts->listed) {
         out->operator_policies = input->exported.operator_policies;

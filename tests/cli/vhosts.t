@@ -74,6 +74,9 @@ for vhost in north south; do
         "$("$lilyq" lint -o json --vhost $vhost d.json 2>/dev/null | jq -c .findings)" \
         "it finds in $vhost what it finds there alone"
 done
+jq '{queues}' d.json >queues.json
+run "$lilyq" lint queues.json
+like "$status $out" "^3 .*LQ047 vhost 'north'.*LQ047 vhost 'south'" "without 'exchanges', they have none"
 run "$lilyq" lint -o sarif d.json
 ok 'SARIF is one log' "$root/tests/lib/check_sarif" "$out_file"
 run "$lilyq" lint -o junit d.json
