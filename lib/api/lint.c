@@ -249,12 +249,15 @@ static enum lq_status read_input(struct lilyq *run,
     }
     out->version = input->exported.version;
     if (run->config.definitions.count == 1) {
-        /* a file of several vhosts is the broker's, so it has all exchanges */
-        const unsigned complete =
-            run->vhosts->next ? LQ_LIVE_HAS_EXCHANGES | LQ_LIVE_HAS_RESERVED
-                              : 0;
+        /* a file of several vhosts is the broker's: it lists no exchanges
+         * because it has none */
+        const bool has_none =
+            run->vhosts->next &&
+            !lq_live_has(&input->exported, LQ_LIVE_HAS_EXCHANGES);
+        const unsigned routes =
+            LQ_LIVE_HAS_EXCHANGES | LQ_LIVE_HAS_RESERVED | LQ_LIVE_HAS_BINDINGS;
 
-        out->parts &= input->exported.parts | complete;
+        out->parts &= input->exported.parts | (has_none ? routes : 0);
     }
     if (!run->vhosts->listed) {
         out->operator_policies = input->exported.operator_policies;
