@@ -54,9 +54,11 @@ static enum exit_code run_command(struct invocation *invocation)
         code = rendering_end(invocation, status, &output);
     }
     if (code == EXIT_DONE && whole) {
-        report_note(&invocation->reporter,
-                    "passwords and the credentials of URIs are left out; to "
-                    "give them as ${env:NAME}, see lilyq-whole-file(7)");
+        report_warning(&invocation->reporter,
+                       "passwords and the credentials of URIs are left out; "
+                       "lilyq-whole-file(7) shows how to give them as "
+                       "${env:NAME}. 'lilyq apply' keeps those of a broker, "
+                       "but RabbitMQ's import of this file erases them");
     }
     return code;
 }
@@ -68,7 +70,7 @@ const struct command cmd_export = {
     .about =
         "Prints the exchanges, queues, bindings and policies of a virtual "
         "host, sorted and with one on each line, for version control. Plan, "
-        "diff and apply take the file, and so does RabbitMQ's import.\n"
+        "diff and apply take the file.\n"
         "\n"
         "It leaves out secrets, and what belongs to a connection, the broker, "
         "its plugins or a run of lilyq. It needs the management API "
