@@ -6,25 +6,34 @@ import random
 import subprocess
 import sys
 from pathlib import Path
+from urllib.parse import quote
 
+import pika
+import records
 import topologies
-from broker import HOST, Vhost, api, setting
+from broker import HOST, PATIENCE, Vhost, api, setting
 
 TYPES = ["direct", "fanout", "topic", "headers", "x-consistent-hash"]
 CHANGES_ON_BROKER = 12  # of a seed; all of them are compared with files
 
 
+def run(*words, document=None):
+    """Run lilyq, with a document as its standard input."""
+    return subprocess.run(
+        [os.environ["LILYQ"], *words], input=json.dumps(document), text=True, capture_output=True,
+        check=False, env={**os.environ, "LILYQ_PASSWORD": setting("PASSWORD")})
+
+
 def lilyq(document, *words):
     """Run lilyq on a document; return the exit status and its JSON, or else its errors."""
-    done = subprocess.run(
-        [os.environ["LILYQ"], *words, "-o", "json", "-"], input=json.dumps(document), text=True,
-        capture_output=True, check=False, env={**os.environ, "LILYQ_PASSWORD": setting("PASSWORD")})
+    done = run(*words, "-o", "json", "-", document=document)
     return done.returncode, json.loads(done.stdout) if done.stdout else {"errors": done.stderr}
 
 
-def target(vhost):
-    """Return the options that reach a virtual host."""
-    return ["--url", f"amqp://{setting('USER')}@{HOST}:{setting('PORT')}/{vhost.name}",
+def target(vhost=None):
+    """Return the options that reach a virtual host, or for None the whole broker."""
+    url = f"amqp://{setting('USER')}@{HOST}:{setting('PORT')}"
+    return [*(["--url", f"{url}/{vhost.name}"] if vhost else ["--url", url, "--whole-file"]),
             "--management-url", f"http://{HOST}:{setting('API_PORT')}"]
 
 
@@ -84,19 +93,94 @@ def checks(rng, document, ours, theirs):
     yield "which writes nothing", export(ours), imported
 
 
+def vhost_checks(rng, types):
+    """Yield the checks of one drawn topology."""
+    document = topologies.draw(rng, types)
+    with Vhost("applied") as ours, Vhost("imported") as theirs:
+        yield from checks(rng, document, ours, theirs)
+
+
+def export_whole(document):
+    """Return the broker's own export in a fixed order, without the hashes that it salts."""
+    found = api("GET", "definitions")
+    salted = {user["name"] for user in document["users"] if "password" in user}
+    for user in found["users"]:
+        user["password_hash"] = user["name"] in salted or user["password_hash"]
+    return {part: sorted(json.dumps(item, sort_keys=True) for item in items)
+            for part, items in found.items() if isinstance(items, list)}
+
+
+def empty_broker(document):
+    """Delete all that a document has made."""
+    for part in "vhosts", "users", "global_parameters":
+        for item in document[part]:
+            api("DELETE", f"{part.replace('_', '-')}/{quote(item['name'], safe='')}")
+
+
+def log_in(document):
+    """Connect as each user, or raise an exception; return how many there are."""
+    for user, permission in zip(document["users"], document["permissions"]):
+        login = pika.PlainCredentials(user["name"], records.password(user))
+        pika.BlockingConnection(pika.ConnectionParameters(
+            HOST, int(setting("PORT")), permission["vhost"], login,
+            socket_timeout=PATIENCE, stack_timeout=PATIENCE)).close()
+    return len(document["users"])
+
+
+def diff_whole(document):
+    """Return the exit status, and the codes of all findings but notes."""
+    status, report = lilyq(document, "diff", *target())
+    findings = report.get("findings", []) + report.get("records", [])
+    return status, report.get("errors") or [
+        found["code"] for found in findings if found["kind"] != "note"]
+
+
+def whole_checks(rng, types):
+    """Yield the checks of a drawn file with several virtual hosts, on an empty broker."""
+    document = records.draw(rng, f"amqp://nobody:s3cret@{HOST}:{setting('PORT')}")
+    for vhost in document["vhosts"]:
+        for part, items in topologies.draw(rng, types).items():
+            document.setdefault(part, []).extend({**item, "vhost": vhost["name"]} for item in items)
+    api("POST", "definitions", document)
+    imported = export_whole(document)
+    yield "diff is in sync after the import", diff_whole(document), (0, [])
+    empty_broker(document)
+    yield "apply succeeds", lilyq(document, "apply", *target())[0], 0
+    yield "apply gives the export of the import", export_whole(document), imported
+    yield "the users log in", log_in(document), 3
+
+    changes = list(records.changes(document))
+    results = ((diff_whole(changed), code) for changed, code in changes)
+    yield (f"diff names each of {len(changes)} changes",
+           [(got, code) for got, code in results if got != (3, [code])], [])
+    conflicts = [changed for changed, code in changes
+                 if code.endswith("-different") and "password" not in code]
+    for changed in rng.sample(conflicts, 3):
+        changed["users"].append({"name": "new", "password": "new", "tags": []})
+        yield "a change is a conflict", lilyq(changed, "apply", *target())[0], 4
+    yield "which writes nothing", export_whole(document), imported
+
+    text = run("export", *target()).stdout
+    yield "lilyq export has no secret", [word for word in ("s3cret", "password") if word in text], []
+    yield "and is in sync", diff_whole(json.loads(text)), (0, [])
+    empty_broker(document)
+    yield "apply takes it", lilyq(json.loads(text), "apply", *target())[0], 0
+    yield "and then it has the same bytes", run("export", *target()).stdout, text
+    empty_broker(document)
+
+
 def main():
-    """Run the seeds of the command line."""
+    """Run the seeds of the command line, which may begin with --whole-file."""
     offered = {kind["name"] for kind in api("GET", "overview")["exchange_types"]}
+    whole = sys.argv[1:2] == ["--whole-file"]
     results = []
-    for seed in sys.argv[1:] or ["1", "2"]:
-        rng = random.Random(int(seed))
-        document = topologies.draw(rng, [kind for kind in TYPES if kind in offered])
-        with Vhost("applied") as ours, Vhost("imported") as theirs:
-            for name, got, expected in checks(rng, document, ours, theirs):
-                results.append(got == expected)
-                print(f"{'ok' if results[-1] else 'not ok'} {len(results)} - seed {seed}: {name}")
-                if not results[-1]:
-                    print(f"# got      {got!a}\n# expected {expected!a}")
+    for seed in sys.argv[1 + whole:] or (["1"] if whole else ["1", "2"]):
+        for name, got, expected in (whole_checks if whole else vhost_checks)(
+                random.Random(int(seed)), [kind for kind in TYPES if kind in offered]):
+            results.append(got == expected)
+            print(f"{'ok' if results[-1] else 'not ok'} {len(results)} - seed {seed}: {name}")
+            if not results[-1]:
+                print(f"# got      {got!a}\n# expected {expected!a}")
     print(f"1..{len(results)}")
     return 0 if all(results) else 1
 
