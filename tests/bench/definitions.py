@@ -18,12 +18,12 @@ LILYQ = os.environ["LILYQ"]
 FILES = ["entries.ini", "1.json"]
 
 
-def lilyq(*words):
-    """Run lilyq, which must succeed; return its seconds, CPU seconds and peak MiB."""
+def lilyq(*words, code=0):
+    """Run lilyq, which must exit with that code; return its seconds, CPU seconds and peak MiB."""
     start = time.monotonic()
     with subprocess.Popen([LILYQ, *words, "-q"], stdout=subprocess.DEVNULL) as process:
         _, status, usage = os.wait4(process.pid, 0)
-    if status:
+    if os.waitstatus_to_exitcode(status) != code:
         sys.exit(f"lilyq {' '.join(words)} failed")
     return time.monotonic() - start, usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024
 
@@ -61,6 +61,57 @@ def measure_broker(runs):
     return {key: statistics.median(values) for key, values in seconds.items()}
 
 
+def write_whole(count):
+    """Write whole-COUNT.json, with so many vhosts of 200 bound queues and a user each."""
+    names = [f"whole{i}" for i in range(count)]
+    queues = [(vhost, f"q{i}") for vhost in names for i in range(200)]
+    plain = {"durable": True, "auto_delete": False, "arguments": {}}
+    document = {
+        "vhosts": [{"name": name} for name in names],
+        "users": [{"name": name, "password": "bench", "tags": []} for name in names],
+        "permissions": [{"user": name, "vhost": name, "configure": "", "write": ".*", "read": ".*"}
+                        for name in names],
+        "exchanges": [{"name": "in", "vhost": name, "type": "direct", **plain} for name in names],
+        "queues": [{"name": queue, "vhost": vhost, **plain} for vhost, queue in queues],
+        "bindings": [{"source": "in", "vhost": vhost, "destination": queue, "routing_key": queue,
+                      "destination_type": "queue", "arguments": {}} for vhost, queue in queues]}
+    Path(f"whole-{count}.json").write_text(json.dumps(document))
+    return document
+
+
+def delete_whole(document):
+    """Delete the vhosts and users of such a file."""
+    for part in "vhosts", "users":
+        for item in document[part]:
+            api("DELETE", f"{part}/{item['name']}")
+
+
+def whole_figures(runs):
+    """Yield the figures of --whole-file. Only a dry run takes 200 vhosts, to spare the broker."""
+    documents = {count: write_whole(count) for count in (2, 20, 200)}
+    words = ["apply", "--whole-file", "--url", f"amqp://{setting('USER')}@{HOST}:{setting('PORT')}",
+             "--management-url", f"http://{HOST}:{setting('API_PORT')}"]
+    results = defaultdict(list)
+    for count in [20, 200] * runs:
+        results["dry run", count].append(lilyq(*words, "-n", f"whole-{count}.json", code=3))
+    for count in 2, 20:  # once: the broker takes long to make and delete 4000 queues
+        results["first apply", count].append(lilyq(*words, f"whole-{count}.json"))
+        delete_whole(documents[count])
+    start = time.monotonic()
+    api("POST", "definitions", documents[20])
+    imported = time.monotonic() - start
+    delete_whole(documents[20])
+    medians = {key: [statistics.median(column) for column in zip(*rows)]
+               for key, rows in results.items()}
+    seconds = medians["first apply", 20][0]
+    yield f"whole file: {seconds:.2f} s, to the import", seconds / imported, 0.7
+    for job, count in ("first apply", 20), ("dry run", 200):
+        _, cpu, memory = medians[job, count]
+        ratio = cpu / medians[job, count // 10][1]
+        yield f"{job}: CPU for {count} vhosts, to {count // 10}", ratio, 12
+        yield f"{job}: MiB for {count} vhosts", memory, 300
+
+
 def figures(runs):
     """Yield (name, value, the most that is allowed)."""
     for name, command in ("plan", "plan {0}"), ("diff", "diff --definitions {0} {0}"):
@@ -76,6 +127,7 @@ def figures(runs):
         most = 1.25 if job == "apply again" else 1.15
         yield f"{job}: {definitions:.2f} s, to entries", definitions / entries, most
     yield "first apply, to the import", seconds["first apply", "1.json"] / seconds["import"], 1
+    yield from whole_figures(runs)
 
 
 def main():
