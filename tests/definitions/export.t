@@ -92,6 +92,17 @@ done
 is "$("$lilyq" export -q --url "$url" --vhost="$staging" "${managed[@]}" | anywhere -)" \
     "$(anywhere first.json)" 'apply of an export gives the same bytes'
 
+jq '.queues[0].arguments["x-max-length"] = 7 | del(.bindings[0])' first.json >second.json
+words=(--url "$url" "${managed[@]}" --vhost="$staging" --from-vhost "$source_vhost")
+run "$lilyq" migrate "${words[@]}" --publishers-stopped second.json
+exits 0 'migrate takes --from-vhost'
+run "$lilyq" prune "${words[@]}" --expect 0 --against first.json second.json
+exits 0 'and so does prune'
+run "$lilyq" diff "${words[@]}" second.json
+exits 0 'which leaves staging in sync'
+run "$lilyq" diff --url "$url" "${managed[@]}" --vhost "$source_vhost" -o json first.json
+is "$(jq -c '[.findings[].name]' <<<"$out")" '["work.lilyq-migrate"]' 'and the source as it was'
+
 run "$lilyq" export --url "$url"
 like "$status $out$err" "^2 lilyq: the management API is needed" 'AMQP cannot list a vhost'
 "$lilyq" export --url "$url" "${managed[@]}" >/dev/full 2>full.err

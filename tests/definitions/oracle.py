@@ -161,7 +161,7 @@ def whole_checks(rng, types):
     yield "which writes nothing", export_whole(document), imported
 
     text = run("export", *target()).stdout
-    yield "lilyq export has no secret", [word for word in ("s3cret", "password") if word in text], []
+    yield "an export has no secret", [word for word in ("s3cret", "password") if word in text], []
     yield "and is in sync", diff_whole(json.loads(text)), (0, [])
     empty_broker(document)
     yield "apply takes it", lilyq(json.loads(text), "apply", *target())[0], 0
