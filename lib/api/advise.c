@@ -86,7 +86,7 @@ static struct adviser begin(struct lilyq *run, const struct lq_diff *diff)
 /* Whether '--only' with these names leaves out every such conflict. */
 static bool avoids_conflicts(const struct adviser *it, const char *const *names)
 {
-    struct lq_part part;
+    struct lq_topology_part part;
 
     if (lq_part_find(lq_whole(it->plan), names, it->arena, &part) != LQ_OK) {
         return false;

@@ -150,7 +150,7 @@ bool lq_wanted_has(const struct lq_topology *plan, const char *name)
 }
 
 /* Copies the exchanges of a part; one that another entry has stands alone. */
-static void copy_exchanges(const struct lq_part *part, struct lq_arena *arena,
+static void copy_exchanges(const struct lq_topology_part *part, struct lq_arena *arena,
                            struct lq_topology *out)
 {
     const struct lq_topology *const whole = out->whole;
@@ -174,7 +174,7 @@ static void copy_exchanges(const struct lq_part *part, struct lq_arena *arena,
 }
 
 /* Makes `out`, which is a copy of its `whole` so far, the part. */
-static void copy_part(const struct lq_part *part, struct lq_arena *arena,
+static void copy_part(const struct lq_topology_part *part, struct lq_arena *arena,
                       struct lq_topology *out)
 {
     const struct lq_topology *const whole = out->whole;
@@ -211,7 +211,7 @@ static void copy_part(const struct lq_part *part, struct lq_arena *arena,
 }
 
 /* Plans entries and files again, with the entries of the part first. */
-static enum lq_status rank_part(struct lilyq *run, const struct lq_part *part,
+static enum lq_status rank_part(struct lilyq *run, const struct lq_topology_part *part,
                                 const struct lq_topology **whole)
 {
     const struct lq_topology *const entries = run->topology;
@@ -241,7 +241,7 @@ enum lq_status lq_session_choose_part(struct lilyq *run,
 {
     const struct lq_topology *whole = lq_whole(run->wanted);
     struct lq_topology *const out = lq_alloc(&run->arena, sizeof(*out));
-    struct lq_part part;
+    struct lq_topology_part part;
     enum lq_status status =
         out ? lq_part_find(whole, names, &run->arena, &part) : LQ_NOMEM;
 

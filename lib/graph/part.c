@@ -16,7 +16,7 @@ struct part_arrival {
 struct part_search {
     const struct lq_topology *whole;
     struct lq_arena *arena;
-    struct lq_part *part;
+    struct lq_topology_part *part;
     struct lq_live live; /* as `whole` plans it */
     struct lq_matcher matcher;
     struct lq_policies policies;
@@ -30,7 +30,7 @@ static void add(struct lq_map *set, const char *name)
     (void)lq_map_keep(set, name, set);
 }
 
-static size_t size_of(const struct lq_part *part)
+static size_t size_of(const struct lq_topology_part *part)
 {
     return part->exchanges.count + part->queues.count + part->policies.count;
 }
@@ -119,7 +119,7 @@ static void add_named(struct part_search *search, const char *name)
 
 static void add_sources(const struct part_search *search)
 {
-    struct lq_part *const part = search->part;
+    struct lq_topology_part *const part = search->part;
 
     for (size_t i = 0; i < search->whole->binding_count; ++i) {
         const struct lq_binding *const at = &search->whole->bindings[i];
@@ -164,7 +164,7 @@ static void add_policy_of(const struct part_search *search,
                           const struct lq_policies *chosen,
                           enum lq_target target, const char *name)
 {
-    struct lq_part *const part = search->part;
+    struct lq_topology_part *const part = search->part;
     const struct lq_winner ours = winner_of(search, chosen, target, name);
     const struct lq_winner all =
         winner_of(search, &search->policies, target, name);
@@ -238,7 +238,7 @@ static void search_part(struct part_search *search, const char *const *names)
 
 enum lq_status lq_part_find(const struct lq_topology *whole,
                             const char *const *names, struct lq_arena *arena,
-                            struct lq_part *out)
+                            struct lq_topology_part *out)
 {
     struct part_search search = {.whole = whole, .arena = arena, .part = out};
     struct lq_pcre *pcre = NULL;

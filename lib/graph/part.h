@@ -5,7 +5,7 @@
 #include "policy/in_force.h"
 
 /* Sets of names. A binding belongs to the part that has its destination. */
-struct lq_part {
+struct lq_topology_part {
     struct lq_map exchanges;
     struct lq_map queues;
     struct lq_map policies;
@@ -24,6 +24,6 @@ struct lq_part {
  */
 enum lq_status lq_part_find(const struct lq_topology *whole,
                             const char *const *names, struct lq_arena *arena,
-                            struct lq_part *out) LQ_CHECK;
+                            struct lq_topology_part *out) LQ_CHECK;
 
 #endif
