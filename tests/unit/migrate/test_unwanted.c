@@ -1,0 +1,231 @@
+/* What prune deletes of definitions, and what it keeps. */
+#include "migrate/unwanted.h"
+
+#include "base/text.h"
+#include "definitions/definitions.h"
+#include "live/planned.h"
+
+#include "../plan/fixture.h"
+
+/* JSON, with apostrophes for quotes. */
+#define FILE_OF(exchanges, queues, bindings, policies)                         \
+    "{'exchanges':[" exchanges "],'queues':[" queues "],'bindings':[" bindings \
+    "],'policies':[" policies "]}"
+#define EXCHANGE(name, type) "{'name':'" name "','type':'" type "'}"
+#define QUEUE(name, arguments) "{'name':'" name "','arguments':{" arguments "}}"
+#define BIND(from, key, to)                                                    \
+    "{'source':'" from "','routing_key':'" key "','destination':'" to "'}"
+#define CHAIN(from, to)                                                        \
+    "{'source':'" from "','destination_type':'exchange','destination':'" to "'}"
+#define POLICY(name, pattern, priority, keys)                                  \
+    "{'name':'" name "','pattern':'" pattern "','priority':" priority          \
+    ",'definition':{" keys "}}"
+#define DLX "'x-dead-letter-exchange':'dead'"
+#define WORK QUEUE("work", DLX)
+#define DLQ QUEUE("dlq", "")
+
+static const struct lq_topology *plan_of(struct fixture *fixture,
+                                         const char *text)
+{
+    static const struct lq_topology no_entries;
+    char *const json = lq_alloc(&fixture->arena, strlen(text) + 1);
+    const struct lq_json_source file = {"d.json", json, strlen(text)};
+    const struct lq_topology *plan = NULL;
+
+    for (size_t i = 0; text[i]; ++i) {
+        json[i] = (char)(text[i] == '\'' ? '"' : text[i]);
+    }
+    assert_int_equal(
+        lq_definitions_plan(
+            &(struct lq_definitions_input){.files = &file, .count = 1},
+            &no_entries, &fixture->diags, &plan),
+        LQ_OK);
+    return plan;
+}
+
+struct pruning {
+    const char *broker; /* what it holds */
+    const char *file;
+    const char *before; /* NULL: the file owns the vhost */
+    uint64_t messages;  /* in the queue 'work' */
+    struct lq_live live;
+    struct lq_steps steps;
+};
+
+/* Returns the steps as "unbind SOURCE>KEY>NAME; delete-queue NAME; ". */
+static const char *prune(void **state, struct pruning *it)
+{
+    struct fixture *const fixture = *state;
+    struct lq_arena *const arena = &fixture->arena;
+    const struct lq_prune_case about = {
+        .plan = plan_of(fixture, it->file),
+        .live = &it->live,
+        .before = it->before ? plan_of(fixture, it->before) : NULL,
+        .owns_vhost = !it->before};
+    struct lq_diff files;
+    struct lq_diff entries;
+    struct lq_live after;
+    const char *text = "";
+
+    assert_int_equal(lq_live_of(plan_of(fixture, it->broker), arena, &it->live),
+                     LQ_OK);
+    lq_live_queue(&it->live, "work")->counted = true;
+    lq_live_queue(&it->live, "work")->messages = it->messages;
+    lq_array_init(&it->steps.items, sizeof(struct lq_step));
+    assert_int_equal(lq_unwanted_find(&about, arena, &files, &entries), LQ_OK);
+    assert_int_equal(
+        lq_unwanted_steps(&about, &files, &fixture->diags, &it->steps, &after),
+        LQ_OK);
+    for (size_t i = 0; i < it->steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&it->steps, i);
+
+        text = lq_format(arena, "%s%s %s%s; ", text, lq_step_code(step->kind),
+                         step->binding
+                             ? lq_format(arena, "%s>%s>", step->binding->source,
+                                         step->binding->routing_key)
+                             : "",
+                         step->name);
+    }
+    return text;
+}
+
+static void keeps_a_route_through_a_chain_and_an_alternate(void **state)
+{
+    struct pruning it = {
+        .broker = FILE_OF(
+            EXCHANGE("dead", "fanout") "," EXCHANGE(
+                "last",
+                "fanout") "," EXCHANGE("idle",
+                                       "fanout") ",{'name':'next','type':'"
+                                                 "direct',"
+                                                 "'arguments':{'alternate-"
+                                                 "exchange':'last'}}",
+            WORK "," DLQ, CHAIN("dead", "next") "," BIND("last", "", "dlq"),
+            ""),
+        .file = FILE_OF("", WORK, "", "")};
+
+    assert_string_equal(prune(state, &it), "delete-exchange idle; ");
+}
+
+static void keeps_a_route_that_a_remaining_policy_sets(void **state)
+{
+#define ROUTE POLICY("p", "work", "0", "'dead-letter-exchange':'dead'")
+    struct pruning it = {.broker = FILE_OF(EXCHANGE("dead", "fanout"),
+                                           QUEUE("work", "") "," DLQ,
+                                           BIND("dead", "", "dlq"), ROUTE),
+                         .file = FILE_OF("", QUEUE("work", ""), "", ROUTE)};
+    struct fixture *const fixture = *state;
+    struct lq_array deleted;
+    struct lq_array risks;
+
+    assert_string_equal(prune(state, &it), "");
+    it.file = FILE_OF("", QUEUE("work", ""), "", "");
+    assert_string_equal(prune(state, &it),
+                        "delete-policy p; unbind dead>>dlq; "
+                        "delete-queue dlq; delete-exchange dead; ");
+    assert_int_equal(lq_unwanted_risks(&it.steps, &it.live, &fixture->arena,
+                                       &deleted, &risks),
+                     LQ_OK);
+    assert_true(risks.count > 0);
+}
+
+static void keeps_the_targets_of_a_target_by_name(void **state)
+{
+#define TO(name)                                                               \
+    "'x-dead-letter-exchange':'','x-dead-letter-routing-key':'" name "'"
+    struct pruning it = {
+        .broker =
+            FILE_OF("",
+                    QUEUE("work", TO("wait")) "," QUEUE(
+                        "wait", TO("dlq")) "," DLQ "," QUEUE("old", TO("dlq")),
+                    "", ""),
+        .file = FILE_OF("", QUEUE("work", TO("wait")), "", "")};
+
+    assert_string_equal(prune(state, &it), "delete-queue old; ");
+}
+
+static void deletes_a_route_that_has_a_successor(void **state)
+{
+    struct pruning it = {
+        .broker = FILE_OF(
+            EXCHANGE("dead", "topic"), WORK "," DLQ "," QUEUE("new", ""),
+            BIND("dead", "#", "dlq") "," BIND("dead", "work", "new"), ""),
+        .file = FILE_OF(EXCHANGE("dead", "topic"), WORK "," QUEUE("new", ""),
+                        BIND("dead", "work", "new"), "")};
+
+    assert_string_equal(prune(state, &it),
+                        "unbind dead>#>dlq; delete-queue dlq; ");
+}
+
+static void keeps_each_key_that_a_fanout_may_bring(void **state)
+{
+#define FANNED BIND("amq.fanout", "", "work") "," BIND("dead", "a", "dlq")
+    struct pruning it = {
+        .broker = FILE_OF(EXCHANGE("dead", "direct"), WORK "," DLQ,
+                          FANNED "," BIND("dead", "b", "dlq"), ""),
+        .file = FILE_OF(EXCHANGE("dead", "direct"), WORK "," DLQ, FANNED, "")};
+
+    assert_string_equal(prune(state, &it), "");
+}
+
+static void keeps_a_former_key_while_messages_may_have_it(void **state)
+{
+#define KEY(key) BIND("amq.direct", key, "work") "," BIND("dead", key, "dlq")
+    struct pruning it = {
+        .broker = FILE_OF(EXCHANGE("dead", "direct"), WORK "," DLQ,
+                          KEY("a") "," KEY("b"), ""),
+        .file = FILE_OF(EXCHANGE("dead", "direct"), WORK "," DLQ, KEY("a"), ""),
+        .messages = 1};
+
+    assert_string_equal(prune(state, &it), "unbind amq.direct>b>work; ");
+    it.messages = 0;
+    assert_non_null(strstr(prune(state, &it), "unbind dead>b>dlq; "));
+}
+
+static void deletes_nothing_of_others_with_its_own(void **state)
+{
+#define FLEETING "{'name':'brief','type':'fanout','auto_delete':true}"
+    struct pruning it = {
+        .broker =
+            FILE_OF(EXCHANGE("old", "fanout") "," FLEETING,
+                    QUEUE("work", "") "," DLQ "," QUEUE("theirs", ""),
+                    BIND("old", "", "theirs") "," BIND(
+                        "amq.topic", "x",
+                        "dlq") "," BIND("brief", "", "work") "," BIND("old", "",
+                                                                      "work"),
+                    ""),
+        .before = FILE_OF(
+            EXCHANGE("old", "fanout") "," FLEETING, QUEUE("work", "") "," DLQ,
+            BIND("brief", "", "work") "," BIND("old", "", "work"), ""),
+        .file = FILE_OF(FLEETING, QUEUE("work", ""), "", "")};
+
+    assert_string_equal(prune(state, &it), "unbind old>>work; ");
+}
+
+static void deletes_the_least_policy_first(void **state)
+{
+    struct pruning it = {
+        .broker = FILE_OF("", QUEUE("work", ""), "",
+                          POLICY("a", "work", "2", "'max-length':9") "," POLICY(
+                              "b", "work", "1", "'max-length':1")),
+        .file = FILE_OF("", QUEUE("work", ""), "", "")};
+
+    assert_string_equal(prune(state, &it),
+                        "delete-policy b; delete-policy a; ");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(keeps_a_route_through_a_chain_and_an_alternate),
+        TEST(keeps_a_route_that_a_remaining_policy_sets),
+        TEST(keeps_the_targets_of_a_target_by_name),
+        TEST(deletes_a_route_that_has_a_successor),
+        TEST(keeps_each_key_that_a_fanout_may_bring),
+        TEST(keeps_a_former_key_while_messages_may_have_it),
+        TEST(deletes_nothing_of_others_with_its_own),
+        TEST(deletes_the_least_policy_first),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
