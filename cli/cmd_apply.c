@@ -366,7 +366,11 @@ static enum exit_code print_report(struct invocation *invocation)
     enum lilyq_status status = LILYQ_OK;
 
     lq_buffer_init(&text, invocation->arena);
-    status = lilyq_render_report(invocation->run, format, &sink);
+    status = lilyq_set_option_number(invocation->run,
+                                     LILYQ_OPTION_CONFLICTS_SHOWN, 1);
+    if (status == LILYQ_OK) {
+        status = lilyq_render_report(invocation->run, format, &sink);
+    }
     for (const char *at = lq_buffer_text(&text); *at; at += *at == '\n') {
         const size_t length = strcspn(at, "\n");
 

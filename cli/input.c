@@ -520,7 +520,10 @@ void input_tell_left_out(const struct invocation *invocation, const char *done)
     struct lilyq_planned planned;
 
     lilyq_count_planned(invocation->run, &planned);
-    if (planned.left_out > 0) {
+    if (definitions_file(invocation) && option_text(invocation, &option_only)) {
+        report_note(&invocation->reporter, "not %s: what '--only' leaves out",
+                    done);
+    } else if (planned.left_out > 0) {
         report_note(
             &invocation->reporter, "not %s: %s", done,
             words_count(invocation->arena, planned.left_out, "other entry"));

@@ -163,6 +163,8 @@ enum lilyq_option {
     LILYQ_OPTION_UPDATE_PASSWORDS,
     /* 0 or 1: nothing is sent by name to what lilyq_migrate() replaces */
     LILYQ_OPTION_PUBLISHERS_STOPPED,
+    /* 0 or 1: the text of a report omits conflicts that are problems too */
+    LILYQ_OPTION_CONFLICTS_SHOWN,
 };
 
 /*

@@ -254,6 +254,58 @@ static bool narrow(const struct adviser *it, const struct name_list *busy,
     return lq_prune(about, &unheard, steps) != LQ_NOMEM;
 }
 
+/* Says why prune is not advised for an object. */
+static void advise_on_busy(const struct adviser *it,
+                           const struct name_list *busy)
+{
+    struct lq_finding *const findings = it->diff->findings.items;
+
+    for (size_t i = 0; i < it->diff->findings.count; ++i) {
+        struct lq_finding *const at = &findings[i];
+
+        if (lq_finding_mender(at) != LILYQ_MENDS_PRUNE || at->logical ||
+            !lq_map_get(&busy->index, at->name)) {
+            continue;
+        }
+        if (at->resource == LQ_POLICY) {
+            at->advice =
+                "without the policy, a queue may drop messages: add it "
+                "to the file, or let them be consumed and compare again";
+        } else if (at->resource == LQ_QUEUE) {
+            at->advice =
+                "the queue has messages or consumers: add it to the file; "
+                "or stop its publishers, let its consumers empty it, stop "
+                "them, and compare again";
+        }
+    }
+}
+
+/* What prune is for, and whom else it may concern. */
+static const char *prune_purpose(const struct adviser *it,
+                                 const struct lq_steps *steps)
+{
+    const char *source = NULL;
+    bool several = false;
+    size_t count = 0;
+
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        if (step->foreign) {
+            source = source ? source : step->binding->source;
+            several |= !lq_str_equal(source, step->binding->source);
+            ++count;
+        }
+    }
+    return !source ? "to delete what is left over"
+                   : lq_format(it->arena,
+                               "to delete what is left over, also %s from "
+                               "exchange '%s'%s, which may be another team's",
+                               lq_counted(it->arena, count, "binding"),
+                               lq_printable(it->arena, source, strlen(source)),
+                               several ? " and others" : "");
+}
+
 /* Derives prune's steps for the broker as the other commands will leave it. */
 static void advise_prune(const struct adviser *it,
                          const struct lq_compared *compared)
@@ -274,6 +326,7 @@ static void advise_prune(const struct adviser *it,
         return;
     }
     busy = find_busy(it, &deployed, &steps);
+    advise_on_busy(it, &busy);
     if (((busy.items.count > 0 || it->blocked) &&
          !narrow(it, &busy, &about, &steps)) ||
         steps.items.count == 0) {
@@ -282,8 +335,9 @@ static void advise_prune(const struct adviser *it,
     for (size_t i = 0; i < steps.items.count; ++i) {
         queues += lq_step_at(&steps, i)->kind == LQ_STEP_DELETE_QUEUE;
     }
-    add_command(it, "to delete what is left over\tprune\t", about.only,
-                lq_format(it->arena, " --expect %zu", queues));
+    add_command(it,
+                lq_format(it->arena, "%s\tprune\t", prune_purpose(it, &steps)),
+                about.only, lq_format(it->arena, " --expect %zu", queues));
 }
 
 bool lq_advice_needs_figures(const struct lq_live *live,

@@ -516,6 +516,9 @@ enum lilyq_status lilyq_render_report(struct lilyq *run,
         status = lq_apply_json_render(lq_session_wanted(run), &run->report,
                                       &run->arena, lq_session_sink(run, sink));
     } else {
+        run->report.conflicts_shown =
+            lq_option_number(run, LILYQ_OPTION_CONFLICTS_SHOWN) &&
+            run->diags.error_count <= LQ_ERRORS_MAX;
         status = lq_apply_text_render(lq_session_wanted(run), &run->report,
                                       format == LILYQ_REPORT_WHOLE,
                                       lq_session_sink(run, sink));

@@ -60,6 +60,7 @@ struct lq_apply_report {
     const char *broker;     /* "host:5672", printable; NULL: not connected */
     const char *vhost;      /* NULL likewise */
     const char *management; /* the API that showed what is live, or NULL */
+    bool conflicts_shown;   /* the user has seen an error for each */
     /* A report on the whole file has no outcomes of its own but these. */
     struct lq_apply_report *parts; /* parallel to the list of topologies */
     size_t part_count;

@@ -25,6 +25,7 @@ struct unwanted_object {
 };
 
 struct unwanted_search {
+    const struct lq_prune_case *about;
     const struct lq_live *live;
     struct lq_arena *arena;
     struct lq_matcher matcher;
@@ -414,6 +415,25 @@ static struct lq_step step_of(const struct unwanted_search *search,
         .type = node && lq_queue_is(node, "quorum") ? LQ_QUORUM : LQ_CLASSIC};
 }
 
+static bool has_exchange(const struct lq_topology *plan, const char *name)
+{
+    for (size_t i = 0; plan && i < plan->exchange_count; ++i) {
+        if (lq_str_equal(plan->exchanges[i].name, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a step unbinds from an exchange that may be another team's. */
+static bool is_foreign(const struct lq_prune_case *about,
+                       const struct lq_step *step)
+{
+    return step->binding && !about->before && !about->owns_vhost &&
+           !lq_name_is_reserved(step->binding->source) &&
+           !has_exchange(lq_whole(about->plan), step->binding->source);
+}
+
 static void add_steps(const struct unwanted_search *search,
                       enum lq_resource resource, struct lq_diags *warnings,
                       struct lq_steps *steps)
@@ -427,6 +447,7 @@ static void add_steps(const struct unwanted_search *search,
             continue;
         }
         step = step_of(search, object->finding);
+        step.foreign = is_foreign(search->about, &step);
         if (!object->stays) {
             lq_steps_add(steps, &step, search->arena);
         } else if (warnings) {
@@ -479,8 +500,10 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
 {
     static const enum lq_resource order[] = {LQ_BINDING, LQ_QUEUE, LQ_EXCHANGE};
     struct lq_arena *const arena = diags->arena;
-    struct unwanted_search search = {
-        .live = about->live, .arena = arena, .count = found->findings.count};
+    struct unwanted_search search = {.about = about,
+                                     .live = about->live,
+                                     .arena = arena,
+                                     .count = found->findings.count};
     struct lq_live before;
 
     search.objects =

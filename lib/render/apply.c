@@ -93,6 +93,7 @@ static const char *count_word(enum lq_result result)
 }
 
 struct apply_printer {
+    bool lists_conflicts;
     struct lq_writer writer;
     const struct lq_apply_report *report;
     bool whole; /* name what was not done, and describe new queues */
@@ -188,8 +189,9 @@ static void write_row(struct apply_printer *printer, const char *kind,
 static bool is_listed(const struct apply_printer *printer,
                       enum lq_result result)
 {
-    return result == LQ_CONFLICT || result == LQ_FAILED ||
-           result == LQ_UNCERTAIN || result == LQ_PENDING ||
+    return (result == LQ_CONFLICT && printer->lists_conflicts) ||
+           result == LQ_FAILED || result == LQ_UNCERTAIN ||
+           result == LQ_PENDING ||
            (result == LQ_NOT_DONE && printer->whole &&
             printer->report->ending == LILYQ_ENDED_PARTLY);
 }
@@ -301,7 +303,10 @@ enum lq_status lq_apply_text_render(const struct lq_topology *topology,
                                     const struct lq_apply_report *report,
                                     bool whole, const struct lilyq_sink *sink)
 {
-    struct apply_printer printer = {.report = report, .whole = whole};
+    struct apply_printer printer = {.report = report,
+                                    .whole = whole,
+                                    .lists_conflicts =
+                                        !report->conflicts_shown};
 
     lq_writer_init(&printer.writer, sink);
     count_all(topology, report, &printer.tallies);

@@ -118,6 +118,7 @@ write '.queues += [{name: "by name", arguments: {"x-max-length": 5}}] |
 mv d.json "team's file.json"
 apply "team's file.json" "${managed[@]}"
 like "$status $err" "^4 .*lilyq migrate .*--publishers-stopped --policies" 'apply prints the command'
+is "$(grep -c "queue 'by name'" <<<"$out"$'\n'"$err")" 1 'and each conflict once'
 follow --owns-vhost "team's file.json"
 is "$status $failures" '0 ' 'the commands of diff end the drift, word for word'
 
@@ -131,7 +132,16 @@ follow --owns-vhost d.json
 is "$failures" '' 'beside conflicts that no command ends, none is refused'
 is "$(names queues)" 'full log neighbour new work work.dlq' 'they do the rest'
 has "$said" "to queue 'neighbour' with key 'theirs'" 'advice to delete an exchange names what goes with it'
+has "$said" 'the queue has messages or consumers' 'a full queue is not sent to prune'
 like "$said" 'cannot be replaced, as it is of type .stream' 'and a stream is not sent to migrate'
+
+deploy .
+declare_exchange theirs '{"type": "fanout"}'
+api POST "bindings/$vhost/e/theirs/q/work" '{}'
+on_broker diff base.json
+has "$err" "exchange 'theirs', which may be another team's: lilyq prune" "diff names a neighbour's binding"
+on_broker prune base.json --dry-run
+has "$out" "another team's" 'and so does prune'
 
 # beside entries, each kind of input leaves the other's objects alone
 new_vhost
