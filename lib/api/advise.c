@@ -254,24 +254,47 @@ static bool narrow(const struct adviser *it, const struct name_list *busy,
     return lq_prune(about, &unheard, steps) != LQ_NOMEM;
 }
 
-/* Says why prune is not advised for an object. */
-static void advise_on_busy(const struct adviser *it,
-                           const struct name_list *busy)
+/* Tells apart the objects that steps of one kind delete. */
+static const char *deletion_id(enum lq_step_kind kind, const char *name,
+                               const struct lq_binding *binding,
+                               struct lq_arena *arena)
+{
+    return lq_format(arena, "%d %s", (int)kind,
+                     binding ? lq_planned_binding_id(binding, arena) : name);
+}
+
+/* Says which objects of definitions prune will not delete now. */
+static void advise_on_kept(const struct adviser *it,
+                           const struct name_list *busy,
+                           const struct lq_steps *steps)
 {
     struct lq_finding *const findings = it->diff->findings.items;
+    struct name_list deleted = no_names(it->arena);
 
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        add_name(&deleted,
+                 deletion_id(step->kind, step->name, step->binding, it->arena));
+    }
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
         struct lq_finding *const at = &findings[i];
+        const bool is_busy = lq_map_get(&busy->index, at->name);
 
-        if (lq_finding_mender(at) != LILYQ_MENDS_PRUNE || at->logical ||
-            !lq_map_get(&busy->index, at->name)) {
+        if (!lq_is_unwanted(at)) {
             continue;
         }
-        if (at->resource == LQ_POLICY) {
+        if (!lq_map_get(&deleted.index,
+                        deletion_id(lq_deletion_of(at->resource), at->name,
+                                    at->binding, it->arena))) {
+            at->advice =
+                "it is not safe to delete now, and 'lilyq prune --dry-run' "
+                "says why: add it to the file, or remove that cause";
+        } else if (is_busy && at->resource == LQ_POLICY) {
             at->advice =
                 "without the policy, a queue may drop messages: add it "
                 "to the file, or let them be consumed and compare again";
-        } else if (at->resource == LQ_QUEUE) {
+        } else if (is_busy && at->resource == LQ_QUEUE) {
             at->advice =
                 "the queue has messages or consumers: add it to the file; "
                 "or stop its publishers, let its consumers empty it, stop "
@@ -326,7 +349,7 @@ static void advise_prune(const struct adviser *it,
         return;
     }
     busy = find_busy(it, &deployed, &steps);
-    advise_on_busy(it, &busy);
+    advise_on_kept(it, &busy, &steps);
     if (((busy.items.count > 0 || it->blocked) &&
          !narrow(it, &busy, &about, &steps)) ||
         steps.items.count == 0) {

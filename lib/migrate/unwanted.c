@@ -393,21 +393,27 @@ static enum lq_status decide(struct unwanted_search *search,
     return status;
 }
 
-static struct lq_step step_of(const struct unwanted_search *search,
-                              const struct lq_finding *finding)
+enum lq_step_kind lq_deletion_of(enum lq_resource resource)
 {
     static const enum lq_step_kind kinds[] = {
         [LQ_EXCHANGE] = LQ_STEP_DELETE_EXCHANGE,
         [LQ_QUEUE] = LQ_STEP_DELETE_QUEUE,
         [LQ_BINDING] = LQ_STEP_UNBIND,
         [LQ_POLICY] = LQ_STEP_DELETE_POLICY};
+
+    return kinds[resource];
+}
+
+static struct lq_step step_of(const struct unwanted_search *search,
+                              const struct lq_finding *finding)
+{
     const struct lq_queue_node *const node =
         finding->resource == LQ_QUEUE
             ? lq_graph_node(&search->before, finding->name)
             : NULL;
 
     return (struct lq_step){
-        .kind = kinds[finding->resource],
+        .kind = lq_deletion_of(finding->resource),
         .name = finding->name,
         .binding = finding->binding,
         .role = node && node->purpose == LQ_PURPOSE_DLQ ? LQ_ROLE_DEAD_LETTER
@@ -530,6 +536,12 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
     return lq_arena_status(arena, LQ_OK);
 }
 
+bool lq_is_unwanted(const struct lq_finding *finding)
+{
+    return lq_finding_mender(finding) == LILYQ_MENDS_PRUNE &&
+           (lq_finding_is_undefined(finding) || !LQ_FROM_ENTRY(finding));
+}
+
 enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
                                 struct lq_arena *arena, struct lq_diff *files,
                                 struct lq_diff *entries)
@@ -549,8 +561,8 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
 
         if (lq_finding_mender(finding) == LILYQ_MENDS_PRUNE &&
             (about->owns_vhost || !undefined)) {
-            lq_diff_add(undefined || !LQ_FROM_ENTRY(finding) ? files : entries,
-                        finding, arena);
+            lq_diff_add(lq_is_unwanted(finding) ? files : entries, finding,
+                        arena);
         }
     }
     if (about->plan->whole) {

@@ -7,6 +7,12 @@
 #include "compare/finding.h"
 #include "migrate/prune.h"
 
+/* Whether a finding is about what definitions files, not entries, left over. */
+bool lq_is_unwanted(const struct lq_finding *finding);
+
+/* The step that deletes an exchange, queue, binding or policy. */
+enum lq_step_kind lq_deletion_of(enum lq_resource resource);
+
 /*
  * Finds what a diff with the same options calls left over, and sorts it by
  * whether definitions `files` or `entries` left it. LQ_OK or LQ_NOMEM.

@@ -94,7 +94,8 @@ for format in text json junit github; do
     for source in --definitions=export.json --against=d.json; do
         run "$lilyq" diff -o "$format" "$source" new.json
         like "$status $out" '^3 .*x-dead-letter-exchange.*b\.#.*a\.#' "$format $source has all drift"
-        unlike "$out$err" 'migrate|prune|hunter2' 'and neither wrong advice nor a password'
+        has "$err" 'lilyq migrate new.json' 'the command with the file'
+        hasnt "$out$err" hunter2 'and no password'
     done
 done
 has "$out" 'file=new.json,line=4' 'annotations have the line of the object'
@@ -110,8 +111,8 @@ exits 4 'apply refuses definitions that changed since'
 run "$lilyq" plan entries.ini clash.json
 like "$status $err" "^2 .*also defined at entries.ini:[0-9]+, with another 'type'.*1 problem" \
     'a file may repeat the objects of entries, but not contradict them'
-run "$lilyq" prune --dry-run --url "amqp://$closed" entries.ini d.json
-is "$status $err" "2 lilyq: d.json is a definitions file, but 'prune' needs queue entries;\
- plan, apply, diff, lint and migrate take it" 'prune refuses in one line'
+run "$lilyq" alerts entries.ini d.json
+is "$status $err" "2 lilyq: d.json is a definitions file, but 'alerts' needs queue entries;\
+ plan, apply, diff, lint, migrate and prune take it" 'other commands refuse in one line'
 
 done_testing

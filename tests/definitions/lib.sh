@@ -24,7 +24,7 @@ refused() {
     apply d.json "${@:4}"
     exits "$1" "refused: $2"
     has "$err" "$2" 'with the cause'
-    unlike "$err" 'migrate|prune' 'without advice that needs entries'
+    hasnt "$err" 'exchange_name' 'without advice that needs entries'
     is "$(contents)" "$before" 'and nothing is written'
 }
 
