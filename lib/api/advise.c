@@ -416,39 +416,49 @@ void lq_advise_diff(struct lilyq *run, const struct lq_compared *compared,
     }
 }
 
+/* Whether a record differs in a password, or else in another field. */
+static bool records_differ(const struct lilyq *run, bool in_password)
+{
+    const struct lq_record_finding *const records = run->drift.records.items;
+
+    for (size_t i = 0; i < run->drift.records.count; ++i) {
+        if (records[i].kind == LILYQ_DIFFERENT &&
+            lq_str_equal_or_null(records[i].field, "password") == in_password) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void lq_advise_whole_file(struct lilyq *run)
 {
     const struct lq_record_finding *const records = run->drift.records.items;
-    const char *update = "";
-    const char *passwords = "";
+    const bool update = records_differ(run, false);
+    const bool passwords = records_differ(run, true);
     struct adviser it;
 
     if (!run->records) {
         return;
     }
     it = begin(run, &run->drift.diff);
+    if (it.blocked) {
+        return;
+    }
     it.menders &= LILYQ_MENDS_APPLY | LILYQ_MENDS_POLICIES;
     for (size_t i = 0; i < run->drift.records.count; ++i) {
-        if (records[i].kind == LILYQ_MISSING) {
-            it.menders |= LILYQ_MENDS_APPLY;
-        } else if (records[i].kind == LILYQ_DIFFERENT) {
-            const bool secret =
-                lq_str_equal_or_null(records[i].field, "password");
-
-            passwords = secret ? " --update-passwords" : passwords;
-            update = secret ? update : " --update";
-        }
+        it.menders |= records[i].kind == LILYQ_MISSING ? LILYQ_MENDS_APPLY : 0U;
     }
-    if (!it.blocked && (*update || *passwords)) {
-        add_command(
-            &it,
-            lq_format(it.arena, "to set what differs%s\tapply\t%s%s%s",
-                      *passwords ? ", passwords too" : "", update, passwords,
-                      it.menders & LILYQ_MENDS_POLICIES ? " --policies" : ""),
-            NULL, "");
-    } else if (!it.blocked) {
+    if (!update && !passwords) {
         advise_deploy(&it);
+        return;
     }
+    add_command(
+        &it,
+        lq_format(it.arena, "to set what differs%s\tapply\t%s%s%s",
+                  passwords ? ", passwords too" : "", update ? " --update" : "",
+                  passwords ? " --update-passwords" : "",
+                  it.menders & LILYQ_MENDS_POLICIES ? " --policies" : ""),
+        NULL, "");
 }
 
 void lq_advise_apply(struct lilyq *run, const struct lq_live *live,

@@ -28,14 +28,12 @@ static bool touches(const struct lq_finding *about, const char *source,
             lq_str_equal(destination, about->name));
 }
 
-const char *lq_lost_bindings_text(const struct lq_topology *plan,
-                                  const struct lq_live *live,
-                                  const struct lq_finding *about,
-                                  struct lq_arena *arena)
+/* The set of the lq_planned_binding_id() of an object's planned bindings. */
+static struct lq_map planned_bindings(const struct lq_topology *plan,
+                                      const struct lq_finding *about,
+                                      struct lq_arena *arena)
 {
-    const char *text = "";
     struct lq_map planned;
-    size_t count = 0;
 
     lq_map_init(&planned, arena);
     for (size_t i = 0; i < lq_whole(plan)->binding_count; ++i) {
@@ -43,9 +41,21 @@ const char *lq_lost_bindings_text(const struct lq_topology *plan,
 
         if (touches(about, at->source, at->destination, at->to_exchange)) {
             (void)lq_map_keep(&planned, lq_planned_binding_id(at, arena),
-                              &planned);
+                              arena);
         }
     }
+    return planned;
+}
+
+const char *lq_lost_bindings_text(const struct lq_topology *plan,
+                                  const struct lq_live *live,
+                                  const struct lq_finding *about,
+                                  struct lq_arena *arena)
+{
+    const char *text = "";
+    const struct lq_map planned = planned_bindings(plan, about, arena);
+    size_t count = 0;
+
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
 
