@@ -57,6 +57,11 @@ static void add_name(struct name_list *list, const char *name)
 
 static bool blocks(const struct lq_finding *finding)
 {
+    /* two files do not tell whether the broker has it */
+    if (finding->code == LQ_EXTERNAL_EXCHANGE_WANTED ||
+        finding->code == LQ_EXTERNAL_QUEUE_WANTED) {
+        return false;
+    }
     return finding->irreplaceable ||
            (finding->reweights &&
             lq_finding_kind(finding->code) == LILYQ_MISSING) ||
