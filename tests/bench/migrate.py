@@ -124,7 +124,7 @@ def main() -> bool:
     print(f"{'':52} {'figure':>7} {'goal':>5} {'limit':>5}")
     seconds, mebibytes = migrate(1, BACKLOG)
     over = [
-        compare(f"{BACKLOG} messages to two shovels", seconds, shovel_twice(BACKLOG), 1.5, 2.2),
+        compare(f"{BACKLOG} messages to two shovels", seconds, shovel_twice(BACKLOG), 1.5, 2.0),
         report(f"{BACKLOG} messages, MiB", mebibytes, 100, 30),
         compare(f"{KEYS} routing keys to one", migrate(1, KEYS, KEYS)[0], migrate(1, KEYS)[0],
                 1.2, 1.2),
