@@ -56,7 +56,7 @@ whole apply --dry-run
 like "$status $out" "^3 .*\\+ user '$app'.*\\+ vhost '$b': queue 'jobs'" 'so does a dry run'
 is "$(state)" "$empty" 'and neither writes'
 untouched 4 "vhost '$b': .*no type 'x-none'" '.exchanges[1].type = "x-none"'
-untouched 4 "vhost '$b' is neither" 'del(.vhosts[1])'
+untouched 4 "vhost '$b'.* is neither" 'del(.vhosts[1])'
 
 write .
 whole apply -o json
