@@ -20,9 +20,11 @@ struct adviser {
     struct lq_arena *arena;
     const struct lq_topology *plan;
     const struct lq_diff *diff;
-    unsigned menders; /* enum lilyq_mender */
-    bool by_name;     /* a queue to migrate gets its messages by name */
-    bool blocked;     /* a conflict that no command ends */
+    const char *vhost; /* that a command has to name, or NULL */
+    unsigned menders;  /* enum lilyq_mender */
+    bool by_name;      /* a queue to migrate gets its messages by name */
+    bool unbound;      /* a binding is missing */
+    bool blocked;      /* a conflict that no command ends */
 };
 
 /* Names for '--only'. */
@@ -76,10 +78,13 @@ static struct adviser begin(struct lilyq *run, const struct lq_diff *diff)
                          .plan = lq_session_wanted(run),
                          .diff = diff};
 
+    it.vhost = it.plan == &run->entered ? it.plan->vhost : NULL;
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
 
         it.blocked |= blocks(finding);
+        it.unbound |=
+            finding->binding && lq_finding_kind(finding->code) == LILYQ_MISSING;
         if (!blocks(finding)) {
             it.menders |= lq_finding_mender(finding);
             it.by_name |= finding->by_name;
@@ -120,9 +125,9 @@ static void add_command(const struct adviser *it, const char *start,
     lq_buffer_init(&line, it->arena);
     lq_buffer_add(&line, it->run->commands ? it->run->commands : "");
     lq_buffer_add(&line, start);
-    if (it->plan == &it->run->entered) {
+    if (it->vhost) {
         lq_buffer_add(&line, " --vhost ");
-        lq_buffer_add(&line, lq_shell_quoted(it->arena, it->plan->vhost));
+        lq_buffer_add(&line, lq_shell_quoted(it->arena, it->vhost));
     }
     for (; only && *only; ++only) {
         lq_buffer_add(&line, " --only ");
@@ -132,8 +137,9 @@ static void add_command(const struct adviser *it, const char *start,
     it->run->commands = lq_buffer_text(&line);
 }
 
-/* Migrate, which declares what is missing too, or else apply. */
-static void advise_deploy(const struct adviser *it)
+/* Migrate, which declares what is missing too, or else apply; false: neither.
+ */
+static bool advise_deploy(const struct adviser *it)
 {
     const bool policies = it->menders & LILYQ_MENDS_POLICIES;
     const char *start = policies
@@ -153,7 +159,7 @@ static void advise_deploy(const struct adviser *it)
     add_name(&names, NULL);
     if (!(it->menders & ~(unsigned)LILYQ_MENDS_PRUNE) || it->arena->failed ||
         (it->blocked && !avoids_conflicts(it, names.items.items))) {
-        return;
+        return false;
     }
     if (it->menders & LILYQ_MENDS_MIGRATE) {
         start = it->by_name ? "to migrate the queues, once nobody publishes to "
@@ -163,6 +169,7 @@ static void advise_deploy(const struct adviser *it)
     add_command(
         it, lq_format(it->arena, "%s%s", start, policies ? " --policies" : ""),
         names.items.items, "");
+    return true;
 }
 
 /* What the broker holds once the plan is deployed. Unknown counts become 0. */
@@ -410,13 +417,18 @@ void lq_advise_diff(struct lilyq *run, const struct lq_compared *compared,
         return;
     }
     it = begin(run, diff);
+    /* an export or an earlier file may be all that names the vhost */
+    if (!plan->vhost && !lq_str_equal_or_null(seen.live->vhost, "/")) {
+        it.vhost = seen.live->vhost;
+    }
     /* the one apply of a whole file comes last, so its prune has to wait */
     if (run->records && !(it.menders & LILYQ_MENDS_MIGRATE) &&
         it.menders != LILYQ_MENDS_PRUNE) {
         return;
     }
-    advise_deploy(&it);
-    if (it.menders & LILYQ_MENDS_PRUNE) {
+    /* a binding that stays missing may be the successor of what is left over */
+    if ((advise_deploy(&it) || !it.unbound) &&
+        (it.menders & LILYQ_MENDS_PRUNE)) {
         advise_prune(&it, &seen);
     }
 }

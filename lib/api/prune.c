@@ -60,13 +60,30 @@ static enum lq_status count_messages(struct lq_steps_job *job,
     return status;
 }
 
+/* Lists a queue that can be counted, once, as count_messages() takes it. */
+static void list_queue(const struct lq_live_queue *queue, struct lq_map *listed,
+                       struct lq_steps *steps)
+{
+    if (queue && queue->exclusive != LQ_LIVE_YES &&
+        lq_target_of_type(queue->type) != LQ_TARGET_STREAM &&
+        !lq_map_get(listed, queue->name)) {
+        (void)lq_map_keep(listed, queue->name, listed);
+        lq_steps_add(steps,
+                     &(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
+                                       .name = queue->name},
+                     listed->arena);
+    }
+}
+
 /*
- * Counts the queues that definitions may delete or unbind: what an unbound one
- * still holds needs its dead-letter route. Also finds the shovels of any vhost.
+ * Counts the queues that definitions may delete and, if a binding may go, those
+ * whose messages may need it as dead letters. Also finds the shovels of any
+ * vhost.
  */
 static enum lq_status count_unwanted(struct lq_steps_job *job,
                                      const struct lq_prune_case *about)
 {
+    const struct lq_topology *const whole = lq_whole(about->plan);
     struct lq_arena *const arena = &job->run->arena;
     struct lq_diff files;
     struct lq_diff entries;
@@ -74,25 +91,24 @@ static enum lq_status count_unwanted(struct lq_steps_job *job,
     struct lq_map listed;
     struct lq_session *const session = &job->session;
     enum lq_status status = lq_unwanted_find(about, arena, &files, &entries);
+    bool unbinds = false;
 
     lq_array_init(&steps.items, sizeof(struct lq_step));
     lq_map_init(&listed, arena);
     for (size_t i = 0; i < files.findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(&files, i);
-        const struct lq_live_queue *const queue =
-            finding->resource == LQ_QUEUE ||
-                    (finding->binding && !finding->to_exchange)
-                ? lq_live_queue(about->live, finding->name)
-                : NULL;
 
-        if (queue && queue->exclusive != LQ_LIVE_YES &&
-            lq_target_of_type(queue->type) != LQ_TARGET_STREAM &&
-            !lq_map_get(&listed, queue->name)) {
-            (void)lq_map_keep(&listed, queue->name, &listed);
-            lq_steps_add(&steps,
-                         &(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
-                                           .name = queue->name},
-                         arena);
+        unbinds |= finding->binding != NULL;
+        if (finding->resource == LQ_QUEUE ||
+            (finding->binding && !finding->to_exchange)) {
+            list_queue(lq_live_queue(about->live, finding->name), &listed,
+                       &steps);
+        }
+    }
+    for (size_t i = 0; unbinds && i < whole->queue_count; ++i) {
+        if (lq_queue_owner(&whole->queues[i]) != LQ_EXTERNAL) {
+            list_queue(lq_live_queue(about->live, whole->queues[i].name),
+                       &listed, &steps);
         }
     }
     if (status == LQ_OK && steps.items.count > 0) {
@@ -204,6 +220,13 @@ static enum lq_status read_case(struct lq_steps_job *job,
         status = run->wanted
                      ? lq_session_any_earlier(run, against, &about->before)
                      : lq_session_earlier(run, against, &about->before);
+    }
+    if (status == LQ_OK && about->before && about->before->vhost &&
+        !lq_str_equal(about->before->vhost, about->live->vhost)) {
+        return lq_error(
+            &run->diags, &(struct lq_place){.file = against->name},
+            "is planned for vhost '%s', but the connection is to '%s'",
+            about->before->vhost, about->live->vhost);
     }
     if (lq_option_number(run, LILYQ_OPTION_PRUNE_ONLY)) {
         about->only = job->options->queues;

@@ -4,6 +4,7 @@
 #include "compare/compare.h"
 #include "compare/defined.h"
 #include "compare/unfinished.h"
+#include "live/planned.h"
 #include "migrate/leftover.h"
 #include "migrate/unwanted.h"
 #include "model/names.h"
@@ -428,6 +429,44 @@ static enum lq_status begin_with_definitions(struct pruner *pruner)
                              after);
 }
 
+/*
+ * A part need not have the successor of a binding that goes: any that the whole
+ * plan has at one of its ends.
+ */
+static void check_successors(const struct pruner *pruner)
+{
+    const struct lq_topology *const whole = pruner->about->plan->whole;
+    struct lq_binding_index bound = {pruner->about->live,
+                                     {.arena = pruner->arena}};
+    struct lq_map ends;
+
+    lq_map_init(&ends, pruner->arena);
+    for (size_t i = 0; i < pruner->steps->items.count; ++i) {
+        const struct lq_binding *const at =
+            lq_step_at(pruner->steps, i)->binding;
+
+        if (at) {
+            (void)lq_map_keep(&ends, at->source, &ends);
+            (void)lq_map_keep(&ends, at->destination, &ends);
+        }
+    }
+    for (size_t i = 0; whole && i < whole->binding_count; ++i) {
+        const struct lq_binding *const at = &whole->bindings[i];
+
+        if ((lq_map_get(&ends, at->source) ||
+             lq_map_get(&ends, at->destination)) &&
+            lq_binding_index_has(&bound, at) == LQ_LIVE_NO) {
+            (void)lq_error(pruner->diags, NULL,
+                           "the broker is not as planned yet: the binding of "
+                           "'%s' to exchange '%s' is missing, and may replace "
+                           "one that would go; apply it first",
+                           shown(pruner, at->destination),
+                           shown(pruner, at->source));
+            return;
+        }
+    }
+}
+
 /* Checks the steps so far, which are those for definitions. */
 static void check_defined(const struct pruner *pruner)
 {
@@ -482,6 +521,9 @@ enum lq_status lq_prune(const struct lq_prune_case *about,
 
         lq_map_init(&checked, diags->arena);
         status = check_plan(&pruner);
+        if (diags->error_count == errors) {
+            check_successors(&pruner);
+        }
         check_migrations(&pruner, about->plan, &checked);
         check_migrations(&pruner, about->before, &checked);
         check_bindings(&pruner);

@@ -11,6 +11,7 @@
 #include "compare/defined.h"
 #include "graph/graph.h"
 #include "live/planned.h"
+#include "live/system.h"
 #include "policy/pcre.h"
 
 #include <stdlib.h>
@@ -22,6 +23,7 @@ struct unwanted_object {
     /* of a binding: itself, and the next one from the same exchange */
     const struct lq_live_binding *binding;
     struct unwanted_object *next;
+    bool late; /* the dead letters of a queue that goes may pass it */
 };
 
 struct unwanted_search {
@@ -37,6 +39,7 @@ struct unwanted_search {
     struct lq_queue_graph before; /* of `live` without the policies that go */
     struct lq_queue_graph after;  /* of this round */
     struct lq_policies policies;  /* that stay */
+    struct lq_map occupied;       /* set of queues: see find_occupied() */
     bool changed;                 /* this round has kept something */
 };
 
@@ -146,6 +149,25 @@ static void keep_unprovable(struct unwanted_search *search)
     }
 }
 
+/* An earlier file that was an export may have them. */
+static void keep_system_objects(struct unwanted_search *search)
+{
+    const struct lq_live *const live = search->live;
+
+    for (size_t i = 0; i < search->count; ++i) {
+        struct unwanted_object *const at = &search->objects[i];
+        const struct lq_finding *const found = at->finding;
+
+        if (found && (at->binding ? lq_is_system_binding(live, at->binding)
+                      : found->resource == LQ_QUEUE
+                          ? lq_is_system_queue(live, found->name)
+                          : found->resource == LQ_EXCHANGE &&
+                                lq_is_system_exchange(live, found->name))) {
+            keep(search, at, "it belongs to a plugin or to lilyq", NULL);
+        }
+    }
+}
+
 /* The broker without the policies that go. */
 static struct lq_live without_policies(const struct unwanted_search *search)
 {
@@ -249,19 +271,57 @@ static bool is_same_key(struct lq_routing_key a, struct lq_routing_key b)
     return a.is_pattern == b.is_pattern && lq_str_equal(a.text, b.text);
 }
 
-/* Whether an empty queue loses the bindings that bring it such keys. */
+/* Finds the queues that may have messages, or get those as dead letters. */
+static void find_occupied(struct unwanted_search *search)
+{
+    struct lq_map *const set = &search->occupied;
+    size_t count = 0;
+
+    lq_map_init(set, search->arena);
+    do {
+        count = set->count;
+        for (size_t i = 0; i < search->before.count; ++i) {
+            const struct lq_queue_node *const node = &search->before.nodes[i];
+            bool occupied = !node->queue->counted || node->queue->messages > 0;
+
+            for (const struct lq_queue_edge *at = node->in; at && !occupied;
+                 at = at->next_in) {
+                occupied = lq_map_get(set, at->from->queue->name);
+            }
+            if (occupied) {
+                (void)lq_map_keep(set, node->queue->name, set);
+            }
+        }
+    } while (count != set->count);
+}
+
+/* Whether dead letters with such a key may arrive at a queue. */
+static bool gets_key(const struct lq_queue_node *node,
+                     struct lq_routing_key key)
+{
+    const struct lq_queue_edge *at = node->in;
+
+    while (at && !at->key.is_pattern && !key.is_pattern &&
+           !is_same_key(at->key, key)) {
+        at = at->next_in;
+    }
+    return at != NULL;
+}
+
+/* Whether an empty queue loses all that brings it such keys. */
 static bool is_former_key(const struct unwanted_search *search,
                           const struct lq_queue_node *node,
                           struct lq_routing_key key)
 {
-    const struct lq_live_queue *const queue = node->queue;
-    bool former = false;
+    const char *const name = node->queue->name;
+    bool former = gets_key(node, key);
 
-    if (node->key || node->in || !queue->counted || queue->messages > 0) {
+    if (node->key || lq_map_get(&search->occupied, name) ||
+        gets_key(lq_graph_node(&search->after, name), key)) {
         return false;
     }
     for (const struct lq_live_binding *at =
-             lq_live_bindings_to(search->live, queue->name);
+             lq_live_bindings_to(search->live, name);
          at; at = at->next) {
         if (is_same_key(lq_binding_keys(search->before.router, at), key)) {
             if (!binding_goes(search, at)) {
@@ -273,12 +333,26 @@ static bool is_former_key(const struct unwanted_search *search,
     return former;
 }
 
+/* A queue that goes with its client, such as a tap, is no end of a route. */
 static bool stays_routed(const struct unwanted_search *search,
                          const struct lq_queue_node *node,
                          struct lq_routing_key key)
 {
-    return lq_router_route(search->after.router, node->exchange, key).routed ==
-           LQ_MATCH_YES;
+    const struct lq_routing routing =
+        lq_router_route(search->after.router, node->exchange, key);
+    bool routed = routing.routed == LQ_MATCH_YES;
+
+    for (size_t i = 0; i < routing.count; ++i) {
+        const struct lq_live_queue *const queue = routing.items[i].queue;
+
+        if (queue->exclusive == LQ_LIVE_YES ||
+            queue->auto_delete == LQ_LIVE_YES) {
+            routed = false;
+        } else if (routing.items[i].certain) {
+            return true;
+        }
+    }
+    return routed;
 }
 
 /* Whether a binding may take dead letters that nothing else will. */
@@ -298,33 +372,87 @@ static bool is_needed(const struct unwanted_search *search,
            !stays_routed(search, edge->from, keys);
 }
 
+/* The bindings that are left over at the exchanges of the last route. */
+static struct unwanted_object *next_passed(const struct unwanted_search *search,
+                                           const struct unwanted_object *last,
+                                           size_t *exchange)
+{
+    struct lq_router *const router = search->before.router;
+    struct unwanted_object *next = last ? last->next : NULL;
+
+    while (!next && lq_router_passed(router, *exchange)) {
+        next = lq_map_get(&search->by_source,
+                          lq_router_passed(router, (*exchange)++));
+    }
+    return next;
+}
+
 /* Keeps the route of the dead letters with the key of an edge, if need be. */
 static void keep_route(struct unwanted_search *search,
                        const struct lq_queue_edge *edge)
 {
     static const char why[] = "it is on the dead-letter route of queue";
-    struct lq_router *const router = search->before.router;
     const struct lq_queue_node *const node = edge->from;
+    struct unwanted_object *at = NULL;
     struct lq_routing routing;
 
     if (stays_routed(search, node, edge->key) ||
         is_former_key(search, node, edge->key)) {
         return;
     }
-    routing = lq_router_route(router, node->exchange, edge->key);
+    routing = lq_router_route(search->before.router, node->exchange, edge->key);
     for (size_t i = 0; i < routing.count; ++i) {
         if (!routing.items[i].binding) {
             keep(search, find(search, LQ_QUEUE, routing.items[i].queue->name),
                  why, node->queue->name);
         }
     }
-    for (size_t i = 0; lq_router_passed(router, i); ++i) {
-        for (struct unwanted_object *at =
-                 lq_map_get(&search->by_source, lq_router_passed(router, i));
-             at; at = at->next) {
-            if (!at->stays && is_needed(search, edge, at->binding)) {
-                keep(search, at, why, node->queue->name);
-            }
+    for (size_t i = 0; (at = next_passed(search, at, &i));) {
+        if (!at->stays && is_needed(search, edge, at->binding)) {
+            keep(search, at, why, node->queue->name);
+        }
+    }
+}
+
+/*
+ * Whether a binding is there for another queue than `node`: for the retries of
+ * one that goes, or for the dead letters of an empty one.
+ */
+static bool serves_another(const struct unwanted_search *search,
+                           const struct lq_queue_node *node,
+                           const struct lq_live_binding *binding)
+{
+    const struct lq_queue_node *const target =
+        lq_graph_node(&search->before, binding->destination);
+    bool serves = node->purpose == LQ_PURPOSE_WAITING &&
+                  goes(search, LQ_QUEUE, binding->destination);
+
+    for (const struct lq_queue_edge *at = target ? target->in : NULL;
+         at && !serves; at = at->next_in) {
+        serves = !lq_map_get(&search->occupied, at->from->queue->name) &&
+                 is_same_key(at->key,
+                             lq_binding_keys(search->before.router, binding));
+    }
+    return serves;
+}
+
+/* A message keeps its key when the binding that brought it is long gone. */
+static void keep_unknown_keys(struct unwanted_search *search,
+                              const struct lq_queue_node *node)
+{
+    struct unwanted_object *at = NULL;
+
+    (void)lq_router_route(search->before.router, node->exchange, LQ_ANY_KEY);
+    for (size_t i = 0; (at = next_passed(search, at, &i));) {
+        if (!at->stays &&
+            !stays_routed(
+                search, node,
+                lq_binding_keys(search->before.router, at->binding)) &&
+            !serves_another(search, node, at->binding)) {
+            keep(search, at,
+                 "dead letters may have its key until no message is left in or "
+                 "on the way to queue",
+                 node->queue->name);
         }
     }
 }
@@ -338,6 +466,28 @@ static void check_queue(struct unwanted_search *search,
     for (const struct lq_queue_edge *at = node->out; at; at = at->next_out) {
         if (!at->next_out || !is_same_key(at->key, at->next_out->key)) {
             keep_route(search, at);
+        }
+    }
+    if (node->exchange && !node->key && search->by_source.count > 0 &&
+        lq_map_get(&search->occupied, node->queue->name)) {
+        keep_unknown_keys(search, node);
+    }
+}
+
+/* A queue may get a message until it is deleted, and then stays. */
+static void mark_late(const struct unwanted_search *search)
+{
+    for (size_t i = 0; i < search->before.count; ++i) {
+        const struct lq_queue_node *const node = &search->before.nodes[i];
+        struct unwanted_object *at = NULL;
+
+        if (!node->exchange || !goes(search, LQ_QUEUE, node->queue->name)) {
+            continue;
+        }
+        (void)lq_router_route(search->before.router, node->exchange,
+                              node->key ? LQ_EXACT_KEY(node->key) : LQ_ANY_KEY);
+        for (size_t passed = 0; (at = next_passed(search, at, &passed));) {
+            at->late = true;
         }
     }
 }
@@ -378,6 +528,7 @@ static enum lq_status decide(struct unwanted_search *search,
     enum lq_status status = lq_pcre_open(search->arena, &pcre);
 
     keep_unprovable(search);
+    keep_system_objects(search);
     if (status == LQ_OK) {
         search->matcher = lq_pcre_matcher(pcre);
         status = lq_worse(lq_policies_init(&search->policies, before,
@@ -385,9 +536,13 @@ static enum lq_status decide(struct unwanted_search *search,
                           lq_queue_graph_build(before, &search->matcher,
                                                search->arena, &search->before));
     }
+    find_occupied(search);
     search->changed = true;
     while (status == LQ_OK && search->changed) {
         status = lq_arena_status(search->arena, run_round(search, after));
+    }
+    if (status == LQ_OK) {
+        mark_late(search);
     }
     lq_pcre_close(pcre);
     return status;
@@ -441,14 +596,15 @@ static bool is_foreign(const struct lq_prune_case *about,
 }
 
 static void add_steps(const struct unwanted_search *search,
-                      enum lq_resource resource, struct lq_diags *warnings,
-                      struct lq_steps *steps)
+                      enum lq_resource resource, bool late,
+                      struct lq_diags *warnings, struct lq_steps *steps)
 {
     for (size_t i = 0; i < search->count; ++i) {
         const struct unwanted_object *const object = &search->objects[i];
         struct lq_step step;
 
         if (!object->finding || object->finding->resource != resource ||
+            object->late != late ||
             (resource == LQ_BINDING && !object->binding)) {
             continue;
         }
@@ -504,7 +660,7 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
                                  struct lq_diags *diags, struct lq_steps *steps,
                                  struct lq_live *after)
 {
-    static const enum lq_resource order[] = {LQ_BINDING, LQ_QUEUE, LQ_EXCHANGE};
+    struct lq_diags *const warnings = about->quiet ? NULL : diags;
     struct lq_arena *const arena = diags->arena;
     struct unwanted_search search = {.about = about,
                                      .live = about->live,
@@ -530,9 +686,10 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
         return LQ_NOMEM;
     }
     add_policy_steps(&search, steps);
-    for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); ++i) {
-        add_steps(&search, order[i], about->quiet ? NULL : diags, steps);
-    }
+    add_steps(&search, LQ_BINDING, false, warnings, steps);
+    add_steps(&search, LQ_QUEUE, false, warnings, steps);
+    add_steps(&search, LQ_BINDING, true, warnings, steps);
+    add_steps(&search, LQ_EXCHANGE, false, warnings, steps);
     return lq_arena_status(arena, LQ_OK);
 }
 

@@ -23,8 +23,8 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
 
 /*
  * Appends the steps that delete what was `found`: policies, bindings, queues,
- * then exchanges. `after` is what the broker holds then. These stay, each with
- * a warning:
+ * the bindings for their dead letters, then exchanges. `after` is what the
+ * broker holds then. These stay, each with a warning:
  *
  *  - a binding or queue without which a dead letter may reach no queue;
  *  - an end of a binding that stays, such as another team's;

@@ -13,6 +13,14 @@ write() {
     jq "$1" base.json >d.json
 }
 
+# deploy FILTER: a new vhost has before.json, which is base.json changed by jq
+deploy() {
+    new_vhost
+    jq "$1" base.json >before.json
+    apply before.json "${managed[@]}"
+    ((status == 0)) || bail_out "$err"
+}
+
 contents() {
     api GET "definitions/$vhost" | jq -S 'map_values(arrays | sort)'
 }

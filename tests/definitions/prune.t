@@ -24,14 +24,6 @@ on_broker() {
     run "$lilyq" "$1" --url "$url" "${managed[@]}" "${@:2}"
 }
 
-# deploy FILTER: a new vhost has before.json, which is base.json changed by jq
-deploy() {
-    new_vhost
-    jq "$1" base.json >before.json
-    apply before.json "${managed[@]}"
-    ((status == 0)) || bail_out "$err"
-}
-
 names() {
     contents | jq -r ".$1 | map(.name) | sort | join(\" \")"
 }

@@ -69,7 +69,10 @@ static const char *prune(void **state, struct pruning *it)
 
     assert_int_equal(lq_live_of(plan_of(fixture, it->broker), arena, &it->live),
                      LQ_OK);
-    lq_live_queue(&it->live, "work")->counted = true;
+    for (size_t i = 0; i < it->live.queues.count; ++i) {
+        lq_live_queue(&it->live, lq_live_queue_at(&it->live, i)->name)
+            ->counted = true;
+    }
     lq_live_queue(&it->live, "work")->messages = it->messages;
     lq_array_init(&it->steps.items, sizeof(struct lq_step));
     assert_int_equal(lq_unwanted_find(&about, arena, &files, &entries), LQ_OK);
@@ -182,6 +185,37 @@ static void keeps_a_former_key_while_messages_may_have_it(void **state)
     assert_non_null(strstr(prune(state, &it), "unbind dead>b>dlq; "));
 }
 
+static void keeps_a_former_key_of_retries_until_none_can_have_it(void **state)
+{
+#define LOOP(bindings)                                                         \
+    FILE_OF(EXCHANGE("dead", "fanout"),                                        \
+            WORK "," QUEUE("wait", "'x-message-ttl':1000,"                     \
+                                   "'x-dead-letter-exchange':'amq.direct'"),   \
+            BIND("dead", "", "wait") "," BIND("amq.direct", "a", "work")       \
+                bindings,                                                      \
+            "")
+    struct pruning it = {.broker = LOOP("," BIND("amq.direct", "b", "work")),
+                         .file = LOOP(""),
+                         .messages = 1};
+
+    assert_string_equal(prune(state, &it), "");
+    it.messages = 0;
+    assert_string_equal(prune(state, &it), "unbind amq.direct>b>work; ");
+}
+
+static void deletes_the_route_of_an_empty_queue_beside_a_full_one(void **state)
+{
+    struct pruning it = {
+        .broker = FILE_OF(EXCHANGE("dead", "direct"),
+                          WORK "," DLQ "," QUEUE("old", DLX),
+                          KEY("a") "," BIND("dead", "old", "dlq"), ""),
+        .file = FILE_OF(EXCHANGE("dead", "direct"), WORK "," DLQ, KEY("a"), ""),
+        .messages = 1};
+
+    assert_string_equal(prune(state, &it),
+                        "delete-queue old; unbind dead>old>dlq; ");
+}
+
 static void deletes_nothing_of_others_with_its_own(void **state)
 {
 #define FLEETING "{'name':'brief','type':'fanout','auto_delete':true}"
@@ -223,6 +257,8 @@ int main(void)
         TEST(deletes_a_route_that_has_a_successor),
         TEST(keeps_each_key_that_a_fanout_may_bring),
         TEST(keeps_a_former_key_while_messages_may_have_it),
+        TEST(keeps_a_former_key_of_retries_until_none_can_have_it),
+        TEST(deletes_the_route_of_an_empty_queue_beside_a_full_one),
         TEST(deletes_nothing_of_others_with_its_own),
         TEST(deletes_the_least_policy_first),
     };
