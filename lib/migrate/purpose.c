@@ -2,27 +2,16 @@
 
 #include "base/text.h"
 #include "graph/graph.h"
+#include "live/planned.h"
 #include "model/names.h"
 
 /* Names the type that the virtual host gives to a queue without one. */
 static void set_type(struct lq_queue *queue, const char *type,
                      struct lq_arena *arena)
 {
-    const size_t count = queue->argument_count;
-    struct lq_argument *const arguments =
-        type && !lq_str_equal(type, "classic") && !lq_queue_type_name(queue) &&
-                queue->durable && !queue->auto_delete
-            ? lq_alloc_array(arena, count + 1, sizeof(*arguments))
-            : NULL;
-
-    for (size_t i = 0; arguments && i < count; ++i) {
-        arguments[i] = queue->arguments[i];
-    }
-    if (arguments) {
-        arguments[count] =
-            (struct lq_argument){"x-queue-type", LQ_LONGSTR, type, 0};
-        queue->arguments = arguments;
-        queue->argument_count = count + 1;
+    if (type && !lq_str_equal(type, "classic") && queue->durable &&
+        !queue->auto_delete) {
+        (void)lq_planned_set_type(queue, type, arena);
     }
 }
 
