@@ -162,8 +162,28 @@ static struct lq_inbound *route_of(struct planner *planner,
                : NULL;
 }
 
-/* The API shows a void value, and bytes that are no UTF-8, as other texts. */
-static bool is_exact(const struct lq_live_arguments *arguments)
+/* Whether JSON has a number, or more than one key, outside its strings. */
+static bool has_number_or_keys(const char *json)
+{
+    bool quoted = false;
+    size_t keys = 0;
+
+    for (; *json && keys < 2 && (quoted || !strchr("0123456789", *json));
+         ++json) {
+        keys += !quoted && *json == ':';
+        quoted ^= *json == '"';
+        json += *json == '\\';
+    }
+    return *json != '\0';
+}
+
+/*
+ * The API shows a void value, and bytes that are no UTF-8, as other texts. It
+ * hides the widths of integers and the order of keys, which a headers exchange
+ * compares within a list or a table.
+ */
+static bool is_exact(const struct lq_live_arguments *arguments,
+                     bool compares_types)
 {
     bool exact = arguments->known;
 
@@ -174,6 +194,10 @@ static bool is_exact(const struct lq_live_arguments *arguments)
                  (value->type == LQ_LIVE_STRING
                       ? !lq_str_equal(value->text, SHOWN_VOID)
                       : !strstr(value->text, "\"" SHOWN_VOID "\""));
+        exact &=
+            !compares_types ||
+            (value->type != LQ_LIVE_LIST && value->type != LQ_LIVE_TABLE) ||
+            !has_number_or_keys(value->text);
     }
     return exact;
 }
@@ -189,6 +213,9 @@ static void find_routes(struct planner *planner, struct lq_replaced *item,
     for (; at; at = at->next) {
         const struct lq_binding *const binding =
             lq_planned_binding_of(at, planner->arena);
+        const struct lq_live_exchange *const source =
+            lq_live_exchange(planner->input->live, at->source);
+        const size_t known = item->routes.count; /* a file's are exact */
         struct lq_inbound *route = NULL;
 
         if (!*at->source || lq_name_is_road(at->source) ||
@@ -199,7 +226,10 @@ static void find_routes(struct planner *planner, struct lq_replaced *item,
         if (route) {
             route->bound[holder] = true;
         }
-        if (is_deleted && holder == LQ_ORIGINAL && !is_exact(&at->arguments)) {
+        if (is_deleted && holder == LQ_ORIGINAL &&
+            !is_exact(&at->arguments,
+                      item->routes.count > known && source &&
+                          lq_str_equal_or_null(source->type, "headers"))) {
             append(planner, &planner->out->others, (const void *)&at);
         }
     }

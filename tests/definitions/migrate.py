@@ -81,6 +81,7 @@ def keeps_every_kind_of_binding(test, before, after):
     run(test, definitions(queue("jobs", queue_type=before),
                           bindings=[*kept, binding("shop", "jobs", "former")]), "apply")
     bind_as_a_neighbour(test)
+    test.vhost.channel.queue_bind("jobs", "theirs", "", {"tags": ['a"1', "b:c:"]})
     expected = sorted([*bindings_of(test), ("shop", "added", "{}")])
     test.fill(range(30))
     new = definitions(queue("jobs", queue_type=after),
@@ -93,7 +94,8 @@ def keeps_every_kind_of_binding(test, before, after):
     test.vhost.reconnect()
     send(test, 30, "theirs", level=3)
     send(test, 31, "amq.headers", size=1)
-    assert test.take() == list(range(32))
+    send(test, 32, "theirs", tags=['a"1', "b:c:"])
+    assert test.take() == list(range(33))
 
 
 def keeps_what_is_published_meanwhile(test):
@@ -104,9 +106,9 @@ def keeps_what_is_published_meanwhile(test):
     assert set(test.take()) >= {*range(50), *confirmed}
 
 
-def refuses_a_binding_that_the_api_misreports(test):
+def refuses_a_binding_that_the_api_misreports(test, value):
     run(test, definitions(queue("jobs")), "apply")
-    test.vhost.channel.queue_bind("jobs", "amq.headers", "", {"present": None})
+    test.vhost.channel.queue_bind("jobs", "amq.headers", "", {"present": value})
     before = test.vhost.topology()
     result = run(test, definitions(queue("jobs", max_length=9)), "migrate", status=4)
     assert "'amq.headers'" in result.stderr and test.vhost.topology() == before, result
@@ -251,7 +253,8 @@ CASES = [
     (keeps_every_kind_of_binding, "classic", "quorum"),
     (keeps_every_kind_of_binding, "quorum", "classic"),
     (keeps_what_is_published_meanwhile,),
-    (refuses_a_binding_that_the_api_misreports,),
+    *((refuses_a_binding_that_the_api_misreports, value)
+      for value in (None, ["a", 1], {"z": "", "a": ""})),
     *((survives, "SIGKILL", moment) for moment in MOMENTS),
     (survives, "SIGTERM", "first unbind"),
     (survives, "SIGTERM", "first deletion"),
