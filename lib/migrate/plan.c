@@ -291,18 +291,15 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
     lq_array_init(&state->item->routes, sizeof(struct lq_inbound));
     for (const struct binding_state *at = state->bindings;
          at && !input->rollback; at = at->next) {
-        (void)route_of(planner, state->item, *at->binding, true);
+        (void)route_of(planner, state->item, *at->binding,
+                       !lq_name_is_road(at->binding->source));
     }
     find_routes(planner, state->item, LQ_TEMPORARY);
     find_routes(planner, state->item, LQ_ORIGINAL);
     append(planner, &planner->out->replaced, (const void *)&state->item);
-    dead_letter_exchange =
-        lq_argument_text(temporary->arguments, temporary->argument_count,
-                         "x-dead-letter-exchange");
-    if (dead_letter_exchange) {
-        (void)lq_map_keep(&planner->needed_exchanges, dead_letter_exchange,
-                          planner);
-    }
+    need(planner,
+         lq_argument_text(temporary->arguments, temporary->argument_count,
+                          "x-dead-letter-exchange"));
 }
 
 /* Visits the chosen queues, each dead-letter target before its sources. */
@@ -507,6 +504,21 @@ static void bind_if_missing(struct planner *planner, struct queue_state *state)
     }
 }
 
+/*
+ * A broker's export has the bindings of transfer exchanges. On a temporary
+ * queue, one would copy each message that moves back, so they are bound last.
+ */
+static void bind_transfer_exchanges(struct planner *planner,
+                                    struct queue_state *state)
+{
+    for (const struct binding_state *at = state->bindings; at && state->item;
+         at = at->next) {
+        if (lq_name_is_road(at->binding->source)) {
+            add_bind(planner, state, at->binding, state->queue->name);
+        }
+    }
+}
+
 static void bind_exchanges(struct planner *planner)
 {
     for (size_t i = 0; i < planner->out->plan->binding_count; ++i) {
@@ -605,6 +617,9 @@ static void add_steps(struct planner *planner)
         replace_around_policies(planner);
     } else {
         replace_queues(planner);
+    }
+    if (!planner->input->rollback) {
+        for_each_queue(planner, bind_transfer_exchanges);
     }
 }
 

@@ -114,6 +114,18 @@ def refuses_a_binding_that_the_api_misreports(test, value):
     assert "'amq.headers'" in result.stderr and test.vhost.topology() == before, result
 
 
+def takes_the_export_of_a_migrated_queue(test):
+    run(test, definitions(queue("jobs")), "apply")
+    for number in range(5):
+        send(test, number, "shop", "jobs")
+    run(test, definitions(queue("jobs", max_length=90)), "migrate")
+    export = broker.api("GET", f"definitions/{test.vhost.name}")
+    export["queues"][0]["arguments"]["x-max-length"] = 99
+    run(test, export, "migrate")
+    run(test, export, "diff")
+    assert test.take() == list(range(5))
+
+
 class Signal(relay.Link):
     """Signals lilyq once, as it sends a request; the broker still gets that."""
 
@@ -255,6 +267,7 @@ CASES = [
     (keeps_what_is_published_meanwhile,),
     *((refuses_a_binding_that_the_api_misreports, value)
       for value in (None, ["a", 1], {"z": "", "a": ""})),
+    (takes_the_export_of_a_migrated_queue,),
     *((survives, "SIGKILL", moment) for moment in MOMENTS),
     (survives, "SIGTERM", "first unbind"),
     (survives, "SIGTERM", "first deletion"),
