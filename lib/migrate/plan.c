@@ -259,6 +259,41 @@ static uint64_t ttl_of(const struct planner *planner,
                  : LQ_UNLIMITED;
 }
 
+/* Notes an exchange, unless NULL, that the dead letters of the run pass. */
+static void need(struct planner *planner, const char *exchange)
+{
+    if (exchange) {
+        (void)lq_map_keep(&planner->needed_exchanges, exchange, planner);
+    }
+}
+
+/* Adds the exchanges that the needed ones lead to. */
+static void follow_needed(struct planner *planner)
+{
+    const struct lq_topology *const plan = planner->out->plan;
+    const struct lq_map *const needed = &planner->needed_exchanges;
+
+    for (size_t known = 0; known < needed->count;) {
+        known = needed->count;
+        for (size_t i = 0; i < plan->binding_count; ++i) {
+            const struct lq_binding *const at = &plan->bindings[i];
+
+            if (at->to_exchange && lq_map_get(needed, at->source)) {
+                need(planner, at->destination);
+            }
+        }
+        for (size_t i = 0; i < plan->exchange_count; ++i) {
+            const struct lq_exchange *const at = &plan->exchanges[i];
+
+            if (lq_map_get(needed, at->name)) {
+                need(planner,
+                     lq_argument_text(at->arguments, at->argument_count,
+                                      "alternate-exchange"));
+            }
+        }
+    }
+}
+
 /* Lists a queue that differs or has a temporary queue. */
 static void find_replaced(struct planner *planner, struct queue_state *state)
 {
@@ -274,7 +309,6 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
         why || left
             ? lq_temporary_queue(queue, live, input->policies, planner->arena)
             : NULL;
-    const char *dead_letter_exchange = NULL;
 
     state->item =
         temporary ? lq_alloc(planner->arena, sizeof(*state->item)) : NULL;
@@ -377,6 +411,7 @@ static void add_late_policies(struct planner *planner)
         return;
     }
     lq_steps_add_all(&planner->late, steps, planner->arena);
+    follow_needed(planner);
     for (size_t i = 0; i < planner->out->replaced.count; ++i) {
         const struct lq_live_queue *const old = items[i]->live[LQ_ORIGINAL];
         const struct lq_queue *const new = items[i]->planned[LQ_ORIGINAL];

@@ -126,6 +126,22 @@ def takes_the_export_of_a_migrated_queue(test):
     assert test.take() == list(range(5))
 
 
+def binds_the_whole_route_of_a_temporary_queue_first(test):
+    def document(exchange, limit):
+        return definitions(queue("jobs", dead_letter_exchange=exchange),
+                           policies=[policy("jobs", "^jobs$", max_length=limit)])
+
+    run(test, document("shop", 90), "apply")
+    new = document("dlx", 99)
+    new["queues"] += (queue("dead"),)
+    new["exchanges"] += [
+        {"name": "dlx", "type": "fanout"}, {"name": "rest", "type": "fanout"},
+        {"name": "hop", "type": "direct", "arguments": {"alternate-exchange": "rest"}}]
+    new["bindings"] += [binding("dlx", "hop", kind="exchange"), binding("rest", "dead")]
+    order = [(step["kind"], step["name"]) for step in steps_of(test, new, "--policies")]
+    assert order.index(("bind", "dead")) < order.index(("declare-queue", TEMPORARY)), order
+
+
 class Signal(relay.Link):
     """Signals lilyq once, as it sends a request; the broker still gets that."""
 
@@ -268,6 +284,7 @@ CASES = [
     *((refuses_a_binding_that_the_api_misreports, value)
       for value in (None, ["a", 1], {"z": "", "a": ""})),
     (takes_the_export_of_a_migrated_queue,),
+    (binds_the_whole_route_of_a_temporary_queue_first,),
     *((survives, "SIGKILL", moment) for moment in MOMENTS),
     (survives, "SIGTERM", "first unbind"),
     (survives, "SIGTERM", "first deletion"),
