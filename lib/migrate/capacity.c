@@ -422,6 +422,37 @@ static void check_shorter_ttl(const struct lq_flows *flows,
     }
 }
 
+/* Without a dead-letter exchange, a message that expires is deleted. */
+static void check_lost_route(const struct lq_flows *flows,
+                             const struct demand *demand,
+                             const struct lq_backlog *own,
+                             struct lq_diags *diags)
+{
+    const struct lq_queue *const queue = demand->target->planned;
+    const struct lq_queue_facts before =
+        lq_facts_of_live(own->queue, &flows->present, flows->arena);
+    const struct lq_queue_facts after =
+        lq_facts_of_planned(queue, flows->input->policies, flows->arena);
+    const bool expires = own->expiring > 0 ||
+                         demand->after.ttl_millis <=
+                             flows->run_millis + demand->backlog.messages ||
+                         (demand->after.ttl_millis != LQ_UNLIMITED &&
+                          lq_graph_node(&flows->graph, queue->name)->purpose ==
+                              LQ_PURPOSE_WAITING);
+
+    if (expires && demand->backlog.messages > 0 &&
+        lq_setting_of(&before, "x-dead-letter-exchange").text &&
+        !lq_setting_of(&after, "x-dead-letter-exchange").text) {
+        (void)lq_error(
+            diags, queue->place,
+            "queue '%s' holds %s, and would lose its dead-letter "
+            "exchange, so those that expire would be deleted: give "
+            "the new queue one, or wait until the queue is empty",
+            demand->name,
+            lq_counted(flows->arena, demand->backlog.messages, "message"));
+    }
+}
+
 /*
  * A moved message gets the TTL of a new arrival. Under a TTL that it had as an
  * argument it only lives longer; a policy may be younger than the message.
@@ -531,6 +562,9 @@ static void check_target(const struct lq_flows *flows,
     }
     if (item && !LQ_FROM_ENTRY(target->planned)) {
         check_ttl(flows, &demand, diags);
+        if (own && item->why) {
+            check_lost_route(flows, &demand, own, diags);
+        }
     } else if (target->planned->logical &&
                target->planned->role == LQ_ROLE_MAIN &&
                demand.after.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS &&

@@ -142,6 +142,16 @@ def binds_the_whole_route_of_a_temporary_queue_first(test):
     assert order.index(("bind", "dead")) < order.index(("declare-queue", TEMPORARY)), order
 
 
+def refuses_to_expire_delayed_messages_without_a_route(test, queue_ttl):
+    ttl = {"message_ttl": 600000} if queue_ttl else {}
+    run(test, definitions(queue("jobs"), queue(
+        "jobs.delay", dead_letter_exchange="shop", dead_letter_routing_key="jobs", **ttl)), "apply")
+    test.vhost.channel.basic_publish("shop", "jobs.delay", "0", pika.BasicProperties(
+        expiration=None if queue_ttl else "600000"))
+    result = run(test, definitions(queue("jobs"), queue("jobs.delay", **ttl)), "migrate", status=4)
+    assert "would lose its dead-letter exchange" in result.stderr, result
+
+
 class Signal(relay.Link):
     """Signals lilyq once, as it sends a request; the broker still gets that."""
 
@@ -285,6 +295,7 @@ CASES = [
       for value in (None, ["a", 1], {"z": "", "a": ""})),
     (takes_the_export_of_a_migrated_queue,),
     (binds_the_whole_route_of_a_temporary_queue_first,),
+    *((refuses_to_expire_delayed_messages_without_a_route, ttl) for ttl in (True, False)),
     *((survives, "SIGKILL", moment) for moment in MOMENTS),
     (survives, "SIGTERM", "first unbind"),
     (survives, "SIGTERM", "first deletion"),
