@@ -46,17 +46,22 @@ static uint64_t lesser(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-/* Whether the same message, with the same event id, was moved before. */
+/* Whether the same message, with its event id and key, was moved before. */
 static bool is_duplicate(struct lq_seen *seen, const struct lq_message *message,
                          struct lq_arena *scratch)
 {
     struct lq_letter letter;
+    char content[LQ_SHA256_TEXT];
     char digest[LQ_SHA256_TEXT];
 
     lq_letter_read(message, "", &letter);
-    return letter.event_id.length > 0 &&
-           lq_digest(message, scratch, digest) == LQ_OK &&
-           lq_seen_before(seen, digest);
+    if (letter.event_id.length == 0 ||
+        lq_digest(message, scratch, content) != LQ_OK) {
+        return false;
+    }
+    lq_sha256((struct lq_bytes[]){lq_bytes_of(content), message->routing_key},
+              2, digest);
+    return lq_seen_before(seen, digest);
 }
 
 /* Without its copy, only a rollback goes on: the queue must be in service. */

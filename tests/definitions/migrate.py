@@ -194,6 +194,17 @@ def survives(test, name, moment):
     assert (bindings_of(test), test.take()) == (expected, list(range(20)))
 
 
+def keeps_an_event_for_each_routing_key(test):
+    routes = [binding("shop", "jobs", "#")]
+    new = definitions(queue("jobs", max_length=9), bindings=routes)
+    run(test, definitions(queue("jobs"), bindings=routes), "apply")
+    for key in "eu", "us":
+        test.fill([0], key=key)
+    interrupt(test, new, signal.SIGKILL, MOMENTS["first deletion"])
+    run(test, new, "migrate")
+    assert test.take() == [0, 0]
+
+
 def drains_a_delay_queue(test):
     def document(delay):
         return definitions(queue("jobs"), queue(
@@ -299,6 +310,7 @@ CASES = [
     *((survives, "SIGKILL", moment) for moment in MOMENTS),
     (survives, "SIGTERM", "first unbind"),
     (survives, "SIGTERM", "first deletion"),
+    (keeps_an_event_for_each_routing_key,),
     (drains_a_delay_queue,),
     (declares_what_is_missing,),
     *((changes_a_policy_once_the_old_queue_is_gone, moment)
