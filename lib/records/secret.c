@@ -5,6 +5,7 @@
 
 #include "records/kind.h"
 
+#include "base/ascii.h"
 #include "base/base64.h"
 #include "base/buffer.h"
 #include "base/sha256.h"
@@ -19,6 +20,7 @@ struct secret_merge {
     const struct lq_records_job *job;
     struct lq_arena *arena;
     struct lq_record_match match;
+    bool exists; /* on a broker, which shows all the secrets that it has */
 };
 
 /* The bytes of the ${env:NAME} that a text begins with; 0: there is none. */
@@ -88,7 +90,10 @@ static bool is_uri_key(const char *key)
 static bool is_password(const char *key, const json_t *value)
 {
     return json_is_string(value) &&
-           (strstr(key, "password") || strstr(key, "secret"));
+           (strstr(key, "password") || strstr(key, "secret") ||
+            lq_ascii_has_suffix(key, "password") ||
+            lq_ascii_has_suffix(key, "secret") ||
+            lq_ascii_has_suffix(key, "token"));
 }
 
 const char *lq_uri_host(const char *authority)
@@ -170,11 +175,33 @@ json_t *lq_without_secrets(const char *key, const json_t *value,
     return copy;
 }
 
-/* The URI among the broker's that differs from `uri` in credentials at most. */
+/* `uri` with the login of `other`, if that is to its server as its user. */
+static const char *with_login_of(const char *uri, const char *other,
+                                 struct lq_arena *arena)
+{
+    const char *const scheme = strstr(uri, "://");
+    const char *const host = scheme ? lq_uri_host(scheme + 3) : NULL;
+    const char *theirs = NULL;
+
+    if (!scheme || strncmp(uri, other, (size_t)(scheme + 3 - uri)) != 0) {
+        return NULL;
+    }
+    theirs = lq_uri_host(other + (scheme + 3 - uri));
+    if (strcspn(host, "/?") != strcspn(theirs, "/?") ||
+        strncmp(host, theirs, strcspn(host, "/?")) != 0 ||
+        (host > scheme + 3 && strncmp(scheme + 3, other + (scheme + 3 - uri),
+                                      strcspn(scheme + 3, ":@") + 1) != 0)) {
+        return NULL;
+    }
+    return lq_format(arena, "%.*s%s", (int)(theirs - other), other, host);
+}
+
+/* `uri` with the credentials that the broker has for it; NULL: it has none. */
 static const char *same_place(const char *uri, const json_t *actual,
                               struct lq_arena *arena)
 {
     const size_t count = json_is_array(actual) ? json_array_size(actual) : 1;
+    const char *near = NULL;
 
     for (size_t i = 0; i < count; ++i) {
         const char *const other = json_string_value(
@@ -184,8 +211,9 @@ static const char *same_place(const char *uri, const json_t *actual,
             lq_str_equal(bare_uri(uri, arena), bare_uri(other, arena))) {
             return other;
         }
+        near = near || !other ? near : with_login_of(uri, other, arena);
     }
-    return NULL;
+    return near;
 }
 
 const char *lq_percent_decoded(const char *text, struct lq_arena *arena)
@@ -234,8 +262,9 @@ static const char *merge_text(struct secret_merge *merge, const char *key,
     }
     there = password ? json_string_value(actual)
                      : same_place(wanted, actual, merge->arena);
-    if (there && (password ? !lq_str_equal(wanted, there)
-                           : has_other_login(merge, wanted, there))) {
+    if (password
+            ? (there || merge->exists) && !lq_str_equal_or_null(wanted, there)
+            : there && has_other_login(merge, wanted, there)) {
         merge->match.secret_differs = true;
         there = merge->job->update_passwords ? NULL : there;
     }
@@ -439,7 +468,8 @@ struct lq_record_match lq_record_match(const struct lq_records_job *job,
     struct secret_merge merge = {
         job,
         arena,
-        {.fields = lq_json_keep(json_deep_copy(wanted->fields), arena)}};
+        {.fields = lq_json_keep(json_deep_copy(wanted->fields), arena)},
+        actual && !job->live->earlier};
 
     if (wanted->kind == LQ_RECORD_USER) {
         merge_user(&merge, wanted, actual);

@@ -142,6 +142,11 @@ static bool is_uri(const char *text)
     }
     end = at + 3 + strcspn(at + 3, "/?#");
     at = lq_uri_host(at + 3);
+    for (const char *sign = text; (sign = strchr(sign, '%')); ++sign) {
+        if (strspn(sign + 1, "0123456789abcdefABCDEF") < 2) {
+            return false;
+        }
+    }
     if (at > end) {
         return false;
     }

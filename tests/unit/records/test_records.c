@@ -90,6 +90,7 @@ static void refuses_what_a_broker_would(void **state)
         {OPERATOR("'max-length':-1"), "at least 0"},
         {OPERATOR(""), "must have a key"},
         {UPSTREAM("'amqp://u:1#hunter@h'"), "percent-encoded"},
+        {UPSTREAM("'amqp://u:9%hunter@h'"), "percent-encoded"},
         {UPSTREAM("'amqp://u:hunter/2@h'"), "percent-encoded"},
         {UPSTREAM("['amqp://h','u:hunter2@h']"), "amqp://"},
         {PARAMETER("shovel", "'src-uri':'amqp://'"),
@@ -238,6 +239,8 @@ static void compares_credentials_apart_from_uris(void **state)
          UPSTREAM("'amqps://h?password=hunter2&a=1'"), ""},
         {UPSTREAM("'amqp://h'"), UPSTREAM("'amqp://a:hunter/2@i'"),
          "parameter-different"},
+        {PARAMETER("x", "'dbPassword':'hunter2','api_token':'hunter2'"),
+         PARAMETER("x", "'SECRET':'hunter2'"), "parameter-password-different"},
         {PARAMETER("x", "'a':1"), PARAMETER("x", "'a':1,'password':'hunter2'"),
          ""}};
 
@@ -296,6 +299,24 @@ static void keeps_the_secrets_of_the_broker_unless_asked(void **state)
         body_of(&job), "[\"amqp://b:old@i\",\"amqp://a:1@h\",\"amqp://j\"]"));
 }
 
+static void keeps_the_login_of_a_uri_that_changes(void **state)
+{
+    static const char *const cases[][2] = {
+        {UPSTREAM("'amqp://a:old@h/v?heartbeat=5'"), "//a:new@h/v?heartbeat=5"},
+        {UPSTREAM("'amqp://h/w'"), "//a:new@h/w"},
+        {UPSTREAM("'amqp://ab:old@h/w'"), "//ab:old@h/w"},
+        {UPSTREAM("'amqp://h:1/v'"), "//h:1/v"},
+        {UPSTREAM("'amqps://h/v'"), "//h/v"}};
+    struct fixture *const fixture = *state;
+
+    for (size_t i = 0; i < COUNT(cases); ++i) {
+        const struct lq_records_job job = job_of(
+            cases[i][0], UPSTREAM("'amqp://a:new@h/v'"), &fixture->diags);
+
+        assert_non_null(strstr(body_of(&job), cases[i][1]));
+    }
+}
+
 static void prints_lists_that_read_back_the_same(void **state)
 {
     struct fixture *const fixture = *state;
@@ -330,6 +351,7 @@ int main(void)
         TEST(compares_credentials_apart_from_uris),
         TEST(needs_no_secret_against_an_earlier_version),
         TEST(keeps_the_secrets_of_the_broker_unless_asked),
+        TEST(keeps_the_login_of_a_uri_that_changes),
         TEST(prints_lists_that_read_back_the_same),
     };
 
