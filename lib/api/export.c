@@ -234,7 +234,7 @@ static enum lq_status read_vhost(const struct export_job *job,
     return lq_arena_status(job->arena, LQ_OK);
 }
 
-/* Reads the records but those of rehearsals, which are about to be deleted. */
+/* Reads the records but those that are about to be deleted. */
 static enum lq_status read_records(struct export_job *job)
 {
     const enum lq_status status =
@@ -249,7 +249,8 @@ static enum lq_status read_records(struct export_job *job)
         return LQ_REFUSED;
     }
     for (size_t i = 0; i < job->records.items.count; ++i) {
-        if (!has_prefix(items[i]->vhost, LQ_SCRATCH_PREFIX)) {
+        if (!has_prefix(items[i]->vhost, LQ_SCRATCH_PREFIX) &&
+            !lq_record_runs_once(items[i])) {
             items[kept++] = items[i];
         }
     }
@@ -291,34 +292,36 @@ static enum lq_status read_broker(void *data)
     return job->whole ? read_whole(job) : read_vhost(job, NULL, job->topology);
 }
 
-static enum lq_status export(struct export_job *job,
-                             const struct lilyq_connection *connection,
-                             const struct lilyq_sink *sink) {
+static enum lq_status print_broker(struct export_job *job,
+                                   const struct lilyq_connection *connection,
+                                   const struct lilyq_sink *sink)
+{
     static const struct lq_topology nothing;
     struct lq_diags *const diags = job->diags;
     enum lq_status status = lq_resolve(connection, diags, &job->route);
 
-    if (status == LQ_OK){status = lq_resolve_management(connection, &job->route,
-                                                        diags,
-                                                        &job->management);}
-if (status == LQ_OK)
-{
-    status = lq_persist(&job->route, job->hooks, diags, read_broker, job);
-}
-if (status == LQ_OK) {
-    status = lq_check_broker(&job->route, &job->management, job->hooks, diags);
-}
-if (status == LQ_OK) {
-    status = lq_cluster_warn(&job->management, &nothing, job->topology->vhost,
-                             diags);
-}
-if (status != LQ_OK) {
-    return status;
-}
-return lq_whole_definitions_render(
-    job->topology,
-    job->whole ? lq_records_document(&job->records, job->arena) : NULL, NULL,
-    sink);
+    if (status == LQ_OK) {
+        status = lq_resolve_management(connection, &job->route, diags,
+                                       &job->management);
+    }
+    if (status == LQ_OK) {
+        status = lq_persist(&job->route, job->hooks, diags, read_broker, job);
+    }
+    if (status == LQ_OK) {
+        status =
+            lq_check_broker(&job->route, &job->management, job->hooks, diags);
+    }
+    if (status == LQ_OK) {
+        status = lq_cluster_warn(&job->management, &nothing,
+                                 job->topology->vhost, diags);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    return lq_whole_definitions_render(
+        job->topology,
+        job->whole ? lq_records_document(&job->records, job->arena) : NULL,
+        NULL, sink);
 }
 
 enum lilyq_status lilyq_export(struct lilyq *run,
@@ -339,7 +342,7 @@ enum lilyq_status lilyq_export(struct lilyq *run,
     return lq_session_end(
         run, first,
         connection && lq_has_management(connection)
-            ? export(&job, connection, lq_session_sink(run, sink))
+            ? print_broker(&job, connection, lq_session_sink(run, sink))
             : lq_error(&run->diags, NULL,
                        "the management API is needed to list what a broker "
                        "holds: give its URL with '--management-url'"));

@@ -247,10 +247,9 @@ static const char *differences(const struct lq_records_job *job,
     return text;
 }
 
-static void warn_secret(const struct lq_records_job *job,
-                        const struct lq_record *record,
-                        const struct lq_record *actual,
-                        const struct lq_record_match *match)
+static void warn(const struct lq_records_job *job,
+                 const struct lq_record *record, const struct lq_record *actual,
+                 const struct lq_record_match *match)
 {
     const char *text = NULL;
 
@@ -263,6 +262,9 @@ static void warn_secret(const struct lq_records_job *job,
                !*lq_record_text(record, "password") &&
                !*lq_record_text(record, "password_hash")) {
         text = "has no password, so none will log it in";
+    } else if (!actual && lq_record_runs_once(record)) {
+        text = "deletes itself when it is done, so each apply starts it again: "
+               "remove it from the file after this one";
     }
     if (text) {
         lq_warning(job->diags, &record->place, "%s: %s",
@@ -272,12 +274,12 @@ static void warn_secret(const struct lq_records_job *job,
 
 /* The broker resets the settings of a vhost that a request leaves out. */
 static void keep_settings(json_t *body, const struct lq_record *vhost,
-                          struct lq_arena *arena)
+                          bool unused, struct lq_arena *arena)
 {
     static const char *const keys[] = {"description", "tags",
                                        "default_queue_type"};
 
-    for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); ++i) {
+    for (size_t i = unused ? 1 : 0; i < sizeof(keys) / sizeof(*keys); ++i) {
         json_t *const value = json_object_get(vhost->fields, keys[i]);
 
         if (value && !json_object_get(body, keys[i]) &&
@@ -298,13 +300,15 @@ static enum lq_status decide(const struct record_check *check, size_t index)
     const struct lq_record_match match = lq_record_match(job, &record, actual);
     const bool new_password =
         job->update_passwords && (match.secret_differs || match.unset);
-    const bool unused = is_unused_root(check, actual);
     const char *const change =
-        actual && !unused ? differences(job, &record, match.fields, actual)
-                          : NULL;
+        actual ? differences(job, &record, match.fields, actual) : NULL;
+    /* as the import does, this clears the description that the broker gave */
+    const bool unused =
+        is_unused_root(check, actual) &&
+        (change || !json_object_get(match.fields, "description"));
 
     step->actual = actual;
-    warn_secret(job, &record, actual, &match);
+    warn(job, &record, actual, &match);
     if (actual && !change && !new_password && !unused) {
         step->outcome.result = LQ_EXISTING;
         return LQ_OK;
@@ -318,13 +322,13 @@ static enum lq_status decide(const struct record_check *check, size_t index)
     step->body = record.fields = match.fields;
     step->phase = phase_of(&record, actual);
     step->outcome = (struct lq_outcome){.result = LQ_PENDING, .text = change};
-    if (record.kind == LQ_RECORD_VHOST && actual && !unused) {
-        keep_settings(step->body, actual, check->arena);
+    if (record.kind == LQ_RECORD_VHOST && actual) {
+        keep_settings(step->body, actual, unused, check->arena);
     }
     if (lq_own_password(job, lq_record_user(&record)) &&
         locks_out(job, &record, actual, new_password)) {
         refuse(job, index, lockout);
-    } else if (change && !job->update) {
+    } else if (change && !job->update && !unused) {
         refuse(
             job, index,
             lq_format(check->arena, "%s; change it with '--update'", change));

@@ -90,6 +90,17 @@ const struct lq_record *lq_records_vhost(const struct lq_records *records,
     return lq_records_find(records, LQ_RECORD_VHOST, name, "");
 }
 
+bool lq_record_runs_once(const struct lq_record *record)
+{
+    const json_t *const value = json_object_get(record->fields, "value");
+    const json_t *const after = lq_json_optional(
+        value, lq_json_optional(value, "delete-after") ? "delete-after"
+                                                       : "src-delete-after");
+
+    return after && !lq_str_equal_or_null(json_string_value(after), "never") &&
+           lq_str_equal(lq_record_text(record, "component"), "shovel");
+}
+
 const char *lq_record_user(const struct lq_record *record)
 {
     return lq_json_get_text(

@@ -56,6 +56,9 @@ lq_record_at(const struct lq_records *records, size_t index)
 const struct lq_record *lq_records_vhost(const struct lq_records *records,
                                          const char *name);
 
+/* Whether it is a shovel that deletes itself once it has moved messages. */
+bool lq_record_runs_once(const struct lq_record *record);
+
 /* Reading. A broker's identity is left out of every source. */
 
 enum lq_records_source {

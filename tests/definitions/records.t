@@ -92,6 +92,10 @@ refused 4 "policy 'f': needs a plugin" \
 refused 4 "for vhost 'nowhere'" '.parameters[0].value["dest-uri"] = "amqp:///nowhere"'
 refused 4 'limit' '.queues += [{vhost: "shop", name: "second"}]'
 
+write '{vhosts: [{name: "/", description: "Default virtual host"}]}'
+whole apply --dry-run
+exits 0 'the root vhost of a new broker is not written while it is the same'
+
 write .
 whole apply
 exits 0 'a new broker takes the file, though its user has another password there'
@@ -148,6 +152,12 @@ exits 0 'an operator policy drops messages only with --expect'
 write '.parameters[0] += {name: "t"} | .parameters[0].value["src-uri"] += "?heartbeat=x"'
 whole apply --update
 like "$status $err" "^5 .*'t': the broker refuses it" 'what only the broker can refuse is an error'
+
+write '.parameters[0] += {name: "once"} | .parameters[0].value["src-delete-after"] = "queue-length"'
+whole apply --update
+like "$status $err" "^0 .*'once': deletes itself" 'a shovel that deletes itself gets a warning'
+is "$("$lilyq" export -q --whole-file --url "$url" "${managed[@]}" |
+    jq -c '[.parameters[] | select(.component == "shovel").name]')" '["s"]' 'and is not exported'
 
 write .
 LILYQ_PASSWORD=hunter2 run "$lilyq" apply --whole-file --username app "${managed[@]}" d.json
