@@ -3,6 +3,7 @@
 #include "apply/defined_policies.h"
 #include "apply/policy_loss.h"
 #include "base/text.h"
+#include "broker/check.h"
 #include "live/source.h"
 #include "policy/pcre.h"
 #include "transfer/depth.h"
@@ -351,6 +352,13 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
         job->diags->arena->failed ? LQ_NOMEM : lq_session_open(&count.session);
     if (status == LQ_OK) {
         status = lq_session_open_management(&count.session);
+    }
+    if (status == LQ_OK && count.session.route.is_default) {
+        /* what answers on localhost may be another broker, with empty queues */
+        count.session.route.check = LILYQ_CHECK_NAME;
+        status = lq_check_broker(&count.session.route,
+                                 &count.session.management_settings, job->hooks,
+                                 job->diags);
     }
     if (status == LQ_OK) {
         status = read_depths(&count);
