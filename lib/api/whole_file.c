@@ -433,9 +433,10 @@ static enum lq_status write_all(struct whole_file *whole)
                              !known || lq_map_get(&open, job->plan->vhost));
     }
     if (status == LQ_OK) {
-        status = lq_records_write(&whole->records, LQ_RECORDS_LATE);
+        status = await_durable(whole); /* before a shovel fills them */
     }
-    return status == LQ_OK ? await_durable(whole) : status;
+    return status == LQ_OK ? lq_records_write(&whole->records, LQ_RECORDS_LATE)
+                           : status;
 }
 
 /* Why a run failed outside the topologies. */
