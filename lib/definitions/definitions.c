@@ -184,7 +184,8 @@ static bool choose_vhost(const struct lq_definitions_input *input,
     keep_wanted(objects, *out, input->skip_policies, diags);
     if (!*out && others.count > 0) {
         lq_error(diags, &place,
-                 "has several vhosts, %s: choose one with '--vhost'",
+                 "has several vhosts, %s: choose one with '--vhost', or give "
+                 "apply or diff '--whole-file'",
                  others.text);
         return false;
     }
