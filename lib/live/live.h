@@ -47,6 +47,8 @@ struct lq_live_exchange {
     enum lq_live_flag durable;
     enum lq_live_flag auto_delete;
     enum lq_live_flag internal;
+    /* An import left `auto_delete` "undefined": no binding can be removed. */
+    bool keeps_bindings;
     struct lq_live_arguments arguments;
 };
 

@@ -184,6 +184,8 @@ void lq_read_exchange(struct lq_intake *intake, const json_t *object,
     out->durable = take_flag(intake, object, "durable", LQ_LIVE_UNKNOWN);
     out->auto_delete =
         take_flag(intake, object, "auto_delete", LQ_LIVE_UNKNOWN);
+    out->keeps_bindings = out->auto_delete == LQ_LIVE_UNKNOWN &&
+                          lq_json_optional(object, "auto_delete");
     out->internal = take_flag(intake, object, "internal", LQ_LIVE_UNKNOWN);
     out->arguments = take_arguments(intake, object, "arguments");
 }

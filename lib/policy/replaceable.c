@@ -44,7 +44,9 @@ static void add(struct replacement *it, enum lq_obstacle_kind kind,
     if (place) {
         *place = (struct lq_obstacle){
             .kind = kind,
-            .refuses = kind <= LQ_OBSTACLE_TYPE || !LQ_FROM_ENTRY(it->planned),
+            .refuses = kind <= LQ_OBSTACLE_TYPE ||
+                       kind == LQ_OBSTACLE_FIXED_BINDING ||
+                       !LQ_FROM_ENTRY(it->planned),
             .deletes = kind <= LQ_OBSTACLE_TYPE || advice == empty_and_apply,
             .reason = reason,
             .advice = advice};
@@ -208,11 +210,34 @@ static bool is_core_exchange(const char *type)
            lq_str_equal(type, "headers");
 }
 
+/* Whether a queue can be unbound from an exchange, and bound to it again. */
+static void check_source(struct replacement *it,
+                         const struct lq_live_exchange *source)
+{
+    if (source->keeps_bindings) {
+        add(it, LQ_OBSTACLE_FIXED_BINDING,
+            lq_format(it->arena,
+                      "is bound to exchange '%s', which was imported without "
+                      "auto_delete, so the broker fails to unbind from it",
+                      shown(it, source->name)),
+            "stop its publishers, delete that exchange, and declare it again "
+            "with all its bindings, which go with it, other teams' too");
+    } else if (!is_core_exchange(source->type)) {
+        add(it, LQ_OBSTACLE_PLUGIN_EXCHANGE,
+            lq_format(it->arena,
+                      "is bound to exchange '%s' of type '%s', which may "
+                      "route differently once a queue is bound anew",
+                      shown(it, source->name), shown(it, source->type)),
+            "stop the publishers of that exchange, unbind the queue, and "
+            "migrate with '" LQ_PUBLISHERS_STOPPED "'");
+    }
+}
+
 /* Whether an application's exchange leads to a queue. */
 static bool check_bindings(struct replacement *it, const char *queue)
 {
     const struct lq_live *const live = it->query->live;
-    const struct lq_live_exchange *plugin = NULL;
+    const struct lq_live_exchange *previous = NULL;
     bool bound = false;
 
     for (const struct lq_live_binding *at = lq_live_bindings_to(live, queue);
@@ -221,15 +246,9 @@ static bool check_bindings(struct replacement *it, const char *queue)
             lq_live_exchange(live, at->source);
 
         bound |= *at->source && !lq_name_is_road(at->source);
-        if (source && source != plugin && !is_core_exchange(source->type)) {
-            plugin = source;
-            add(it, LQ_OBSTACLE_PLUGIN_EXCHANGE,
-                lq_format(it->arena,
-                          "is bound to exchange '%s' of type '%s', which may "
-                          "route differently once a queue is bound anew",
-                          shown(it, source->name), shown(it, source->type)),
-                "stop the publishers of that exchange, unbind the queue, and "
-                "migrate with '" LQ_PUBLISHERS_STOPPED "'");
+        if (source && source != previous) {
+            check_source(it, source);
+            previous = source;
         }
     }
     return bound;

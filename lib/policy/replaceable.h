@@ -14,6 +14,7 @@ enum lq_obstacle_kind {
     LQ_OBSTACLE_NAME, /* too long for a temporary queue */
     LQ_OBSTACLE_EXPIRES,
     LQ_OBSTACLE_PLUGIN_EXCHANGE,
+    LQ_OBSTACLE_FIXED_BINDING, /* the broker cannot remove one */
     LQ_OBSTACLE_FEDERATION,
     LQ_OBSTACLE_SHOVEL,
     LQ_OBSTACLE_TEMPORARY_POLICY, /* that would remove its messages */

@@ -161,5 +161,23 @@ has "$err" "'ranked' loses the priorities" 'and so are priorities'
 has "$err" "the TTL of 5 messages in queue 'later' starts again" 'and a TTL that starts again'
 kept 5 ring fewer smaller sooner later ranked
 
+# An exchange that the broker's import has left without auto_delete.
+new_vhost
+queues imported=
+api POST "definitions/$vhost" '{"exchanges": [{"name": "in", "type": "topic", "durable": true}]}'
+apply base.json "${managed[@]}"
+fill 5 imported
+write "$(arguments imported '"x-queue-type": "quorum"')"
+if [[ $(api GET "exchanges/$vhost/in" | jq .auto_delete) != false ]]; then
+    migrate d.json
+    exits 4 'a queue that the broker cannot unbind is refused'
+    has "$err" "exchange 'in', which was imported without auto_delete" 'with the cause'
+    api DELETE "exchanges/$vhost/in"
+    apply base.json "${managed[@]}"
+fi
+migrate d.json
+exits 0 'it migrates once its exchange has auto_delete'
+kept 5 imported
+
 no_password_shown
 done_testing
