@@ -48,13 +48,6 @@ static const struct option_row no_confirm_option = {
     .name = "no-confirm",
     .help = "do not ask, even if [broker] confirm wants it"};
 
-static const struct option_row expect_option = {
-    .name = "expect",
-    .kind = OPTION_TEXT,
-    .metavar = "COUNT",
-    .help = "agree that new policies drop so many messages, or a range such as "
-            "0-500"};
-
 static const struct option_row update_option = {
     .name = "update",
     .help = "with --whole-file, change vhosts, users, permissions and "
@@ -73,7 +66,7 @@ static const struct option_row *const options[] = {
 static const struct option_row *const apply_options[] = {
     &dry_run_option,    &no_preflight_option, &max_in_flight_option,
     &pause_option,      &fail_option,         &confirm_option,
-    &no_confirm_option, &expect_option,       NULL};
+    &no_confirm_option, &option_expect_dropped,       NULL};
 
 /* "3 exchanges, 5 queues, 5 bindings", counted in one way */
 static const char *counted(struct lq_arena *arena,
@@ -618,7 +611,7 @@ static enum exit_code apply_input(struct invocation *invocation,
         return EXIT_INVALID;
     }
     if (lilyq_set_option_text(invocation->run, LILYQ_OPTION_EXPECT_DROPPED,
-                              option_text(invocation, &expect_option)) !=
+                              option_text(invocation, &option_expect_dropped)) !=
             LILYQ_OK ||
         lilyq_set_option_number(invocation->run, LILYQ_OPTION_UPDATE,
                                 option_text(invocation, &update_option) !=

@@ -15,15 +15,9 @@ static const struct option_row stopped_option = {
     .name = "publishers-stopped",
     .help = "say that nothing is sent to the replaced queues by name, through "
             "the default exchange"};
-static const struct option_row expect_option = {
-    .name = "expect",
-    .kind = OPTION_TEXT,
-    .metavar = "COUNT",
-    .help = "agree that new policies drop so many messages, or a range such as "
-            "0-500"};
 
 static const struct option_row *const options[] = {
-    &option_only,          &stopped_option,     &expect_option,
+    &option_only,          &stopped_option,     &option_expect_dropped,
     &steps_no_lock_option, &confirm_option,     &no_confirm_option,
     &option_policies,      &option_no_policies, NULL};
 
@@ -92,9 +86,9 @@ static enum exit_code prepare(struct invocation *invocation,
             option_text(invocation, &stopped_option) != NULL);
     }
     if (status == LILYQ_OK) {
-        status =
-            lilyq_set_option_text(invocation->run, LILYQ_OPTION_EXPECT_DROPPED,
-                                  option_text(invocation, &expect_option));
+        status = lilyq_set_option_text(
+            invocation->run, LILYQ_OPTION_EXPECT_DROPPED,
+            option_text(invocation, &option_expect_dropped));
     }
     input_show_problems(invocation);
     if (status == LILYQ_NOMEM) {

@@ -12,6 +12,12 @@
 const struct option_row option_policies = {
     .name = "policies",
     .help = "include the policies that 'lilyq policies' prints"};
+const struct option_row option_expect_dropped = {
+    .name = "expect",
+    .kind = OPTION_TEXT,
+    .metavar = "COUNT",
+    .help = "agree that new policies drop so many messages, or a range such as "
+            "0-500"};
 const struct option_row option_no_policies = {
     .name = "no-policies",
     .help = "include no policies, even if [broker] policies asks for them"};
