@@ -479,9 +479,9 @@ awk '/^```ini$/ { on = !seen++; next } /^```/ { on = 0 } on' "$root/README.md" \
 "$lilyq" plan -o definitions | jq '. + {policies: [], parameters: []}
     | (.queues[] | select(.name == "orders.created")).arguments["x-max-length"] = 5000
     | del(.queues[] | select(.name | endswith(".4000ms")))
-    | del(.bindings[] | select(.destination | endswith(".4000ms")))' >definitions.json
+    | del(.bindings[] | select(.destination | endswith(".4000ms")))' >export.json
 sed -n '/^\$ lilyq diff --definitions/,/^```$/{/^[`$]/d;p}' "$root/README.md" >want
-run "$lilyq" diff --definitions definitions.json
+run "$lilyq" diff --definitions export.json
 exits 3 'the example in the README is drift'
 is "$out
 $err" "$(<want)" 'and the output is as shown'
