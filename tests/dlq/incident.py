@@ -69,7 +69,7 @@ def without_a_file(shop, kind):
                  dead_letter_routing_key="orders.dead")
     fail_orders(shop, "", "orders", "orders.dead")
     lint, listing = ({0}, "0 errors"), ({0}, "orders.dead")
-    follow(shop, steps("man/lilyq-guide.7", ".Sh A BROKER WITHOUT", ".Sh "),
+    follow(shop, steps("man/lilyq-guide.7", ".Sh AN INCIDENT WITHOUT", ".Sh "),
            lint, listing, ({0}, "rejected"), ({3}, f"would replay {COUNT}"))
     follow(shop, steps("README.md", "An incident needs", "\n## "),
            listing, ({0}, "rejected"), ({0}, f"replayed {COUNT}"), lint)
@@ -80,7 +80,7 @@ def with_an_entry(shop, kind):
     entry = (ROOT / "README.md").read_text().split("```ini\n")[1].split("```")[0]
     (shop.directory / "lilyq.ini").write_text(f"{entry}queue_type = {kind}\n")
     shop.run("apply")
-    commands = steps("man/lilyq-guide.7", ".Sh AN INCIDENT", ".Sh ")
+    commands = steps("man/lilyq-guide.7", ".Sh AN INCIDENT\n", ".Sh ")
     queues, replayed = ("orders.created", "orders.created.dlq.v2"), ({0}, f"replayed {COUNT}")
     for part, expected in (
             (commands[:3], [({0}, "orders.created"), ({0}, "rejected"), replayed]),

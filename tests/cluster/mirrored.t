@@ -1,0 +1,78 @@
+#!/bin/bash
+#
+# The guide's way from mirrored queues to quorum queues, word for word, on three
+# nodes and beside a publisher.
+
+cluster_size=3
+# shellcheck source=tests/definitions/lib.sh
+. "${BASH_SOURCE[0]%/*}/../definitions/lib.sh"
+
+! at_least 4.0.0 || skip_all 'this RabbitMQ has no mirrored queues'
+
+# The commands of the guide's section, each ended by a NUL.
+commands() {
+    awk '/^\.Sh / { on = /MIRRORED/ } /^\.Ed/ { literal = 0 }
+        on && literal { sub(/\\e$/, "\\"); printf "%s%s", /^ / ? "\n" : "\001", $0 }
+        /^\.Bd/ { literal = 1 } END { printf "\001" }' "$root/man/lilyq-guide.7" |
+        tail -c +2 | tr '\001' '\0'
+}
+
+new_vhost
+api POST "definitions/$vhost" "$(jq '(.exchanges, .queues)[] += {durable: true, auto_delete: false}' <<<'{
+  "exchanges": [{"name": "shop", "type": "topic"},
+                {"name": "dead", "type": "fanout"}],
+  "queues": [{"name": "orders"}, {"name": "audit"},
+             {"name": "dead"}],
+  "bindings": [
+    {"source": "shop", "destination": "orders", "destination_type": "queue", "routing_key": "order.*"},
+    {"source": "shop", "destination": "audit", "destination_type": "queue", "routing_key": "#"},
+    {"source": "dead", "destination": "dead", "destination_type": "queue", "routing_key": ""}],
+  "policies": [
+    {"name": "mirror", "pattern": ".*", "apply-to": "queues", "priority": 0,
+     "definition": {"ha-mode": "all", "ha-sync-mode": "automatic"}},
+    {"name": "orders", "pattern": "^orders$", "apply-to": "queues", "priority": 1,
+     "definition": {"ha-mode": "exactly", "ha-params": 2, "dead-letter-exchange": "dead"}}]}')"
+
+# publish FIRST LAST PAUSE: prints each confirmed number; the file `stop` ends it
+publish() {
+    pika 'import os
+for number in range(int(sys.argv[2]), int(sys.argv[3]) + 1):
+    try:
+        channel.basic_publish("shop", "order.new", str(number), pika.BasicProperties(delivery_mode=2))
+        print(number, flush=True)
+    except pika.exceptions.NackError:
+        pass
+    channel.connection.sleep(float(sys.argv[4]))
+    if os.path.exists("stop"):
+        break' "$@"
+}
+
+publish 1 20 0 >/dev/null
+publish 21 9999 0.2 >arrived &
+publisher=$!
+
+mkdir bin && ln -s "$lilyq" bin/lilyq
+export LILYQ_URL=$url LILYQ_MANAGEMENT_URL=${managed[1]}
+statuses=()
+while IFS= read -r -d '' command; do
+    PATH=$PWD/bin:$PATH run bash -c "$command" </dev/null
+    statuses+=("$status")
+    diag "\$ $command"$'\n'"$err"
+    [[ $command != *lint*before.json ]] || has "$out" ha-mode 'lint names the mirroring'
+done < <(commands)
+is "${statuses[*]}" '0 3 0 0 3 0 0 0' 'only the first lint and the dry run find something'
+ok 'the publisher is still connected' kill -0 "$publisher"
+cp arrived confirmed && touch stop
+
+is "$(contents | jq -c '[[.queues[].arguments["x-queue-type"]], [.policies[].definition]]')" \
+    '[["quorum","quorum","quorum"],[{"dead-letter-exchange":"dead"}]]' \
+    'the queues are quorum queues, and nothing asks for mirrors'
+for name in orders audit; do
+    pika 'while (body := channel.basic_get(sys.argv[2], auto_ack=True)[2]) is not None:
+    print(body.decode())' $name >found
+    is "$(head -n 20 found)" "$(seq 20)" "$name has its backlog, in order"
+    is "$(grep -vxFf found confirmed)" '' 'and every message that was confirmed meanwhile'
+done
+isnt "$(<confirmed)" '' 'of which there were some'
+
+done_testing
