@@ -43,7 +43,7 @@ bench-broker: ## measure the other commands, on BROKER_ROOT's RabbitMQ or Debian
 	tests/bench/on-broker $(BUILD) mcp
 	tests/bench/list $(BUILD)
 	tests/bench/definitions $(BUILD) $(BENCH_BROKER_RUNS)
-	tests/bench/replay $(BUILD) $(BENCH_BROKER_RUNS)
+	tests/bench/replay $(BUILD) 3
 	tests/bench/broker $(BUILD) $(BENCH_BROKER_RUNS)
 
 $(BENCH_PROGRAMS): $(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o \

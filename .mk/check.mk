@@ -42,7 +42,8 @@ BROKER_SCRIPTS += $(wildcard tests/definitions/*.t tests/mcp/*.t tests/release/*
 CONSERVATION_SCRIPT := tests/conservation/conservation.t
 # It raises alarms, so it does too.
 READS_SCRIPT := tests/conservation/reads.t
-BROKER_SCRIPTS += $(CONSERVATION_SCRIPT) $(READS_SCRIPT)
+ADVICE_SCRIPT := tests/conservation/definitions.t
+BROKER_SCRIPTS += $(CONSERVATION_SCRIPT) $(READS_SCRIPT) $(ADVICE_SCRIPT)
 CLUSTER_SCRIPTS := $(wildcard tests/cluster/*.t)
 BROKERS ?= 3.10 3.12 3.13 4.0 4.1 4.2 newest
 # The one that takes minutes starts first.
@@ -90,7 +91,8 @@ QUICK_SAN := $(filter-out $(SLOW_SAN),$(SAN_TESTS))
 VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard dlq/origins \
 	dlq/incident definitions/oracle migrate/migrate mcp/tools broker/apply \
 	definitions/violations definitions/drift definitions/routes \
-	cluster/members cluster/balancer broker/one-target)
+	definitions/migrate definitions/prune definitions/records definitions/oracle-whole \
+	cluster/members cluster/balancer cluster/mirrored broker/one-target)
 
 .PHONY: check check-brokers check-conservation check-faults check-frameworks check-hazards \
 	check-more check-san check-valgrind check-versions coverage plain-build san-build units
@@ -179,8 +181,11 @@ check-conservation: ## count messages in SCENARIOS=100 random states on BROKERS=
 	$(MAKE) -j$(JOBS) all
 	SEEDS=$(FIRST_SEED)-$$(($(FIRST_SEED) + $(SCENARIOS) - 1)) \
 		tests/broker/versions $(BUILD) $(BROKERS) -- \
-		-c -t $$((900 + 10 * $(SCENARIOS))) $(CONSERVATION_SCRIPT) $(READS_SCRIPT)
+		-c -t $$((900 + 10 * $(SCENARIOS))) $(CONSERVATION_SCRIPT) $(READS_SCRIPT) \
+		$(ADVICE_SCRIPT)
 	tests/broker/versions $(BUILD) $(CLUSTER_BROKERS) -- -c -t 3600 tests/conservation/cluster.t
+	NODES=3 SEEDS=1-20 tests/broker/versions $(BUILD) $(CLUSTER_BROKERS) -- -c -t 3600 \
+		$(ADVICE_SCRIPT)
 
 # They mostly wait, so several run on one broker. Each version takes four minutes,
 # because the broker itself takes three.
