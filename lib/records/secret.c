@@ -235,7 +235,7 @@ static bool has_other_login(const struct secret_merge *merge,
 {
     struct lq_arena *const arena = merge->arena;
 
-    return !lq_str_equal(wanted, bare_uri(wanted, arena)) &&
+    return there && !lq_str_equal(wanted, bare_uri(wanted, arena)) &&
            !(merge->job->live->earlier &&
              lq_str_equal(there, bare_uri(there, arena))) &&
            !lq_str_equal(lq_percent_decoded(wanted, arena),
@@ -250,6 +250,7 @@ static const char *merge_text(struct secret_merge *merge, const char *key,
     const bool password = is_password(key, value);
     const char *wanted = text;
     const char *there = same_place(text, actual, merge->arena);
+    bool differs = false;
 
     if (lq_str_equal_or_null(there, text)) {
         return text; /* or the same reference, in an earlier file */
@@ -260,15 +261,15 @@ static const char *merge_text(struct secret_merge *merge, const char *key,
     if (!wanted) {
         return there ? there : text;
     }
-    there = password ? json_string_value(actual)
-                     : same_place(wanted, actual, merge->arena);
-    if (password
-            ? (there || merge->exists) && !lq_str_equal_or_null(wanted, there)
-            : there && has_other_login(merge, wanted, there)) {
-        merge->match.secret_differs = true;
-        there = merge->job->update_passwords ? NULL : there;
+    if (password) {
+        there = json_string_value(actual);
+        differs = there ? !lq_str_equal(wanted, there) : merge->exists;
+    } else {
+        there = same_place(wanted, actual, merge->arena);
+        differs = has_other_login(merge, wanted, there);
     }
-    return there ? there : wanted;
+    merge->match.secret_differs |= differs;
+    return !there || (differs && merge->job->update_passwords) ? wanted : there;
 }
 
 /* Gives an object the passwords of the broker's that it leaves out. */
