@@ -222,6 +222,7 @@ static enum lq_status read_case(struct lq_steps_job *job,
                      : lq_session_earlier(run, against, &about->before);
     }
     if (status == LQ_OK && about->before && about->before->vhost &&
+        !about->before->portable &&
         !lq_str_equal(about->before->vhost, about->live->vhost)) {
         return lq_error(
             &run->diags, &(struct lq_place){.file = against->name},

@@ -35,21 +35,21 @@ static size_t size_of(const struct lq_topology_part *part)
     return part->exchanges.count + part->queues.count + part->policies.count;
 }
 
-/* Adds what a dead letter of a queue passes and reaches, unless it is known. */
-static void route(struct part_search *search, const struct lq_queue_node *from,
+/* Adds what a message passes and reaches, unless it is known. */
+static void route(struct part_search *search, const char *exchange,
                   struct lq_routing_key key)
 {
     struct lq_router *const router = search->graph.router;
     const char *const id =
         lq_format(search->arena, "%d %zu %s%s", key.is_pattern,
-                  strlen(key.text), key.text, from->exchange);
+                  strlen(key.text), key.text, exchange);
     struct lq_routing routing;
 
     if (lq_map_get(&search->routed, id)) {
         return;
     }
     add(&search->routed, id);
-    routing = lq_router_route(router, from->exchange, key);
+    routing = lq_router_route(router, exchange, key);
     for (size_t i = 0; lq_router_passed(router, i); ++i) {
         add(&search->part->exchanges, lq_router_passed(router, i));
     }
@@ -67,24 +67,43 @@ static void route(struct part_search *search, const struct lq_queue_node *from,
 }
 
 /*
- * Follows the dead letters of a queue to their end. They keep their key, so a
- * retry queue that many share leads back to this queue alone.
+ * Follows what has arrived to its end. Dead letters keep their key, so a retry
+ * queue that many share leads back to one queue alone.
  */
+static void follow_arrivals(struct part_search *search)
+{
+    while (search->arrivals.count > 0) {
+        const struct part_arrival *const all = search->arrivals.items;
+        const struct part_arrival last = all[--search->arrivals.count];
+
+        if (last.node->exchange) {
+            route(search, last.node->exchange,
+                  last.node->key ? LQ_EXACT_KEY(last.node->key) : last.key);
+        }
+    }
+}
+
+/* Routes the dead letters of a queue. */
 static void follow(struct part_search *search, const struct lq_queue_node *node)
 {
     if (node->exchange && lq_live_exchange(&search->live, node->exchange)) {
         add(&search->part->exchanges, node->exchange);
     }
     for (const struct lq_queue_edge *at = node->out; at; at = at->next_out) {
-        route(search, node, at->key);
+        route(search, node->exchange, at->key);
     }
-    while (search->arrivals.count > 0) {
-        const struct part_arrival *const all = search->arrivals.items;
-        const struct part_arrival last = all[--search->arrivals.count];
+}
 
-        if (last.node->exchange) {
-            route(search, last.node,
-                  last.node->key ? LQ_EXACT_KEY(last.node->key) : last.key);
+/* What no queue of the part takes needs the alternate exchange. */
+static void add_alternates(struct part_search *search)
+{
+    for (size_t i = 0; i < search->whole->exchange_count; ++i) {
+        const char *const name = search->whole->exchanges[i].name;
+        const char *const alternate =
+            lq_router_alternate(search->graph.router, name);
+
+        if (alternate && lq_map_get(&search->part->exchanges, name)) {
+            route(search, alternate, LQ_ANY_KEY);
         }
     }
 }
@@ -228,6 +247,8 @@ static void search_part(struct part_search *search, const char *const *names)
     }
     while (size != size_of(search->part)) {
         size = size_of(search->part);
+        add_alternates(search);
+        follow_arrivals(search);
         add_entries(search);
         add_sources(search);
         if (search->whole->policy_count > 0) {

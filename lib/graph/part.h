@@ -15,7 +15,7 @@ struct lq_topology_part {
  * Finds the queues, exchanges and policies of these names, which end with NULL,
  * and what they need:
  *
- *  - the sources of the bindings to them;
+ *  - the sources of the bindings to them, and their alternate routes;
  *  - the exchanges and queues that their dead letters reach;
  *  - their policies, and those that outrank one of these somewhere else;
  *  - the other queues of their entry, if they have one.

@@ -535,6 +535,15 @@ const char *lq_router_passed(const struct lq_router *router, size_t index)
     return index < router->pending.count ? passed[index]->name : NULL;
 }
 
+const char *lq_router_alternate(const struct lq_router *router,
+                                const char *exchange)
+{
+    const struct indexed_exchange *const found =
+        lq_map_get(&router->exchanges, exchange);
+
+    return found ? found->alternate : NULL;
+}
+
 struct lq_routing_key lq_binding_keys(const struct lq_router *router,
                                       const struct lq_live_binding *binding)
 {

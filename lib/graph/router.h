@@ -41,6 +41,10 @@ struct lq_routing lq_router_route(struct lq_router *router,
 /* The exchanges that the last route may pass, from 0; NULL after them. */
 const char *lq_router_passed(const struct lq_router *router, size_t index);
 
+/* The alternate exchange in force for an exchange, or NULL. */
+const char *lq_router_alternate(const struct lq_router *router,
+                                const char *exchange);
+
 /* The keys of the messages that can pass a binding. */
 struct lq_routing_key lq_binding_keys(const struct lq_router *router,
                                       const struct lq_live_binding *binding);

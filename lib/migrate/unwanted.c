@@ -38,7 +38,6 @@ struct unwanted_search {
     struct lq_map by_source;      /* the first binding from each exchange */
     struct lq_queue_graph before; /* of `live` without the policies that go */
     struct lq_queue_graph after;  /* of this round */
-    struct lq_policies policies;  /* that stay */
     struct lq_map occupied;       /* set of queues: see find_occupied() */
     bool changed;                 /* this round has kept something */
 };
@@ -249,14 +248,9 @@ static void keep_ends(struct unwanted_search *search)
 static void check_exchange(struct unwanted_search *search,
                            const struct lq_live_exchange *exchange)
 {
-    struct lq_queue_facts facts = {.arguments = &exchange->arguments};
-
-    lq_arena_note(search->arena,
-                  lq_policies_find(&search->policies, LQ_TARGET_EXCHANGE,
-                                   exchange->name, &facts.in_force));
     keep(search,
          find(search, LQ_EXCHANGE,
-              lq_setting_of(&facts, "alternate-exchange").text),
+              lq_router_alternate(search->before.router, exchange->name)),
          "it is the alternate exchange of", exchange->name);
     if (exchange->auto_delete == LQ_LIVE_YES &&
         !lq_live_is_source(search->after.live, exchange->name)) {
@@ -475,18 +469,20 @@ static void check_queue(struct unwanted_search *search,
 }
 
 /* A queue may get a message until it is deleted, and then stays. */
-static void mark_late(const struct unwanted_search *search)
+static void mark_late(const struct unwanted_search *search,
+                      const struct lq_queue_node *node)
 {
-    for (size_t i = 0; i < search->before.count; ++i) {
-        const struct lq_queue_node *const node = &search->before.nodes[i];
-        struct unwanted_object *at = NULL;
+    struct lq_router *const router = search->before.router;
+    struct unwanted_object *at = NULL;
 
-        if (!node->exchange || !goes(search, LQ_QUEUE, node->queue->name)) {
-            continue;
-        }
-        (void)lq_router_route(search->before.router, node->exchange,
-                              node->key ? LQ_EXACT_KEY(node->key) : LQ_ANY_KEY);
-        for (size_t passed = 0; (at = next_passed(search, at, &passed));) {
+    (void)lq_router_route(router, node->exchange,
+                          node->key ? LQ_EXACT_KEY(node->key) : LQ_ANY_KEY);
+    for (size_t i = 0; (at = next_passed(search, at, &i));) {
+        at->late = true;
+    }
+    for (size_t i = 0; lq_router_passed(router, i); ++i) {
+        at = find(search, LQ_EXCHANGE, lq_router_passed(router, i));
+        if (at) {
             at->late = true;
         }
     }
@@ -531,18 +527,20 @@ static enum lq_status decide(struct unwanted_search *search,
     keep_system_objects(search);
     if (status == LQ_OK) {
         search->matcher = lq_pcre_matcher(pcre);
-        status = lq_worse(lq_policies_init(&search->policies, before,
-                                           &search->matcher, search->arena),
-                          lq_queue_graph_build(before, &search->matcher,
-                                               search->arena, &search->before));
+        status = lq_queue_graph_build(before, &search->matcher, search->arena,
+                                      &search->before);
     }
     find_occupied(search);
     search->changed = true;
     while (status == LQ_OK && search->changed) {
         status = lq_arena_status(search->arena, run_round(search, after));
     }
-    if (status == LQ_OK) {
-        mark_late(search);
+    for (size_t i = 0; status == LQ_OK && i < search->before.count; ++i) {
+        const struct lq_queue_node *const node = &search->before.nodes[i];
+
+        if (node->exchange && goes(search, LQ_QUEUE, node->queue->name)) {
+            mark_late(search, node);
+        }
     }
     lq_pcre_close(pcre);
     return status;
@@ -687,9 +685,11 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
     }
     add_policy_steps(&search, steps);
     add_steps(&search, LQ_BINDING, false, warnings, steps);
+    /* an exchange without bindings confirms what it drops */
+    add_steps(&search, LQ_EXCHANGE, false, warnings, steps);
     add_steps(&search, LQ_QUEUE, false, warnings, steps);
     add_steps(&search, LQ_BINDING, true, warnings, steps);
-    add_steps(&search, LQ_EXCHANGE, false, warnings, steps);
+    add_steps(&search, LQ_EXCHANGE, true, warnings, steps);
     return lq_arena_status(arena, LQ_OK);
 }
 

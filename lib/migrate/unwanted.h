@@ -22,15 +22,16 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
                                 struct lq_diff *entries) LQ_CHECK;
 
 /*
- * Appends the steps that delete what was `found`: policies, bindings, queues,
- * the bindings for their dead letters, then exchanges. `after` is what the
+ * Appends the steps that delete what was `found`: policies, bindings,
+ * exchanges, queues, then the routes of their dead letters. `after` is what the
  * broker holds then. These stay, each with a warning:
  *
  *  - a binding or queue without which a dead letter may reach no queue;
  *  - an end of a binding that stays, such as another team's;
  *  - a dead-letter or alternate exchange of what stays;
  *  - the last binding of an auto-delete exchange that stays;
- *  - a stream, an exclusive queue, and a queue that a shovel names.
+ *  - a stream, an exclusive queue, a system object, and a queue that a shovel
+ * names.
  *
  * It does not ask whether a queue to delete is empty. LQ_OK or LQ_NOMEM.
  */

@@ -39,6 +39,7 @@ is "$(part mail)" 'dead lost | mail unrouted | big mails' \
     'and its policy, the exceptions to that, and the route of its dead letters'
 is "$(part spare)" 'spare |  | ' 'an exchange comes alone'
 is "$(part shop)" 'in shop |  | ' 'or with the exchanges that feed it'
+is "$(part dead)" 'dead lost | unrouted | ' 'and with its alternate route'
 is "$(part big)" ' |  | big' 'a policy comes alone'
 is "$(part mails)" 'dead lost | unrouted | big mails' 'or with its dead-letter route'
 

@@ -67,6 +67,13 @@ for _ in range(channel.queue_declare("dlq", passive=True).method.message_count):
 like "$out" 'late$' 'a queue keeps its dead-letter route until it is deleted'
 
 deploy .
+write '.queues = [{name: "other"}] | .bindings = [] | .exchanges = []'
+apply d.json "${managed[@]}"
+prune d.json --against before.json --expect 2
+is "$status $(contents | jq -c '[.exchanges, .queues, .bindings | length]')" '0 [0,1,0]' \
+    'that route then goes, with its dead-letter queue'
+
+deploy .
 declare_queue mqtt-subscription-sensorqos1 '{"durable": true}'
 api POST "bindings/$vhost/e/amq.topic/q/mqtt-subscription-sensorqos1" '{"routing_key": "t"}'
 declare_exchange lilyq.migrate.0123456789abcdef '{"type": "fanout"}'

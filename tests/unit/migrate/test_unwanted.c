@@ -125,7 +125,7 @@ static void keeps_a_route_that_a_remaining_policy_sets(void **state)
     it.file = FILE_OF("", QUEUE("work", ""), "", "");
     assert_string_equal(prune(state, &it),
                         "delete-policy p; unbind dead>>dlq; "
-                        "delete-queue dlq; delete-exchange dead; ");
+                        "delete-exchange dead; delete-queue dlq; ");
     assert_int_equal(lq_unwanted_risks(&it.steps, &it.live, &fixture->arena,
                                        &deleted, &risks),
                      LQ_OK);
