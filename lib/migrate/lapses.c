@@ -27,6 +27,7 @@ static bool lapses(const struct lq_queue_facts *before,
     return was.policy == policy && !has_prefix(argument, "x-ha-") &&
            !has_prefix(argument, "x-queue-") &&
            will.source != LQ_SET_BY_ARGUMENT &&
+           !(will.policy && lq_str_equal(will.policy->name, policy->name)) &&
            !(will.value && lq_str_equal(will.value->text, was.value->text));
 }
 
@@ -93,6 +94,14 @@ static void warn_of_type(const struct lq_queue_facts *before,
                    "queue '%s' will drop its oldest messages when it is full: "
                    "quorum queues ignore reject-publish-dlx, so use "
                    "reject-publish",
+                   name);
+    }
+    if (lq_setting_of(before, "x-delivery-limit").number == 0 &&
+        !lq_setting_of(before, "x-dead-letter-exchange").text) {
+        lq_warning(diags, place,
+                   "queue '%s' delivers a message only once, so a run that is "
+                   "killed loses those in flight: give it a dead-letter "
+                   "exchange by a policy first",
                    name);
     }
     if (before->target != LQ_TARGET_QUORUM &&

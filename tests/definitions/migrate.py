@@ -152,6 +152,16 @@ def refuses_to_expire_delayed_messages_without_a_route(test, queue_ttl):
     assert "would lose its dead-letter exchange" in result.stderr, result
 
 
+def warns_of_a_single_delivery_but_not_of_a_changed_value(test):
+    def document(limit):
+        return definitions(queue("jobs", queue_type="quorum", delivery_limit=limit),
+                           policies=[policy("jobs", "^jobs$", max_length=90 + limit)])
+
+    run(test, document(0), "apply")
+    warnings = run(test, document(9), "migrate", "-n", "--policies", status=3).stderr
+    assert "only once" in warnings and "loses max-length" not in warnings, warnings
+
+
 class Signal(relay.Link):
     """Signals lilyq once, as it sends a request; the broker still gets that."""
 
@@ -304,6 +314,7 @@ CASES = [
     (keeps_what_is_published_meanwhile,),
     *((refuses_a_binding_that_the_api_misreports, value)
       for value in (None, ["a", 1], {"z": "", "a": ""})),
+    (warns_of_a_single_delivery_but_not_of_a_changed_value,),
     (takes_the_export_of_a_migrated_queue,),
     (binds_the_whole_route_of_a_temporary_queue_first,),
     *((refuses_to_expire_delayed_messages_without_a_route, ttl) for ttl in (True, False)),
