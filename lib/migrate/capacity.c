@@ -562,9 +562,7 @@ static void check_target(const struct lq_flows *flows,
     }
     if (item && !LQ_FROM_ENTRY(target->planned)) {
         check_ttl(flows, &demand, diags);
-        if (own && item->why) {
-            check_lost_route(flows, &demand, own, diags);
-        }
+        check_lost_route(flows, &demand, own, diags);
     } else if (target->planned->logical &&
                target->planned->role == LQ_ROLE_MAIN &&
                demand.after.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS &&
