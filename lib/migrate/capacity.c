@@ -429,18 +429,20 @@ static void check_lost_route(const struct lq_flows *flows,
                              struct lq_diags *diags)
 {
     const struct lq_queue *const queue = demand->target->planned;
-    const struct lq_queue_facts before =
-        lq_facts_of_live(own->queue, &flows->present, flows->arena);
-    const struct lq_queue_facts after =
-        lq_facts_of_planned(queue, flows->input->policies, flows->arena);
-    const bool expires = own->expiring > 0 ||
-                         demand->after.ttl_millis <=
-                             flows->run_millis + demand->backlog.messages ||
-                         (demand->after.ttl_millis != LQ_UNLIMITED &&
-                          lq_graph_node(&flows->graph, queue->name)->purpose ==
-                              LQ_PURPOSE_WAITING);
+    const struct lq_queue_node *const node =
+        lq_graph_node(&flows->graph, queue->name);
+    const uint64_t ttl = demand->after.ttl_millis;
+    struct lq_queue_facts before;
+    struct lq_queue_facts after;
 
-    if (expires && demand->backlog.messages > 0 &&
+    if (!own || !demand->target->item->why || demand->backlog.messages == 0) {
+        return;
+    }
+    before = lq_facts_of_live(own->queue, &flows->present, flows->arena);
+    after = lq_facts_of_planned(queue, flows->input->policies, flows->arena);
+    if ((own->expiring > 0 ||
+         ttl <= flows->run_millis + demand->backlog.messages ||
+         (ttl != LQ_UNLIMITED && node->purpose == LQ_PURPOSE_WAITING)) &&
         lq_setting_of(&before, "x-dead-letter-exchange").text &&
         !lq_setting_of(&after, "x-dead-letter-exchange").text) {
         (void)lq_error(
