@@ -392,13 +392,30 @@ bool lq_advice_needs_figures(const struct lq_live *live,
     return false;
 }
 
+static void add_commands(struct adviser it, const struct lq_compared *seen)
+{
+    /* an export or an earlier file may be all that names the vhost */
+    if (!it.plan->vhost && !lq_str_equal_or_null(seen->live->vhost, "/")) {
+        it.vhost = seen->live->vhost;
+    }
+    /* the one apply of a whole file comes last, so its prune has to wait */
+    if (it.run->records && !(it.menders & LILYQ_MENDS_MIGRATE) &&
+        it.menders != LILYQ_MENDS_PRUNE) {
+        return;
+    }
+    /* a binding that stays missing may be the successor of what is left over */
+    if ((advise_deploy(&it) || !it.unbound) &&
+        (it.menders & LILYQ_MENDS_PRUNE)) {
+        advise_prune(&it, seen);
+    }
+}
+
 void lq_advise_diff(struct lilyq *run, const struct lq_compared *compared,
                     struct lq_diff *diff)
 {
     const struct lq_topology *const plan = lq_session_wanted(run);
     struct lq_compared seen = *compared;
     struct lq_live assumed;
-    struct adviser it;
 
     if (diff->findings.count == 0 || (!seen.live && !plan->entries)) {
         return;
@@ -416,21 +433,7 @@ void lq_advise_diff(struct lilyq *run, const struct lq_compared *compared,
         (plan == &run->entered && lq_topology_is_empty(plan))) {
         return;
     }
-    it = begin(run, diff);
-    /* an export or an earlier file may be all that names the vhost */
-    if (!plan->vhost && !lq_str_equal_or_null(seen.live->vhost, "/")) {
-        it.vhost = seen.live->vhost;
-    }
-    /* the one apply of a whole file comes last, so its prune has to wait */
-    if (run->records && !(it.menders & LILYQ_MENDS_MIGRATE) &&
-        it.menders != LILYQ_MENDS_PRUNE) {
-        return;
-    }
-    /* a binding that stays missing may be the successor of what is left over */
-    if ((advise_deploy(&it) || !it.unbound) &&
-        (it.menders & LILYQ_MENDS_PRUNE)) {
-        advise_prune(&it, &seen);
-    }
+    add_commands(begin(run, diff), &seen);
 }
 
 /* Whether a record differs in a password, or else in another field. */

@@ -46,6 +46,9 @@ deploy '.queues += [{name: "old"}] | '"$(bind in x old)"
 write '.queues += [{name: "new"}] | '"$(bind in x new)"
 prune d.json --owns-vhost --only old --expect 1
 like "$status $err" "^4 .*binding of 'new' to exchange 'in' is missing" "'--only' waits for the successor"
+jq '.exchanges[0].type = "topic"' d.json >blocked.json
+run "$lilyq" diff --url "$url" "${managed[@]}" blocked.json --owns-vhost
+hasnt "$err" 'lilyq prune' 'diff prints no prune while a conflict keeps that away'
 apply d.json "${managed[@]}" --only new
 prune d.json --owns-vhost --only old --expect 1
 exits 0 'and then goes on'

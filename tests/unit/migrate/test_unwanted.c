@@ -187,16 +187,15 @@ static void keeps_a_former_key_while_messages_may_have_it(void **state)
 
 static void keeps_a_former_key_of_retries_until_none_can_have_it(void **state)
 {
-#define LOOP(bindings)                                                         \
-    FILE_OF(EXCHANGE("dead", "fanout"),                                        \
-            WORK "," QUEUE("wait", "'x-message-ttl':1000,"                     \
-                                   "'x-dead-letter-exchange':'amq.direct'"),   \
-            BIND("dead", "", "wait") "," BIND("amq.direct", "a", "work")       \
-                bindings,                                                      \
-            "")
-    struct pruning it = {.broker = LOOP("," BIND("amq.direct", "b", "work")),
-                         .file = LOOP(""),
-                         .messages = 1};
+#define RETRYING                                                               \
+    WORK "," QUEUE(                                                            \
+        "wait", "'x-message-ttl':1000,'x-dead-letter-exchange':'amq.direct'")
+#define LOOP BIND("dead", "", "wait") "," BIND("amq.direct", "a", "work")
+    struct pruning it = {
+        .broker = FILE_OF(EXCHANGE("dead", "fanout"), RETRYING,
+                          LOOP "," BIND("amq.direct", "b", "work"), ""),
+        .file = FILE_OF(EXCHANGE("dead", "fanout"), RETRYING, LOOP, ""),
+        .messages = 1};
 
     assert_string_equal(prune(state, &it), "");
     it.messages = 0;
