@@ -2,6 +2,7 @@
 
 #include "records/kind.h"
 
+#include "base/version.h"
 #include "json/scan.h"
 #include "json/stream.h"
 
@@ -253,8 +254,7 @@ static void assume_md5(const struct record_reader *reader,
     const char *const version =
         lq_json_get_text(document, "rabbitmq_version",
                          lq_json_get_text(document, "rabbit_version", ""));
-    const bool old = strncmp(version, "3.", 2) == 0 && version[2] >= '0' &&
-                     version[2] <= '5' && version[3] == '.';
+    const bool old = lq_broker_does(lq_version_of(version), LQ_DOES_HASHES_MD5);
 
     for (size_t i = first; old && i < reader->records->items.count; ++i) {
         json_t *const fields = lq_record_at(reader->records, i)->fields;

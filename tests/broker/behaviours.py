@@ -304,4 +304,8 @@ def exports_exclusive_bindings():
     return NAME in str(api(f"definitions/{VHOST}")["bindings"])
 
 
+def hashes_md5():
+    return api(f"users/{LOGIN.partition(':')[0]}")["hashing_algorithm"].endswith("md5")
+
+
 print(int(globals()[NAME.lower()]()))
