@@ -194,8 +194,8 @@ static void finds_the_shovels_that_name_the_queue(void **state)
 {
     static const char *const here[] = {
         "\"src-uri\":\"amqp:///v\",\"src-queue\":\"q\"",
-        "\"dest-uri\":[\"amqp://a/w\",\"amqps://u:p@b/%76?cacertfile=/c\"],"
-        "\"dest-queue\":\"q\"",
+        ("\"dest-uri\":[\"amqp://a/w\",\"amqps://u:p@b/%76?cacertfile=/c\"],"
+         "\"dest-queue\":\"q\""),
         "\"dest-uri\":\"amqp://a/v\",\"dest-address\":\"/queues/q\""};
     struct scene scene;
 
