@@ -91,7 +91,8 @@ QUICK_SAN := $(filter-out $(SLOW_SAN),$(SAN_TESTS))
 VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard dlq/origins \
 	dlq/incident definitions/oracle migrate/migrate mcp/tools broker/apply \
 	definitions/violations definitions/drift definitions/routes \
-	definitions/migrate definitions/prune definitions/records definitions/oracle-whole \
+	definitions/migrate definitions/prune definitions/prune-routes \
+	definitions/records definitions/oracle-whole \
 	cluster/members cluster/balancer cluster/mirrored broker/one-target)
 
 .PHONY: check check-brokers check-conservation check-faults check-frameworks check-hazards \
