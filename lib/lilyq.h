@@ -39,7 +39,7 @@ enum lilyq_status {
 };
 
 enum lilyq_input {
-    LILYQ_INPUT_AUTO, /* by the name: ".json", ".toml", else INI */
+    LILYQ_INPUT_AUTO, /* ".json", ".toml" or Lily's headers, else INI */
     LILYQ_INPUT_INI,
     LILYQ_INPUT_JSON,
     LILYQ_INPUT_TOML /* needs lilyq_set_toml_parser() */
