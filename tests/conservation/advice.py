@@ -158,7 +158,9 @@ class Operator:
             if advised(result)[0][0] == "prune" and self.adopt_bindings(result):
                 continue
             result = self.agree_and_run(advised(result)[0])
-            if result.status not in (DONE, KILLED):
+            if result.status == REFUSED and "once it has statistics" in result.stderr:
+                broker.wait_until(self.has_statistics, "the queues have statistics")
+            elif result.status not in (DONE, KILLED):
                 return result
         if result.status == DONE and self.scenario.has_neighbour:
             return self.prune_former()
@@ -183,6 +185,11 @@ class Operator:
             if result and result.status != DONE:
                 return result
         return self.run("diff", "new.json")
+
+    def has_statistics(self):
+        queues = broker.api("GET", f"queues/{self.lilyq.vhost.name}")
+        return all(queue.get("message_bytes") for queue in queues
+                   if queue["name"] in self.scenario.work)
 
     def was_killed(self):
         return any(result.status == KILLED for result in self.results)
