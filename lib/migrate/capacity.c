@@ -339,8 +339,9 @@ static void check_limits(const struct demand *demand, struct lq_diags *diags)
                !surely_fits(demand, after->bytes)) {
         (void)lq_error(diags, NULL,
                        "queue '%s' gets a lower limit in bytes, and the broker "
-                       "does not report the size of its messages: wait until "
-                       "the queues that dead-letter to it are empty",
+                       "does not report the size of its messages: run again "
+                       "once it has statistics, or wait until the queues that "
+                       "dead-letter to it are empty",
                        demand->name);
     } else if (fewer_bytes && after->drops_head &&
                demand->backlog.unsized > 0 &&

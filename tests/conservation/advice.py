@@ -189,7 +189,7 @@ class Operator:
     def has_statistics(self):
         queues = broker.api("GET", f"queues/{self.lilyq.vhost.name}")
         return all(queue.get("message_bytes") for queue in queues
-                   if queue["name"] in self.scenario.work)
+                   if queue["name"] in (*self.scenario.work, "delay"))
 
     def was_killed(self):
         return any(result.status == KILLED for result in self.results)
