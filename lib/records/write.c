@@ -69,6 +69,20 @@ static enum lq_status protect(struct lq_management *api, const char *path,
     return status;
 }
 
+/* Older brokers take a vhost's default type by another name, and ignore ours.
+ */
+static const char *body_of(const struct lq_record_step *step,
+                           struct lq_arena *arena)
+{
+    json_t *const type = json_object_get(step->body, "default_queue_type");
+    json_t *const body = json_copy(step->body);
+
+    if (type && json_object_set(body, "defaultqueuetype", type) != 0) {
+        lq_arena_note(arena, LQ_NOMEM);
+    }
+    return lq_json_print(body, JSON_COMPACT, arena);
+}
+
 static enum lq_status write_record(struct lq_records_job *job,
                                    struct lq_management *api, size_t index)
 {
@@ -76,8 +90,7 @@ static enum lq_status write_record(struct lq_records_job *job,
     const struct lq_record *const record = lq_record_at(job->wanted, index);
     struct lq_record_step *const step = &job->steps[index];
     const char *const path = path_of(record, arena);
-    const char *const body =
-        lq_json_print(json_incref(step->body), JSON_COMPACT, arena);
+    const char *const body = body_of(step, arena);
     struct lq_response response = {.status = 0};
     enum lq_status status = arena->failed
                                 ? LQ_NOMEM
