@@ -109,7 +109,7 @@ def whole_figures(runs):
         _, cpu, memory = medians[job, count]
         ratio = cpu / medians[job, count // 10][1]
         yield f"{job}: CPU for {count} vhosts, to {count // 10}", ratio, 12
-        yield f"{job}: MiB for {count} vhosts", memory, 300
+        yield f"{job}: MiB for {count} vhosts", memory, 180
 
 
 def figures(runs):
@@ -119,7 +119,7 @@ def figures(runs):
                         for file in ("1.json", "10.json"))
         cpu = [statistics.median(run[1] for run in results) for results in (small, large)]
         yield f"{name}: CPU for ten times the objects", cpu[1] / cpu[0], 12
-        yield f"{name}: MiB for ten times the objects", max(run[2] for run in large), 300
+        yield f"{name}: MiB for ten times the objects", max(run[2] for run in large), 230
     seconds = measure_broker(runs)
     for job in "first apply", "apply again", "apply again over AMQP", "diff":
         entries, definitions = (seconds[job, file] for file in FILES)

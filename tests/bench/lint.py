@@ -16,7 +16,7 @@ from pathlib import Path
 
 SIZES = (10_000, 100_000)
 MAX_RATIO = 12
-MAX_MIB = 300
+MAX_MIB = 200
 
 
 def queue(name, **arguments):

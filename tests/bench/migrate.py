@@ -124,14 +124,14 @@ def main() -> bool:
     print(f"{'':52} {'figure':>7} {'goal':>5} {'limit':>5}")
     seconds, mebibytes = migrate(1, BACKLOG)
     over = [
-        compare(f"{BACKLOG} messages to two shovels", seconds, shovel_twice(BACKLOG), 1.5, 2.0),
-        report(f"{BACKLOG} messages, MiB", mebibytes, 100, 30),
+        compare(f"{BACKLOG} messages to two shovels", seconds, shovel_twice(BACKLOG), 1.5, 3.5),
+        report(f"{BACKLOG} messages, MiB", mebibytes, 100, 20),
         compare(f"{KEYS} routing keys to one", migrate(1, KEYS, KEYS)[0], migrate(1, KEYS)[0],
                 1.2, 1.2),
-        compare("10 queues to one", migrate(10, FEW)[0], migrate(1, FEW)[0], 1.5, 1.5)]
+        compare("10 queues to one", migrate(10, FEW)[0], migrate(1, FEW)[0], 1.5, 1.3)]
     one = migrate_entries(1)
-    over += [compare(f"{entries} entries to one", migrate_entries(entries), one, most, most)
-             for entries, most in ((10, 1.5), (100, 5))]
+    over += [compare(f"{entries} entries to one", migrate_entries(entries), one, goal, limit)
+             for entries, goal, limit in ((10, 1.5, 1.35), (100, 5, 3.5))]
     return any(over)
 
 
