@@ -11,7 +11,7 @@
 #include "live/planned.h"
 #include "live/source.h"
 #include "live/system.h"
-#include "model/names.h"
+#include "migrate/temporary.h"
 #include "records/records.h"
 #include "rehearse/scratch.h"
 #include "render/plan.h"
@@ -90,22 +90,10 @@ static void take_exchanges(const struct lq_live *live, struct lq_topology *out)
     }
 }
 
-static bool has_prefix(const char *name, const char *prefix)
-{
-    return name && strncmp(name, prefix, strlen(prefix)) == 0;
-}
-
-static bool is_stand_in(const char *queue)
-{
-    size_t length = 0;
-
-    return lq_name_ends(queue, LQ_TEMPORARY_SUFFIX, &length);
-}
-
 static bool is_exported(const struct lq_live *live, const char *queue)
 {
     return !lq_is_connection_queue(live, queue) &&
-           !lq_is_system_queue(live, queue) && !is_stand_in(queue);
+           !lq_is_system_queue(live, queue) && !lq_is_temporary(queue);
 }
 
 /*
@@ -137,7 +125,7 @@ static void take_queues(const struct lq_live *live, struct lq_diags *diags,
 
         if (is_exported(live, queue->name)) {
             keep(&list, queue->name, queue, live->arena);
-        } else if (is_stand_in(queue->name)) {
+        } else if (lq_is_temporary(queue->name)) {
             lq_warning(diags, NULL,
                        "queue '%s' of vhost '%s' is left out: export again "
                        "when 'lilyq migrate' has finished",
@@ -186,7 +174,7 @@ static void take_policies(const struct lq_live *live, struct lq_topology *out)
         const struct lq_live_policy *const policy =
             lq_live_policy_at(&live->policies, i);
 
-        if (!has_prefix(policy->name, LQ_FORMER_POLICY_PREFIX)) {
+        if (!lq_has_prefix(policy->name, LQ_FORMER_POLICY_PREFIX)) {
             keep(&list, policy->name, policy, live->arena);
         }
     }
@@ -249,7 +237,7 @@ static enum lq_status read_records(struct export_job *job)
         return LQ_REFUSED;
     }
     for (size_t i = 0; i < job->records.items.count; ++i) {
-        if (!has_prefix(items[i]->vhost, LQ_SCRATCH_PREFIX) &&
+        if (!lq_has_prefix(items[i]->vhost, LQ_SCRATCH_PREFIX) &&
             !lq_record_runs_once(items[i])) {
             items[kept++] = items[i];
         }

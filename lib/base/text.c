@@ -446,3 +446,8 @@ bool lq_str_equal_or_null(const char *a, const char *b)
 {
     return a && b ? lq_str_equal(a, b) : a == b;
 }
+
+bool lq_has_prefix(const char *text, const char *prefix)
+{
+    return text && strncmp(text, prefix, strlen(prefix)) == 0;
+}

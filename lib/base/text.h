@@ -95,4 +95,7 @@ bool lq_str_equal(const char *a, const char *b);
 /* The same for texts that may be NULL, which equals only NULL. */
 bool lq_str_equal_or_null(const char *a, const char *b);
 
+/* Whether a text begins with `prefix`; false if the text is NULL. */
+bool lq_has_prefix(const char *text, const char *prefix);
+
 #endif

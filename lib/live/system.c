@@ -12,11 +12,6 @@
 #define PURPOSE_ARGUMENT "x-internal-purpose"
 #define FEDERATION_PREFIX "federation: "
 
-static bool has_prefix(const char *name, const char *prefix)
-{
-    return strncmp(name, prefix, strlen(prefix)) == 0;
-}
-
 /* A system exchange that applications do not bind. */
 static bool is_private_exchange(const struct lq_live *live, const char *name)
 {
@@ -24,7 +19,7 @@ static bool is_private_exchange(const struct lq_live *live, const char *name)
         lq_live_exchange(live, name);
 
     return !*name || lq_name_is_road(name) ||
-           has_prefix(name, FEDERATION_PREFIX) ||
+           lq_has_prefix(name, FEDERATION_PREFIX) ||
            (exchange &&
             lq_live_argument(&exchange->arguments, PURPOSE_ARGUMENT));
 }
@@ -41,7 +36,7 @@ bool lq_is_system_queue(const struct lq_live *live, const char *name)
                                            "stomp-subscription-"};
 
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); ++i) {
-        if (has_prefix(name, prefixes[i])) {
+        if (lq_has_prefix(name, prefixes[i])) {
             return true;
         }
     }

@@ -6,11 +6,6 @@
 
 #include <string.h>
 
-static bool has_prefix(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static const char *shown(struct lq_diags *diags, const char *text)
 {
     return lq_printable(diags->arena, text, strlen(text));
@@ -24,8 +19,8 @@ static bool lapses(const struct lq_queue_facts *before,
     const struct lq_setting was = lq_setting_of(before, argument);
     const struct lq_setting will = lq_setting_of(after, argument);
 
-    return was.policy == policy && !has_prefix(argument, "x-ha-") &&
-           !has_prefix(argument, "x-queue-") &&
+    return was.policy == policy && !lq_has_prefix(argument, "x-ha-") &&
+           !lq_has_prefix(argument, "x-queue-") &&
            will.source != LQ_SET_BY_ARGUMENT &&
            !(will.policy && lq_str_equal(will.policy->name, policy->name)) &&
            !(will.value && lq_str_equal(will.value->text, was.value->text));
@@ -39,7 +34,7 @@ static void warn_of_policy(const struct lq_queue_facts *before,
     struct lq_buffer keys;
     bool any = false;
 
-    if (!policy || has_prefix(policy->name, LQ_OWN_POLICY_PREFIX)) {
+    if (!policy || lq_has_prefix(policy->name, LQ_OWN_POLICY_PREFIX)) {
         return;
     }
     lq_buffer_init(&keys, diags->arena);
