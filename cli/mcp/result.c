@@ -418,6 +418,5 @@ json_t *mcp_result(struct mcp_call *call, const struct mcp_child *child)
     add_rescue_files(&out);
     set(&out, "notice", json_string(notice));
     copy(&out, "untrusted", out.untrusted);
-    mcp_drop_nulls(out.result);
     return call->arena->failed ? NULL : json_incref(out.result);
 }

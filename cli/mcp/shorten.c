@@ -48,24 +48,6 @@ json_t *mcp_cut_texts(json_t *value, size_t most, struct lq_arena *arena)
     return value ? lq_json_map(value, cut_text, &limit) : NULL;
 }
 
-/* NOLINTNEXTLINE(misc-no-recursion): jansson limits the depth */
-void mcp_drop_nulls(json_t *value)
-{
-    void *next = NULL;
-
-    for (size_t i = 0; i < json_array_size(value); ++i) {
-        mcp_drop_nulls(json_array_get(value, i));
-    }
-    for (void *at = json_object_iter(value); at; at = next) {
-        next = json_object_iter_next(value, at);
-        if (json_is_null(json_object_iter_value(at))) {
-            (void)json_object_del(value, json_object_iter_key(at));
-        } else {
-            mcp_drop_nulls(json_object_iter_value(at));
-        }
-    }
-}
-
 bool mcp_mark_truncated(json_t *result, const char *member)
 {
     json_t *const names = json_object_get(result, "truncated");
@@ -122,11 +104,7 @@ bool mcp_shorten(json_t *result, struct lq_arena *arena)
         parent = json_object_get(parent, key);
         key = largest_member(parent, arena);
     }
-    if (arena->failed || !mcp_mark_truncated(result, key) ||
-        json_object_set_new(
-            parent, key, shorter(json_object_get(parent, key), arena)) != 0) {
-        return false;
-    }
-    mcp_drop_nulls(parent);
-    return true;
+    return !arena->failed && mcp_mark_truncated(result, key) &&
+           json_object_set_new(
+               parent, key, shorter(json_object_get(parent, key), arena)) == 0;
 }

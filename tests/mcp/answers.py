@@ -55,7 +55,21 @@ def previews_with_queue_reasons_and_warnings(shop):
         assert any("1 message not returned" in each for each in preview["warnings"])
         preview = server.call("discard", queue="dead", reason="timeout after <n> ms")
         assert preview["count"] == 2
-        assert {"messages": 1} in server.call("discard", queue="dead")["untrusted"]["reasons"]
+        reasons = server.call("discard", queue="dead")["untrusted"]["reasons"]
+        assert {"reason": None, "messages": 1} in reasons
+
+
+def gives_null_for_what_is_unknown(shop):
+    shop.put(1)
+    with Server(shop) as server:
+        row = server.call("list", queue="dead")["untrusted"]["messages"][0]
+        assert (row["event_id"], row["died_at"], row["origin"]["queue"]) == (None, None, None)
+        inspected = server.call("inspect", queue="dead", digest=row["digest"])
+        assert inspected["untrusted"]["summary"]["message_id"] is None
+        groups = server.call("list", queue="dead", groupBy="reason")["untrusted"]["groups"]
+        assert (groups[0]["key"], groups[0]["oldest"]) == (None, None)
+        refused = server.call("retry", "no matching message can be returned", queue="dead")
+        assert refused["untrusted"]["notReturnedMessages"][0]["id"] is None
 
 
 def admits_copies_in_a_preview(shop):
@@ -129,7 +143,7 @@ CASES = {fails_beside_another_reader: BOTH, sees_through_a_misleading_name: API,
          refuses_a_work_queue: API, warns_of_a_queue_of_unknown_purpose: BOTH,
          previews_with_queue_reasons_and_warnings: BOTH, admits_copies_in_a_preview: API,
          says_that_failures_may_follow: API, takes_null_for_an_optional_argument: API,
-         refuses_without_shell_advice: BOTH}
+         refuses_without_shell_advice: BOTH, gives_null_for_what_is_unknown: BOTH}
 
 if __name__ == "__main__":
     raise SystemExit(run_cases(CASES, sys.argv[1:]))

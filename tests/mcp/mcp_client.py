@@ -10,17 +10,33 @@ import broker
 SHELL_TEXT = re.compile(
     r"(^|[\s'(])(--[a-z]|-[a-z]\b)|'lilyq |lilyq dlq|rabbitmq(ctl|admin|-queues)")
 
+# The members that programs index in the rows under "untrusted". They stay, even when null.
+MESSAGE = {"event_id", "died_at", "died_at_source", "reason", "code", "attempt", "schema_version",
+           "content_kind", "bytes", "replays", "verdict", "message_id", "origin", "digest"}
+ORIGIN = {"source", "queue", "exchange", "routing_key", "error_type"}
+MEMBERS = {
+    "queues": {"queue", "ready", "unacknowledged", "missing"},
+    "messages": MESSAGE,
+    "summary": MESSAGE,
+    "groups": {"key", "messages", "oldest", "newest"},
+    "reasons": {"reason", "messages"},
+    "destinations": {"queue", "messages", "consumers", "routing_key_changed", "replay_exchange"},
+    "notReturned": {"queue", "messages", "reason"},
+    "notReturnedMessages": {"digest", "id", "queue", "reason"},
+}
 
-def has_null(value):
-    """Whether any object in a JSON value has a member that is null."""
-    if isinstance(value, dict):
-        return any(each is None or has_null(each) for each in value.values())
-    return isinstance(value, list) and any(map(has_null, value))
+
+def check_members(result):
+    """Every row of every answer has all of its members."""
+    for name, members in MEMBERS.items():
+        rows = result.get("untrusted", {}).get(name) or []
+        for row in rows if isinstance(rows, list) else [rows]:
+            assert members <= row.keys(), (name, members - row.keys())
+            assert "origin" not in members or ORIGIN <= row["origin"].keys(), row
 
 
 def check_wording(result):
-    """Every answer is for a model: it has no null members, commands or options."""
-    assert not has_null(result), result
+    """Every answer is for a model: it has no commands or options."""
     notes = result.get("untrusted", {}).get("notes", "")
     assert "warning:" not in notes, result
     texts = [each for each in result.values() if isinstance(each, str)]
@@ -69,6 +85,7 @@ class Server(subprocess.Popen):
         result = answer["result"]["structuredContent"]
         assert json.loads(answer["result"]["content"][0]["text"]) == result
         assert answer["result"]["isError"] == ("error" in result)
+        check_members(result)
         check_wording(result)
         return result
 
