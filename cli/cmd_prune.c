@@ -19,6 +19,12 @@ static const struct option_row expect_option = {
     .help =
         "how many queues you expect to delete; if the number differs, nothing "
         "is done"};
+static const struct option_row max_steps_option = {
+    .name = "max-steps",
+    .kind = OPTION_TEXT,
+    .metavar = "COUNT",
+    .help = "do nothing if there are more steps; unlike '--expect', this also "
+            "counts bindings, exchanges and policies"};
 static const struct option_row against_option = {
     .name = "against",
     .kind = OPTION_INPUT_FILE,
@@ -45,9 +51,11 @@ static const struct option_row no_owns_vhost_option = {
     .help = "allow other topologies, even if [broker] owns_vhost is set"};
 
 static const struct option_row *const options[] = {
-    &expect_option,        &against_option,       &only_option,
-    &move_letters_option,  &steps_no_lock_option, &owns_vhost_option,
-    &no_owns_vhost_option, &option_no_policies,   NULL};
+    &expect_option,       &max_steps_option,
+    &against_option,      &only_option,
+    &move_letters_option, &steps_no_lock_option,
+    &owns_vhost_option,   &no_owns_vhost_option,
+    &option_no_policies,  NULL};
 
 /* Shows the steps at a terminal, and asks for the number of queues. */
 static bool ask(const struct invocation *invocation, size_t queues)
@@ -74,7 +82,17 @@ static bool agree(struct invocation *invocation,
                   const struct lilyq_steps_report *found)
 {
     size_t expected = 0;
+    size_t max_steps = SIZE_MAX;
 
+    (void)acting_count(invocation, &max_steps_option, 0, &max_steps);
+    if (found->steps > max_steps) {
+        report_error(&invocation->reporter,
+                     "found %s instead of at most %zu, which '--dry-run' "
+                     "shows; nothing was changed",
+                     words_count(invocation->arena, found->steps, "step"),
+                     max_steps);
+        return false;
+    }
     if (!option_text(invocation, &expect_option)) {
         return steps_reviewed(invocation) || ask(invocation, found->queues);
     }
@@ -92,9 +110,10 @@ static bool agree(struct invocation *invocation,
 /* Whether somebody can agree: by an option, or at a terminal. */
 static bool can_agree(const struct invocation *invocation)
 {
-    size_t expected = 0;
+    size_t count = 0;
 
-    if (!acting_count(invocation, &expect_option, 0, &expected)) {
+    if (!acting_count(invocation, &expect_option, 0, &count) ||
+        !acting_count(invocation, &max_steps_option, 0, &count)) {
         return false;
     }
     if (option_text(invocation, &expect_option) || steps_reviewed(invocation) ||

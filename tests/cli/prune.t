@@ -26,6 +26,7 @@ refuses() {
 
 refuses "'--expect COUNT' is required without a terminal; '--dry-run' counts the queues"
 refuses "'--expect' must be a whole number, at least 0, not 'few'" --expect few
+refuses "'--max-steps' must be a whole number, at least 0, not 'few'" --expect 0 --max-steps few
 refuses "give its URL with '--management-url'" --dry-run
 
 done_testing

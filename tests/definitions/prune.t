@@ -38,6 +38,10 @@ like "$status $out" "^3 .*unbind exchange 'shop' from exchange 'in' with key '#'
     'further bindings are shown'
 on_broker prune base.json
 exits 2 'and need an agreement'
+before=$(contents)
+on_broker prune base.json --expect 0 --max-steps 2
+like "$status $err" '^4 .*found 3 steps instead of at most 2' "'--max-steps' counts bindings"
+is "$(contents)" "$before" 'and keeps them all'
 on_broker prune base.json --expect 0
 exits 0 'they go'
 is "$(contents)" "$wanted" 'but not their twins without arguments'
