@@ -163,8 +163,7 @@ static void copy_exchanges(const struct lq_topology_part *part, struct lq_arena 
         struct lq_exchange exchange = whole->exchanges[i];
         const bool of_entries = i < out->entries->exchange_count;
 
-        if (!of_entries && exchange.logical) {
-            exchange.place = &exchange.logical->entry->place;
+        if (!of_entries) {
             exchange.logical = NULL;
         }
         if (of_entries || lq_map_get(&part->exchanges, exchange.name)) {

@@ -294,7 +294,8 @@ static unsigned parts_of(const struct lq_topology *plan)
                      : 0U;
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        parts |= plan->queues[i].external ? 0U : LQ_LIVE_HAS_QUEUES;
+        parts |=
+            plan->queues[i].ownership != LQ_EXTERNAL ? LQ_LIVE_HAS_QUEUES : 0U;
     }
     return parts;
 }

@@ -214,7 +214,7 @@ static void forget_external(const struct lq_topology *plan,
         struct lq_live_exchange *const item =
             lq_map_get(&live->exchange_index, exchange->name);
 
-        if (item && exchange->place && exchange->ownership == LQ_EXTERNAL &&
+        if (item && !exchange->logical && exchange->ownership == LQ_EXTERNAL &&
             !lq_name_is_reserved(exchange->name)) {
             item->type = "unknown";
         }

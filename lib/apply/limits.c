@@ -9,7 +9,7 @@
 static bool is_to_create(const struct lq_job *job, size_t index)
 {
     return job->report->queues[index].result == LQ_NOT_DONE &&
-           lq_is_managed(lq_queue_owner(&job->plan->queues[index]));
+           lq_is_managed(job->plan->queues[index].ownership);
 }
 
 static void refuse(struct lq_job *job, size_t index, const char *reason)
@@ -129,10 +129,10 @@ static void check_queues(struct lq_job *job, struct lq_version broker)
         if (text) {
             refuse(job, i, text);
         }
-        if (text && (queue->place || !told)) {
+        if (text && (!queue->logical || !told)) {
             lq_error(job->stages.diags, queue->place, "queue '%s': %s",
                      queue->name, text);
-            told = told || !queue->place;
+            told = told || queue->logical;
         }
         if (lq_has_violation(&violations, LQ_DEPRECATED_LOCATOR)) {
             check_locator(job, i, broker);
@@ -177,7 +177,6 @@ static void check_binding(struct lq_job *job, size_t index, const char *type,
     }
 }
 
-/* The bindings of entries are to direct exchanges, which take any key. */
 static void check_bindings(struct lq_job *job, struct lq_version broker)
 {
     const struct lq_topology *const plan = job->plan;
@@ -191,7 +190,8 @@ static void check_bindings(struct lq_job *job, struct lq_version broker)
     for (size_t i = 0; i < plan->binding_count; ++i) {
         const struct lq_binding *const binding = &plan->bindings[i];
 
-        if (binding->place && job->report->bindings[i].result == LQ_NOT_DONE) {
+        if (lq_is_managed(binding->ownership) &&
+            job->report->bindings[i].result == LQ_NOT_DONE) {
             check_binding(job, i, source_type(job, &index, binding->source),
                           broker);
         }

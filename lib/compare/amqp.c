@@ -73,7 +73,7 @@ static enum lq_status prepare(struct run *run)
         run->seen[exchanges + i] = (struct seen){
             .request = {LQ_CHECK_QUEUE, {.queue = &plan->queues[i]}},
             .meaning.kind = LQ_MEANS_NOTHING,
-            .managed = is_managed(lq_queue_owner(&plan->queues[i]))};
+            .managed = is_managed(plan->queues[i].ownership)};
     }
     return lq_stages_reserve(run->stages, run->count);
 }
@@ -423,7 +423,7 @@ static void add_binding(const struct run *run, const struct lq_binding *binding)
     struct lq_finding finding = lq_about_binding(binding);
 
     finding.code = !missing ? LQ_BINDING_NOT_SEEN
-                   : is_managed(lq_owner(binding->logical))
+                   : is_managed(binding->ownership)
                        ? LQ_BINDING_MISSING
                        : LQ_EXTERNAL_BINDING_MISSING;
     add(run, &finding);

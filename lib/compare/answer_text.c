@@ -125,17 +125,21 @@ static const char *name_of(const struct lq_request *request)
                                          : request->of.queue->name;
 }
 
-static const struct lq_place *place_of(const struct lq_request *request)
+/* A finding about the exchange or queue of a request, without a code yet. */
+static struct lq_finding about(const struct lq_request *request)
 {
-    return lq_is_about_exchange(request) ? request->of.exchange->place
-                                         : request->of.queue->place;
+    return lq_is_about_exchange(request)
+               ? lq_about_exchange(request->of.exchange)
+               : lq_about_queue(request->of.queue);
 }
 
 const char *lq_absence_text(const struct lq_request *request)
 {
-    return place_of(request)
-               ? "is bound, but neither the file nor the broker has it"
-               : "is external, but does not exist";
+    const struct lq_finding finding = about(request);
+
+    return LQ_FROM_ENTRY(&finding)
+               ? "is external, but does not exist"
+               : "is bound, but neither the file nor the broker has it";
 }
 
 const char *lq_answer_words(const struct lq_answer *answer)
@@ -151,14 +155,11 @@ static const char *shown(struct lq_arena *arena, const char *text)
 /* What to do about a difference. */
 static const char *advice(const struct lq_request *request)
 {
-    const struct lq_finding finding = {
-        .code = lq_is_about_exchange(request) ? LQ_EXCHANGE_PROPERTY_DIFFERENT
-                                              : LQ_QUEUE_PROPERTY_DIFFERENT,
-        .role = lq_is_about_exchange(request) ? request->of.exchange->role
-                                              : request->of.queue->role,
-        .place = place_of(request),
-    };
+    struct lq_finding finding = about(request);
 
+    finding.code = lq_is_about_exchange(request)
+                       ? LQ_EXCHANGE_PROPERTY_DIFFERENT
+                       : LQ_QUEUE_PROPERTY_DIFFERENT;
     return lq_finding_advice(&finding);
 }
 

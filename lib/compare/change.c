@@ -102,7 +102,7 @@ static bool was_external(const struct change *change,
         return exchange && exchange->ownership == LQ_EXTERNAL;
     case LQ_QUEUE:
         queue = lq_map_get(&change->old_queues, finding->name);
-        return queue && lq_queue_owner(queue) == LQ_EXTERNAL;
+        return queue && queue->ownership == LQ_EXTERNAL;
     case LQ_BINDING:
     case LQ_POLICY:
     case LQ_VHOST:
@@ -178,7 +178,7 @@ static void compare_queue_owner(const struct change *change,
                                  after->logical->entry->name))) {
         return;
     }
-    add_owner(change, about, lq_queue_owner(before), lq_queue_owner(after));
+    add_owner(change, about, before->ownership, after->ownership);
 }
 
 static void compare_owners(const struct change *change)
@@ -200,11 +200,11 @@ static void leave(const struct change *change, struct lq_finding about,
     /* a line of the former file would mislead */
     static const struct lq_place removed;
 
+    about.place = &removed;
     if (about.logical) {
         about.logical =
             lq_map_get(&change->new_logicals, about.logical->entry->name);
-    } else {
-        about.place = &removed;
+        about.place = NULL;
     }
     add(change, about, code);
 }
@@ -224,8 +224,8 @@ static void leave_queue(const struct change *change,
 {
     if (!lq_live_queue(&change->new, before->name)) {
         leave(change, lq_about_queue(before),
-              lq_queue_owner(before) == LQ_EXTERNAL ? LQ_EXTERNAL_QUEUE_DROPPED
-                                                    : LQ_QUEUE_ORPHANED);
+              before->ownership == LQ_EXTERNAL ? LQ_EXTERNAL_QUEUE_DROPPED
+                                               : LQ_QUEUE_ORPHANED);
     }
 }
 
@@ -239,10 +239,9 @@ static void leave_binding(const struct change *change,
 
     if (lq_binding_index_has(kept, before) != LQ_LIVE_YES) {
         leave(change, lq_about_binding(before),
-              lq_owner(before->logical) == LQ_EXTERNAL
-                  ? LQ_EXTERNAL_BINDING_DROPPED
-              : keeps_queue ? LQ_BINDING_LEFT
-                            : LQ_BINDING_ORPHANED);
+              before->ownership == LQ_EXTERNAL ? LQ_EXTERNAL_BINDING_DROPPED
+              : keeps_queue                    ? LQ_BINDING_LEFT
+                                               : LQ_BINDING_ORPHANED);
     }
 }
 

@@ -169,7 +169,7 @@ static void check_queue(struct lq_differ *differ, const struct lq_queue *queue)
 {
     const struct lq_live_queue *const actual =
         lq_live_queue(differ->live, queue->name);
-    const bool external = lq_queue_owner(queue) == LQ_EXTERNAL;
+    const bool external = queue->ownership == LQ_EXTERNAL;
 
     differ->about = lq_about_queue(queue);
     if (!actual && !lq_live_has(differ->live, LQ_LIVE_HAS_QUEUES)) {
@@ -273,7 +273,7 @@ static void check_binding(struct lq_differ *differ,
     case LQ_LIVE_NO:
         break;
     }
-    lq_differ_add(differ, lq_owner(binding->logical) == LQ_EXTERNAL
+    lq_differ_add(differ, binding->ownership == LQ_EXTERNAL
                               ? LQ_EXTERNAL_BINDING_MISSING
                               : LQ_BINDING_MISSING);
 }
@@ -427,7 +427,7 @@ static bool may_be_noted(const struct lq_queue *planned,
         lq_live_queue(live, planned->name);
     const int64_t bound = actual ? actual_bound(planned, actual) : 0;
 
-    return actual && lq_queue_owner(planned) != LQ_EXTERNAL &&
+    return actual && planned->ownership != LQ_EXTERNAL &&
            ((planned->role == LQ_ROLE_RETRY && actual->consumed) ||
             (bound > 0 && is_near(live->messages, bound)));
 }
@@ -486,7 +486,7 @@ void lq_diff_notes(const struct lq_topology *plan, const struct lq_live *live,
             about.code = LQ_QUEUE_LEADERLESS;
             lq_diff_add(diff, &about, arena);
         } else if (actual && actual->counted &&
-                   lq_queue_owner(planned) != LQ_EXTERNAL) {
+                   planned->ownership != LQ_EXTERNAL) {
             note_queue(planned, actual, arena, diff);
         }
     }

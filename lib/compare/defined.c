@@ -69,18 +69,21 @@ static void note_planned(struct undefined_search *search)
 
     for (size_t i = 0; i < plan->exchange_count; ++i) {
         note(search, LQ_EXCHANGE, plan->exchanges[i].name,
-             planned(plan->exchanges[i].place, plan->exchanges[i].ownership));
+             planned(plan->exchanges[i].logical ? NULL
+                                                : plan->exchanges[i].place,
+                     plan->exchanges[i].ownership));
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
 
         note(search, LQ_QUEUE, queue->name,
-             planned(queue->place, lq_queue_owner(queue)));
+             planned(queue->logical ? NULL : queue->place, queue->ownership));
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
         note(search, LQ_BINDING,
              lq_planned_binding_id(&plan->bindings[i], search->arena),
-             planned(plan->bindings[i].place, LQ_FRAMEWORK_MANAGED));
+             planned(plan->bindings[i].logical ? NULL : plan->bindings[i].place,
+                     LQ_FRAMEWORK_MANAGED));
     }
 }
 

@@ -168,7 +168,7 @@ struct lq_finding {
     bool irreplaceable; /* migrate would refuse the queue */
     bool by_name;       /* it would unless the publishers have stopped */
     const char *advice; /* NULL: that of the code */
-    const struct lq_place *place; /* in a definitions file, or NULL */
+    const struct lq_place *place; /* of what is planned, or NULL */
     const char *vhost;            /* in a diff of several; else NULL */
 };
 

@@ -270,7 +270,7 @@ static const struct effect_words *words_of(const struct lq_finding *finding)
               "exclude it from that policy, or add the policy to the file");
     const struct effect_words *found = &other;
 
-    if (finding->place) {
+    if (!LQ_FROM_ENTRY(finding)) {
         return &defined;
     }
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); ++i) {
@@ -315,7 +315,7 @@ static bool is_defined(const struct shadow *shadow,
     const struct lq_array *const listed =
         &shadow->defined.live->operator_policies;
 
-    if (!policy || !shadow->differ.about.place) {
+    if (!policy || shadow->differ.about.logical) {
         return false;
     }
     for (size_t i = 0; by_operator && i < listed->count; ++i) {
@@ -397,7 +397,7 @@ static void add(struct shadow *shadow, enum lq_finding_code code,
 {
     struct lq_side_value found = lq_actual_value(value->value);
 
-    if (!shadow->differ.about.place &&
+    if (shadow->differ.about.logical &&
         lq_str_equal(found.text, "reject-publish-dlx")) {
         found = lq_text_value("drop-head");
     }
@@ -412,7 +412,7 @@ static struct lq_queue_facts expected_facts(const struct shadow *shadow,
                                             struct lq_queue_facts facts)
 {
     facts.in_force = (struct lq_in_force){0};
-    if (shadow->differ.about.place) {
+    if (!shadow->differ.about.logical) {
         lq_arena_note(shadow->differ.arena,
                       lq_policies_find(&shadow->defined, facts.target,
                                        shadow->differ.about.name,
@@ -444,7 +444,7 @@ static void check_key(struct shadow *shadow, const struct key *key,
         lq_argument_of_key(actual->planned, key->name);
     const struct lq_setting value = lq_setting_of(actual, key->name);
     const struct lq_setting meant = lq_setting_of(expected, key->name);
-    const bool stated = shadow->differ.about.place &&
+    const bool stated = !shadow->differ.about.logical &&
                         (meant.policy || (argument && !value.text));
     struct lq_side_value wanted = lq_no_value;
 
@@ -515,15 +515,15 @@ static void check_all(struct shadow *shadow, const struct lq_topology *plan)
         const struct lq_exchange *const exchange = &plan->exchanges[i];
 
         if (exchange->ownership != LQ_EXTERNAL &&
-            !(exchange->place && plan->skips_policies)) {
+            (exchange->logical || !plan->skips_policies)) {
             check_exchange(shadow, exchange);
         }
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
 
-        if (lq_queue_owner(queue) != LQ_EXTERNAL &&
-            !(queue->place && plan->skips_policies)) {
+        if (queue->ownership != LQ_EXTERNAL &&
+            (queue->logical || !plan->skips_policies)) {
             check_queue(shadow, queue);
         }
     }

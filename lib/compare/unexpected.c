@@ -256,7 +256,7 @@ static void check_destination(const struct extras *extras,
         const struct lq_binding *const planned =
             lq_own_binding_to(&extras->own, binding->destination);
 
-        if (planned && lq_owner(planned->logical) != LQ_EXTERNAL) {
+        if (planned && planned->ownership != LQ_EXTERNAL) {
             about.role = planned->role;
             about.logical = planned->logical;
         }
@@ -309,8 +309,7 @@ static const struct lq_binding *stood_in_for(const struct extras *extras,
         planned = lq_own_binding_to(&extras->own,
                                     lq_strndup(extras->arena, queue, length));
     }
-    return planned && lq_owner(planned->logical) != LQ_EXTERNAL ? planned
-                                                                : NULL;
+    return planned && planned->ownership != LQ_EXTERNAL ? planned : NULL;
 }
 
 /* Adds a main queue's planned binding that exists with arguments. */
@@ -321,8 +320,7 @@ static bool check_duplicate(const struct extras *extras,
         lq_own_binding_to(&extras->own, binding->destination);
     struct lq_finding about = lq_about_binding(planned);
 
-    if (planned->role != LQ_ROLE_MAIN ||
-        lq_owner(planned->logical) == LQ_EXTERNAL) {
+    if (planned->role != LQ_ROLE_MAIN || planned->ownership == LQ_EXTERNAL) {
         return false;
     }
     add_binding(extras, binding, &about, LQ_BINDING_DUPLICATE);

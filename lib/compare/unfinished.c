@@ -95,8 +95,7 @@ void lq_probe_unfinished(const struct lq_topology *plan,
     for (size_t i = 0; i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
 
-        if (queue->role != LQ_ROLE_RETRY &&
-            lq_owner(queue->logical) != LQ_EXTERNAL) {
+        if (queue->role != LQ_ROLE_RETRY && queue->ownership != LQ_EXTERNAL) {
             add_probe(&stages, queue, &probes[i]);
         }
     }

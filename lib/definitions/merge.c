@@ -152,10 +152,9 @@ static void add_exchange(struct object_merge *merge,
     if (earlier && earlier->ownership == LQ_EXTERNAL) {
         *earlier = *exchange;
     } else if (earlier) {
-        report_duplicate(
-            merge, object, exchange_difference(earlier, exchange, merge->arena),
-            LQ_FROM_ENTRY(earlier) ? &earlier->logical->entry->place
-                                   : earlier->place);
+        report_duplicate(merge, object,
+                         exchange_difference(earlier, exchange, merge->arena),
+                         earlier->place);
     }
 }
 
@@ -166,13 +165,12 @@ static void add_queue(struct object_merge *merge,
     struct lq_queue *const earlier =
         add(merge, object->kind, queue->name, queue);
 
-    if (earlier && lq_queue_owner(earlier) == LQ_EXTERNAL) {
+    if (earlier && earlier->ownership == LQ_EXTERNAL) {
         *earlier = *queue;
     } else if (earlier) {
-        report_duplicate(
-            merge, object, queue_difference(earlier, queue, merge->arena),
-            LQ_FROM_ENTRY(earlier) ? &earlier->logical->entry->place
-                                   : earlier->place);
+        report_duplicate(merge, object,
+                         queue_difference(earlier, queue, merge->arena),
+                         earlier->place);
     }
 }
 
@@ -196,9 +194,13 @@ static void require_end(struct object_merge *merge,
                         bool is_exchange)
 {
     const struct lq_exchange exchange = {
-        .name = name, .ownership = LQ_EXTERNAL, .place = place};
-    const struct lq_queue queue = {
-        .name = name, .durable = true, .place = place, .external = true};
+        .name = name, .ownership = LQ_EXTERNAL, .place = place, .group = name};
+    const struct lq_queue queue = {.name = name,
+                                   .durable = true,
+                                   .place = place,
+                                   .group = name,
+                                   .locked = name,
+                                   .ownership = LQ_EXTERNAL};
     const bool defined = is_exchange
                              ? add(merge, LQ_OBJECT_EXCHANGE, name, &exchange)
                              : add(merge, LQ_OBJECT_QUEUE, name, &queue);
@@ -253,15 +255,13 @@ static void add_binding(struct object_merge *merge,
         add(merge, object->kind, lq_planned_binding_id(binding, merge->arena),
             binding);
 
-    if (earlier && lq_owner(earlier->logical) == LQ_EXTERNAL) {
+    if (earlier && earlier->ownership == LQ_EXTERNAL) {
         *earlier = *binding;
     }
     require_end(merge, binding->place, binding->source, true);
     require_end(merge, binding->place, binding->destination,
                 binding->to_exchange);
     check_weight(merge, object);
-    if (!earlier) {
-    }
 }
 
 static void add_entries(struct object_merge *merge,

@@ -114,7 +114,9 @@ static void read_queue(struct file_reader *reader, json_t *value,
     lq_read_queue(&reader->intake, value, &found);
     out->as.queue = lq_planned_queue_of(&found, reader->arena);
     out->as.queue.place = &out->place;
-    out->as.queue.external = is_external(value);
+    if (is_external(value)) {
+        out->as.queue.ownership = LQ_EXTERNAL;
+    }
     if (!lq_check_ok(&reader->intake.check)) {
         return;
     }

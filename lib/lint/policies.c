@@ -196,7 +196,7 @@ static enum lq_status match(const struct misfit *misfit, void *pattern,
     const struct lq_matcher *const matcher = misfit->run->settings->matcher;
 
     *out = LQ_MATCH_NO;
-    return lq_owner(queue->logical) == LQ_FRAMEWORK_MANAGED &&
+    return queue->ownership == LQ_FRAMEWORK_MANAGED &&
                    lq_target_of(queue->logical->entry->queue_type) ==
                        misfit->target
                ? matcher->match(matcher->context, pattern, queue->name, out)

@@ -195,7 +195,7 @@ static void find_places(struct lq_vhost_lint *lint)
         const struct lq_queue_node *const node =
             lq_graph_node(graph, queue->name);
 
-        if (node && !queue->external && !queue->logical) {
+        if (node && queue->ownership != LQ_EXTERNAL && !queue->logical) {
             lint->places[node - graph->nodes] = queue->place;
         }
     }

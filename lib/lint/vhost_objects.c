@@ -184,7 +184,7 @@ static void check_input(struct object_lint *check,
         const struct lq_queue *const queue = &plan->queues[i];
         const char *const type = lq_queue_type_name(queue);
 
-        if (queue->place) {
+        if (!queue->logical) {
             check_queue(check, queue, type ? type : plan->default_queue_type);
         }
     }

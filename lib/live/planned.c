@@ -88,7 +88,7 @@ struct lq_exchange lq_planned_exchange_of(const struct lq_live_exchange *found,
 {
     return (struct lq_exchange){
         .name = found->name,
-        .ownership = LQ_FRAMEWORK_MANAGED,
+        .group = found->name,
         .type = found->type,
         .transient = found->durable == LQ_LIVE_NO,
         .auto_delete = found->auto_delete == LQ_LIVE_YES,
@@ -101,6 +101,8 @@ struct lq_queue lq_planned_queue_of(const struct lq_live_queue *found,
                                     struct lq_arena *arena)
 {
     return (struct lq_queue){.name = found->name,
+                             .group = found->name,
+                             .locked = found->name,
                              .durable = found->durable != LQ_LIVE_NO,
                              .auto_delete = found->auto_delete == LQ_LIVE_YES,
                              .arguments =
@@ -139,6 +141,7 @@ struct lq_binding *lq_planned_binding_of(const struct lq_live_binding *binding,
             (struct lq_binding){.source = binding->source,
                                 .destination = binding->destination,
                                 .routing_key = binding->routing_key,
+                                .group = binding->destination,
                                 .to_exchange = binding->to_exchange,
                                 .arguments = arguments,
                                 .argument_count = binding->arguments.count};

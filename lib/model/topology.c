@@ -6,6 +6,44 @@
 
 #include <string.h>
 
+struct lq_queue lq_entry_queue(const struct lq_logical *logical,
+                               enum lq_role role, const char *name)
+{
+    return (struct lq_queue){.name = name,
+                             .role = role,
+                             .logical = logical,
+                             .place = &logical->entry->place,
+                             .group = logical->entry->name,
+                             .locked = logical->dead_letter_queue,
+                             .ownership = lq_owner(logical),
+                             .max_message_bytes =
+                                 logical->entry->max_message_size_bytes};
+}
+
+struct lq_binding lq_entry_binding(const struct lq_queue *queue,
+                                   const char *source, const char *routing_key)
+{
+    return (struct lq_binding){.source = source,
+                               .destination = queue->name,
+                               .routing_key = routing_key,
+                               .role = queue->role,
+                               .ownership = queue->ownership,
+                               .logical = queue->logical,
+                               .place = queue->place,
+                               .group = queue->group};
+}
+
+struct lq_exchange lq_entry_exchange(const struct lq_logical *logical,
+                                     enum lq_role role, const char *name)
+{
+    return (struct lq_exchange){.name = name,
+                                .ownership = lq_owner(logical),
+                                .role = role,
+                                .logical = logical,
+                                .place = &logical->entry->place,
+                                .group = logical->entry->name};
+}
+
 const char *lq_exchange_type(const struct lq_exchange *exchange)
 {
     if (exchange->for_replay) {

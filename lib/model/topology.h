@@ -35,9 +35,17 @@ struct lq_argument {
 struct lq_logical;
 
 /*
- * An exchange, queue or binding comes from an entry and has a `logical`, or
- * from a definitions file and has a `place`. Those of entries leave `place` and
- * the members after it zero.
+ * Every exchange, queue and binding of a plan has these members, whether an
+ * entry or a definitions file gives it:
+ *
+ * - `place`: where the input has it.
+ * - `group`: the name under which it is chosen, migrated and reported. That is
+ *   the name of its entry, or else its own; for a binding, its destination's.
+ * - `ownership`: an external one must exist, but is never declared.
+ * - `role`: what it is for. A definitions file does not say, so all of its
+ *   objects are LQ_ROLE_MAIN.
+ *
+ * `logical` is NULL unless an entry gives it, and is for code that knows v2.
  */
 struct lq_exchange {
     const char *name;
@@ -46,6 +54,7 @@ struct lq_exchange {
     const struct lq_logical *logical; /* where the name first appears */
     bool for_replay; /* fanout and auto-delete instead; never in a plan */
     const struct lq_place *place;
+    const char *group;
     const char *type; /* NULL: direct */
     bool transient;
     bool auto_delete;
@@ -64,7 +73,10 @@ struct lq_queue {
     size_t argument_count;
     const struct lq_logical *logical;
     const struct lq_place *place;
-    bool external;      /* the file binds it, but does not define it */
+    const char *group;
+    const char *locked; /* the queue whose lock stands for the whole group */
+    enum lq_ownership ownership;
+    uint64_t max_message_bytes; /* of one that it may get; 0: unknown */
     bool default_typed; /* x-queue-type is the default of the file's vhost */
 };
 
@@ -73,8 +85,10 @@ struct lq_binding {
     const char *destination;
     const char *routing_key;
     enum lq_role role; /* of the destination */
+    enum lq_ownership ownership;
     const struct lq_logical *logical;
     const struct lq_place *place;
+    const char *group;
     bool to_exchange;                    /* the destination is an exchange */
     const struct lq_argument *arguments; /* in the order of their keys */
     size_t argument_count;
@@ -82,9 +96,9 @@ struct lq_binding {
 
 /*
  * Whether a planned exchange, queue or binding, or a finding about one, comes
- * from an entry. Only what knows v2, or words advice, should need to ask.
+ * from an entry. So does a finding without a place, such as what an entry left.
  */
-#define LQ_FROM_ENTRY(object) ((object)->place == NULL)
+#define LQ_FROM_ENTRY(object) ((object)->logical || !(object)->place)
 
 /* What a policy is for. All but the first kind are lilyq's own. */
 enum lq_policy_kind {
@@ -211,8 +225,20 @@ static inline enum lq_ownership lq_owner(const struct lq_logical *logical)
 /* The same for a queue that may come from a definitions file. */
 static inline enum lq_ownership lq_queue_owner(const struct lq_queue *queue)
 {
-    return queue->external ? LQ_EXTERNAL : lq_owner(queue->logical);
+    return queue->ownership;
 }
+
+/* A queue of an entry, without its flags and arguments. */
+struct lq_queue lq_entry_queue(const struct lq_logical *logical,
+                               enum lq_role role, const char *name);
+
+/* The binding of an entry's queue. */
+struct lq_binding lq_entry_binding(const struct lq_queue *queue,
+                                   const char *source, const char *routing_key);
+
+/* An exchange that an entry is the first to name. */
+struct lq_exchange lq_entry_exchange(const struct lq_logical *logical,
+                                     enum lq_role role, const char *name);
 
 /* "direct", "topic", ... */
 const char *lq_exchange_type(const struct lq_exchange *exchange);

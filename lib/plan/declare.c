@@ -83,18 +83,11 @@ static enum lq_status add_exchanges_of(struct lq_draft *draft,
     const struct lq_entry *const entry = logical->entry;
     const bool named = lq_entry_sound(entry, lq_field_bit(LQ_EXCHANGE_NAME));
     const struct lq_exchange exchanges[] = {
-        {.name = named ? entry->exchange_name : NULL,
-         .ownership = lq_owner(logical),
-         .role = LQ_ROLE_MAIN,
-         .logical = logical},
-        {.name = logical->retry_exchange,
-         .ownership = lq_owner(logical),
-         .role = LQ_ROLE_RETRY,
-         .logical = logical},
-        {.name = logical->dead_letter_exchange,
-         .ownership = lq_owner(logical),
-         .role = LQ_ROLE_DEAD_LETTER,
-         .logical = logical},
+        lq_entry_exchange(logical, LQ_ROLE_MAIN,
+                          named ? entry->exchange_name : NULL),
+        lq_entry_exchange(logical, LQ_ROLE_RETRY, logical->retry_exchange),
+        lq_entry_exchange(logical, LQ_ROLE_DEAD_LETTER,
+                          logical->dead_letter_exchange),
     };
     enum lq_status status = LQ_OK;
 
@@ -196,8 +189,8 @@ static enum lq_status add_queues_of(struct lq_draft *draft,
                                     struct lq_map *names,
                                     const struct lq_logical *logical)
 {
-    struct lq_queue queue = {
-        .name = logical->entry->name, .role = LQ_ROLE_MAIN, .logical = logical};
+    struct lq_queue queue =
+        lq_entry_queue(logical, LQ_ROLE_MAIN, logical->entry->name);
     enum lq_status status = add_queue(draft, names, &queue);
 
     queue.role = LQ_ROLE_RETRY;
@@ -332,11 +325,7 @@ static void complete(struct lq_draft *draft, const struct arguments *arguments,
     queue->arguments = arguments->items;
     queue->argument_count = arguments->count;
     draft->bindings[draft->binding_count++] =
-        (struct lq_binding){.source = source,
-                            .destination = queue->name,
-                            .routing_key = routing_key,
-                            .role = queue->role,
-                            .logical = queue->logical};
+        lq_entry_binding(queue, source, routing_key);
 }
 
 static enum lq_status begin(struct lq_draft *draft, size_t most,

@@ -60,14 +60,14 @@ static void add_declarations(struct collector *collector,
         }
     }
     for (size_t i = 0; i < topology->queue_count; ++i) {
-        if (lq_owner(topology->queues[i].logical) == LQ_FRAMEWORK_MANAGED) {
+        if (topology->queues[i].ownership == LQ_FRAMEWORK_MANAGED) {
             add_queue_declaration(collector, &topology->queues[i]);
         }
     }
     for (size_t i = 0; i < topology->binding_count; ++i) {
         const struct lq_binding *const binding = &topology->bindings[i];
 
-        if (lq_owner(binding->logical) == LQ_FRAMEWORK_MANAGED) {
+        if (binding->ownership == LQ_FRAMEWORK_MANAGED) {
             add(collector, LQ_WRITE, binding->destination);
             add(collector, LQ_READ, binding->source);
         }
@@ -95,7 +95,7 @@ static void add_checks(struct collector *collector,
         }
     }
     for (size_t i = 0; i < topology->queue_count; ++i) {
-        if (lq_owner(topology->queues[i].logical) == LQ_EXTERNAL) {
+        if (topology->queues[i].ownership == LQ_EXTERNAL) {
             add_sight(collector, topology->queues[i].name);
         }
     }

@@ -386,41 +386,54 @@ static enum lq_role take_role(struct plan_reader *reader, const json_t *object,
 static void read_exchange(struct plan_reader *reader, const json_t *object,
                           void *item)
 {
+    const char *const name = take_name(&reader->check, object, "name");
+    const enum lq_ownership ownership = take_owner(&reader->check, object);
+    const enum lq_role role = take_role(reader, object, "retry");
+    const struct lq_logical *const logical = take_logical(reader, object);
     struct lq_exchange *const out = item;
 
-    out->name = take_name(&reader->check, object, "name");
-    out->ownership = take_owner(&reader->check, object);
-    out->role = take_role(reader, object, "retry");
-    out->logical = take_logical(reader, object);
-    note(reader, &reader->exchanges, object, out->name, out);
+    if (logical) {
+        *out = lq_entry_exchange(logical, role, name);
+        out->ownership = ownership;
+    }
+    note(reader, &reader->exchanges, object, name, out);
+}
+
+/* A queue, or the destination of a binding, by "role" and "logical_queue". */
+static struct lq_queue take_queue(struct plan_reader *reader,
+                                  const json_t *object, const char *name)
+{
+    const enum lq_role role = take_role(reader, object, "retry_bucket");
+    const struct lq_logical *const logical = take_logical(reader, object);
+
+    return logical ? lq_entry_queue(logical, role, name)
+                   : (struct lq_queue){.name = name};
 }
 
 static void read_queue(struct plan_reader *reader, const json_t *object,
                        void *item)
 {
     struct lq_json_check *const check = &reader->check;
+    const char *const name = take_name(check, object, "name");
     struct lq_queue *const out = item;
 
-    out->name = take_name(check, object, "name");
-    out->role = take_role(reader, object, "retry_bucket");
+    *out = take_queue(reader, object, name);
     out->durable = take_flag(check, object, "durable");
     out->auto_delete = take_flag(check, object, "auto_delete");
-    out->logical = take_logical(reader, object);
     read_arguments(check, object, out);
-    note(reader, &reader->queues, object, out->name, out);
+    note(reader, &reader->queues, object, name, out);
 }
 
 static void read_binding(struct plan_reader *reader, const json_t *object,
                          void *item)
 {
     struct lq_json_check *const check = &reader->check;
-    struct lq_binding *const out = item;
+    const char *const source = take_name(check, object, "source");
+    const char *const name = take_name(check, object, "destination");
+    const char *const key = take_name(check, object, "routing_key");
+    const struct lq_queue queue = take_queue(reader, object, name);
 
-    out->source = take_name(check, object, "source");
-    out->destination = take_name(check, object, "destination");
-    out->routing_key = take_name(check, object, "routing_key");
-    out->role = take_role(reader, object, "retry_bucket");
-    out->logical = take_logical(reader, object);
+    *(struct lq_binding *)item = lq_entry_binding(&queue, source, key);
 }
 
 static void read_warning(struct plan_reader *reader, const json_t *object,

@@ -181,7 +181,7 @@ static void check_objects(struct rival_search *search)
     for (size_t i = 0; i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
 
-        if (queue->place && lq_queue_owner(queue) != LQ_EXTERNAL) {
+        if (!queue->logical && lq_queue_owner(queue) != LQ_EXTERNAL) {
             check_object(search, lq_target_on(search->others.live, queue),
                          queue->name);
         }
@@ -189,7 +189,7 @@ static void check_objects(struct rival_search *search)
     for (size_t i = 0; i < plan->exchange_count; ++i) {
         const struct lq_exchange *const exchange = &plan->exchanges[i];
 
-        if (exchange->place && exchange->ownership != LQ_EXTERNAL) {
+        if (!exchange->logical && exchange->ownership != LQ_EXTERNAL) {
             check_object(search, LQ_TARGET_EXCHANGE, exchange->name);
         }
     }

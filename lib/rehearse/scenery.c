@@ -136,10 +136,12 @@ static enum lq_status build_set(struct lq_scenery *scenery,
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
         queues[i].logical = &logicals[queues[i].logical - plan->logicals];
+        queues[i].ownership = LQ_FRAMEWORK_MANAGED;
         adapt_queue(scenery, &queues[i], arena);
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
         bindings[i].logical = &logicals[bindings[i].logical - plan->logicals];
+        bindings[i].ownership = LQ_FRAMEWORK_MANAGED;
     }
     scenery->set = *plan;
     scenery->set.logicals = logicals;

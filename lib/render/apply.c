@@ -47,7 +47,7 @@ static size_t count_external_unverified(const struct lq_topology *topology,
 
     for (size_t i = 0; i < topology->binding_count; ++i) {
         count += outcomes[i].result == LQ_UNVERIFIED &&
-                 lq_owner(topology->bindings[i].logical) == LQ_EXTERNAL;
+                 topology->bindings[i].ownership == LQ_EXTERNAL;
     }
     return count;
 }
@@ -481,7 +481,7 @@ static void write_queues(struct apply_document *document,
 
         lq_json_object_begin(&document->json, NULL);
         lq_json_text(&document->json, "name", queue->name);
-        write_outcome(document, lq_queue_owner(queue), &report->queues[i]);
+        write_outcome(document, queue->ownership, &report->queues[i]);
     }
 }
 
@@ -503,8 +503,7 @@ static void write_bindings(struct apply_document *document,
                 &document->json, "arguments",
                 lq_arguments_json(binding->arguments, binding->argument_count));
         }
-        write_outcome(document, lq_owner(binding->logical),
-                      &report->bindings[i]);
+        write_outcome(document, binding->ownership, &report->bindings[i]);
     }
 }
 

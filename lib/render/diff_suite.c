@@ -35,7 +35,8 @@ static bool is_last_of_its_kind(const struct lq_diff *diff, size_t index)
         index + 1 < diff->findings.count ? finding + 1 : NULL;
 
     return !next || next->code != finding->code ||
-           next->logical != finding->logical || next->place != finding->place ||
+           next->logical != finding->logical ||
+           (!next->logical && next->place != finding->place) ||
            !lq_str_equal(lq_finding_advice(next), lq_finding_advice(finding));
 }
 

@@ -30,7 +30,7 @@ static void add_exchanges(struct graph_builder *builder)
                                        .external =
                                            exchange->ownership == LQ_EXTERNAL,
                                        .logical = exchange->logical};
-        if (exchange->place) {
+        if (!exchange->logical) {
             node->label = label_of(builder, node->name,
                                    node->external ? NULL : exchange->type);
         }
@@ -55,7 +55,7 @@ static size_t add_queues(const struct lq_topology *topology,
             .name = is_bucket ? queue->logical->entry->name : queue->name,
             .is_queue = true,
             .role = queue->role,
-            .external = lq_owner(queue->logical) == LQ_EXTERNAL,
+            .external = queue->ownership == LQ_EXTERNAL,
             .logical = queue->logical};
     }
     return count;
@@ -185,7 +185,7 @@ static void add_defined_queues(struct graph_builder *builder)
         *node = (struct lq_graph_node){
             .name = queue->name,
             .is_queue = true,
-            .external = queue->external,
+            .external = queue->ownership == LQ_EXTERNAL,
             .label = label_of(builder, queue->name, lq_queue_type_name(queue))};
         (void)lq_map_keep(&builder->queues, node->name, node);
     }

@@ -213,7 +213,7 @@ static void write_queues(struct lq_json *json,
     for (size_t i = 0; i < topology->queue_count; ++i) {
         const struct lq_queue *const queue = &topology->queues[i];
 
-        if (!is_listed(lq_queue_owner(queue), listing)) {
+        if (!is_listed(queue->ownership, listing)) {
             continue;
         }
         write_name(json, "name", queue->name, listing.vhost);
@@ -221,7 +221,7 @@ static void write_queues(struct lq_json *json,
         lq_json_bool(json, "auto_delete", queue->auto_delete);
         write_arguments(json, queue->arguments, queue->argument_count);
         if (!listing.declares) {
-            write_origin(json, lq_queue_owner(queue),
+            write_origin(json, queue->ownership,
                          lq_queue_role_word(queue->role), queue->logical);
         }
         lq_json_object_end(json);
@@ -235,7 +235,7 @@ static void write_bindings(struct lq_json *json,
     for (size_t i = 0; i < topology->binding_count; ++i) {
         const struct lq_binding *const binding = &topology->bindings[i];
 
-        if (!is_listed(lq_owner(binding->logical), listing)) {
+        if (!is_listed(binding->ownership, listing)) {
             continue;
         }
         write_name(json, "source", binding->source, listing.vhost);
@@ -245,7 +245,7 @@ static void write_bindings(struct lq_json *json,
         lq_json_text(json, "routing_key", binding->routing_key);
         write_arguments(json, binding->arguments, binding->argument_count);
         if (!listing.declares) {
-            write_origin(json, lq_owner(binding->logical),
+            write_origin(json, binding->ownership,
                          lq_queue_role_word(binding->role), binding->logical);
         }
         lq_json_object_end(json);
@@ -440,7 +440,7 @@ void lq_write_declaration(struct lq_writer *writer,
         const struct lq_argument *const argument = &queue->arguments[i];
 
         if (!lq_str_equal(argument->key, "x-queue-type") &&
-            (queue->place ||
+            (!queue->logical ||
              strncmp(argument->key, leads, sizeof(leads) - 1) != 0)) {
             lq_write_text(writer, ",");
             write_argument(writer, argument);

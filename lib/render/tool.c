@@ -150,12 +150,12 @@ void lq_tool_write(const struct lq_tool_format *format, void *to,
         }
     }
     for (size_t i = 0; i < topology->queue_count; ++i) {
-        if (lq_owner(topology->queues[i].logical) == LQ_FRAMEWORK_MANAGED) {
+        if (topology->queues[i].ownership == LQ_FRAMEWORK_MANAGED) {
             format->queue(to, &topology->queues[i]);
         }
     }
     for (size_t i = 0; i < topology->binding_count; ++i) {
-        if (lq_owner(topology->bindings[i].logical) == LQ_FRAMEWORK_MANAGED) {
+        if (topology->bindings[i].ownership == LQ_FRAMEWORK_MANAGED) {
             format->binding(to, &topology->bindings[i]);
         }
     }

@@ -133,13 +133,15 @@ static void a_dry_run_tells_what_is_missing(void **state)
 static void lists_every_difference_of_every_conflict(void **state)
 {
     static const char *const lines[] = {
-        "exchange 'orders': type is 'topic' there, plan says 'direct'; an "
+        "lilyq.ini:1: exchange 'orders': type is 'topic' there, plan says "
+        "'direct'; an "
         "exchange cannot be changed in place: plan another exchange_name, or "
         "stop the publishers, delete the exchange and apply",
-        "queue 'q': durable is false there, plan says true; x-max-length is "
+        "lilyq.ini:1: queue 'q': durable is false there, plan says true; "
+        "x-max-length is "
         "7 there, plan says 100000; x-overflow is 1 (integer) there, plan "
         "says 'reject-publish' (string); " QUEUE_ADVICE,
-        "queue 'q.dlq.v2': auto_delete is true there, plan says "
+        "lilyq.ini:1: queue 'q.dlq.v2': auto_delete is true there, plan says "
         "false; " QUEUE_ADVICE,
     };
     struct lq_live_argument *argument = NULL;
@@ -182,7 +184,8 @@ static void leaves_what_the_broker_does_not_compare_with_a_warning(void **state)
     assert_int_equal(count_all(&scene.report, LQ_EXISTING), 9);
     assert_one_reported(
         scene.fixture,
-        "warning: queue 'q.retry.v2.1000ms': x-zone is 'a' there, plan does "
+        "lilyq.ini:1: warning: queue 'q.retry.v2.1000ms': x-zone is 'a' there, "
+        "plan does "
         "not set it; the broker does not compare this argument: declarations "
         "succeed, so "
         "it may stay until the queue is next created");
@@ -205,8 +208,9 @@ static void verifies_what_is_external_bindings_included(void **state)
 static void misses_what_is_external_and_only_warns_of_bindings(void **state)
 {
     static const char *const lines[] = {
-        "queue 'q.dlq.v2': is external, but does not exist",
-        "warning: binding of queue 'q.dlq.v2' to exchange 'graveyard' with "
+        "lilyq.ini:1: queue 'q.dlq.v2': is external, but does not exist",
+        "lilyq.ini:1: warning: binding of queue 'q.dlq.v2' to exchange "
+        "'graveyard' with "
         "key 'dead': is external, but does not exist; ask the owner to bind "
         "the external queue",
     };

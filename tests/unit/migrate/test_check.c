@@ -90,7 +90,8 @@ static void refuses_to_replace_an_exchange(void **state)
     open_scene(&scene, *state);
     mirrored_exchange(&scene.live, 0)->type = "topic";
     assert_refused(&scene,
-                   "exchange 'orders' cannot be replaced while others publish "
+                   "lilyq.ini:1: exchange 'orders' cannot be replaced while "
+                   "others publish "
                    "to it: type is 'topic' there, plan says 'direct'; stop "
                    "them, delete it and run 'lilyq apply'");
 }
@@ -103,20 +104,24 @@ static void refuses_quorum_buckets_on_a_broker_without_their_ttl(void **state)
     scene.live.version = "3.10.0";
     assert_int_equal(check(&scene), LQ_OK);
     scene.live.version = "3.9.13";
-    assert_refused(&scene,
-                   "queue 'q.retry.v2.1000ms': quorum queues of RabbitMQ 3.9 "
-                   "have no message TTL: upgrade the broker, or use classic "
-                   "queues");
+    assert_refused(
+        &scene,
+        "lilyq.ini:1: queue 'q.retry.v2.1000ms': quorum queues of RabbitMQ 3.9 "
+        "have no message TTL: upgrade the broker, or use classic "
+        "queues");
 }
 
 static void refuses_queues_that_cannot_be_emptied(void **state)
 {
     static const char *const lines[] = {
-        "queue 'q.dlq.v2' is of type 'stream', which reading does not empty: "
+        "lilyq.ini:1: queue 'q.dlq.v2' is of type 'stream', which reading does "
+        "not empty: "
         "delete it once nobody needs it",
-        "queue 'q' is auto-delete, so reading it deletes it: stop its "
+        "lilyq.ini:1: queue 'q' is auto-delete, so reading it deletes it: stop "
+        "its "
         "publishers, let its consumers empty it, and stop them",
-        "queue 'q.retry.v2.1000ms' has no x-message-ttl, so the 3 messages "
+        "queue 'q.retry.v2.1000ms' has no x-message-ttl, so the 3 "
+        "messages "
         "that it holds would stay: move or remove them first"};
     struct scene scene;
 
@@ -131,9 +136,11 @@ static void refuses_queues_that_cannot_be_emptied(void **state)
 static void refuses_more_than_the_plan_has_room_for(void **state)
 {
     static const char *const lines[] = {
-        "queue 'q' holds 51 bytes with headers, but its limit would be 50: "
+        "lilyq.ini:1: queue 'q' holds 51 bytes with headers, but its limit "
+        "would be 50: "
         "raise the limit, or consume some messages first",
-        "queue 'q.dlq.v2' holds 3 messages, but its limit would be 2: raise "
+        "lilyq.ini:1: queue 'q.dlq.v2' holds 3 messages, but its limit would "
+        "be 2: raise "
         "the limit, or consume some messages first"};
     struct scene scene;
 
@@ -209,7 +216,8 @@ static void counts_retries_that_will_return(void **state)
     scene.entries[1].main_max_messages = 5;
     assert_refused(
         &scene,
-        "queue 'q' holds 3 messages and gets 3 more by dead-lettering, but its "
+        "lilyq.ini:1: queue 'q' holds 3 messages and gets 3 more by "
+        "dead-lettering, but its "
         "limit would be 5: raise the limit, or consume some messages first");
 }
 

@@ -208,6 +208,35 @@ static void keeps_the_ownership_of_an_entry(void **state)
                      LQ_FRAMEWORK_MANAGED);
 }
 
+static void gives_each_object_its_place_group_and_ownership(void **state)
+{
+    struct lq_entry entries[] = {entry_at(3, "a"), entry_at(9, "b")};
+    const struct lq_topology *topology = NULL;
+
+    entries[1].exchange_name = "theirs";
+    entries[1].dead_letter_exchange = "their-dlx";
+    entries[1].dead_letter_routing_key = "b";
+    entries[1].topology_ownership = LQ_EXTERNAL;
+    topology = plan(*state, entries, COUNT(entries));
+    assert_int_equal(topology->queue_count, 4);
+    for (size_t i = 0; i < topology->queue_count; ++i) {
+        const struct lq_entry *const entry = &entries[i / 2];
+
+        assert_ptr_equal(topology->exchanges[i].place, &entry->place);
+        assert_ptr_equal(topology->queues[i].place, &entry->place);
+        assert_ptr_equal(topology->bindings[i].place, &entry->place);
+        assert_string_equal(topology->exchanges[i].group, entry->name);
+        assert_string_equal(topology->queues[i].group, entry->name);
+        assert_string_equal(topology->bindings[i].group, entry->name);
+        assert_string_equal(topology->queues[i].locked,
+                            i < 2 ? "a.dlq.v2" : "b.dlq.v2");
+        assert_int_equal(topology->queues[i].ownership,
+                         entry->topology_ownership);
+        assert_int_equal(topology->bindings[i].ownership,
+                         entry->topology_ownership);
+    }
+}
+
 static void sums_up_the_worst_case(void **state)
 {
     const struct lq_entry entries[] = {retrying_at(3, "a"), entry_at(9, "b")};
@@ -283,6 +312,7 @@ int main(void)
         TEST(gives_a_dead_letter_queue_its_arguments),
         TEST(keeps_flags_to_the_main_queue),
         TEST(keeps_the_ownership_of_an_entry),
+        TEST(gives_each_object_its_place_group_and_ownership),
         TEST(sums_up_the_worst_case),
         TEST(plans_with_a_warning_when_the_sum_does_not_fit),
         TEST(accepts_4096_buckets),
