@@ -78,7 +78,7 @@ SAN_TESTS := $(filter-out $(PLAIN_SCRIPTS),$(CLI_SCRIPTS) $(HTTP_SCRIPTS)) \
 QUICK_PLAIN := $(patsubst %,tests/%.t,rehearse/rehearse dlq/replay dlq/discard dlq/named \
 	definitions/apply dlq/origins dlq/repeat \
 	migrate/migrate migrate/prune mcp/tools broker/amqp-diff broker/own-policies \
-	release/files release/interface dlq/list dlq/show dlq/export broker/apply broker/lint \
+	release/files release/interface release/definitions dlq/list dlq/show dlq/export broker/apply broker/lint \
 	broker/import broker/migrator broker/toml release/abi cli/usage build/layers build/library \
 	build/versions)
 # The sanitized tests that `make check` leaves to `make check-more`.

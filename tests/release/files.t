@@ -4,13 +4,6 @@
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
-# Succeeds if the JSON file $2 has every value of $1 in the same place. Python
-# compares, because jq rounds large integers.
-has_all_of() {
-    ! at_least 3.13 || set -- "$@" --sort-headers
-    /usr/bin/python3 "$releases/contains.py" "$@"
-}
-
 # The digests of an export or journal, which cover the bytes of each message.
 digests() {
     grep -oE '"digest": ?"[0-9a-f]{64}' "$1" | grep -oE '[0-9a-f]{64}'
@@ -22,20 +15,13 @@ export_queue() {
     touch now.jsonl
 }
 
-# The last digits of the event ids in a queue.
-events() {
-    api POST "queues/$vhost/$1/get" \
-        '{"count":99,"ackmode":"ack_requeue_true","encoding":"base64"}' |
-        jq -r 'map(.properties.headers["x-lily-event-id"][-1:]) | join(" ")'
-}
-
 # resume VERB NAME ARGUMENT...
 resume() {
     run "$lilyq" dlq "$1" --resume "$2.jsonl" --audit "$2.audit.jsonl" "${@:3}"
     exits 0 "$2.jsonl is resumed"
 }
 
-for name in a433360 44a0f29 432fd86 59e909c8; do
+for name in a433360 44a0f29 432fd86 59e909c8 cdc40787; do
     stored=$releases/$name
     run "$lilyq" plan "$stored/init.ini"
     exits 0 "$name: the file from 'init' is planned"
@@ -112,18 +98,9 @@ check_journals() {
 }
 
 check_steps() {
-    # A later version may take other steps, but must then name the difference.
     refill
     for verb in migrate prune; do
-        run "$lilyq" $verb -n -o json $verb.ini
-        steps=$(jq -S .steps <<<"$out")
-        run "$lilyq" $verb -n --steps $verb-steps.json $verb.ini
-        if [[ $steps == "$(jq -S .steps $verb-steps.json)" ]]; then
-            exits 3 "$verb accepts its saved steps"
-        else
-            like "$status $err" '^3 |^4 .*step [0-9]+ ' \
-                "$verb accepts its saved steps, or names the one that differs"
-        fi
+        check_saved_steps $verb $verb-steps.json $verb.ini
         run "$lilyq" $verb --steps $verb-steps.json lilyq.ini
         exits 4 "$verb refuses them for another file"
         like "$err" "step 1 .*'[^']*orders" 'and names the difference'
@@ -186,18 +163,18 @@ check_selections() {
     is "$(events orders.dlq.v2)" '' 'with the remaining messages'
 }
 
-for name in 44a0f29 432fd86 59e909c8; do
+for name in 44a0f29 432fd86 59e909c8 cdc40787; do
     diag "the files of $name"
     cp -r "$releases/$name" "$tmp" && cd "$tmp/$name" || exit
     unreplayed='3 4 5 5' # the events that the interrupted replays had not confirmed
-    [[ $name != 59e909c8 ]] || unreplayed='4 5 5'
+    [[ $name == @(44a0f29|432fd86) ]] || unreplayed='4 5 5'
     release_vhost
     must apply
     check_exports
-    [[ $name != 59e909c8 ]] || check_copy
+    [[ $name == @(44a0f29|432fd86) ]] || check_copy
     check_journals
     check_steps
-    [[ $name != 59e909c8 ]] || check_selections
+    [[ $name == @(44a0f29|432fd86) ]] || check_selections
     [[ $name == 44a0f29 ]] || check_named_queues
     [[ $name == 44a0f29 ]] || check_migration
 done

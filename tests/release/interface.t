@@ -106,6 +106,26 @@ observe defined-missing diff -o json definitions.json
 observe defined-apply apply -o json definitions.json
 observe defined-no-drift diff -o json definitions.json
 
+cp "$releases"/cdc40787/{whole.json,defined/{migrate,prune}.json} .
+release_broker
+observe whole-plan plan --whole-file whole.json
+observe vhosts-lint lint -o json --fail-on note whole.json
+observe whole-missing diff -o json --whole-file whole.json
+observe whole-dry-run apply -n -o json --whole-file whole.json
+observe whole-apply apply -o json --whole-file whole.json
+observe whole-no-drift diff -o json --whole-file whole.json
+sed 's/"max-queues": 50/&0/' whole.json >changed.json
+observe whole-against diff -o json --whole-file --against whole.json changed.json
+observe whole-different diff -o json --whole-file changed.json
+observe whole-conflict apply -o json --whole-file changed.json
+observe whole-update apply -o json --whole-file --update changed.json
+observe export export
+observe whole-export export --whole-file
+observe defined-different diff -o json migrate.json
+observe defined-conflict apply -o json migrate.json
+observe defined-migrate migrate -o json migrate.json
+observe defined-prune prune -n -o json --owns-vhost --only archive prune.json
+
 mcp tools/list '{}' >tools.json
 list tools tools.json >tools.txt
 list keys "$lilyq" >keys.txt
@@ -124,7 +144,7 @@ if [[ -n ${RECORD:-} ]]; then
 fi
 
 list schemas "$root/man/schema" >schemas.txt
-for name in a433360 44a0f29 432fd86 59e909c8; do
+for name in a433360 44a0f29 432fd86 59e909c8 cdc40787; do
     is "$(refused 2>&1 <"$releases/$name/flags.txt")" '' \
         "$name: every command, flag and choice is accepted"
     for stored in "$releases/$name"/{keys,exits,fields,schemas}.txt; do
@@ -132,8 +152,10 @@ for name in a433360 44a0f29 432fd86 59e909c8; do
             "$name: everything in ${stored##*/} still holds"
     done
 done
-is "$(grep -vxFf tools.txt "$releases/59e909c8/tools.txt" 2>&1)" '' \
-    '59e909c8: every MCP tool takes the arguments that it took'
+for name in 59e909c8 cdc40787; do
+    is "$(grep -vxFf tools.txt "$releases/$name/tools.txt" 2>&1)" '' \
+        "$name: every MCP tool takes the arguments that it took"
+done
 
 for line in 'gone' 'dlq gone' 'plan --gone' 'plan --output gone'; do
     isnt "$(refused <<<"$line")" '' "the loss of '$line' would be detected"

@@ -19,6 +19,15 @@ release_vhost() {
     export LILYQ_PASSWORD=$BROKER_PASSWORD
 }
 
+# The same, and removes what whole.json has beyond that vhost, now and at the end.
+release_broker() {
+    local -r remove='api DELETE vhosts/release-mail; api DELETE users/release-app'
+    [[ -n ${APP_PASSWORD:-} ]] || at_exit "{ $remove; } 2>/dev/null"
+    eval "$remove" 2>/dev/null
+    export APP_PASSWORD=$user_password
+    release_vhost
+}
+
 # Runs lilyq, and ends the script unless it succeeds.
 must() {
     run "$lilyq" "$@"
@@ -31,6 +40,35 @@ refill() {
     api DELETE "queues/$vhost/orders.dlq.v2/contents"
     [[ ! -s ${1:-} ]] || must dlq restore --expect "$(wc -l <"$1")" \
         --journal "$(mktemp -d -p "$tap_scratch")/refill.jsonl" "$1"
+}
+
+# Succeeds if the JSON file $2 has every value of $1 in the same place. Python
+# compares, because jq rounds large integers.
+has_all_of() {
+    ! at_least 3.13 || set -- "$@" --sort-headers
+    /usr/bin/python3 "$releases/contains.py" "$@"
+}
+
+# The last digits of the event ids in a queue.
+events() {
+    api POST "queues/$vhost/$1/get" \
+        '{"count":99,"ackmode":"ack_requeue_true","encoding":"base64"}' |
+        jq -r 'map(.properties.headers["x-lily-event-id"][-1:]) | join(" ")'
+}
+
+# check_saved_steps VERB STEPS ARGUMENT...: a later version may take other steps than
+# the saved ones, but must then name the difference.
+check_saved_steps() {
+    local steps
+    run "$lilyq" "$1" -n -o json "${@:3}"
+    steps=$(jq -S .steps <<<"$out")
+    run "$lilyq" "$1" -n --steps "$2" "${@:3}"
+    if [[ $steps == "$(jq -S .steps "$2")" ]]; then
+        exits 3 "$1 accepts its saved steps"
+    else
+        like "$status $err" '^3 |^4 .*step [0-9]+ ' \
+            "$1 accepts its saved steps, or names the one that differs"
+    fi
 }
 
 # mcp METHOD PARAMS: prints the result of one request to a server whose state is in ./state.
