@@ -4,8 +4,8 @@ BENCH_RUNS ?= 11
 BENCH_BROKER_RUNS ?= 5
 BENCH_PROGRAMS := $(addprefix $(BUILD)/bench/,time_process phases sync take)
 
-# The commit whose instructions are the baseline, and where it is built.
-LAST_RELEASE := 59e909c8
+# The commit that bench-instructions and check-compare compare with, and where it is built.
+LAST_RELEASE := cdc40787
 RELEASE_TREE := $(BUILD)/release-$(LAST_RELEASE)
 
 .PHONY: bench bench-instructions bench-plan bench-broker

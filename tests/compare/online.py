@@ -1,0 +1,181 @@
+"""Compares the commands that use a broker. Start this program through broker.t.
+
+Options that copies.py fills in are written as API and VHOST.
+"""
+
+import json
+import os
+import random
+import shlex
+import sys
+from dataclasses import replace
+
+import edits
+import outcomes
+import plans
+import records
+from copies import VHOST, Copies
+
+CLOSED = f"127.0.0.1:{os.environ['CLOSED_PORT']}"
+FORMS = ["", "-o json"]
+SOURCES = ["", "API"]
+
+
+def each(commands, *choices):
+    """Return every command with every combination of one option from each list."""
+    for options in choices:
+        commands = [f"{command} {option}".strip() for command in commands for option in options]
+    return commands
+
+
+def survey(files):
+    """Return the commands that show a state, and those that show what they would do to it."""
+    commands = each(["diff", "apply -n", "dlq list", "diff API", "apply -n API", "dlq list API",
+                     "migrate -n API", "prune -n API"], FORMS)
+    commands += ["diff --passive-only", "diff -v --owns-vhost API", "prune -n --owns-vhost API",
+                 "lint API"]
+    return each(commands, [files]) + [
+        "export API", "import API",
+        "lint --all-queues -o json API", "dlq list --all-queues -o json API"]
+
+
+def with_only(names, files):
+    return each(["diff -o json API", "diff", "apply -n -o json API", "migrate -n API",
+                 "prune -n API"], [f"--only {shlex.quote(name)}" for name in names], [files])
+
+
+def add_drift(copies, exchange, queue):
+    """Add what no file has, and a policy and an operator policy that apply to a queue."""
+    policy = {"pattern": f"^{queue}$", "apply-to": "queues", "priority": 9}
+    copies.api("PUT", f"queues/{VHOST}/stray", {"durable": True})
+    copies.api("PUT", f"exchanges/{VHOST}/stray", {"type": "fanout", "durable": True})
+    for source, destination in (exchange, "stray"), ("stray", queue), (exchange, queue):
+        copies.api("POST", f"bindings/{VHOST}/e/{source}/q/{destination}", {"routing_key": "x"})
+    copies.api("PUT", f"policies/{VHOST}/stray", {**policy, "definition": {"max-length": 30}})
+    copies.api("PUT", f"operator-policies/{VHOST}/cap",
+               {**policy, "definition": {"max-length-bytes": 10**6}})
+
+
+def entries(seed, change, queue_type, options):
+    """Three entries on one exchange, of which the second changes and the third is retired."""
+    first = plans.neighbour("shop")
+    old = plans.Entry(queue_type=queue_type, retries=2, backoff_ms=500 + seed)
+    new = {**plans.REPLACING, **plans.ADDITIVE}[change](old)
+    head = "[broker]\npolicies = yes\n" if "policies" in options else ""
+    source, form = "API" if "API" in options else "", FORMS[seed % 2]
+    with Copies() as copies:
+        copies.write("old.ini", head + first.ini() + old.ini() +
+                     replace(plans.RETIRED, exchange="shop").ini())
+        copies.write("new.ini", head + first.ini() + new.ini())
+        yield from copies.read(*each(["diff", "apply -n", "dlq list"], SOURCES, ["old.ini"]))
+        yield from copies.change(f"apply --only orders {form} {source} old.ini",
+                                 f"apply {form} {source} old.ini")
+        for queue in old.name, old.dlq, first.name:
+            copies.publish(queue)
+        if "drift" in options:
+            add_drift(copies, "shop", "mail")
+            copies.api("DELETE", f"queues/{VHOST}/{first.dlq}")
+        yield from copies.read(*survey("new.ini"), *with_only(["mail", "orders"], "new.ini"),
+                               "diff API old.ini", "prune -n --against old.ini API new.ini")
+        yield from copies.change(*each([f"apply {source}", "migrate --only orders API"],
+                                       [f"{form} new.ini"]))
+        yield from copies.prune(f"{form} API new.ini")
+        yield from copies.prune(f"--against old.ini {form} API new.ini")
+        yield from copies.read("diff API new.ini", "dlq list API new.ini")
+
+
+def definitions(seed, options):
+    """Drawn definitions and their edit, alone or beside an entry that they are bound to."""
+    drawn = edits.Scenario(seed, can_mirror=False)
+    old, new, form = "old.json", "new.json", FORMS[seed % 2]
+    names = [drawn.work[-1], "topic", "spare"]
+    with Copies() as copies:
+        if "entries" in options:
+            entry = plans.Entry(retries=1)
+            copies.write("old.ini", entry.ini())
+            copies.write("new.ini", plans.REPLACING["raise-bounds"](entry).ini())
+            old, new, names = f"old.ini {old}", f"new.ini {new}", [*names, "orders"]
+            for document in drawn.old, drawn.new:
+                document["bindings"].append(edits.binding("shop", "dead", "orders"))
+        if "amqp" in options:  # policies need the management API
+            drawn.old["policies"] = drawn.new["policies"] = []
+            names.remove("spare")
+        copies.write("old.json", drawn.old)
+        copies.write("new.json", drawn.new)
+        yield from copies.read(*each(["diff", "apply -n"], SOURCES, [old]))
+        yield from copies.change(f"apply --only delay {form} {old}",
+                                 f"apply {form} {'' if 'amqp' in options else 'API'} {old}")
+        for queue in *drawn.work, "dead", "by-name":
+            copies.publish(queue)
+        if "drift" in options:
+            add_drift(copies, "direct", "dead")
+            copies.api("DELETE", f"exchanges/{VHOST}/headers")
+        yield from copies.read(*survey(new), *with_only(names, new), f"diff API {old}",
+                               *each(["prune -n --against old.json API"], FORMS, [new]))
+        yield from copies.change(*each(["apply", "migrate --publishers-stopped", "apply"],
+                                       [f"{form} API {new}"]))
+        yield from copies.prune(f"--against old.json {form} API {new}")
+        yield from copies.prune(f"--owns-vhost {form} API {new}")
+        yield from copies.read(f"diff API {new}")
+
+
+def failures(_):
+    """A wrong password, a closed port and a missing virtual host."""
+    with Copies() as copies:
+        copies.write("wrong", "not the password\n")
+        copies.write("lilyq.ini", plans.Entry().ini())
+        copies.write("new.json", edits.Scenario(1, can_mirror=False).new)
+        faults = [*each(["--password-file wrong", f"--url amqp://nobody@{CLOSED}/x",
+                         f"--vhost {VHOST}-missing"], SOURCES), f"--management-url http://{CLOSED}"]
+        yield from copies.read(
+            *each(["export", "lint", "dlq list -o json"], faults),
+            *each(["diff", "apply", "migrate", "prune"], faults, ["", "-o json new.json"]),
+            *each(["diff --whole-file", "apply --whole-file"], faults, ["new.json"]))
+
+
+def whole_file(seed):
+    """Records and two virtual hosts that do not exist yet; then changes, and a third."""
+    old = records.draw(random.Random(seed), "")
+    # Shovels and federation need plugins.
+    old["parameters"] = [item for item in old["parameters"] if "uri" not in str(item["value"])]
+    new = {part: list(items) for part, items in old.items()}
+    for number, vhost in enumerate(old["vhosts"]):
+        drawn = edits.Scenario(seed + number, can_mirror=False)
+        for part, items in drawn.old.items():
+            placed = [{**item, "vhost": vhost["name"]} for item in items]
+            old[part], new[part] = old.get(part, []) + placed, new.get(part, []) + placed
+    conflict = {**new, "queues": [*new["queues"][:-1], {**new["queues"][-1], "arguments": {}}]}
+    new["vhosts"].append({"name": "drawn-later", "default_queue_type": "quorum"})
+    new["queues"].append({**edits.queue("jobs", None), "vhost": "drawn-later"})
+    new["bindings"].pop()
+    new["users"][1] = {**new["users"][1], "tags": ["other"]}
+    new["permissions"][0] = {**new["permissions"][0], "read": "^other"}
+    looks = each(["diff", "apply -n"], ["--whole-file API"], FORMS)
+    with Copies() as copies:
+        for name, document in ("old", old), ("new", new), ("conflict", conflict):
+            copies.write(f"{name}.json", json.dumps(document).replace('"drawn', f'"{VHOST}-'))
+        yield from copies.read(*each(looks, ["old.json"]), "apply --whole-file old.json")
+        yield from copies.change(f"apply --whole-file {FORMS[seed % 2]} API old.json")
+        yield from copies.read(
+            *each(looks, ["old.json", "new.json", "conflict.json"]), "export --whole-file API",
+            "diff --whole-file --owns-vhost API new.json",
+            "apply -n --whole-file --update API new.json")
+        yield from copies.change(*each([f"apply --whole-file {FORMS[seed % 2]} API"], [
+            "conflict.json", "new.json", "--update new.json", "--update new.json"]))
+        yield from copies.read("diff --whole-file API new.json")
+
+
+if __name__ == "__main__":
+    sys.exit(outcomes.report(
+        [("entries", entries, "raise-bounds", "classic", ""),
+         ("entries with policies", entries, "switch-type", "classic", "API policies"),
+         ("entries with drift", entries, "change-key-and-delays", "classic", "API drift"),
+         ("entries with policies and drift", entries, "change-exchange", "quorum",
+          "API policies drift"),
+         ("definitions, refused", definitions, ""),
+         ("definitions without policies", definitions, "amqp"),
+         ("definitions with drift", definitions, "drift"),
+         ("entries and definitions", definitions, "entries"),
+         ("failures", failures)],
+        # They read the whole broker, which must not change meanwhile.
+        [("whole file", whole_file)], [("whole file", whole_file)], jobs=5))

@@ -1,0 +1,151 @@
+"""Runs a program, finds the differences between two runs, and reports them as TAP."""
+
+import configparser
+import difflib
+import json
+import os
+import re
+import shlex
+import subprocess
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+import contains
+
+RELEASED, NEW = os.environ["RELEASED"], os.environ["LILYQ"]
+EXACT = os.environ.get("EXACT", "0") not in ("", "0")
+PATIENCE = 300  # seconds
+SHOWN_LINES = 40
+FORMATS_FOR_PEOPLE = {"text", "tree", "svg"}
+DOCUMENT_BY_DEFAULT = {"plan", "export", "import", "policies", "permissions", "alerts"}
+VERSIONS = {program: subprocess.check_output([program, "--version"], text=True).split()[1]
+            for program in (RELEASED, NEW)}
+MEANT = configparser.ConfigParser(interpolation=None)
+MEANT.read_string(Path(os.environ.get("MEANT", Path(__file__).with_name("meant.ini"))).read_text())
+
+
+@dataclass
+class Outcome:
+    """What one run did."""
+
+    status: int
+    stdout: str
+    stderr: str
+    writes: list = field(default_factory=list)  # a line for each request, in order
+
+
+def run(program, command, directory, environment):
+    """Run a command, which is quoted as for a shell."""
+    done = subprocess.run(
+        ["lilyq", *shlex.split(command)], executable=program, cwd=directory,
+        env={**os.environ, **environment}, stdin=subprocess.DEVNULL, capture_output=True,
+        encoding="utf-8", errors="backslashreplace", timeout=PATIENCE, check=False)
+    version = rf"(?<![\d.]){re.escape(VERSIONS[program])}(?!\.?\d)"
+    return Outcome(done.returncode,
+                   *(re.sub(version, "VERSION", text) for text in (done.stdout, done.stderr)))
+
+
+def is_chosen(command):
+    return re.search(os.environ.get("ONLY", ""), command) is not None
+
+
+def prints_document(command):
+    """Return whether programs read the command's standard output."""
+    if output := re.search(r" -o (\w+)", command):
+        return output[1] not in FORMATS_FOR_PEOPLE
+    return command.split()[0] in DOCUMENT_BY_DEFAULT
+
+
+def changed_lines(label, old, new):
+    """Return the lines that only the release has, with "-", or only this build, with "+"."""
+    lines = list(difflib.unified_diff(old, new, n=0))[2:]
+    return [f"{label} {line[0]} {line[1:]}" for line in lines if not line.startswith("@@")]
+
+
+def added_members(old, new, path=""):
+    if isinstance(old, dict) and isinstance(new, dict):
+        for key, value in new.items():
+            if key in old:
+                yield from added_members(old[key], value, f"{path}.{key}")
+            else:
+                yield f"{path}.{key} is new"
+    elif isinstance(old, list) and isinstance(new, list):
+        for index, pair in enumerate(zip(old, new)):
+            yield from added_members(*pair, f"{path}[{index}]")
+
+
+def stdout_differences(old, new):
+    """Compare JSON by its values, with numbers as they are written, and other text by line."""
+    if old == new:
+        return []
+    by_line = changed_lines("stdout", old.split("\n"), new.split("\n"))
+    try:
+        documents = [json.loads(text, parse_int=contains.number, parse_float=contains.number)
+                     for text in (old, new)]
+    except ValueError:
+        return by_line
+    found = [f"json {line}" for line in contains.differences(*documents, "")]
+    if not EXACT:
+        return found
+    return found + [f"json {line}" for line in added_members(*documents)] or by_line
+
+
+def differences(command, old, new):
+    """Return a line for each difference between two outcomes that is not meant."""
+    meant = [MEANT[reason] for reason in MEANT.sections()
+             if re.search(MEANT[reason]["command"], command)]
+    for text in filter(None, (entry.get("text") for entry in meant)):
+        old, new = (replace(outcome, stdout=re.sub(text, "", outcome.stdout),
+                            stderr=re.sub(text, "", outcome.stderr)) for outcome in (old, new))
+    found = []
+    if old.status != new.status:
+        found.append(f"status was {old.status} and is {new.status}")
+    found += changed_lines("write", old.writes, new.writes)
+    if EXACT or prints_document(command):
+        found += stdout_differences(old.stdout, new.stdout)
+    if EXACT:
+        found += changed_lines("stderr", old.stderr.split("\n"), new.stderr.split("\n"))
+    return [line for line in found
+            if not any(re.search(entry["lines"], line) for entry in meant if "lines" in entry)]
+
+
+def play(scenario):
+    """Return the (name of a test, its differences) of a numbered scenario."""
+    seed, (title, function, *arguments) = scenario
+    results = []
+    try:
+        for command, status, found in function(seed, *arguments):
+            results.append((f"seed {seed}, {title}: {command} -> {status}", found))
+    except Exception:  # the other scenarios still count
+        results.append((f"seed {seed}, {title}: it ends", traceback.format_exc().splitlines()))
+    return results
+
+
+def report(*stages, jobs):
+    """Play lists of scenarios, each list after the former, and return the exit status.
+
+    A scenario is (title, function, argument...). The function takes the seed and the
+    arguments, and yields (command, the release's exit status, differences).
+    """
+    seeds = os.environ.get("SEEDS", "").split()
+    count = failed = 0
+    first_seed = 1
+    with ThreadPoolExecutor(jobs) as pool:
+        for stage in stages:
+            chosen = [(seed, scenario) for seed, scenario in enumerate(stage, first_seed)
+                      if not seeds or str(seed) in seeds]
+            first_seed += len(stage)
+            for results in pool.map(play, chosen):
+                for name, found in results:
+                    count += 1
+                    failed += bool(found)
+                    print("not ok" if found else "ok", count, "-", name.replace("#", r"\#"))
+                    for line in found[:SHOWN_LINES]:
+                        print(f"#   {line}")
+                    if len(found) > SHOWN_LINES:
+                        print(f"#   and {len(found) - SHOWN_LINES} more lines")
+    print(f"1..{count}" if count else "Bail out! SEEDS and ONLY leave no command")
+    print(f"# {count - failed} alike, {failed} different")
+    return int(failed > 0 or count == 0)

@@ -1,0 +1,77 @@
+"""Links for tests/broker/relay.py that append a line to a list for each write request."""
+
+import itertools
+import json
+import re
+
+import pika.frame
+
+import relay
+
+WRITES = re.compile(r"(Exchange|Queue)\.|Basic\.(Publish|Ack|Nack|Reject)|Tx\.(Commit|Rollback)")
+NO_EFFECT = {"ticket", "nowait", "passive"}
+# Requests that only test a permission. They run on parallel channels, in any order.
+CHECK = re.compile(r'lilyq\.permission-check|"alternate-exchange": \d|": 18446744073709551615')
+MESSAGE = ("Basic.Publish", "Basic.Ack", "properties", "body")
+
+
+def in_fixed_order(lines):
+    """Sort neighbouring checks, and keep the last acknowledgement of each series of messages."""
+    ordered = []
+    for are_checks, series in itertools.groupby(lines, lambda line: bool(CHECK.search(line))):
+        ordered += sorted(series) if are_checks else series
+    # The timing of confirms decides how many messages each one covers.
+    return [line for line, following in zip(ordered, [*ordered[1:], ""])
+            if not (line.startswith("Basic.Ack") and following.startswith(MESSAGE))]
+
+
+class Recorder(relay.Link):
+    """Passes what the client sends to take(), which returns the length of a whole request."""
+
+    def __init__(self, lines):
+        self.lines = lines
+        self.pending = b""
+
+    def forward(self, side, data):
+        if side == relay.CLIENT:
+            self.pending += data
+            while self.pending and (length := self.take()):
+                self.pending = self.pending[length:]
+        super().forward(side, data)
+
+
+class Amqp(Recorder):
+    """Records methods without their channel, and messages with their properties and body."""
+
+    def take(self):
+        length, frame = pika.frame.decode_frame(self.pending)
+        if isinstance(frame, pika.frame.Method):
+            fields = vars(frame.method)
+            if WRITES.match(frame.method.NAME) and not fields.get("passive"):
+                self.add(frame.method.NAME, fields)
+        elif isinstance(frame, pika.frame.Header):
+            self.add("properties", vars(frame.properties))
+        elif isinstance(frame, pika.frame.Body):
+            self.lines.append(f"body {frame.fragment!r}")
+        return length
+
+    def add(self, name, fields):
+        shown = {key: value for key, value in fields.items()
+                 if key not in NO_EFFECT and value is not None}
+        self.lines.append(f"{name} {json.dumps(shown, sort_keys=True, default=str)}")
+
+
+class Http(Recorder):
+    """Records all requests but GET."""
+
+    def take(self):
+        head, found, rest = self.pending.partition(b"\r\n\r\n")
+        announced = re.search(rb"(?im)^content-length: *(\d+)", head)
+        size = int(announced[1]) if announced else 0
+        if not found or len(rest) < size:
+            return 0
+        method, path = head.decode().split()[:2]
+        if method != "GET":
+            body = json.dumps(json.loads(rest[:size]), sort_keys=True) if size else ""
+            self.lines.append(f"{method} {path} {body}")
+        return len(head) + len(found) + size
