@@ -256,3 +256,11 @@ void *lq_array_push(struct lq_array *array, struct lq_arena *arena)
     }
     return (unsigned char *)array->items + array->item_size * array->count++;
 }
+
+void *lq_array_add(struct lq_array *array, const void *item,
+                   struct lq_arena *arena)
+{
+    void *const slot = lq_array_push(array, arena);
+
+    return slot ? memcpy(slot, item, array->item_size) : NULL;
+}

@@ -24,6 +24,7 @@ struct lq_arena {
     struct lq_arena_cleanup *cleanups; /* the newest first */
     size_t limit; /* allocations that may still succeed; tests lower it */
     bool failed;  /* until the arena is initialized again */
+    void *pcre;   /* what the patterns of policy/pcre.c share, or NULL */
 };
 
 void lq_arena_init(struct lq_arena *arena);
@@ -112,5 +113,9 @@ void lq_array_init(struct lq_array *array, size_t item_size);
 
 /* Appends one zeroed item and returns it; NULL when out of memory. */
 void *lq_array_push(struct lq_array *array, struct lq_arena *arena);
+
+/* The same with a copy of `item`, which has the array's item size. */
+void *lq_array_add(struct lq_array *array, const void *item,
+                   struct lq_arena *arena);
 
 #endif

@@ -319,6 +319,11 @@ const char *lq_printable(struct lq_arena *arena, const char *text,
     return shown;
 }
 
+const char *lq_shown(struct lq_arena *arena, const char *text)
+{
+    return lq_printable(arena, text, strlen(text));
+}
+
 size_t lq_columns(const char *text, size_t length)
 {
     size_t columns = 0;

@@ -70,6 +70,9 @@ size_t lq_json_escape(uint32_t code, char *out);
 const char *lq_printable(struct lq_arena *arena, const char *text,
                          size_t length);
 
+/* The same for a whole text. lq_error() and lq_warning() do this themselves. */
+const char *lq_shown(struct lq_arena *arena, const char *text);
+
 /* The columns of UTF-8 text on a terminal, as if each character had one. */
 size_t lq_columns(const char *text, size_t length);
 
