@@ -51,20 +51,14 @@ static enum lq_status discover(struct listing *listing)
     const struct lq_live_source source = {&listing->route, &listing->management,
                                           &wants, listing->hooks};
     struct lilyq *const run = listing->run;
-    struct lq_pcre *pcre = NULL;
     struct lq_live live;
     struct lq_queue_graph graph;
     enum lq_status status = lq_live_persist(&source, &run->diags, &live);
 
     if (status == LQ_OK) {
-        status = lq_pcre_open(&run->arena, &pcre);
+        status = lq_queue_graph_build(&live, lq_pcre_matcher(&run->arena),
+                                      &run->arena, &graph);
     }
-    if (status == LQ_OK) {
-        const struct lq_matcher matcher = lq_pcre_matcher(pcre);
-
-        status = lq_queue_graph_build(&live, &matcher, &run->arena, &graph);
-    }
-    lq_pcre_close(pcre);
     if (status != LQ_OK) {
         return status;
     }

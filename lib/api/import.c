@@ -29,23 +29,6 @@ static enum lq_status read_source(struct lilyq *run,
                                    hooks ? hooks : &no_hooks, &run->diags, out);
 }
 
-/* With a matcher that lives no longer than that. */
-static enum lq_status find_entries(struct lilyq *run,
-                                   const struct lq_live *live,
-                                   struct lq_import *out)
-{
-    struct lq_pcre *pcre = NULL;
-    struct lq_matcher matcher;
-    enum lq_status status = lq_pcre_open(&run->arena, &pcre);
-
-    if (status == LQ_OK) {
-        matcher = lq_pcre_matcher(pcre);
-        status = lq_import_find(live, &matcher, &run->arena, out);
-    }
-    lq_pcre_close(pcre);
-    return status;
-}
-
 /* Without queues or bindings, nothing shows where messages go. */
 static enum lq_status expect_whole(struct lilyq *run,
                                    const struct lq_live *live)
@@ -179,7 +162,8 @@ static enum lq_status derive(struct lilyq *run, const struct lq_live *live,
     enum lq_status status = expect_whole(run, live);
 
     if (status == LQ_OK) {
-        status = find_entries(run, live, &import);
+        status = lq_import_find(live, lq_pcre_matcher(&run->arena), &run->arena,
+                                &import);
     }
     if (status == LQ_OK) {
         status = expect_entries(run, &import);

@@ -103,33 +103,6 @@ static enum lq_status add_policies(struct lilyq *run,
     return lq_policy_future_live(&before, own, &run->arena, live);
 }
 
-/* Judges with a matcher that lives no longer than that. */
-static enum lq_status judge_live(struct lilyq *run,
-                                 const struct lq_lint_settings *settings,
-                                 struct lq_lint_report *out)
-{
-    struct lq_lint_settings whole = *settings;
-    struct lq_pcre *pcre = NULL;
-    struct lq_matcher matcher;
-    enum lq_status status = lq_pcre_open(&run->arena, &pcre);
-
-    if (status == LQ_OK) {
-        matcher = lq_pcre_matcher(pcre);
-        whole.matcher = &matcher;
-        status = lq_lint(run->topology, &whole, &run->arena, out);
-    }
-    lq_pcre_close(pcre);
-    return status;
-}
-
-static enum lq_status judge(struct lilyq *run,
-                            const struct lq_lint_settings *settings,
-                            struct lq_lint_report *out)
-{
-    return settings->live ? judge_live(run, settings, out)
-                          : lq_lint(run->topology, settings, &run->arena, out);
-}
-
 static enum lq_status lint(struct lilyq *run,
                            const struct lilyq_lint_options *options,
                            const struct lilyq_hooks *hooks,
@@ -142,6 +115,7 @@ static enum lq_status lint(struct lilyq *run,
         .remark_count = run->config.remarks.count,
         .broker = &run->config.broker,
         .chosen = run->marks,
+        .matcher = lq_pcre_matcher(&run->arena),
     };
     struct lq_live live;
     struct lq_diff diff;
@@ -158,7 +132,8 @@ static enum lq_status lint(struct lilyq *run,
     if (status == LQ_OK && options->source) {
         status = compare(run, &live, &settings, &diff);
     }
-    return status == LQ_OK ? judge(run, &settings, out) : status;
+    return status == LQ_OK ? lq_lint(run->topology, &settings, &run->arena, out)
+                           : status;
 }
 
 /* Definitions without a section have no such objects; a broker may hide them.
@@ -185,23 +160,19 @@ static enum lq_status check_vhost(struct lilyq *run, const struct lq_live *live,
                                   struct lq_vhost_lint check)
 {
     struct lq_queue_graph *const graph = lq_alloc(&run->arena, sizeof(*graph));
-    struct lq_pcre *pcre = NULL;
-    struct lq_matcher matcher;
-    enum lq_status status = graph ? lq_pcre_open(&run->arena, &pcre) : LQ_NOMEM;
+    enum lq_status status =
+        graph ? lq_queue_graph_build(live, lq_pcre_matcher(&run->arena),
+                                     &run->arena, graph)
+              : LQ_NOMEM;
 
     if (status == LQ_OK) {
-        matcher = lq_pcre_matcher(pcre);
-        status = lq_queue_graph_build(live, &matcher, &run->arena, graph);
-    }
-    if (status == LQ_OK) {
         check.graph = graph;
-        check.matcher = &matcher;
+        check.matcher = lq_pcre_matcher(&run->arena);
         status = lq_lint_vhost(&check, &run->lint);
     }
     if (status == LQ_OK && !check.file) {
         warn_hidden(run, graph);
     }
-    lq_pcre_close(pcre);
     return status;
 }
 

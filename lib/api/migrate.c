@@ -300,15 +300,13 @@ static enum lq_status check(struct lq_steps_job *job)
 
 /* Plans once to know which queues matter, and once more with their counts. */
 static enum lq_status plan_queues(struct lq_steps_job *job,
-                                  const struct lq_live *future,
-                                  struct lq_pcre *pcre)
+                                  const struct lq_live *future)
 {
     struct migrate_job *const own = job->data;
     struct lq_arena *const arena = &job->run->arena;
-    const struct lq_matcher matcher = lq_pcre_matcher(pcre);
     struct lq_policies policies;
     enum lq_status status =
-        lq_policies_init(&policies, future, &matcher, arena);
+        lq_policies_init(&policies, future, lq_pcre_matcher(arena), arena);
 
     own->input.policies = &policies;
     lq_map_init(&own->amqp10, arena);
@@ -345,7 +343,6 @@ static enum lq_status derive(struct lq_steps_job *job)
     struct migrate_job *const own = job->data;
     const size_t errors = job->run->diags.error_count;
     struct lq_live future;
-    struct lq_pcre *pcre = NULL;
     enum lq_status status = choose(job);
 
     own->input.plan = job->run->wanted ? job->run->wanted : job->run->topology;
@@ -365,12 +362,8 @@ static enum lq_status derive(struct lq_steps_job *job)
         status = plan_policies(job, &future);
     }
     if (status == LQ_OK) {
-        status = lq_pcre_open(&job->run->arena, &pcre);
+        status = plan_queues(job, &future);
     }
-    if (status == LQ_OK) {
-        status = plan_queues(job, &future, pcre);
-    }
-    lq_pcre_close(pcre);
     return status == LQ_OK && job->run->diags.error_count > errors ? LQ_REFUSED
                                                                    : status;
 }

@@ -381,29 +381,25 @@ static enum lq_status find_operator_risks(struct lq_policy_job *job,
     struct lq_arena *const arena = job->diags->arena;
     const struct lq_live before =
         lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
-    struct lq_pcre *pcre = NULL;
-    struct lq_matcher matcher;
     struct lq_transition transition = {
         .before = &before,
-        .matcher = &matcher,
+        .matcher = lq_pcre_matcher(arena),
         .arena = arena,
         .writes = lq_alloc_array(arena, job->policies->count,
                                  sizeof(*transition.writes)),
         .write_count = job->policies->count,
         .of_operator = true};
-    enum lq_status status = lq_arena_status(arena, lq_pcre_open(arena, &pcre));
+    enum lq_status status = lq_arena_status(arena, LQ_OK);
 
     for (size_t i = 0; status == LQ_OK && i < transition.write_count; ++i) {
         transition.writes[i].wanted = &job->policies->list[i];
     }
     if (status == LQ_OK) {
-        matcher = lq_pcre_matcher(pcre);
         status = lq_transition_init(&transition, plan);
     }
     if (status == LQ_OK) {
         status = lq_policy_risks(&transition, &job->risks);
     }
-    lq_pcre_close(pcre);
     return status;
 }
 

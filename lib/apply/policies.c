@@ -56,22 +56,15 @@ static enum lq_status judge(struct lq_policy_job *job,
 {
     struct lq_arena *const arena = job->diags->arena;
     const size_t count = job->policies->count;
-    struct lq_pcre *pcre = NULL;
-    struct lq_matcher matcher;
     const struct lq_policy_case about = {job->topology, job->policies, live,
-                                         &matcher};
-    enum lq_status status = lq_pcre_open(arena, &pcre);
+                                         lq_pcre_matcher(arena)};
+    enum lq_status status = LQ_OK;
 
     job->steps = lq_alloc_array(arena, count, sizeof(*job->steps));
     job->outcomes = lq_alloc_array(arena, count, sizeof(*job->outcomes));
-    if (!job->steps || !job->outcomes) {
-        status = LQ_NOMEM;
-    }
-    if (status == LQ_OK) {
-        matcher = lq_pcre_matcher(pcre);
-        status = lq_own_policies_judge(&about, job->diags, job->steps);
-    }
-    lq_pcre_close(pcre);
+    status = arena->failed
+                 ? LQ_NOMEM
+                 : lq_own_policies_judge(&about, job->diags, job->steps);
     if (status == LQ_OK) {
         begin_outcomes(job);
     }

@@ -161,22 +161,18 @@ enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
                                   const struct lq_live *live)
 {
     struct lq_arena *const arena = job->diags->arena;
-    struct lq_pcre *pcre = NULL;
-    struct lq_matcher matcher;
     struct lq_transition transition = {
-        .before = live, .matcher = &matcher, .arena = arena};
+        .before = live, .matcher = lq_pcre_matcher(arena), .arena = arena};
     enum lq_status status = LQ_OK;
 
     list_writes(job, &transition);
     warn_left_copies(live, job->diags);
-    status = lq_arena_status(arena, lq_pcre_open(arena, &pcre));
+    status = lq_arena_status(arena, LQ_OK);
     if (status == LQ_OK) {
-        matcher = lq_pcre_matcher(pcre);
         warn_outranked(plan, &transition, job->diags);
         status = transition.write_count > 0
                      ? plan_writes(job, plan, &transition)
                      : LQ_OK;
     }
-    lq_pcre_close(pcre);
     return lq_arena_status(arena, status);
 }

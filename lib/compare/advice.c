@@ -144,25 +144,20 @@ static void advise_on_queues(const struct lq_topology *plan,
     const struct lq_live future =
         lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
     struct lq_finding *const findings = diff->findings.items;
-    struct lq_pcre *pcre = NULL;
-    struct lq_matcher matcher;
     struct lq_policies before;
     struct lq_policies after;
     struct lq_replace_query query = {
         .live = live, .before = &before, .after = &after, .arena = arena};
-    enum lq_status status = lq_pcre_open(arena, &pcre);
+    const struct lq_matcher *const matcher = lq_pcre_matcher(arena);
+    const enum lq_status status =
+        lq_worse(lq_policies_init(&before, live, matcher, arena),
+                 lq_policies_init(&after, &future, matcher, arena));
 
-    if (status == LQ_OK) {
-        matcher = lq_pcre_matcher(pcre);
-        status = lq_worse(lq_policies_init(&before, live, &matcher, arena),
-                          lq_policies_init(&after, &future, &matcher, arena));
-    }
     for (size_t i = 0; status == LQ_OK && i < diff->findings.count; ++i) {
         if (lq_finding_mender(&findings[i]) == LILYQ_MENDS_MIGRATE) {
             advise_on_queue(plan, &query, &findings[i]);
         }
     }
-    lq_pcre_close(pcre);
     lq_arena_note(arena, status);
 }
 

@@ -52,21 +52,15 @@ static enum lq_status add_policies(const struct lq_topology *plan,
                                    const struct lq_own_policies *own,
                                    struct lq_arena *arena, struct lq_diff *diff)
 {
-    struct lq_pcre *pcre = NULL;
-    struct lq_matcher matcher;
-    enum lq_status status = lq_pcre_open(arena, &pcre);
+    const struct lq_matcher *const matcher = lq_pcre_matcher(arena);
+    enum lq_status status = lq_diff_shadowed(plan, live, matcher, arena, diff);
 
-    if (status == LQ_OK) {
-        matcher = lq_pcre_matcher(pcre);
-        status = lq_diff_shadowed(plan, live, &matcher, arena, diff);
-    }
     if (status == LQ_OK && own && lq_has_v2_part(plan)) {
         const struct lq_policy_case about = {lq_v2_part(plan), own, live,
-                                             &matcher};
+                                             matcher};
 
         status = lq_diff_own_policies(&about, arena, diff);
     }
-    lq_pcre_close(pcre);
     return status;
 }
 

@@ -121,8 +121,6 @@ enum lq_status lq_diff_reported(const struct lq_management_settings *settings,
     struct report_check check = {
         .differ = {.live = live, .arena = diags->arena, .diff = diff},
         .plan = plan};
-    struct lq_pcre *pcre = NULL;
-    struct lq_matcher matcher;
     enum lq_status status = LQ_OK;
 
     if (!lq_live_has_quorum(live, plan) ||
@@ -130,12 +128,8 @@ enum lq_status lq_diff_reported(const struct lq_management_settings *settings,
                         LQ_DOES_REPORTS_DELIVERY_LIMIT)) {
         return LQ_OK;
     }
-    status = lq_pcre_open(diags->arena, &pcre);
-    if (status == LQ_OK) {
-        matcher = lq_pcre_matcher(pcre);
-        status =
-            lq_policies_init(&check.policies, live, &matcher, diags->arena);
-    }
+    status = lq_policies_init(&check.policies, live,
+                              lq_pcre_matcher(diags->arena), diags->arena);
     if (status == LQ_OK) {
         status = lq_management_open(settings, diags, &check.management);
     }
@@ -146,6 +140,5 @@ enum lq_status lq_diff_reported(const struct lq_management_settings *settings,
         status = lq_diff_order(plan, diags->arena, diff);
     }
     lq_management_close(check.management);
-    lq_pcre_close(pcre);
     return lq_arena_status(diags->arena, status);
 }

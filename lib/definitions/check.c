@@ -23,7 +23,7 @@ struct object_check {
     const struct lq_object *object;
     struct lq_diags *diags;
     struct lq_arena *arena;
-    struct lq_matcher matcher;
+    const struct lq_matcher *matcher;
     struct lq_map exchanges; /* struct lq_exchange, by name */
 };
 
@@ -247,8 +247,8 @@ static void check_policy(const struct object_check *check,
 
     check_name(check, "name", policy->name);
     lq_arena_note(check->arena,
-                  check->matcher.compile(check->matcher.context,
-                                         policy->pattern, &compiled));
+                  check->matcher->compile(check->matcher->context,
+                                          policy->pattern, &compiled));
     if (!compiled) {
         fail(check, "pattern", "must be a regular expression");
     }
@@ -319,12 +319,11 @@ static void check_templates(const struct lq_object *object,
 
 void lq_objects_check(const struct lq_objects *objects, struct lq_diags *diags)
 {
-    struct object_check check = {
-        .object = objects->first, .diags = diags, .arena = diags->arena};
-    struct lq_pcre *pcre = NULL;
+    struct object_check check = {.object = objects->first,
+                                 .diags = diags,
+                                 .arena = diags->arena,
+                                 .matcher = lq_pcre_matcher(diags->arena)};
 
-    lq_arena_note(diags->arena, lq_pcre_open(diags->arena, &pcre));
-    check.matcher = lq_pcre_matcher(pcre);
     lq_map_init(&check.exchanges, diags->arena);
     for (struct lq_object *at = objects->first; at; at = at->next) {
         if (at->kind == LQ_OBJECT_EXCHANGE) {
@@ -336,6 +335,5 @@ void lq_objects_check(const struct lq_objects *objects, struct lq_diags *diags)
          check.object = check.object->next) {
         check_object(&check);
     }
-    lq_pcre_close(pcre);
     check_templates(objects->first, diags);
 }

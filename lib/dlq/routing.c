@@ -34,20 +34,15 @@ enum lq_status lq_routing_open(struct lq_session *session)
 {
     struct lq_arena *const arena = session->diags->arena;
     struct lq_queue_graph *graph = NULL;
-    struct lq_pcre *pcre = NULL;
     enum lq_status status = LQ_OK;
 
     if (!session->surveyed || session->graph) {
         return LQ_OK;
     }
     graph = lq_alloc(arena, sizeof(*graph));
-    status = graph ? lq_pcre_open(arena, &pcre) : LQ_NOMEM;
-    if (status == LQ_OK) {
-        const struct lq_matcher matcher = lq_pcre_matcher(pcre);
-
-        status = lq_queue_graph_build(&session->live, &matcher, arena, graph);
-    }
-    lq_pcre_close(pcre);
+    status = graph ? lq_queue_graph_build(&session->live,
+                                          lq_pcre_matcher(arena), arena, graph)
+                   : LQ_NOMEM;
     session->graph = status == LQ_OK ? graph : NULL;
     session->reaches_only = reaches_only;
     return status;

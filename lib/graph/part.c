@@ -18,7 +18,6 @@ struct part_search {
     struct lq_arena *arena;
     struct lq_topology_part *part;
     struct lq_live live; /* as `whole` plans it */
-    struct lq_matcher matcher;
     struct lq_policies policies;
     struct lq_queue_graph graph;
     struct lq_map routed;     /* set of the exchanges and keys followed */
@@ -223,7 +222,8 @@ static void add_policies(const struct part_search *search)
                           lq_live_add_policy(&live, &live.policies, policy));
         }
     }
-    if (lq_policies_init(&chosen, &live, &search->matcher, arena) != LQ_OK) {
+    if (lq_policies_init(&chosen, &live, lq_pcre_matcher(arena), arena) !=
+        LQ_OK) {
         lq_arena_note(arena, LQ_NOMEM);
         return;
     }
@@ -262,7 +262,6 @@ enum lq_status lq_part_find(const struct lq_topology *whole,
                             struct lq_topology_part *out)
 {
     struct part_search search = {.whole = whole, .arena = arena, .part = out};
-    struct lq_pcre *pcre = NULL;
     enum lq_status status = lq_live_of(whole, arena, &search.live);
 
     lq_map_init(&out->exchanges, arena);
@@ -270,17 +269,15 @@ enum lq_status lq_part_find(const struct lq_topology *whole,
     lq_map_init(&out->policies, arena);
     lq_map_init(&search.routed, arena);
     lq_array_init(&search.arrivals, sizeof(struct part_arrival));
-    status = status == LQ_OK ? lq_pcre_open(arena, &pcre) : status;
     if (status == LQ_OK) {
-        search.matcher = lq_pcre_matcher(pcre);
-        status = lq_worse(lq_policies_init(&search.policies, &search.live,
-                                           &search.matcher, arena),
-                          lq_queue_graph_build(&search.live, &search.matcher,
-                                               arena, &search.graph));
+        status =
+            lq_worse(lq_policies_init(&search.policies, &search.live,
+                                      lq_pcre_matcher(arena), arena),
+                     lq_queue_graph_build(&search.live, lq_pcre_matcher(arena),
+                                          arena, &search.graph));
     }
     if (status == LQ_OK) {
         search_part(&search, names);
     }
-    lq_pcre_close(pcre);
     return lq_arena_status(arena, status);
 }

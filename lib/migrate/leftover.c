@@ -455,17 +455,8 @@ bool lq_left_goes(const struct lq_leftovers *left,
 
 static enum lq_status build_graph(struct lq_leftovers *left)
 {
-    struct lq_pcre *pcre = NULL;
-    enum lq_status status = lq_pcre_open(left->arena, &pcre);
-
-    if (status == LQ_OK) {
-        const struct lq_matcher matcher = lq_pcre_matcher(pcre);
-
-        status = lq_queue_graph_build(left->live, &matcher, left->arena,
-                                      &left->graph);
-    }
-    lq_pcre_close(pcre);
-    return status;
+    return lq_queue_graph_build(left->live, lq_pcre_matcher(left->arena),
+                                left->arena, &left->graph);
 }
 
 enum lq_status lq_leftovers_find(struct lq_leftovers *left)

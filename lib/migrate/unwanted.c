@@ -30,7 +30,6 @@ struct unwanted_search {
     const struct lq_prune_case *about;
     const struct lq_live *live;
     struct lq_arena *arena;
-    struct lq_matcher matcher;
     struct unwanted_object *objects; /* one for each finding */
     size_t count;
     /* by enum lq_resource, then by name or lq_live_binding_id() */
@@ -497,8 +496,8 @@ static enum lq_status run_round(struct unwanted_search *search,
 
     search->changed = false;
     build_after(search, after);
-    if (lq_queue_graph_build(after, &search->matcher, search->arena,
-                             &search->after) != LQ_OK) {
+    if (lq_queue_graph_build(after, lq_pcre_matcher(search->arena),
+                             search->arena, &search->after) != LQ_OK) {
         return LQ_NOMEM;
     }
     keep_ends(search);
@@ -520,16 +519,12 @@ static enum lq_status decide(struct unwanted_search *search,
                              const struct lq_live *before,
                              struct lq_live *after)
 {
-    struct lq_pcre *pcre = NULL;
-    enum lq_status status = lq_pcre_open(search->arena, &pcre);
+    enum lq_status status = LQ_OK;
 
     keep_unprovable(search);
     keep_system_objects(search);
-    if (status == LQ_OK) {
-        search->matcher = lq_pcre_matcher(pcre);
-        status = lq_queue_graph_build(before, &search->matcher, search->arena,
-                                      &search->before);
-    }
+    status = lq_queue_graph_build(before, lq_pcre_matcher(search->arena),
+                                  search->arena, &search->before);
     find_occupied(search);
     search->changed = true;
     while (status == LQ_OK && search->changed) {
@@ -542,7 +537,6 @@ static enum lq_status decide(struct unwanted_search *search,
             mark_late(search, node);
         }
     }
-    lq_pcre_close(pcre);
     return status;
 }
 
@@ -734,10 +728,8 @@ enum lq_status lq_unwanted_risks(const struct lq_steps *steps,
                                  struct lq_array *deleted, struct lq_array *out)
 {
     static const struct lq_topology nothing;
-    struct lq_pcre *pcre = NULL;
-    struct lq_matcher matcher;
     struct lq_transition change = {
-        .before = live, .matcher = &matcher, .arena = arena};
+        .before = live, .matcher = lq_pcre_matcher(arena), .arena = arena};
     enum lq_status status = LQ_OK;
 
     lq_array_init(deleted, sizeof(struct lq_policy));
@@ -763,12 +755,6 @@ enum lq_status lq_unwanted_risks(const struct lq_steps *steps,
     for (size_t i = 0; i < deleted->count; ++i) {
         change.writes[i].wanted = (struct lq_policy *)deleted->items + i;
     }
-    status = lq_pcre_open(arena, &pcre);
-    if (status == LQ_OK) {
-        matcher = lq_pcre_matcher(pcre);
-        status = lq_transition_init(&change, &nothing);
-    }
-    status = status == LQ_OK ? lq_policy_risks(&change, out) : status;
-    lq_pcre_close(pcre);
-    return status;
+    status = lq_transition_init(&change, &nothing);
+    return status == LQ_OK ? lq_policy_risks(&change, out) : status;
 }

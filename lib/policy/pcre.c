@@ -83,26 +83,13 @@ struct pattern {
 
 struct lq_pcre {
     struct lq_arena *arena;
-    struct lq_array patterns; /* struct pattern * */
+    struct lq_matcher matcher;
     pcre2_compile_context *plain;
     pcre2_compile_context *latin1;
     pcre2_match_context *limits;
     pcre2_match_data *match;
     uint8_t classes[CLASSES_SIZE];
 };
-
-enum lq_status lq_pcre_open(struct lq_arena *arena, struct lq_pcre **out)
-{
-    struct lq_pcre *const pcre = lq_alloc(arena, sizeof(*pcre));
-
-    *out = pcre;
-    if (!pcre) {
-        return LQ_NOMEM;
-    }
-    pcre->arena = arena;
-    lq_array_init(&pcre->patterns, sizeof(struct pattern *));
-    return LQ_OK;
-}
 
 /* Makes what all patterns share, when the first one needs it. */
 static enum lq_status prepare(struct lq_pcre *pcre)
@@ -154,49 +141,41 @@ static size_t find_start(const char *text)
             ? strspn(text + 1, "abcdefghijklmnopqrstuvwxyz"
                                "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_:/")
             : 0;
-    const char *const next = text + 1 + length;
+    const char *const next = length ? text + 1 + length : text;
 
     return length == 0 || strchr("$.", *next) || strncmp(next, "\\.", 2) == 0
                ? length
                : length - 1;
 }
 
-static enum lq_status add(struct lq_pcre *pcre, const char *text,
-                          pcre2_code *code, struct pattern **out)
+static void free_pattern(void *data)
 {
-    struct pattern *const item = lq_alloc(pcre->arena, sizeof(*item));
-    struct pattern **const place =
-        item ? lq_array_push(&pcre->patterns, pcre->arena) : NULL;
+    const struct pattern *const item = data;
 
-    if (!place) {
-        pcre2_code_free(code);
-        return LQ_NOMEM;
-    }
-    *item =
-        (struct pattern){.text = text, .start = find_start(text), .code = code};
-    *place = item;
-    *out = item;
-    return LQ_OK;
+    pcre2_code_free(item->code);
+    pcre2_code_free(item->latin1);
 }
 
 static enum lq_status compile(void *context, const char *text, void **out)
 {
     struct lq_pcre *const pcre = context;
-    struct pattern *item = NULL;
-    pcre2_code *code = NULL;
+    struct pattern *const item =
+        pcre ? lq_alloc(pcre->arena, sizeof(*item)) : NULL;
     enum lq_status status = LQ_OK;
 
+    *out = NULL;
+    if (!item || !lq_arena_defer(pcre->arena, free_pattern, item)) {
+        return LQ_NOMEM;
+    }
     if (is_within_limits(text)) {
-        text = lq_pattern_for_pcre2(text, pcre->arena);
+        item->text = lq_pattern_for_pcre2(text, pcre->arena);
+        item->start = find_start(item->text);
         status = prepare(pcre);
         if (status == LQ_OK) {
-            status = compile_with(pcre->plain, text, &code);
+            status = compile_with(pcre->plain, item->text, &item->code);
         }
     }
-    if (code) {
-        status = add(pcre, text, code, &item);
-    }
-    *out = item;
+    *out = item->code ? item : NULL;
     return lq_arena_status(pcre->arena, status);
 }
 
@@ -291,25 +270,31 @@ static enum lq_status match(void *context, void *pattern, const char *name,
     return match_latin1(pcre, item, name, out);
 }
 
-struct lq_matcher lq_pcre_matcher(struct lq_pcre *pcre)
+static void free_shared(void *data)
 {
-    return (struct lq_matcher){pcre, compile, match};
-}
+    struct lq_pcre *const pcre = data;
 
-void lq_pcre_close(struct lq_pcre *pcre)
-{
-    if (!pcre) {
-        return;
-    }
-    for (size_t i = 0; i < pcre->patterns.count; ++i) {
-        const struct pattern *const item =
-            ((struct pattern **)pcre->patterns.items)[i];
-
-        pcre2_code_free(item->code);
-        pcre2_code_free(item->latin1);
-    }
     pcre2_match_data_free(pcre->match);
     pcre2_match_context_free(pcre->limits);
     pcre2_compile_context_free(pcre->plain);
     pcre2_compile_context_free(pcre->latin1);
+    pcre->arena->pcre = NULL;
+}
+
+/* An arena has one matcher, because PCRE2 keeps 20 KiB for each. */
+const struct lq_matcher *lq_pcre_matcher(struct lq_arena *arena)
+{
+    static const struct lq_matcher out_of_memory = {NULL, compile, match};
+    struct lq_pcre *pcre = arena->pcre;
+
+    if (!pcre) {
+        pcre = lq_alloc(arena, sizeof(*pcre));
+        if (!pcre || !lq_arena_defer(arena, free_shared, pcre)) {
+            return &out_of_memory;
+        }
+        pcre->arena = arena;
+        pcre->matcher = (struct lq_matcher){pcre, compile, match};
+        arena->pcre = pcre;
+    }
+    return &pcre->matcher;
 }

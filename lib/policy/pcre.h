@@ -13,17 +13,10 @@
  * lq_pattern_for_pcre2(), that is longer than 64 KiB or holds U+0000. A pattern
  * that takes more than 50000 steps for one name, where the newest brokers give
  * up, is unknown for all names from then on.
+ *
+ * The arena owns the matcher and the patterns that it compiles. The result is
+ * never NULL: when out of memory, compiling returns LQ_NOMEM.
  */
-struct lq_pcre;
-
-/* LQ_OK or LQ_NOMEM. */
-enum lq_status lq_pcre_open(struct lq_arena *arena,
-                            struct lq_pcre **out) LQ_CHECK;
-
-/* The matcher, which works until lq_pcre_close(). */
-struct lq_matcher lq_pcre_matcher(struct lq_pcre *pcre);
-
-/* NULL is allowed. */
-void lq_pcre_close(struct lq_pcre *pcre);
+const struct lq_matcher *lq_pcre_matcher(struct lq_arena *arena);
 
 #endif

@@ -99,16 +99,11 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
                                    struct lq_own_policies *out)
 {
     struct lq_policy_wants all = *wants;
-    struct lq_pcre *pcre = NULL;
-    struct lq_matcher matcher;
     struct lq_policies policies;
     struct lq_own names;
-    enum lq_status status = lq_pcre_open(diags->arena, &pcre);
+    enum lq_status status = lq_policies_init(
+        &policies, live, lq_pcre_matcher(diags->arena), diags->arena);
 
-    if (status == LQ_OK) {
-        matcher = lq_pcre_matcher(pcre);
-        status = lq_policies_init(&policies, live, &matcher, diags->arena);
-    }
     if (status == LQ_OK) {
         status = lq_own_init(&names, plan, diags->arena);
     }
@@ -116,6 +111,5 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
         find_retained(&names, &policies, &all);
         status = lq_own_policies_build(plan, &all, diags, out);
     }
-    lq_pcre_close(pcre);
     return status;
 }

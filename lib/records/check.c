@@ -416,32 +416,29 @@ static bool loses_objects(const struct lq_record_step *step,
                           struct lq_arena *arena)
 {
     const char *const *key = lq_record_kinds[LQ_RECORD_PERMISSION].members;
-    struct lq_pcre *pcre = NULL;
+    const struct lq_matcher *const matcher = lq_pcre_matcher(arena);
     bool loses = false;
 
-    lq_arena_note(arena, lq_pcre_open(arena, &pcre));
     for (; *key && !arena->failed; ++key) {
-        const struct lq_matcher matcher = lq_pcre_matcher(pcre);
         void *patterns[2] = {NULL, NULL};
 
         if (!denies_all(step->actual, *key)) {
             lq_arena_note(arena,
-                          matcher.compile(matcher.context,
-                                          lq_record_text(step->actual, *key),
-                                          &patterns[0]));
+                          matcher->compile(matcher->context,
+                                           lq_record_text(step->actual, *key),
+                                           &patterns[0]));
         }
         lq_arena_note(arena,
-                      matcher.compile(matcher.context,
-                                      lq_json_get_text(step->body, *key, ""),
-                                      &patterns[1]));
+                      matcher->compile(matcher->context,
+                                       lq_json_get_text(step->body, *key, ""),
+                                       &patterns[1]));
         for (size_t i = 0; i < plan->queue_count; ++i) {
-            loses |= loses_name(&matcher, patterns, plan->queues[i].name);
+            loses |= loses_name(matcher, patterns, plan->queues[i].name);
         }
         for (size_t i = 0; i < plan->exchange_count; ++i) {
-            loses |= loses_name(&matcher, patterns, plan->exchanges[i].name);
+            loses |= loses_name(matcher, patterns, plan->exchanges[i].name);
         }
     }
-    lq_pcre_close(pcre);
     return loses;
 }
 

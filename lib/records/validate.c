@@ -118,15 +118,10 @@ static bool is_listed(const char *list, const char *word)
 
 static bool is_pattern(const char *text, struct lq_arena *arena)
 {
-    struct lq_pcre *pcre = NULL;
+    const struct lq_matcher *const matcher = lq_pcre_matcher(arena);
     void *compiled = NULL;
 
-    if (lq_pcre_open(arena, &pcre) == LQ_OK) {
-        const struct lq_matcher matcher = lq_pcre_matcher(pcre);
-
-        lq_arena_note(arena, matcher.compile(matcher.context, text, &compiled));
-    }
-    lq_pcre_close(pcre);
+    lq_arena_note(arena, matcher->compile(matcher->context, text, &compiled));
     return compiled != NULL;
 }
 

@@ -19,18 +19,12 @@ static enum lq_status read_facts(struct lq_session *session,
 {
     struct lq_arena *const arena = session->diags->arena;
     struct lq_policies policies;
-    struct lq_matcher matcher;
-    struct lq_pcre *pcre = NULL;
-    enum lq_status status = lq_pcre_open(arena, &pcre);
+    enum lq_status status = lq_policies_init(&policies, &session->live,
+                                             lq_pcre_matcher(arena), arena);
 
-    if (status == LQ_OK) {
-        matcher = lq_pcre_matcher(pcre);
-        status = lq_policies_init(&policies, &session->live, &matcher, arena);
-    }
     if (status == LQ_OK) {
         *out = lq_facts_of_live(queue, &policies, arena);
     }
-    lq_pcre_close(pcre);
     if (status != LQ_OK ||
         (out->target != LQ_TARGET_QUORUM && out->policies_known)) {
         return lq_arena_status(arena, status);

@@ -26,7 +26,6 @@ struct scene {
     struct lq_diags diags;
     const struct lq_topology *plan;
     struct lq_own_policies policies;
-    struct lq_pcre *pcre;
     struct lq_matcher matcher;
     void **patterns;     /* of each policy */
     struct lq_map kinds; /* enum lq_policy_kind of each queue that has one */
@@ -90,8 +89,7 @@ static void find_policies(struct scene *scene)
     assert_int_equal(lq_own_policies_build(scene->plan, &wants, &scene->diags,
                                            &scene->policies),
                      LQ_OK);
-    assert_int_equal(lq_pcre_open(&scene->arena, &scene->pcre), LQ_OK);
-    scene->matcher = lq_pcre_matcher(scene->pcre);
+    scene->matcher = *lq_pcre_matcher(&scene->arena);
     scene->patterns =
         lq_alloc_array(&scene->arena, scene->policies.count, sizeof(void *));
     for (size_t i = 0; i < scene->policies.count; ++i) {
@@ -202,7 +200,7 @@ static void check_all(struct scene *scene)
 
 static void check_vector(const struct vector *vector, bool quorum)
 {
-    struct scene scene = {.pcre = NULL};
+    struct scene scene = {.plan = NULL};
 
     lq_arena_init(&scene.arena);
     lq_diags_init(&scene.diags, &scene.arena);
@@ -210,7 +208,6 @@ static void check_vector(const struct vector *vector, bool quorum)
         find_policies(&scene);
         note_queues(&scene);
         check_all(&scene);
-        lq_pcre_close(scene.pcre);
     }
     lq_arena_free(&scene.arena);
 }

@@ -97,7 +97,6 @@ static size_t derive(struct scene *scene, bool rollback)
 {
     struct lq_arena *const arena = scene->world.arena;
     struct lq_steps late;
-    struct lq_pcre *pcre = NULL;
     struct lq_matcher matcher;
     struct lq_live future;
     struct lq_policies policies;
@@ -117,13 +116,11 @@ static size_t derive(struct scene *scene, bool rollback)
     }
     future = lq_live_with_policies(&scene->live, scene->wanted,
                                    scene->wanted != NULL, arena);
-    assert_int_equal(lq_pcre_open(arena, &pcre), LQ_OK);
-    matcher = lq_pcre_matcher(pcre);
+    matcher = *lq_pcre_matcher(arena);
     assert_int_equal(lq_policies_init(&policies, &future, &matcher, arena),
                      LQ_OK);
     assert_int_equal(lq_migration_plan(&input, arena, &scene->migration),
                      LQ_OK);
-    lq_pcre_close(pcre);
     return scene->migration.steps.items.count;
 }
 

@@ -40,17 +40,16 @@ static void leaves_out_no_pattern_that_matches(void **state)
     struct lq_pattern_index *const index =
         lq_pattern_index_new(PATTERNS, arena);
     void *compiled[PATTERNS] = {0};
-    struct lq_pcre *pcre = NULL;
     struct lq_matcher matcher;
     size_t left_out = 0;
     uint32_t seed = 1;
 
-    assert_int_equal(lq_pcre_open(arena, &pcre), LQ_OK);
-    matcher = lq_pcre_matcher(pcre);
+    matcher = *lq_pcre_matcher(arena);
     for (size_t i = 0; i < PATTERNS; i += compiled[i] != NULL) {
         const char *const text = draw_text(&seed, syntax, COUNT(syntax), arena);
 
-        assert_int_equal(matcher.compile(pcre, text, &compiled[i]), LQ_OK);
+        assert_int_equal(matcher.compile(matcher.context, text, &compiled[i]),
+                         LQ_OK);
         if (compiled[i]) {
             lq_pattern_index_add(index, text);
         }
@@ -69,15 +68,15 @@ static void leaves_out_no_pattern_that_matches(void **state)
                 ++next;
                 continue;
             }
-            assert_int_equal(matcher.match(pcre, compiled[j], name, &match),
-                             LQ_OK);
+            assert_int_equal(
+                matcher.match(matcher.context, compiled[j], name, &match),
+                LQ_OK);
             assert_int_equal(match, LQ_MATCH_NO);
             ++left_out;
         }
         assert_int_equal(next, count);
     }
     assert_true(left_out > PATTERNS * NAMES / 10);
-    lq_pcre_close(pcre);
 }
 
 static void tells_patterns_apart_by_any_part(void **state)

@@ -8,18 +8,15 @@
 static enum lq_match match(struct fixture *fixture, const char *pattern,
                            const char *name)
 {
-    struct lq_pcre *pcre = NULL;
     struct lq_matcher matcher;
     enum lq_match found = LQ_MATCH_UNKNOWN;
     void *ready = NULL;
 
-    assert_int_equal(lq_pcre_open(&fixture->arena, &pcre), LQ_OK);
-    matcher = lq_pcre_matcher(pcre);
+    matcher = *lq_pcre_matcher(&fixture->arena);
     assert_int_equal(matcher.compile(matcher.context, pattern, &ready), LQ_OK);
     assert_non_null(ready);
     assert_int_equal(matcher.match(matcher.context, ready, name, &found),
                      LQ_OK);
-    lq_pcre_close(pcre);
     return found;
 }
 
@@ -172,29 +169,24 @@ static void does_not_know_what_an_invalid_pattern_matches(void **state)
     static const char *const patterns[] = {"(",      "a\\", "[",         "*",
                                            "a{2,1}", "\\u", "a\xC0\x80z"};
     struct fixture *const fixture = *state;
-    struct lq_pcre *pcre = NULL;
     struct lq_matcher matcher;
     void *ready = NULL;
 
-    assert_int_equal(lq_pcre_open(&fixture->arena, &pcre), LQ_OK);
-    matcher = lq_pcre_matcher(pcre);
+    matcher = *lq_pcre_matcher(&fixture->arena);
     for (size_t i = 0; i < COUNT(patterns); ++i) {
         assert_int_equal(matcher.compile(matcher.context, patterns[i], &ready),
                          LQ_OK);
         assert_null(ready);
     }
-    lq_pcre_close(pcre);
 }
 
 static void does_not_know_what_too_long_a_pattern_matches(void **state)
 {
     static const size_t lengths[] = {16000, 70000};
     struct fixture *const fixture = *state;
-    struct lq_pcre *pcre = NULL;
     struct lq_matcher matcher;
 
-    assert_int_equal(lq_pcre_open(&fixture->arena, &pcre), LQ_OK);
-    matcher = lq_pcre_matcher(pcre);
+    matcher = *lq_pcre_matcher(&fixture->arena);
     for (size_t i = 0; i < COUNT(lengths); ++i) {
         char *const text = lq_alloc(&fixture->arena, lengths[i] + 1);
         void *ready = NULL;
@@ -204,7 +196,6 @@ static void does_not_know_what_too_long_a_pattern_matches(void **state)
         assert_int_equal(matcher.compile(matcher.context, text, &ready), LQ_OK);
         assert_true(!ready == (i > 0));
     }
-    lq_pcre_close(pcre);
 }
 
 /* Thousands of names must not take thousands of times as long. */
@@ -215,12 +206,10 @@ static void gives_up_a_pattern_that_took_too_many_steps(void **state)
     static const enum lq_match wanted[] = {LQ_MATCH_YES, LQ_MATCH_UNKNOWN,
                                            LQ_MATCH_UNKNOWN};
     struct fixture *const fixture = *state;
-    struct lq_pcre *pcre = NULL;
     struct lq_matcher matcher;
     void *ready = NULL;
 
-    assert_int_equal(lq_pcre_open(&fixture->arena, &pcre), LQ_OK);
-    matcher = lq_pcre_matcher(pcre);
+    matcher = *lq_pcre_matcher(&fixture->arena);
     assert_int_equal(matcher.compile(matcher.context, "^(a|a?)+$", &ready),
                      LQ_OK);
     for (size_t i = 0; i < COUNT(names); ++i) {
@@ -230,17 +219,19 @@ static void gives_up_a_pattern_that_took_too_many_steps(void **state)
             matcher.match(matcher.context, ready, names[i], &found), LQ_OK);
         assert_int_equal(found, wanted[i]);
     }
-    lq_pcre_close(pcre);
 }
 
-static void closes_what_was_never_opened_or_used(void **state)
+static void makes_a_new_matcher_after_a_release(void **state)
 {
     struct fixture *const fixture = *state;
-    struct lq_pcre *pcre = NULL;
+    const struct lq_arena_mark mark = lq_arena_mark(&fixture->arena);
+    const struct lq_matcher *const first = lq_pcre_matcher(&fixture->arena);
 
-    lq_pcre_close(NULL);
-    assert_int_equal(lq_pcre_open(&fixture->arena, &pcre), LQ_OK);
-    lq_pcre_close(pcre);
+    assert_ptr_equal(lq_pcre_matcher(&fixture->arena), first);
+    assert_int_equal(match(fixture, "a", "a"), LQ_MATCH_YES);
+    lq_arena_release(&fixture->arena, &mark);
+    assert_null(fixture->arena.pcre);
+    assert_int_equal(match(fixture, "a", "b"), LQ_MATCH_NO);
 }
 
 static void survives_any_failed_allocation_of_the_arena(void **state)
@@ -248,19 +239,13 @@ static void survives_any_failed_allocation_of_the_arena(void **state)
     struct fixture *const fixture = *state;
 
     for (size_t limit = 0; limit < 3; ++limit) {
-        struct lq_pcre *pcre = NULL;
-        enum lq_status status = LQ_OK;
+        const struct lq_matcher *matcher = NULL;
         void *ready = NULL;
 
         restart(fixture, limit);
-        status = lq_pcre_open(&fixture->arena, &pcre);
-        if (status == LQ_OK) {
-            struct lq_matcher matcher = lq_pcre_matcher(pcre);
-
-            status = matcher.compile(matcher.context, "a", &ready);
-        }
-        assert_int_equal(status, LQ_NOMEM);
-        lq_pcre_close(pcre);
+        matcher = lq_pcre_matcher(&fixture->arena);
+        assert_int_equal(matcher->compile(matcher->context, "a", &ready),
+                         LQ_NOMEM);
     }
 }
 
@@ -275,7 +260,7 @@ int main(void)
         TEST(does_not_know_what_too_long_a_pattern_matches),
         TEST(knows_the_classes_that_brokers_use),
         TEST(gives_up_a_pattern_that_took_too_many_steps),
-        TEST(closes_what_was_never_opened_or_used),
+        TEST(makes_a_new_matcher_after_a_release),
         TEST(survives_any_failed_allocation_of_the_arena),
     };
 
