@@ -109,10 +109,11 @@ $(PURE_BINARIES): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a
 	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ -lcmocka \
 		$(shell $(PKG_CONFIG) --libs jansson libcrypto zlib) -lm
 
+# A function that a test defines replaces that of the library.
 $(LINKED_BINARIES): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a
 	@mkdir -p $(@D)
 	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) -lcmocka \
-		$(TEST_LIBS) -lm
+		$(TEST_LIBS) -lm -Wl,--allow-multiple-definition
 
 $(DRIVERS): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a
 	@mkdir -p $(@D)

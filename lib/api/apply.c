@@ -30,19 +30,18 @@ enum lq_status lq_vhost_apply_read(struct lq_vhost_apply *job,
         .limits = job->plan->policy_count > 0 || job->run->records,
         .limits_for = job->plan};
     struct lq_diags *const diags = &job->run->diags;
-    struct lq_management_settings *const management = &job->setting.management;
-    const struct lq_live_source source = {&job->route, management, &wants,
-                                          job->hooks};
-    enum lq_status status = lq_live_persist(&source, diags, &job->live);
+    enum lq_status status = lq_live_fetch(job->client, &wants, &job->live);
 
     if (!job->live.default_queue_type) {
         job->live.default_queue_type = default_type;
     }
     if (status == LQ_OK) {
-        status = lq_cluster_warn(management, job->plan, job->live.vhost, diags);
+        status = lq_cluster_warn(&job->client->api, job->plan, job->live.vhost,
+                                 diags);
     }
     if (status == LQ_OK) {
-        status = lq_live_ask_types(management, job->plan, diags, &job->live);
+        status =
+            lq_live_ask_types(job->client->management, job->plan, &job->live);
     }
     return status;
 }
@@ -75,7 +74,7 @@ static enum lq_status set_policies(void *data)
     struct lq_vhost_apply *const job = data;
     const enum lq_status connected =
         lq_vhost_apply_declares(job) && !job->importer
-            ? lq_lazy_connect(&job->broker)
+            ? lq_lazy_connect(&job->client->amqp)
             : LQ_OK;
     const enum lq_status status = connected == LQ_OK || connected == LQ_LOST
                                       ? lq_policy_job_set(&job->setting)
@@ -91,8 +90,7 @@ static enum lq_status set_late_policies(void *data)
     return lq_policy_job_set_late(&job->setting);
 }
 
-enum lq_status lq_vhost_apply_judge(struct lq_vhost_apply *job,
-                                    const struct lilyq_connection *connection)
+enum lq_status lq_vhost_apply_judge(struct lq_vhost_apply *job)
 {
     struct lq_policy_job *const setting = &job->setting;
     enum lq_status status = LQ_OK;
@@ -114,7 +112,7 @@ enum lq_status lq_vhost_apply_judge(struct lq_vhost_apply *job,
         job->options.after_routes = set_late_policies;
         job->options.routes = &setting->order.routes;
     }
-    return status == LQ_OK ? lq_policy_guard(setting, connection) : status;
+    return status == LQ_OK ? lq_policy_guard(setting, NULL) : status;
 }
 
 enum lq_status lq_session_consent(struct lilyq *run,
@@ -231,27 +229,20 @@ enum lq_status lq_vhost_apply_begin(struct lq_vhost_apply *job,
         .hooks = *job->hooks};
     job->setting.topology = job->run->topology;
     job->setting.diags = &job->run->diags;
-    job->setting.route = &job->route;
-    job->setting.hooks = job->hooks;
     if (status == LQ_OK) {
         status = read_policies(job, connection);
     }
     if (status == LQ_OK && !managed) {
         status = check_amqp_suffices(job);
     }
+    if (status == LQ_OK && !job->client) {
+        status = (managed ? lq_client_open : lq_client_resolve)(
+            connection, job->hooks, &job->run->diags, &job->client);
+    }
     if (status == LQ_OK) {
-        status = lq_resolve(connection, &job->run->diags, &job->route);
+        status = lq_session_check_vhost(job->run, job->client->vhost);
     }
-    for (size_t i = 0; status == LQ_OK && i < job->route.count; ++i) {
-        status = lq_session_check_vhost(job->run, job->route.ways[i].vhost);
-    }
-    lq_lazy_init(&job->broker, &job->route, job->hooks, &job->run->diags);
-    if (status == LQ_OK && managed) {
-        status =
-            lq_resolve_management(connection, &job->route, &job->run->diags,
-                                  &job->setting.management);
-        job->route.management = &job->setting.management;
-    }
+    job->setting.client = job->client;
     return status;
 }
 
@@ -259,7 +250,7 @@ enum lq_status lq_vhost_apply_begin(struct lq_vhost_apply *job,
 static void add_addresses(struct lq_vhost_apply *job)
 {
     struct lq_apply_report *const report = job->report;
-    const struct lq_connection *const used = job->broker.used;
+    const struct lq_connection *const used = job->client->amqp.used;
 
     report->management = job->live.source;
     if (used) {
@@ -301,7 +292,7 @@ static bool is_refused(const struct lq_vhost_apply *job)
     const struct lq_topology *const plan = job->plan;
     const struct lq_apply_report *const report = job->report;
 
-    return job->broker.broker.refused ||
+    return (job->client && job->client->amqp.broker.refused) ||
            any(report->exchanges, plan->exchange_count, LQ_FAILED) ||
            any(report->queues, plan->queue_count, LQ_FAILED) ||
            any(report->bindings, plan->binding_count, LQ_FAILED) ||
@@ -325,7 +316,8 @@ static bool is_stopped(const struct lq_vhost_apply *job)
     const struct lilyq_hooks *const hooks = job->hooks;
 
     return (hooks->stop && hooks->stop(hooks->data)) ||
-           (job->options.fail_when_blocked && job->broker.used);
+           (job->options.fail_when_blocked && job->client &&
+            job->client->amqp.used);
 }
 
 enum lilyq_cause lq_vhost_apply_cause(const struct lq_vhost_apply *job,
@@ -360,7 +352,7 @@ static void warn_unfinished(struct lq_vhost_apply *job, enum lq_status status)
                 run->report.ending == LILYQ_ENDED_CONFLICT) &&
                any(run->report.exchanges, run->chosen->exchange_count,
                    LQ_EXISTING)) {
-        lq_probe_unfinished(run->chosen, &job->broker.broker, job->hooks,
+        lq_probe_unfinished(run->chosen, &job->client->amqp.broker, job->hooks,
                             &run->diags);
     }
 }
@@ -368,8 +360,8 @@ static void warn_unfinished(struct lq_vhost_apply *job, enum lq_status status)
 enum lq_status lq_vhost_apply_run(struct lq_vhost_apply *job)
 {
     enum lq_status status =
-        lq_apply(job->importer ? job->importer : &job->broker.broker, job->plan,
-                 &job->options, &job->run->diags, job->report);
+        lq_apply(job->importer ? job->importer : &job->client->amqp.broker,
+                 job->plan, &job->options, &job->run->diags, job->report);
 
     add_addresses(job);
     status = conclude(job, status);
@@ -398,16 +390,16 @@ static enum lq_status apply(struct lq_vhost_apply *job,
     status = lq_vhost_apply_begin(job, connection, options);
     if (status == LQ_OK) {
         status = job->options.live ? lq_vhost_apply_read(job, NULL)
-                                   : lq_lazy_connect(&job->broker);
+                                   : lq_lazy_connect(&job->client->amqp);
     }
     if (status == LQ_OK) {
-        status = lq_vhost_apply_judge(job, connection);
+        status = lq_vhost_apply_judge(job);
     }
     if (status == LQ_OK) {
         status = lq_vhost_apply_run(job);
     }
     job->report->cause = lq_vhost_apply_cause(job, status);
-    lq_lazy_close(&job->broker);
+    lq_client_close(job->client);
     return status;
 }
 

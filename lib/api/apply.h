@@ -10,8 +10,7 @@ struct lq_vhost_apply {
     const struct lq_topology *plan;
     struct lq_apply_report *report;
     const struct lilyq_hooks *hooks;
-    struct lq_route route;
-    struct lq_lazy broker;
+    struct lq_client *client; /* NULL until lq_vhost_apply_begin(), or shared */
     struct lq_broker *importer; /* declares in place of `broker`; or NULL */
     struct lq_live live;
     struct lq_apply_options options;
@@ -34,9 +33,7 @@ enum lq_status lq_vhost_apply_read(struct lq_vhost_apply *job,
                                    const char *default_type) LQ_CHECK;
 
 /* Finds out which policies to set, when, and whether that is safe. */
-enum lq_status
-lq_vhost_apply_judge(struct lq_vhost_apply *job,
-                     const struct lilyq_connection *connection) LQ_CHECK;
+enum lq_status lq_vhost_apply_judge(struct lq_vhost_apply *job) LQ_CHECK;
 
 /* Runs lq_apply(), and completes the report but for its cause. */
 enum lq_status lq_vhost_apply_run(struct lq_vhost_apply *job) LQ_CHECK;

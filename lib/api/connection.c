@@ -263,38 +263,25 @@ static const char *name_all(struct lq_arena *arena,
     return names;
 }
 
-static enum lq_status resolve(struct lilyq *run,
-                              const struct lilyq_connection *connection,
-                              struct lilyq_target *out)
-{
-    struct lq_management_settings management;
-    struct lq_route route;
-    enum lq_status status = lq_resolve(connection, &run->diags, &route);
-
-    if (status != LQ_OK) {
-        return status;
-    }
-    out->addresses = name_all(&run->arena, &route);
-    out->vhost = route.ways[0].vhost;
-    out->username = route.ways[0].username;
-    out->has_password = route.ways[0].password != NULL;
-    if (!lq_has_management(connection)) {
-        return LQ_OK;
-    }
-    status =
-        lq_resolve_management(connection, &route, &run->diags, &management);
-    if (status == LQ_OK) {
-        out->management = lq_management_addresses(&run->arena, &management);
-    }
-    return status;
-}
-
 enum lilyq_status lilyq_resolve(struct lilyq *run,
                                 const struct lilyq_connection *connection,
                                 struct lilyq_target *out)
 {
     const size_t first = run->diags.items.count;
+    struct lq_client *client = NULL;
+    const enum lq_status status =
+        lq_client_resolve(connection, NULL, &run->diags, &client);
 
     *out = (struct lilyq_target){.addresses = NULL};
-    return lq_session_end(run, first, resolve(run, connection, out));
+    if (status == LQ_OK) {
+        out->addresses = name_all(&run->arena, &client->route);
+        out->vhost = client->vhost;
+        out->username = client->route.ways->username;
+        out->has_password = client->route.ways->password != NULL;
+        out->management =
+            lq_has_management(connection)
+                ? lq_management_addresses(&run->arena, &client->api)
+                : NULL;
+    }
+    return lq_session_end(run, first, status);
 }

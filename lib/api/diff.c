@@ -67,26 +67,6 @@ static enum lq_status look_over_amqp(struct lilyq *run, struct lq_lazy *lazy,
     return status == LQ_OK ? add_unseen(run, source->policies, out) : status;
 }
 
-static enum lq_status compare_amqp(struct lilyq *run,
-                                   const struct lilyq_source *source,
-                                   const struct lilyq_hooks *hooks,
-                                   struct lq_diff_document *out)
-{
-    struct lq_route route;
-    struct lq_lazy lazy;
-    enum lq_status status = lq_resolve(source->connection, &run->diags, &route);
-
-    lq_lazy_init(&lazy, &route, hooks, &run->diags);
-    if (status == LQ_OK) {
-        status = lq_session_check_vhost(run, route.ways->vhost);
-    }
-    if (status == LQ_OK) {
-        status = look_over_amqp(run, &lazy, source, out);
-    }
-    lq_lazy_close(&lazy);
-    return status;
-}
-
 /* Compares the policies of the two plans. */
 static enum lq_status
 change_policies(struct lilyq *run, const struct lq_topology *before,
@@ -186,9 +166,8 @@ static enum lq_status compare(struct comparison *job,
     return status;
 }
 
-static enum lq_status
-compare_management(struct comparison *job,
-                   const struct lilyq_connection *connection)
+static enum lq_status compare_management(struct comparison *job,
+                                         struct lq_client *client)
 {
     const struct lq_live_wants wants = {
         .policies = true,
@@ -197,32 +176,19 @@ compare_management(struct comparison *job,
         .sums = lq_diff_needs_sums(job->drift.plan),
         .leaders_of = job->drift.plan};
     struct lq_diags *const diags = &job->run->diags;
-    struct lq_management_settings management;
-    struct lq_route route;
-    const struct lq_live_source source = {&route, &management, &wants,
-                                          job->hooks};
     struct lq_live live = {0};
-    enum lq_status status = lq_resolve(connection, diags, &route);
+    enum lq_status status = lq_live_fetch(client, &wants, &live);
 
     job->drift.kind = LILYQ_SOURCE_MANAGEMENT;
-    if (status == LQ_OK) {
-        status = lq_resolve_management(connection, &route, diags, &management);
-    }
-    if (status == LQ_OK) {
-        status = lq_session_check_vhost(job->run, management.peer.vhost);
-    }
-    if (status == LQ_OK) {
-        status = lq_live_persist(&source, diags, &live);
-    }
     if (!live.default_queue_type) {
         live.default_queue_type = job->given.default_queue_type;
     }
     if (status == LQ_OK) {
-        status = lq_live_ask_types(&management, job->drift.plan, diags, &live);
+        status = lq_live_ask_types(client->management, job->drift.plan, &live);
     }
     if (status == LQ_OK) {
         status =
-            lq_cluster_warn(&management, job->drift.plan, live.vhost, diags);
+            lq_cluster_warn(&client->api, job->drift.plan, live.vhost, diags);
     }
     if (status == LQ_OK) {
         status = compare(job, &live);
@@ -230,17 +196,15 @@ compare_management(struct comparison *job,
     if (status == LQ_OK &&
         (lq_diff_needs_figures(whole_plan(job->run), &live, &job->drift.diff) ||
          lq_advice_needs_figures(&live, &job->drift.diff, job->owns_vhost))) {
-        status = lq_live_persist_counting(&source, diags, &live);
+        status = lq_live_fetch_counts(client, &live);
     }
-    management.stop = job->hooks->stop;
-    management.data = job->hooks->data;
     if (status == LQ_OK && lq_live_has(&live, LQ_LIVE_HAS_FIGURES)) {
-        status = lq_totals_update_live(&management, diags, &live);
+        status = lq_totals_update_live(client->management, diags, &live);
         status = status == LQ_OK ? compare(job, &live) : status;
     }
     return status == LQ_OK && job->policies
-               ? lq_diff_reported(&management, job->run->ranked, &live, diags,
-                                  &job->drift.diff)
+               ? lq_diff_reported(client->management, job->run->ranked, &live,
+                                  diags, &job->drift.diff)
                : status;
 }
 
@@ -266,6 +230,9 @@ compare_definitions(struct comparison *job,
 static enum lq_status compare_source(struct comparison *job,
                                      const struct lilyq_source *source)
 {
+    struct lq_client *client = NULL;
+    enum lq_status status = LQ_OK;
+
     if (source->earlier) {
         return compare_earlier(job->run, source, job->given.before,
                                &job->drift);
@@ -277,9 +244,21 @@ static enum lq_status compare_source(struct comparison *job,
     if (source->definitions) {
         return compare_definitions(job, source->definitions);
     }
-    return lq_has_management(source->connection)
-               ? compare_management(job, source->connection)
-               : compare_amqp(job->run, source, job->hooks, &job->drift);
+    if (job->given.client) {
+        return compare_management(job, job->given.client);
+    }
+    status = lq_client_open(source->connection, job->hooks, &job->run->diags,
+                            &client);
+    if (status == LQ_OK) {
+        status = lq_session_check_vhost(job->run, client->vhost);
+    }
+    if (status == LQ_OK) {
+        status = client->management ? compare_management(job, client)
+                                    : look_over_amqp(job->run, &client->amqp,
+                                                     source, &job->drift);
+    }
+    lq_client_close(client);
+    return status;
 }
 
 /* The kinds of objects that a plan declares: enum lq_live_part. */

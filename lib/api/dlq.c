@@ -19,8 +19,7 @@ struct listing {
     const struct lilyq_connection *connection;
     const struct lilyq_dlq_list_options *options;
     const struct lilyq_hooks *hooks;
-    struct lq_route route;
-    struct lq_management_settings management;
+    struct lq_client *client;
     bool all_queues;
     struct lq_array rows; /* struct lq_stock */
 };
@@ -30,30 +29,20 @@ static enum lq_status read_managed(void *data)
 {
     struct listing *const listing = data;
     struct lilyq *const run = listing->run;
-    struct lq_management *management = NULL;
-    enum lq_status status = LQ_OK;
 
-    listing->management.peer.deadline = lq_route_deadline(&listing->route);
-    status = lq_management_open(&listing->management, &run->diags, &management);
-    if (status == LQ_OK) {
-        status = lq_stock_manage(management, run->stocks.vhost,
-                                 listing->all_queues ? NULL : run->chosen,
-                                 &run->diags, &listing->rows);
-    }
-    lq_management_close(management);
-    return status;
+    return lq_stock_manage(listing->client->management, run->stocks.vhost,
+                           listing->all_queues ? NULL : run->chosen,
+                           &run->diags, &listing->rows);
 }
 
 /* Adds a row for each dead-letter queue of the virtual host. */
 static enum lq_status discover(struct listing *listing)
 {
     static const struct lq_live_wants wants = {.policies = true};
-    const struct lq_live_source source = {&listing->route, &listing->management,
-                                          &wants, listing->hooks};
     struct lilyq *const run = listing->run;
     struct lq_live live;
     struct lq_queue_graph graph;
-    enum lq_status status = lq_live_persist(&source, &run->diags, &live);
+    enum lq_status status = lq_live_fetch(listing->client, &wants, &live);
 
     if (status == LQ_OK) {
         status = lq_queue_graph_build(&live, lq_pcre_matcher(&run->arena),
@@ -73,27 +62,16 @@ static enum lq_status discover(struct listing *listing)
 
 static enum lq_status list_managed(struct listing *listing)
 {
-    struct lilyq *const run = listing->run;
-    enum lq_status status =
-        lq_resolve_management(listing->connection, &listing->route, &run->diags,
-                              &listing->management);
+    struct lq_client *const client = listing->client;
+    enum lq_status status = listing->all_queues ? discover(listing) : LQ_OK;
 
-    if (status == LQ_OK && listing->all_queues) {
-        status = discover(listing);
-    }
     if (status != LQ_OK) {
         return status;
     }
-    listing->management.stop = listing->hooks->stop;
-    listing->management.data = listing->hooks->data;
-    status = lq_persist(&listing->route, listing->hooks, &run->diags,
+    status = lq_persist(&client->route, client->hooks, client->diags,
                         read_managed, listing);
-    run->stocks.source =
-        lq_management_address(&run->arena, &listing->management);
-    return status == LQ_OK && !listing->all_queues
-               ? lq_check_broker(&listing->route, &listing->management,
-                                 listing->hooks, &run->diags)
-               : status;
+    listing->run->stocks.source = lq_client_api_address(client);
+    return status == LQ_OK ? lq_check_broker(client) : status;
 }
 
 static enum lq_status list_asked(struct listing *listing)
@@ -104,8 +82,9 @@ static enum lq_status list_asked(struct listing *listing)
         .diags = &run->diags,
         .hooks = *listing->hooks,
     };
-    enum lq_status status = lq_route_open(&listing->route, listing->hooks,
-                                          &run->diags, &used, &stages.broker);
+    enum lq_status status =
+        lq_route_open(&listing->client->route, listing->hooks, &run->diags,
+                      &used, &stages.broker);
 
     if (status == LQ_OK) {
         run->stocks.source = lq_connection_address(&run->arena, used);
@@ -125,16 +104,15 @@ static enum lq_status scan_all(const struct listing *listing, bool *declined)
 {
     struct lilyq *const run = listing->run;
     struct lq_look look = {
-        .session = {.settings = listing->connection,
-                    .hooks = listing->hooks,
-                    .diags = &run->diags,
-                    .rescue_directory =
+        .session = {.rescue_directory =
                         lq_option_text(run, LILYQ_OPTION_RESCUE_DIRECTORY),
                     .spend_delivery = listing->options->spend_delivery},
         .limit = listing->options->scan,
     };
-    const enum lq_status status =
-        lq_scan_all(&look, run->stocks.rows, run->stocks.count);
+    enum lq_status status = LQ_OK;
+
+    lq_session_use(&look.session, listing->client);
+    status = lq_scan_all(&look, run->stocks.rows, run->stocks.count);
 
     run->remedy = lq_session_remedy(&look.session);
     *declined = status != LQ_OK && look.session.refused > 0;
@@ -230,12 +208,13 @@ static enum lq_status list(struct listing *listing, struct lilyq_dlq_stock *out)
     if (!listing->all_queues && !run->topology) {
         return lq_error(&run->diags, NULL, "there is no plan to list");
     }
-    status = lq_resolve(listing->connection, &run->diags, &listing->route);
+    status = lq_client_open(listing->connection, listing->hooks, &run->diags,
+                            &listing->client);
     if (status != LQ_OK) {
         return status;
     }
     run->stocks = (struct lq_stock_list){
-        .vhost = listing->route.ways[0].vhost,
+        .vhost = listing->client->vhost,
         .now_millis = lq_unix_millis(),
     };
     lq_array_init(&listing->rows, sizeof(struct lq_stock));
@@ -275,8 +254,12 @@ enum lilyq_status lilyq_dlq_list(struct lilyq *run,
         .options = options ? options : &no_options,
         .hooks = hooks ? hooks : &no_hooks};
 
+    enum lq_status status = LQ_OK;
+
     *out = (struct lilyq_dlq_stock){.queues = 0};
-    return lq_session_end(run, first, list(&listing, out));
+    status = list(&listing, out);
+    lq_client_close(listing.client);
+    return lq_session_end(run, first, status);
 }
 
 static enum lq_status render_list(struct lilyq *run,

@@ -83,7 +83,7 @@ static enum lq_status act(struct lilyq *run,
                           const struct lilyq_connection *connection,
                           struct lq_dlq_job *job)
 {
-    static const struct lilyq_hooks no_hooks;
+    struct lq_client *client = NULL;
     enum lq_status status = LQ_OK;
 
     *job->report = (struct lilyq_dlq_report){.ending = LILYQ_DLQ_UNTOUCHED};
@@ -92,14 +92,10 @@ static enum lq_status act(struct lilyq *run,
     job->checks_name = lq_option_text(run, LILYQ_OPTION_CHECK_DLQ) != NULL;
     job->before_consent = publish_warnings;
     job->data = run;
-    job->session.settings = connection;
     job->session.diags = &run->diags;
     job->session.rescue_directory =
         lq_option_text(run, LILYQ_OPTION_RESCUE_DIRECTORY);
     job->session.spend_delivery = job->options.spend_delivery;
-    if (!job->session.hooks) {
-        job->session.hooks = &no_hooks;
-    }
     run->dlq_result = (struct lq_dlq_result){
         .diags = &run->diags, .first_diag = run->diags.items.count};
     job->result = &run->dlq_result;
@@ -108,11 +104,17 @@ static enum lq_status act(struct lilyq *run,
         status = prepare(run, job);
     }
     if (status == LQ_OK) {
+        status = lq_client_open(connection, job->session.hooks, &run->diags,
+                                &client);
+    }
+    if (status == LQ_OK) {
+        lq_session_use(&job->session, client);
         status = lq_dlq_job_run(job);
         job->report->undated = job->select.undated;
         run->dlq_report = *job->report;
         run->dlq_result.end_diag = run->diags.items.count;
     }
+    lq_client_close(client);
     run->remedy = lq_session_remedy(&job->session);
     return status;
 }

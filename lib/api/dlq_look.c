@@ -91,7 +91,7 @@ enum lilyq_status lilyq_dlq_look(struct lilyq *run,
                                  const struct lilyq_hooks *hooks,
                                  struct lilyq_look *out)
 {
-    static const struct lilyq_hooks no_hooks;
+    struct lq_client *client = NULL;
     const size_t first = run->diags.items.count;
     enum lq_status status = renew(run);
 
@@ -101,8 +101,10 @@ enum lilyq_status lilyq_dlq_look(struct lilyq *run,
         status = begin(run, options, run->look);
     }
     if (status == LQ_OK) {
-        run->look->session.settings = connection;
-        run->look->session.hooks = hooks ? hooks : &no_hooks;
+        status = lq_client_open(connection, hooks, &run->diags, &client);
+    }
+    if (status == LQ_OK) {
+        lq_session_use(&run->look->session, client);
         status = lq_look_run(run->look);
         sum_up(run, run->look, out);
         run->remedy = lq_session_remedy(&run->look->session);
@@ -112,6 +114,7 @@ enum lilyq_status lilyq_dlq_look(struct lilyq *run,
             &run->look->session, run->look->logical, &run->look->select,
             lq_option_text(run, LILYQ_OPTION_READ_AUDIT));
     }
+    lq_client_close(client);
     if (status != LQ_OK && run->look) {
         lq_look_close(run->look);
         run->look = NULL;

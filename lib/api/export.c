@@ -23,9 +23,8 @@
 struct export_job {
     struct lq_diags *diags;
     struct lq_arena *arena;
-    struct lq_route route;
-    struct lq_management_settings management;
     const struct lilyq_hooks *hooks;
+    struct lq_client *client;
     bool whole;                   /* every virtual host, and the records */
     struct lq_records records;    /* if `whole` */
     struct lq_topology *topology; /* the first of those that were read */
@@ -195,14 +194,17 @@ static enum lq_status read_vhost(const struct export_job *job,
 {
     static const struct lq_live_wants wants = {.policies = true, .lists = true};
     static const struct lq_topology typed = {.default_queue_type = "classic"};
-    struct lq_management_settings management = job->management;
+    struct lq_client *const client = job->client;
+    const char *const home = client->vhost;
     struct lq_live live = {0};
     enum lq_status status = LQ_OK;
 
-    management.peer.vhost = record ? record->vhost : management.peer.vhost;
-    status = lq_live_ask(&management, &wants, job->diags, &live);
+    lq_client_set_vhost(client, record ? record->vhost : home);
+    status = lq_live_ask(client->management, client->vhost, &wants, job->diags,
+                         &live);
+    lq_client_set_vhost(client, home);
     if (status == LQ_OK && !record) {
-        status = lq_live_ask_types(&management, &typed, job->diags, &live);
+        status = lq_live_ask_types(client->management, &typed, &live);
     } else if (record && !lq_read_default_type(record->fields, job->arena)) {
         /* a file with a default gives that to its queues, even "classic" */
         live.default_queue_type = "classic";
@@ -226,7 +228,7 @@ static enum lq_status read_vhost(const struct export_job *job,
 static enum lq_status read_records(struct export_job *job)
 {
     const enum lq_status status =
-        lq_records_fetch(&job->management, job->diags, &job->records);
+        lq_records_fetch(job->client->management, job->diags, &job->records);
     const struct lq_record **const items = job->records.items.items;
     size_t kept = 0;
 
@@ -273,10 +275,6 @@ static enum lq_status read_broker(void *data)
 {
     struct export_job *const job = data;
 
-    job->management.stop = job->hooks->stop;
-    job->management.data = job->hooks->data;
-    job->management.peer.deadline = lq_route_deadline(&job->route);
-    lq_cluster_skip_minority(&job->management, job->diags);
     return job->whole ? read_whole(job) : read_vhost(job, NULL, job->topology);
 }
 
@@ -286,23 +284,17 @@ static enum lq_status print_broker(struct export_job *job,
 {
     static const struct lq_topology nothing;
     struct lq_diags *const diags = job->diags;
-    enum lq_status status = lq_resolve(connection, diags, &job->route);
+    enum lq_status status =
+        lq_client_open(connection, job->hooks, diags, &job->client);
 
     if (status == LQ_OK) {
-        status = lq_resolve_management(connection, &job->route, diags,
-                                       &job->management);
+        status = lq_live_persist(job->client, read_broker, job);
     }
     if (status == LQ_OK) {
-        status = lq_persist(&job->route, job->hooks, diags, read_broker, job);
-    }
-    if (status == LQ_OK) {
-        status =
-            lq_check_broker(&job->route, &job->management, job->hooks, diags);
-    }
-    if (status == LQ_OK) {
-        status = lq_cluster_warn(&job->management, &nothing,
+        status = lq_cluster_warn(&job->client->api, &nothing,
                                  job->topology->vhost, diags);
     }
+    lq_client_close(job->client);
     if (status != LQ_OK) {
         return status;
     }

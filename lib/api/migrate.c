@@ -47,12 +47,9 @@ static void init_policy_job(struct lq_steps_job *job)
 {
     struct migrate_job *const own = job->data;
 
-    own->policies =
-        (struct lq_policy_job){.topology = job->run->topology,
-                               .diags = &job->run->diags,
-                               .route = &job->session.route,
-                               .hooks = job->hooks,
-                               .management = job->session.management_settings};
+    own->policies = (struct lq_policy_job){.topology = job->run->topology,
+                                           .diags = &job->run->diags,
+                                           .client = job->client};
     job->policies = &own->policies;
 }
 
@@ -170,33 +167,23 @@ static void drop_risks_of_old_queues(const struct lq_migration *migration,
     risks->count = kept;
 }
 
-/* The guard connects by itself, and may wait long for statistics. */
 static enum lq_status guard_policies(struct lq_steps_job *job)
 {
     struct migrate_job *const own = job->data;
-    struct lq_keepalive keepalive = {&job->session, LQ_OK};
-    const struct lilyq_hooks hooks = {.stop = lq_keepalive_tick,
-                                      .data = &keepalive};
-    enum lq_status status = LQ_OK;
 
     if (own->migration.policies_wait) {
         drop_risks_of_old_queues(&own->migration, &own->policies.risks,
                                  &job->run->arena);
     }
-    own->policies.hooks = &hooks;
-    status = lq_policy_guard(&own->policies, job->connection);
-    own->policies.hooks = job->hooks;
-    return lq_worse(status, keepalive.status);
+    return lq_policy_guard(&own->policies, &job->session);
 }
 
 static enum lq_status read_limits(struct lq_session *session,
                                   struct lq_migration_input *input)
 {
-    enum lq_status status = lq_session_open_management(session);
+    enum lq_status status =
+        lq_live_ask_limits(session->management, &session->live);
 
-    if (status == LQ_OK) {
-        status = lq_live_ask_limits(session->management, &session->live);
-    }
     input->limited = session->live.has_max_queues;
     input->free_queues = (size_t)lq_live_queue_room(&session->live);
     return status;
@@ -354,8 +341,7 @@ static enum lq_status derive(struct lq_steps_job *job)
         status = read_limits(&job->session, &own->input);
     }
     if (status == LQ_OK && job->run->wanted) {
-        status = lq_live_ask_types(&job->session.management_settings,
-                                   job->run->wanted, &job->run->diags,
+        status = lq_live_ask_types(job->session.management, job->run->wanted,
                                    &job->session.live);
     }
     if (status == LQ_OK) {
@@ -488,8 +474,9 @@ static enum lq_status update_policies(struct lq_steps_job *job)
 {
     static const struct lq_live_wants wants = {.policies = true};
     struct lq_live live;
-    enum lq_status status = lq_live_ask(&job->session.management_settings,
-                                        &wants, &job->run->diags, &live);
+    enum lq_status status =
+        lq_live_ask(job->session.management, job->client->vhost, &wants,
+                    &job->run->diags, &live);
 
     if (status == LQ_OK) {
         status = compare_policies(job, &live);

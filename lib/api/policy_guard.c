@@ -20,14 +20,16 @@
 struct counted_queue {
     struct lq_queue_contents contents; /* first: the map of these has both */
     const struct lq_live_queue *queue;
+    struct lq_live_queue listed; /* what `statistics` has of it at first */
     struct lq_depth *depth;
     bool needs_size;
 };
 
 struct risk_count {
-    struct lq_session session;
-    struct lq_array queues; /* struct counted_queue * */
-    struct lq_map by_name;  /* the same */
+    struct lq_session *session;
+    struct lq_live statistics; /* apart from the counts that a caller has */
+    struct lq_array queues;    /* struct counted_queue * */
+    struct lq_map by_name;     /* the same */
 };
 
 static struct counted_queue *queue_at(const struct risk_count *count,
@@ -44,19 +46,18 @@ static bool is_stream(const struct counted_queue *item)
 static void add_queue(struct risk_count *count,
                       const struct lq_live_queue *queue, bool needs_size)
 {
-    struct lq_arena *const arena = count->session.diags->arena;
+    struct lq_arena *const arena = count->session->diags->arena;
     struct counted_queue *item = lq_map_get(&count->by_name, queue->name);
 
     if (!item) {
-        struct counted_queue **const slot =
-            lq_array_push(&count->queues, arena);
-
         item = lq_alloc(arena, sizeof(*item));
-        if (!slot || !item) {
+        if (!item || !lq_array_add(&count->queues, &item, arena)) {
             return;
         }
-        *slot = item;
         item->queue = queue;
+        item->listed.name = queue->name;
+        lq_arena_note(arena,
+                      lq_live_add_queue(&count->statistics, &item->listed));
         (void)lq_map_keep(&count->by_name, queue->name, item);
     }
     item->needs_size |= needs_size;
@@ -67,7 +68,9 @@ static void list_queues(struct risk_count *count, const struct lq_array *risks)
     const struct lq_policy_risk *const items = risks->items;
 
     lq_array_init(&count->queues, sizeof(struct counted_queue *));
-    lq_map_init(&count->by_name, count->session.diags->arena);
+    lq_map_init(&count->by_name, count->session->diags->arena);
+    lq_live_init(&count->statistics, count->session->client->vhost,
+                 count->by_name.arena);
     for (size_t i = 0; i < risks->count; ++i) {
         for (size_t j = 0; j < items[i].part_count; ++j) {
             add_queue(count, items[i].parts[j].queue, items[i].in_bytes);
@@ -105,7 +108,7 @@ static struct lq_queue_contents contents_of(const struct lq_depth *depth)
 /* The totals have no count for a stream. */
 static enum lq_status read_depths(struct risk_count *count)
 {
-    struct lq_session *const session = &count->session;
+    struct lq_session *const session = count->session;
     struct lq_depth *const depths = lq_alloc_array(
         session->diags->arena, count->queues.count, sizeof(*depths));
     size_t shared = 0; /* these come first, */
@@ -113,7 +116,7 @@ static enum lq_status read_depths(struct risk_count *count)
         count->queues.count; /* and streams and exclusive ones last */
     struct lq_map totals;
     enum lq_status status =
-        depths ? lq_totals_read(session->management, session->live.vhost,
+        depths ? lq_totals_read(session->management, session->client->vhost,
                                 session->diags, &totals)
                : LQ_NOMEM;
 
@@ -160,15 +163,15 @@ static bool any_lacks_statistics(const struct risk_count *count)
  * AMQP has a stream's count of up to 5 seconds ago, and 0 before the first. The
  * statistics confirm a 0, unless the broker keeps none; that shows by `last`.
  */
-static enum lq_status count_stream(struct lq_session *session,
+static enum lq_status count_stream(const struct risk_count *count,
                                    struct counted_queue *item, bool last)
 {
     const struct lq_live_queue *const figures =
-        lq_live_queue(&session->live, item->queue->name);
+        lq_live_queue(&count->statistics, item->queue->name);
     const bool confirmed = figures && figures->counted;
     struct lq_queue_stats stats;
     const enum lq_status status =
-        lq_queue_stats_read(session, item->queue->name, &stats);
+        lq_queue_stats_read(count->session, item->queue->name, &stats);
     const uint64_t messages = confirmed && figures->messages > stats.ready
                                   ? figures->messages
                                   : stats.ready;
@@ -183,11 +186,11 @@ static enum lq_status count_stream(struct lq_session *session,
 }
 
 /* Takes the bytes if the statistics cover as many messages as the queue has. */
-static void take_size(const struct lq_session *session,
+static void take_size(const struct risk_count *count,
                       struct counted_queue *item)
 {
     const struct lq_live_queue *const figures =
-        lq_live_queue(&session->live, item->queue->name);
+        lq_live_queue(&count->statistics, item->queue->name);
 
     if (figures && figures->counted &&
         figures->messages >= item->depth->total.value &&
@@ -200,7 +203,7 @@ static void take_size(const struct lq_session *session,
 /* Waits one interval of the statistics first, so that they are no older. */
 static enum lq_status read_statistics(struct risk_count *count)
 {
-    struct lq_session *const session = &count->session;
+    struct lq_session *const session = count->session;
     enum lq_status status = LQ_OK;
 
     for (int attempt = 1; status == LQ_OK && attempt <= STATISTICS_ATTEMPTS &&
@@ -209,17 +212,17 @@ static enum lq_status read_statistics(struct risk_count *count)
         status =
             lq_session_sleep(session, attempt == 1 ? STATISTICS_MILLIS : 1000);
         if (status == LQ_OK) {
-            status = lq_live_count(&session->management_settings,
-                                   session->diags, &session->live);
+            status = lq_live_count(session->management, session->diags,
+                                   &count->statistics);
         }
         for (size_t i = 0; status == LQ_OK && i < count->queues.count; ++i) {
             struct counted_queue *const item = queue_at(count, i);
 
             if (is_stream(item)) {
                 status =
-                    count_stream(session, item, attempt == STATISTICS_ATTEMPTS);
+                    count_stream(count, item, attempt == STATISTICS_ATTEMPTS);
             } else {
-                take_size(session, item);
+                take_size(count, item);
             }
         }
     }
@@ -230,7 +233,7 @@ static enum lq_status read_statistics(struct risk_count *count)
 static const char *arrivals_text(const struct risk_count *count,
                                  const struct lq_policy_risk *risk)
 {
-    struct lq_arena *const arena = count->session.diags->arena;
+    struct lq_arena *const arena = count->session->diags->arena;
     struct lq_meeting sources = {.count = 0};
     struct lq_loss sum = {.known = true};
 
@@ -256,7 +259,7 @@ static const char *arrivals_text(const struct risk_count *count,
 static const char *loss_text(const struct risk_count *count,
                              const struct lq_queue_loss *loss)
 {
-    struct lq_arena *const arena = count->session.diags->arena;
+    struct lq_arena *const arena = count->session->diags->arena;
     const struct lq_policy_risk *const risk = loss->risk;
     const struct counted_queue *const item =
         lq_map_get(&count->by_name, risk->parts->queue->name);
@@ -337,31 +340,29 @@ static void judge(struct lq_policy_job *job, const struct risk_count *count)
 }
 
 enum lq_status lq_policy_guard(struct lq_policy_job *job,
-                               const struct lilyq_connection *connection)
+                               struct lq_session *session)
 {
-    struct risk_count count = {.session = {.settings = connection,
-                                           .hooks = job->hooks,
-                                           .diags = job->diags}};
+    struct lq_client *const client = job->client;
+    struct lq_session own = {.client = NULL};
+    struct risk_count count = {.session = session ? session : &own};
     enum lq_status status = LQ_OK;
 
     if (job->risks.count == 0) {
         return LQ_OK;
     }
-    list_queues(&count, &job->risks);
-    status =
-        job->diags->arena->failed ? LQ_NOMEM : lq_session_open(&count.session);
-    if (status == LQ_OK) {
-        status = lq_session_open_management(&count.session);
+    if (!session) {
+        lq_session_use(&own, client);
+        status = lq_session_connect(&own);
     }
-    if (status == LQ_OK && count.session.route.is_default) {
+    if (status == LQ_OK && client->route.is_default) {
         /* what answers on localhost may be another broker, with empty queues */
-        count.session.route.check = LILYQ_CHECK_NAME;
-        status = lq_check_broker(&count.session.route,
-                                 &count.session.management_settings, job->hooks,
-                                 job->diags);
+        client->checked &= client->route.check == LILYQ_CHECK_NAME;
+        client->route.check = LILYQ_CHECK_NAME;
+        status = lq_check_broker(client);
     }
     if (status == LQ_OK) {
-        status = read_depths(&count);
+        list_queues(&count, &job->risks);
+        status = job->diags->arena->failed ? LQ_NOMEM : read_depths(&count);
     }
     if (status == LQ_OK) {
         status = read_statistics(&count);
@@ -369,7 +370,7 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
     if (status == LQ_OK) {
         judge(job, &count);
     }
-    lq_session_close(&count.session);
+    lq_session_close(&own);
     return lq_arena_status(job->diags->arena, status);
 }
 
@@ -403,17 +404,17 @@ static enum lq_status find_operator_risks(struct lq_policy_job *job,
     return status;
 }
 
-enum lq_status lq_operator_policy_guard(
-    struct lq_records_job *records, const struct lq_policy_job *like,
-    const struct lq_topology *plan, const struct lq_live *live,
-    const struct lilyq_connection *connection)
+enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
+                                        const struct lq_policy_job *like,
+                                        const struct lq_topology *plan,
+                                        const struct lq_live *live)
 {
     struct lq_arena *const arena = records->diags->arena;
     struct lq_array indexes; /* size_t: of each policy among the records */
     struct lq_array list;
     struct lq_own_policies policies = {.count = 0};
     struct lq_policy_job job = {.diags = records->diags,
-                                .hooks = like->hooks,
+                                .client = like->client,
                                 .consent = like->consent,
                                 .policies = &policies};
     enum lq_status status = LQ_OK;
@@ -443,7 +444,7 @@ enum lq_status lq_operator_policy_guard(
     job.outcomes = lq_alloc_array(arena, list.count, sizeof(*job.outcomes));
     status = find_operator_risks(&job, plan, live);
     if (status == LQ_OK) {
-        status = lq_policy_guard(&job, connection);
+        status = lq_policy_guard(&job, NULL);
     }
     for (size_t i = 0; status == LQ_OK && i < list.count; ++i) {
         if (job.steps[i].conflict) {

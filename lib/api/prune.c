@@ -112,10 +112,7 @@ static enum lq_status count_unwanted(struct lq_steps_job *job,
         }
     }
     if (status == LQ_OK && steps.items.count > 0) {
-        status = lq_session_open_management(session);
-        status = status == LQ_OK
-                     ? lq_live_ask_shovels(session->management, &session->live)
-                     : status;
+        status = lq_live_ask_shovels(session->management, &session->live);
     }
     return status == LQ_OK ? count_messages(job, &steps) : status;
 }
@@ -127,7 +124,7 @@ static enum lq_status guard_policies(struct lq_steps_job *job)
     struct lq_array deleted;
     struct lq_own_policies list = {.name = NULL};
     struct lq_policy_job guard = {.diags = &job->run->diags,
-                                  .hooks = job->hooks,
+                                  .client = job->client,
                                   .policies = &list,
                                   .deletes = true};
     enum lq_status status = lq_unwanted_risks(&job->steps, &job->session.live,
@@ -141,7 +138,7 @@ static enum lq_status guard_policies(struct lq_steps_job *job)
     if (lq_arena_status(arena, status) != LQ_OK) {
         return LQ_NOMEM;
     }
-    status = lq_policy_guard(&guard, job->connection);
+    status = lq_policy_guard(&guard, &job->session);
     return status == LQ_OK && guard.conflict ? LQ_REFUSED : status;
 }
 

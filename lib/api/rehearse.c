@@ -10,44 +10,6 @@
 
 #define TOLERANCE_MILLIS 2000
 
-/* Reading the real virtual host does this too; a file does not. */
-static enum lq_status check_broker(const struct lilyq_connection *connection,
-                                   const struct lilyq_hooks *hooks,
-                                   struct lq_diags *diags)
-{
-    struct lq_management_settings management;
-    struct lq_route route;
-    enum lq_status status = lq_resolve(connection, diags, &route);
-
-    if (status == LQ_OK) {
-        status = lq_resolve_management(connection, &route, diags, &management);
-    }
-    return status == LQ_OK ? lq_check_broker(&route, &management, hooks, diags)
-                           : status;
-}
-
-/* Learns what is in force in the real virtual host. */
-static enum lq_status learn(struct lilyq *run,
-                            const struct lilyq_connection *connection,
-                            const struct lilyq_rehearse_options *options,
-                            const struct lilyq_hooks *hooks,
-                            struct lq_live *out)
-{
-    const struct lq_live_wants wants = {.policies = true};
-
-    if (!lq_has_management(connection)) {
-        return lq_error(&run->diags, NULL,
-                        "the management API is needed to make a virtual host: "
-                        "give its URL with '--management-url', or as "
-                        "'management_url' in [broker]");
-    }
-    return options->definitions
-               ? lq_live_from_definitions(options->definitions, &run->diags,
-                                          out)
-               : lq_live_from_connection(connection, &wants, hooks, &run->diags,
-                                         out);
-}
-
 /* Adds the policies of the plan as if they were set there. */
 static enum lq_status add_policies(struct lilyq *run,
                                    const struct lilyq_rehearse_options *options,
@@ -103,11 +65,27 @@ static enum lq_status rehearse(struct lilyq *run,
 {
     struct lq_rehearsal *const rehearsal = &run->rehearsal;
     struct lq_live *const live = lq_alloc(&run->arena, sizeof(*live));
-    enum lq_status status =
-        live ? learn(run, connection, options, hooks, live) : LQ_NOMEM;
+    enum lq_status status = LQ_OK;
 
-    if (status == LQ_OK && options->definitions) {
-        status = check_broker(connection, hooks, &run->diags);
+    if (!lq_has_management(connection)) {
+        return lq_error(&run->diags, NULL,
+                        "the management API is needed to make a virtual host: "
+                        "give its URL with '--management-url', or as "
+                        "'management_url' in [broker]");
+    }
+    status = live ? lq_client_open(connection, hooks, &run->diags,
+                                   &rehearsal->client)
+                  : LQ_NOMEM;
+    if (status == LQ_OK) {
+        status = options->definitions
+                     ? lq_live_from_definitions(options->definitions,
+                                                &run->diags, live)
+                     : lq_live_fetch(rehearsal->client,
+                                     &(struct lq_live_wants){.policies = true},
+                                     live);
+    }
+    if (status == LQ_OK) {
+        status = lq_check_broker(rehearsal->client);
     }
     if (status == LQ_OK) {
         status = add_policies(run, options, live);
@@ -118,8 +96,7 @@ static enum lq_status rehearse(struct lilyq *run,
     rehearsal->scenery.plan = run->topology;
     rehearsal->scenery.live = live;
     rehearsal->scenery.scale = options->scale > 0 ? options->scale : 1;
-    rehearsal->connection = connection;
-    rehearsal->hooks = hooks;
+    rehearsal->hooks = rehearsal->client->hooks;
     rehearsal->given = options->scratch_vhost != NULL;
     rehearsal->scratch = rehearsal->given ? options->scratch_vhost
                                           : lq_scratch_name(&run->arena);
@@ -138,16 +115,16 @@ enum lilyq_status lilyq_rehearse(struct lilyq *run,
                                  struct lilyq_rehearsal *out)
 {
     static const struct lilyq_rehearse_options no_options;
-    static const struct lilyq_hooks no_hooks;
     const size_t first = run->diags.items.count;
     struct lq_rehearsal *const rehearsal = &run->rehearsal;
     enum lq_status status = LQ_OK;
 
     *rehearsal = (struct lq_rehearsal){.count = 0};
-    status = run->topology
-                 ? rehearse(run, connection, options ? options : &no_options,
-                            hooks ? hooks : &no_hooks)
-                 : lq_error(&run->diags, NULL, "there is no plan to rehearse");
+    status =
+        run->topology
+            ? rehearse(run, connection, options ? options : &no_options, hooks)
+            : lq_error(&run->diags, NULL, "there is no plan to rehearse");
+    lq_client_close(rehearsal->client);
     *out = (struct lilyq_rehearsal){.cases = rehearsal->count,
                                     .failed = rehearsal->failed,
                                     .millis = rehearsal->millis,

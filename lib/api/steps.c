@@ -46,9 +46,12 @@ static enum lq_status open_session(struct lq_steps_job *job)
                         "the management API is needed to list the queues: "
                         "give its URL with '--management-url'");
     }
-    session->settings = job->connection;
-    session->hooks = job->hooks;
-    session->diags = &job->run->diags;
+    status = lq_client_open(job->connection, job->hooks, &job->run->diags,
+                            &job->client);
+    if (status != LQ_OK) {
+        return status;
+    }
+    lq_session_use(session, job->client);
     session->rescue_directory =
         lq_option_text(job->run, LILYQ_OPTION_RESCUE_DIRECTORY);
     session->copy = &job->copy;
@@ -213,6 +216,7 @@ enum lq_status lq_steps_job_run(struct lq_steps_job *job)
         status = take(job);
     }
     lq_session_close(&job->session);
+    lq_client_close(job->client);
     lq_private_copy_report(&job->copy, &job->run->diags);
     job->run->steps.copies = job->copy.list;
     drop_repeats(job, first);

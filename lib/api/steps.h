@@ -29,6 +29,7 @@ struct lq_steps_job {
     enum lq_status (*end)(struct lq_steps_job *job, enum lq_status status);
     void *data;                     /* of the caller, for all three */
     struct lq_policy_job *policies; /* if `derive` makes steps that set some */
+    struct lq_client *client;
     struct lq_session session;
     struct lq_private_copy copy; /* of the session */
     struct lq_steps steps;

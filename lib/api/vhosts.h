@@ -42,6 +42,7 @@ void lq_session_enter(struct lilyq *run, const struct lq_topology *plan);
 
 /* What the diff of one vhost is told, in place of asking its source. */
 struct lq_diff_given {
+    struct lq_client *client;         /* of a run on several vhosts */
     const struct lq_topology *before; /* the earlier plan */
     const struct lq_live *live;       /* of a vhost that does not exist yet */
     const char *default_queue_type;   /* of one that does */

@@ -16,6 +16,7 @@
 #include "live/defaults.h"
 #include "live/object.h"
 #include "live/read.h"
+#include "live/source.h"
 #include "live/status.h"
 
 #include <inttypes.h>
@@ -25,10 +26,9 @@
 struct whole_file {
     struct lilyq *run;
     const struct lilyq_hooks *hooks;
-    struct lilyq_connection connection; /* its broker check is done */
-    struct lq_route route;
-    struct lq_management_settings settings;
-    struct lq_management *management;
+    struct lilyq_connection connection;
+    struct lq_client *client;
+    const char *home; /* the vhost of the connection */
     struct lq_records live;
     struct lq_records_job records;
     struct lq_live empty; /* a new vhost, once one is needed */
@@ -46,8 +46,8 @@ static enum lq_status fetch_records(void *data)
 {
     struct whole_file *const whole = data;
 
-    lq_cluster_skip_minority(&whole->settings, &whole->run->diags);
-    return lq_records_fetch(&whole->settings, &whole->run->diags, &whole->live);
+    return lq_records_fetch(whole->client->management, &whole->run->diags,
+                            &whole->live);
 }
 
 /* Reads the broker's records, and checks once that both URLs are one broker. */
@@ -63,35 +63,14 @@ static enum lq_status open_broker(struct whole_file *whole)
                         "'--whole-file' needs the management API: give its URL "
                         "with '--management-url'");
     }
-    status = lq_resolve(connection, diags, &whole->route);
-    if (status == LQ_OK) {
-        status = lq_resolve_management(connection, &whole->route, diags,
-                                       &whole->settings);
-    }
+    status = lq_client_open(connection, whole->hooks, diags, &whole->client);
     if (status != LQ_OK) {
         return status;
     }
-    whole->settings.peer.deadline = lq_route_deadline(&whole->route);
-    whole->settings.stop = whole->hooks->stop;
-    whole->settings.data = whole->hooks->data;
-    if (!whole->route.is_default) {
-        whole->records.amqp = (struct lq_login){whole->route.ways->username,
-                                                whole->route.ways->password};
-    }
-    whole->route.check_writes = false; /* the vhost may not exist yet */
-    status =
-        lq_persist(&whole->route, whole->hooks, diags, fetch_records, whole);
-    if (status == LQ_OK) {
-        status = lq_check_broker(&whole->route, &whole->settings, whole->hooks,
-                                 diags);
-    }
-    if (status == LQ_OK && connection->read_management_url) {
-        status = lq_set_broker_check(LILYQ_CHECK_NONE, false, diags,
-                                     &connection->read_management_url);
-    }
-    return status == LQ_OK
-               ? lq_management_open(&whole->settings, diags, &whole->management)
-               : status;
+    whole->records.client = whole->client;
+    whole->home = whole->client->vhost;
+    whole->client->route.check_writes = false; /* the vhost may not exist yet */
+    return lq_live_persist(whole->client, fetch_records, whole);
 }
 
 static enum lq_status begin(struct whole_file *whole)
@@ -103,7 +82,7 @@ static enum lq_status begin(struct whole_file *whole)
         .live = &whole->live,
         .diags = &run->diags,
         .variables = run->config.variables,
-        .management = &whole->settings,
+
         .owns_vhosts = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST),
         .update = lq_option_number(run, LILYQ_OPTION_UPDATE),
         .update_passwords =
@@ -111,18 +90,12 @@ static enum lq_status begin(struct whole_file *whole)
     return open_broker(whole);
 }
 
-/* The connection to a vhost, with the time that the run has left. */
-static struct lilyq_connection connection_to(const struct whole_file *whole,
-                                             const char *vhost)
+/* Turns the run and the client to a vhost; with NULL, back to all. */
+static void enter(const struct whole_file *whole,
+                  const struct lq_topology *plan)
 {
-    struct lilyq_connection connection = whole->connection;
-    const uint64_t deadline = lq_route_deadline(&whole->route);
-
-    connection.vhost = vhost;
-    if (connection.timeout_millis > 0) {
-        connection.timeout_millis = (unsigned)lq_millis_until(deadline) + 1;
-    }
-    return connection;
+    lq_session_enter(whole->run, plan);
+    lq_client_set_vhost(whole->client, plan ? plan->vhost : whole->home);
 }
 
 /* Reads what holds for every new vhost: the version, and what it permits. */
@@ -132,11 +105,11 @@ static enum lq_status read_empty(struct whole_file *whole,
     struct lq_diags *const diags = &whole->run->diags;
     struct lq_response response;
     enum lq_status status =
-        lq_management_get(whole->management, "overview", &response);
+        lq_management_get(whole->client->management, "overview", &response);
 
     lq_live_init(&whole->empty, plan->vhost, diags->arena);
     if (status == LQ_OK) {
-        status = lq_management_expect(whole->management, &response);
+        status = lq_management_expect(whole->client->management, &response);
     }
     if (status == LQ_OK) {
         const struct lq_json_source source = {response.url, response.body,
@@ -146,10 +119,10 @@ static enum lq_status read_empty(struct whole_file *whole,
             lq_live_read(&whole->empty, LQ_DOCUMENT_OVERVIEW, &source, diags);
     }
     if (status == LQ_OK) {
-        status = lq_live_ask_limits(whole->management, &whole->empty);
+        status = lq_live_ask_limits(whole->client->management, &whole->empty);
     }
     return status == LQ_OK
-               ? lq_cluster_warn(&whole->settings, plan, NULL, diags)
+               ? lq_cluster_warn(&whole->client->api, plan, NULL, diags)
                : status;
 }
 
@@ -163,7 +136,7 @@ static enum lq_status new_vhost(struct whole_file *whole,
         whole->empty.arena ? LQ_OK : read_empty(whole, plan);
 
     lq_live_init(out, plan->vhost, arena);
-    out->source = lq_management_address(arena, &whole->settings);
+    out->source = lq_management_address(arena, &whole->client->api);
     out->version = whole->empty.version;
     out->permits_transient = whole->empty.permits_transient;
     out->permits_locator = whole->empty.permits_locator;
@@ -175,9 +148,9 @@ static enum lq_status new_vhost(struct whole_file *whole,
     if (status == LQ_OK) {
         status = lq_live_add_reserved(out);
     }
-    return status == LQ_OK ? lq_live_ask_types(&whole->settings, plan,
-                                               &whole->run->diags, out)
-                           : status;
+    return status == LQ_OK
+               ? lq_live_ask_types(whole->client->management, plan, out)
+               : status;
 }
 
 /* The default queue type of a vhost; NULL if the broker lacks the vhost. */
@@ -193,21 +166,19 @@ static enum lq_status diff_vhost(struct whole_file *whole,
                                  const struct lilyq_source *source,
                                  const struct lq_topology *plan)
 {
-    const struct lilyq_connection connection =
-        connection_to(whole, plan->vhost);
-    struct lilyq_source narrowed = *source;
-    struct lq_diff_given given = {.default_queue_type =
+
+    struct lq_diff_given given = {.client = whole->client,
+                                  .default_queue_type =
                                       default_type_of(whole, plan->vhost)};
     struct lq_live live;
     enum lq_status status = LQ_OK;
 
-    narrowed.connection = &connection;
     if (!given.default_queue_type) {
         given.live = &live;
         status = new_vhost(whole, plan, &live);
     }
     return status == LQ_OK
-               ? lq_session_diff(whole->run, &narrowed, whole->hooks, &given)
+               ? lq_session_diff(whole->run, source, whole->hooks, &given)
                : status;
 }
 
@@ -222,19 +193,19 @@ enum lq_status lq_whole_file_diff(struct lilyq *run,
 
     for (const struct lq_topology *at = run->vhosts; at && status == LQ_OK;
          at = at->next) {
-        lq_session_enter(run, at);
+        enter(&whole, at);
         status = diff_vhost(&whole, source, at);
         if (status == LQ_OK) {
             lq_session_join_drift(run, &all);
         }
-        lq_session_enter(run, NULL);
+        enter(&whole, NULL);
     }
     if (status == LQ_OK) {
         status = lq_records_compare(&whole.records);
         lq_drift_add_records(&all, &whole.records);
     }
     run->drift = all;
-    lq_management_close(whole.management);
+    lq_client_close(whole.client);
     return status;
 }
 
@@ -245,10 +216,12 @@ static enum lq_status check_vhost(struct whole_file *whole,
                                   const struct lilyq_apply_options *options)
 {
     const struct lq_topology *const plan = job->plan;
-    const struct lilyq_connection connection =
-        connection_to(whole, plan->vhost);
+
     const char *const type = default_type_of(whole, plan->vhost);
-    enum lq_status status = lq_vhost_apply_begin(job, &connection, options);
+    enum lq_status status = LQ_OK;
+
+    job->client = whole->client;
+    status = lq_vhost_apply_begin(job, &whole->connection, options);
 
     whole->consent = job->setting.consent;
     job->setting.consent.least = 0;
@@ -266,11 +239,11 @@ static enum lq_status check_vhost(struct whole_file *whole,
         status = lq_records_check_vhost(&whole->records, plan, &job->live);
     }
     if (status == LQ_OK) {
-        status = lq_vhost_apply_judge(job, &connection);
+        status = lq_vhost_apply_judge(job);
     }
     if (status == LQ_OK && type) {
         status = lq_operator_policy_guard(&whole->records, &job->setting, plan,
-                                          &job->live, &connection);
+                                          &job->live);
     }
     if (status == LQ_OK) {
         status = lq_vhost_apply_run(job);
@@ -288,10 +261,10 @@ static enum lq_status check_all(struct whole_file *whole,
     bool found = false;
 
     for (size_t i = 0; status == LQ_OK && i < whole->count; ++i) {
-        lq_session_enter(run, whole->jobs[i].plan);
+        enter(whole, whole->jobs[i].plan);
         status = check_vhost(whole, &whole->jobs[i], options);
         found |= whole->jobs[i].report->ending == LILYQ_ENDED_CONFLICT;
-        lq_session_enter(run, NULL);
+        enter(whole, NULL);
     }
     if (status == LQ_OK && whole->dropped > 0 &&
         whole->dropped < whole->consent.least) {
@@ -309,23 +282,23 @@ static enum lq_status check_all(struct whole_file *whole,
 static json_t *ask_permissions(struct whole_file *whole, const char *kind)
 {
     struct lq_arena *const arena = &whole->run->arena;
-    const char *const user = whole->route.ways->username;
+    const char *const user = whole->client->route.ways->username;
     struct lq_response response;
     struct lq_diags ignored;
     json_t *list = NULL;
 
     lq_diags_init(&ignored, arena);
-    lq_management_tell(whole->management, &ignored);
+    lq_management_tell(whole->client->management, &ignored);
     if (!user || whole->lacks_amqp ||
         lq_management_get(
-            whole->management,
+            whole->client->management,
             lq_format(arena, "users/%s/%s", lq_url_encode(arena, user), kind),
             &response) != LQ_OK ||
         response.status != 200 ||
         lq_response_json(&response, &ignored, &list) != LQ_OK) {
         list = NULL;
     }
-    lq_management_tell(whole->management, &whole->run->diags);
+    lq_management_tell(whole->client->management, &whole->run->diags);
     return list;
 }
 
@@ -366,7 +339,7 @@ static bool connect_amqp(struct whole_file *whole, struct lq_vhost_apply *job)
 {
     struct lq_diags *const diags = &whole->run->diags;
     const struct lq_diags before = *diags;
-    const enum lq_status status = lq_lazy_connect(&job->broker);
+    const enum lq_status status = lq_lazy_connect(&job->client->amqp);
 
     if (status != LQ_OK) {
         lq_diags_excuse(diags, &before);
@@ -380,11 +353,11 @@ static enum lq_status write_vhost(struct whole_file *whole,
                                   struct lq_vhost_apply *job, bool permitted)
 {
     struct lq_importer importer =
-        lq_importer_of(whole->management, job->plan->vhost);
+        lq_importer_of(whole->client->management, job->plan->vhost);
     const bool declares = lq_vhost_apply_declares(job);
     enum lq_status status = LQ_OK;
 
-    lq_session_enter(whole->run, job->plan);
+    enter(whole, job->plan);
     if (declares &&
         (whole->lacks_amqp || !permitted || !connect_amqp(whole, job))) {
         job->importer = &importer.broker;
@@ -398,8 +371,7 @@ static enum lq_status write_vhost(struct whole_file *whole,
                                        lq_policy_job_wrote(&job->setting))
                         : job->report->ending == LILYQ_ENDED_PARTLY;
     job->importer = NULL;
-    lq_lazy_close(&job->broker);
-    lq_session_enter(whole->run, NULL);
+    enter(whole, NULL);
     return status;
 }
 
@@ -413,7 +385,8 @@ static enum lq_status await_durable(struct whole_file *whole)
         const uint64_t left = lq_millis_until(whole->durable_at);
 
         (void)poll(NULL, 0, left < 250 ? (int)left : 250);
-        status = lq_management_get(whole->management, "whoami", &response);
+        status =
+            lq_management_get(whole->client->management, "whoami", &response);
     }
     return status;
 }
@@ -424,7 +397,7 @@ static enum lq_status write_all(struct whole_file *whole)
     struct lq_map open;
     bool known = false;
 
-    whole->lacks_amqp = whole->route.is_default;
+    whole->lacks_amqp = whole->client->route.is_default;
     known = status == LQ_OK && find_open_vhosts(whole, &open);
     for (size_t i = 0; status == LQ_OK && i < whole->count; ++i) {
         struct lq_vhost_apply *const job = &whole->jobs[i];
@@ -465,9 +438,9 @@ static void complete_report(const struct whole_file *whole)
     for (size_t i = 0; !report->broker && i < whole->count; ++i) {
         report->broker = whole->jobs[i].report->broker;
     }
-    if (whole->management) {
+    if (whole->client) {
         report->management =
-            lq_management_address(&whole->run->arena, &whole->settings);
+            lq_management_address(&whole->run->arena, &whole->client->api);
     }
     report->version = whole->jobs->report->version;
 }
@@ -550,6 +523,6 @@ enum lq_status lq_whole_file_apply(struct lilyq *run,
     }
     complete_report(&whole);
     set_ending(&whole, status, conflict);
-    lq_management_close(whole.management);
+    lq_client_close(whole.client);
     return status;
 }

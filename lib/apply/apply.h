@@ -4,8 +4,7 @@
 #include "apply/policy_order.h"
 #include "base/diag.h"
 #include "broker/broker.h"
-#include "broker/http/management.h"
-#include "broker/route.h"
+#include "broker/client.h"
 #include "lilyq.h"
 #include "live/live.h"
 #include "model/topology.h"
@@ -146,9 +145,7 @@ struct lq_policy_job {
     /* set by the caller */
     const struct lq_topology *topology;
     struct lq_diags *diags;
-    const struct lq_route *route;
-    const struct lilyq_hooks *hooks;
-    struct lq_management_settings management;
+    struct lq_client *client;
     struct lq_drop_consent consent;
     bool deletes; /* the policies are to go: only for api/policy_guard.h */
     /* set by lq_policy_job_compare() */
@@ -186,8 +183,8 @@ enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
 /*
  * Creates and updates policies one by one, up to the first failure; with a
  * conflict it does nothing. It leaves out those that wait for their routes.
- * LQ_OK, LQ_REFUSED (a conflict, a failure or a stop), LQ_LOST, LQ_INVALID,
- * LQ_IO or LQ_NOMEM.
+ * LQ_OK, LQ_REFUSED (a conflict, a failure or a stop), LQ_LOST, LQ_INVALID or
+ * LQ_NOMEM.
  */
 enum lq_status lq_policy_job_set(struct lq_policy_job *job) LQ_CHECK;
 

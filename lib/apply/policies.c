@@ -133,7 +133,7 @@ static enum lq_status take(struct lq_policy_job *job, size_t index,
 static const char *path_of(const struct lq_policy_job *job, const char *policy)
 {
     struct lq_arena *const arena = job->diags->arena;
-    const char *const vhost = lq_url_encode(arena, job->management.peer.vhost);
+    const char *const vhost = lq_url_encode(arena, job->client->vhost);
 
     return lq_format(arena, "policies/%s/%s", vhost,
                      lq_url_encode(arena, policy));
@@ -228,11 +228,6 @@ static enum lq_status delete_handover(const struct lq_policy_job *job,
                    name);
     }
     return status == LQ_NOMEM ? LQ_NOMEM : LQ_OK;
-}
-
-static bool is_stopped(const struct lq_policy_job *job)
-{
-    return job->hooks->stop && job->hooks->stop(job->hooks->data);
 }
 
 /* Fails a policy if the broker's validation stopped before BARRIER_KEY. */
@@ -392,7 +387,7 @@ static enum lq_status set_all(struct lq_policy_job *job,
     enum lq_status status = LQ_OK;
 
     for (size_t i = range.first; i < range.end && status == LQ_OK; ++i) {
-        status = is_stopped(job)
+        status = lq_client_is_stopped(job->client)
                      ? LQ_REFUSED
                      : set(job, index_at(job, i), management, errors);
     }
@@ -402,23 +397,17 @@ static enum lq_status set_all(struct lq_policy_job *job,
 static enum lq_status write_policies(struct lq_policy_job *job,
                                      struct write_range range, bool validates)
 {
-    struct lq_management *management = NULL;
+    struct lq_management *const management = job->client->management;
     struct lq_diags errors; /* without the name of the policy */
     enum lq_status status = LQ_OK;
 
     lq_diags_init(&errors, job->diags->arena);
-    job->management.stop = job->hooks->stop;
-    job->management.data = job->hooks->data;
-    job->management.peer.deadline = lq_route_deadline(job->route);
-    status = lq_management_open(&job->management, job->diags, &management);
-    if (status == LQ_OK) {
-        lq_management_tell(management, &errors);
-        status = validates ? validate_all(job, management, &errors) : LQ_OK;
-    }
+    lq_management_tell(management, &errors);
+    status = validates ? validate_all(job, management, &errors) : LQ_OK;
     if (status == LQ_OK) {
         status = set_all(job, range, management, &errors);
     }
-    lq_management_close(management);
+    lq_management_tell(management, job->diags);
     return status;
 }
 

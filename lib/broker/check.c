@@ -22,7 +22,7 @@ enum broker_evidence {
 
 struct broker_check {
     const struct lq_route *route;
-    struct lq_management_settings settings;
+    const struct lq_management_settings *settings;
     struct lq_management *management;
     struct lq_connection way; /* the one tried last */
     struct lq_diags causes;   /* why there is no proof */
@@ -67,7 +67,7 @@ static enum lq_status look_for_login(struct broker_check *check,
     struct lq_broker *broker = NULL;
     enum lq_status status = LQ_OK;
 
-    lq_identity_begin(&identity, &check->settings, &check->way,
+    lq_identity_begin(&identity, check->management, &check->way,
                       check->causes.arena);
     status = lq_amqp_open(&check->way, &check->causes, &broker);
     if (status == LQ_OK) {
@@ -84,22 +84,18 @@ static enum lq_status look_for_login(struct broker_check *check,
             check->evidence = EVIDENCE_SAME_BROKER;
         }
     }
-    lq_identity_end(&identity);
     return status;
 }
 
 /* The document at a path of the API; NULL if there is none. */
 static json_t *fetch(struct broker_check *check, const char *path)
 {
-    struct lq_response response;
     json_t *document = NULL;
 
-    return lq_management_get(check->management, path, &response) == LQ_OK &&
-                   response.status == 200 &&
-                   lq_response_json(&response, &check->causes, &document) ==
-                       LQ_OK
-               ? document
-               : NULL;
+    lq_arena_note(
+        check->causes.arena,
+        lq_management_json(check->management, path, LQ_JSON_IF_OK, &document));
+    return document;
 }
 
 /* Every user of the API sees the cluster's nodes in the state of a vhost. */
@@ -149,9 +145,9 @@ static enum lq_status examine(void *data)
 
     for (size_t i = 0; i < route->count && status == LQ_LOST; ++i) {
         check->way = route->ways[i];
-        check->way.deadline = check->settings.peer.deadline;
-        check->way.stop = check->settings.stop;
-        check->way.stop_data = check->settings.data;
+        check->way.deadline = check->settings->peer.deadline;
+        check->way.stop = check->settings->stop;
+        check->way.stop_data = check->settings->data;
         if (!is_required(route) && !route->check_writes &&
             check->way.connect_timeout_millis > OPTIONAL_CONNECT_MILLIS) {
             check->way.connect_timeout_millis = OPTIONAL_CONNECT_MILLIS;
@@ -181,7 +177,7 @@ static const char *describe_doubt(const struct broker_check *check)
                      "cannot verify that %s and the management API %s are the "
                      "same broker%s: %s",
                      lq_connection_address(arena, &check->way),
-                     lq_management_address(arena, &check->settings),
+                     lq_management_address(arena, check->settings),
                      names[check->evidence], last_cause(check));
 }
 
@@ -230,34 +226,30 @@ static bool accept_evidence(const struct broker_check *check,
     return true;
 }
 
-enum lq_status lq_check_broker(const struct lq_route *route,
-                               const struct lq_management_settings *management,
-                               const struct lilyq_hooks *hooks,
-                               struct lq_diags *diags)
+enum lq_status lq_check_broker(struct lq_client *client)
 {
-    struct broker_check check = {
-        .route = route, .settings = *management, .way = route->ways[0]};
+    const struct lq_route *const route = &client->route;
+    struct lq_diags *const diags = client->diags;
+    struct broker_check check = {.route = route,
+                                 .settings = &client->api,
+                                 .management = client->management,
+                                 .way = route->ways[0]};
     enum lq_status status = LQ_OK;
 
-    if (route->check == LILYQ_CHECK_NONE) {
+    if (route->check == LILYQ_CHECK_NONE || client->checked) {
         return LQ_OK;
     }
-    check.settings.peer.deadline = lq_route_deadline(route);
-    check.settings.stop = hooks->stop;
-    check.settings.data = hooks->data;
     lq_diags_init(&check.causes, diags->arena);
-    status =
-        lq_management_open(&check.settings, &check.causes, &check.management);
-    if (status == LQ_OK) {
-        status = is_required(route)
-                     ? lq_persist(route, hooks, &check.causes, examine, &check)
-                     : examine(&check);
-    }
-    lq_management_close(check.management);
+    lq_management_tell(check.management, &check.causes);
+    status = is_required(route) ? lq_persist(route, client->hooks,
+                                             &check.causes, examine, &check)
+                                : examine(&check);
+    lq_management_tell(check.management, diags);
     if (lq_arena_status(diags->arena, status) == LQ_NOMEM) {
         return LQ_NOMEM;
     }
-    if (accept_evidence(&check, diags)) {
+    client->checked = accept_evidence(&check, diags);
+    if (client->checked) {
         return LQ_OK;
     }
     return status == LQ_LOST ? LQ_LOST : LQ_REFUSED;

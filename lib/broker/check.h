@@ -2,15 +2,13 @@
 #ifndef LQ_BROKER_CHECK_H
 #define LQ_BROKER_CHECK_H
 
-#include "broker/route.h"
+#include "broker/client.h"
 
 /*
- * Does the check that the route asks for, over connections of its own. LQ_OK,
- * perhaps with a warning; LQ_NOMEM; or, with an error, LQ_REFUSED or LQ_LOST.
+ * Does the check that the route asks for, over AMQP connections of its own,
+ * unless the client has passed it. The client must have the API. LQ_OK, perhaps
+ * with a warning; LQ_NOMEM; or, with an error, LQ_REFUSED or LQ_LOST.
  */
-enum lq_status lq_check_broker(const struct lq_route *route,
-                               const struct lq_management_settings *management,
-                               const struct lilyq_hooks *hooks,
-                               struct lq_diags *diags) LQ_CHECK;
+enum lq_status lq_check_broker(struct lq_client *client) LQ_CHECK;
 
 #endif

@@ -31,7 +31,9 @@ static bool knows_user(const struct lq_connection *connection)
 /* The user's connections; NULL: not shown. */
 static json_t *list_connections(struct lq_identity_check *check)
 {
-    const char *const reader = check->settings.peer.username;
+    struct lq_diags *const diags =
+        lq_management_tell(check->management, &check->ignored);
+    const char *const reader = lq_management_user(check->management);
     struct lq_response response;
     json_t *list = NULL;
     enum lq_status status =
@@ -50,47 +52,36 @@ static json_t *list_connections(struct lq_identity_check *check)
     if (status == LQ_OK && response.status == 200) {
         status = lq_response_json(&response, &check->ignored, &list);
     }
+    lq_management_tell(check->management, diags);
     return status == LQ_OK && json_is_array(list) ? list : NULL;
 }
 
 void lq_identity_begin(struct lq_identity_check *check,
-                       const struct lq_management_settings *settings,
+                       struct lq_management *management,
                        const struct lq_connection *connection,
                        struct lq_arena *arena)
 {
     json_t *list = NULL;
 
     *check = (struct lq_identity_check){.connection = connection};
-    if (!settings || !knows_user(connection)) {
+    if (!management || !knows_user(connection)) {
         return;
     }
-    check->settings = *settings;
-    check->settings.peer.deadline = connection->deadline;
-    check->settings.stop = connection->stop;
-    check->settings.data = connection->stop_data;
+    check->management = management;
     check->path = lq_format(arena, "connections/username/%s",
                             lq_url_encode(arena, connection->username));
     lq_diags_init(&check->ignored, arena);
     lq_map_init(&check->earlier, arena);
     lq_map_init(&check->arrived, arena);
-    if (lq_management_open(&check->settings, &check->ignored,
-                           &check->management) == LQ_OK) {
-        list = list_connections(check);
-    }
+    list = list_connections(check);
     for (size_t i = 0; i < json_array_size(list); ++i) {
         (void)lq_map_keep(&check->earlier,
                           lq_json_get_text(json_array_get(list, i), "name", ""),
                           check);
     }
     if (!list) {
-        lq_identity_end(check);
+        check->management = NULL;
     }
-}
-
-void lq_identity_end(struct lq_identity_check *check)
-{
-    lq_management_close(check->management);
-    check->management = NULL;
 }
 
 static enum connection_evidence find_connection(struct lq_identity_check *check,

@@ -14,7 +14,6 @@
 
 /* The check of an AMQP connection. All members are private. */
 struct lq_identity_check {
-    struct lq_management_settings settings;
     const struct lq_connection *connection;
     struct lq_diags ignored;          /* an API need not list connections */
     struct lq_management *management; /* NULL: it does not */
@@ -25,11 +24,11 @@ struct lq_identity_check {
 };
 
 /*
- * Notes the connections of `connection`'s user. Call it before connecting, and
- * lq_identity_end() afterwards. Without `settings` nothing is checked.
+ * Notes the connections of `connection`'s user. Call it before connecting.
+ * Without `management`, which is borrowed, nothing is checked.
  */
 void lq_identity_begin(struct lq_identity_check *check,
-                       const struct lq_management_settings *settings,
+                       struct lq_management *management,
                        const struct lq_connection *connection,
                        struct lq_arena *arena);
 
@@ -47,8 +46,6 @@ enum lq_status lq_identity_verify(struct lq_identity_check *check,
  * with it is gone too, which is all that shows behind a TCP proxy.
  */
 bool lq_identity_saw_close(struct lq_identity_check *check);
-
-void lq_identity_end(struct lq_identity_check *check);
 
 /*
  * Whether two cluster names are the defaults of nodes of one cluster, which are

@@ -600,7 +600,6 @@ static enum lq_status try_once(struct route_search *search)
     if (status == LQ_OK) {
         status = lq_identity_verify(&check, search->broker, search->diags);
     }
-    lq_identity_end(&check);
     if (status != LQ_OK && search->broker) {
         lq_amqp_close(search->broker);
         search->broker = NULL;
@@ -745,4 +744,6 @@ void lq_lazy_close(struct lq_lazy *lazy)
     if (lazy->used) {
         lq_amqp_close(lazy->inner);
     }
+    lazy->used = NULL;
+    lazy->inner = NULL;
 }

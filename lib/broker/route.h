@@ -20,7 +20,7 @@ struct lq_route {
     unsigned wait_millis; /* how long to try again when none leads there */
     uint64_t begun;       /* when the run began: lq_now_millis() */
     /* lq_route_open() refuses a broker that is not this API's; may be NULL */
-    const struct lq_management_settings *management;
+    struct lq_management *management;
     enum lilyq_broker_check check; /* for lq_check_broker() */
     bool check_writes;
     bool is_default; /* no URL names the broker */

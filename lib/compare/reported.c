@@ -26,14 +26,10 @@ static enum lq_status read_reports(struct report_check *check,
     const char *const path =
         lq_format(diags->arena, "queues/%s?columns=name,delivery_limit",
                   lq_url_encode(diags->arena, check->differ.live->vhost));
-    struct lq_response response;
     json_t *list = NULL;
-    enum lq_status status =
-        lq_management_get(check->management, path, &response);
+    const enum lq_status status =
+        lq_management_json(check->management, path, LQ_JSON_IF_OK, &list);
 
-    if (status == LQ_OK && response.status == 200) {
-        status = lq_response_json(&response, diags, &list);
-    }
     lq_map_init(&check->reports, diags->arena);
     for (size_t i = 0; i < json_array_size(list); ++i) {
         json_t *const report = json_array_get(list, i);
@@ -41,7 +37,7 @@ static enum lq_status read_reports(struct report_check *check,
         (void)lq_map_keep(&check->reports, lq_json_get_text(report, "name", ""),
                           report);
     }
-    return status == LQ_INVALID ? LQ_REFUSED : status;
+    return status;
 }
 
 static struct lq_side_value value_of(struct lq_setting limit,
@@ -113,14 +109,15 @@ static enum lq_status compare_reports(struct report_check *check,
     }
 }
 
-enum lq_status lq_diff_reported(const struct lq_management_settings *settings,
+enum lq_status lq_diff_reported(struct lq_management *management,
                                 const struct lq_topology *plan,
                                 const struct lq_live *live,
                                 struct lq_diags *diags, struct lq_diff *diff)
 {
     struct report_check check = {
         .differ = {.live = live, .arena = diags->arena, .diff = diff},
-        .plan = plan};
+        .plan = plan,
+        .management = management};
     enum lq_status status = LQ_OK;
 
     if (!lq_live_has_quorum(live, plan) ||
@@ -131,14 +128,10 @@ enum lq_status lq_diff_reported(const struct lq_management_settings *settings,
     status = lq_policies_init(&check.policies, live,
                               lq_pcre_matcher(diags->arena), diags->arena);
     if (status == LQ_OK) {
-        status = lq_management_open(settings, diags, &check.management);
-    }
-    if (status == LQ_OK) {
         status = compare_reports(&check, diags);
     }
     if (status == LQ_OK) {
         status = lq_diff_order(plan, diags->arena, diff);
     }
-    lq_management_close(check.management);
     return lq_arena_status(diags->arena, status);
 }

@@ -9,9 +9,9 @@
  * Adds a finding for each quorum queue of the plan that reports another
  * delivery limit than its arguments and the listed policies give it. Reports
  * are seconds old, so a difference is read again until it cannot be stale.
- * LQ_OK, or as lq_management_open() and lq_management_get().
+ * LQ_OK, or as lq_management_json().
  */
-enum lq_status lq_diff_reported(const struct lq_management_settings *settings,
+enum lq_status lq_diff_reported(struct lq_management *management,
                                 const struct lq_topology *plan,
                                 const struct lq_live *live,
                                 struct lq_diags *diags,

@@ -315,10 +315,10 @@ enum lq_status lq_selection_check_broker(struct lq_dlq_job *job)
     struct lq_session *const session = &job->session;
     const char *const saved = job->selected.run.broker;
 
-    for (size_t i = 0; i < session->route.count; ++i) {
-        if (lq_str_equal(saved,
-                         lq_connection_address(session->diags->arena,
-                                               &session->route.ways[i]))) {
+    for (size_t i = 0; i < session->client->route.count; ++i) {
+        if (lq_str_equal(saved, lq_connection_address(
+                                    session->diags->arena,
+                                    &session->client->route.ways[i]))) {
             return LQ_OK;
         }
     }

@@ -48,25 +48,6 @@ static bool needs_queue_types(const struct lq_topology *plan,
     return false;
 }
 
-/* `*out` is NULL for any answer but a document. */
-static enum lq_status get(const struct lq_management_settings *settings,
-                          const char *path, struct lq_diags *diags,
-                          json_t **out)
-{
-    struct lq_management *management = NULL;
-    struct lq_response response;
-    enum lq_status status = lq_management_open(settings, diags, &management);
-
-    if (status == LQ_OK) {
-        status = lq_management_get(management, path, &response);
-    }
-    if (status == LQ_OK && response.status == 200) {
-        status = lq_response_json(&response, diags, out);
-    }
-    lq_management_close(management);
-    return status == LQ_INVALID ? LQ_REFUSED : status;
-}
-
 static void take_exchange_types(const json_t *list, struct lq_live *live)
 {
     const size_t count = json_array_size(list);
@@ -103,9 +84,9 @@ static void take_queue_types(const json_t *list, const struct lq_live *live)
     }
 }
 
-enum lq_status lq_live_ask_types(const struct lq_management_settings *settings,
+enum lq_status lq_live_ask_types(struct lq_management *management,
                                  const struct lq_topology *plan,
-                                 struct lq_diags *diags, struct lq_live *live)
+                                 struct lq_live *live)
 {
     json_t *overview = NULL;
     json_t *vhosts = NULL;
@@ -113,21 +94,24 @@ enum lq_status lq_live_ask_types(const struct lq_management_settings *settings,
     enum lq_status status = LQ_OK;
 
     if (needs_plugin(plan, live)) {
-        status = get(settings, "overview", diags, &overview);
+        status = lq_management_json(management, "overview", LQ_JSON_IF_OK,
+                                    &overview);
         take_exchange_types(json_object_get(overview, "exchange_types"), live);
     }
     /* only administrators may ask for a single virtual host */
     if (status == LQ_OK && needs_default(plan, live)) {
-        status = get(settings, "vhosts?disable_stats=true", diags, &vhosts);
+        status = lq_management_json(management, "vhosts?disable_stats=true",
+                                    LQ_JSON_IF_OK, &vhosts);
         take_default(vhosts, live);
     }
     if (status == LQ_OK && needs_queue_types(plan, live)) {
-        status = get(settings,
-                     lq_format(diags->arena,
-                               "queues/%s?disable_stats=true&columns=name,type",
-                               lq_url_encode(diags->arena, live->vhost)),
-                     diags, &queues);
+        status = lq_management_json(
+            management,
+            lq_format(live->arena,
+                      "queues/%s?disable_stats=true&columns=name,type",
+                      lq_url_encode(live->arena, live->vhost)),
+            LQ_JSON_IF_OK, &queues);
         take_queue_types(queues, live);
     }
-    return lq_arena_status(diags->arena, status);
+    return lq_arena_status(live->arena, status);
 }

@@ -10,11 +10,10 @@
  * Asks for `exchange_types` if the plan needs a plugin's, for
  * `default_queue_type` if it gives one or has a queue without a type, and for
  * the types of queues that have no x-queue-type. What the API does not
- * show stays as it is. Returns as lq_management_open() and lq_management_get().
+ * show stays as it is. Returns as lq_management_json().
  */
-enum lq_status lq_live_ask_types(const struct lq_management_settings *settings,
+enum lq_status lq_live_ask_types(struct lq_management *management,
                                  const struct lq_topology *plan,
-                                 struct lq_diags *diags,
                                  struct lq_live *live) LQ_CHECK;
 
 #endif

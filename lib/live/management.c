@@ -212,11 +212,11 @@ static bool has_loose_end(const struct lq_live *live)
 }
 
 /* Lets the broker count the queues while it writes the definitions. */
-static void count_queues_early(struct api *api,
-                               const struct lq_management_settings *settings)
+static void count_queues_early(struct api *api)
 {
     if (api->status == LQ_OK) {
-        api->status = lq_management_open(settings, api->diags, &api->counter);
+        api->status =
+            lq_management_open_another(api->management, &api->counter);
     }
     if (api->status == LQ_OK) {
         lq_management_send(api->counter, path_of(api, &page));
@@ -295,18 +295,14 @@ static void ask_leaders(struct api *api, const struct lq_topology *plan)
 /* LavinMQ's API resembles RabbitMQ's, but has a version of its own. */
 static void warn_other_product(struct api *api)
 {
-    struct lq_response response;
-    struct lq_diags ignored;
     json_t *document = NULL;
 
     if (api->status != LQ_OK || api->live->version) {
         return;
     }
-    lq_diags_init(&ignored, api->diags->arena);
-    api->status = lq_management_get(api->management, "overview", &response);
-    if (api->status == LQ_OK &&
-        lq_response_json(&response, &ignored, &document) == LQ_OK &&
-        lq_json_get_text(document, "lavinmq_version", NULL)) {
+    api->status = lq_management_json(api->management, "overview",
+                                     LQ_JSON_IF_ANY, &document);
+    if (lq_json_get_text(document, "lavinmq_version", NULL)) {
         lq_warning(
             api->diags, NULL,
             "the management API is LavinMQ's, not RabbitMQ's: what lilyq says "
@@ -314,9 +310,7 @@ static void warn_other_product(struct api *api)
     }
 }
 
-static void ask_all(struct api *api,
-                    const struct lq_management_settings *settings,
-                    const struct lq_live_wants *wants)
+static void ask_all(struct api *api, const struct lq_live_wants *wants)
 {
     bool whole = false;
     bool limits = false;
@@ -324,7 +318,7 @@ static void ask_all(struct api *api,
     /* definitions leave out amq.…, and from 4.3 on what is internal */
     ask(api, &exchanges);
     if (wants->exclusive && wants->expected_queues >= MANY_QUEUES) {
-        count_queues_early(api, settings);
+        count_queues_early(api);
     }
     whole = !wants->lists && ask_definitions(api);
     if (!whole) {
@@ -357,44 +351,33 @@ static void ask_all(struct api *api,
     }
 }
 
-static struct api open_api(const struct lq_management_settings *settings,
-                           struct lq_diags *diags, struct lq_live *live)
-{
-    struct api api = {
-        .diags = diags,
-        .vhost = lq_url_encode(diags->arena, live->vhost),
-        .live = live,
-    };
-
-    api.status = lq_management_open(settings, diags, &api.management);
-    return api;
-}
-
-enum lq_status lq_live_ask(const struct lq_management_settings *settings,
+enum lq_status lq_live_ask(struct lq_management *management, const char *vhost,
                            const struct lq_live_wants *wants,
                            struct lq_diags *diags, struct lq_live *out)
 {
-    const char *const vhost = settings->peer.vhost;
-    struct api api;
+    struct api api = {.management = management,
+                      .diags = diags,
+                      .vhost = lq_url_encode(diags->arena, vhost),
+                      .live = out};
 
-    lq_live_init(out, vhost ? vhost : "/", diags->arena);
-    api = open_api(settings, diags, out);
-    ask_all(&api, settings, wants);
+    lq_live_init(out, vhost, diags->arena);
+    ask_all(&api, wants);
     warn_other_product(&api);
     lq_management_close(api.counter);
-    lq_management_close(api.management);
     return api.status;
 }
 
-enum lq_status lq_live_count(const struct lq_management_settings *settings,
+enum lq_status lq_live_count(struct lq_management *management,
                              struct lq_diags *diags, struct lq_live *live)
 {
-    struct api api = open_api(settings, diags, live);
+    struct api api = {.management = management,
+                      .diags = diags,
+                      .vhost = lq_url_encode(diags->arena, live->vhost),
+                      .live = live};
 
     try(&api, &figures);
     if (live->has_unlisted) {
         ask_for_unlisted(&api);
     }
-    lq_management_close(api.management);
     return api.status;
 }

@@ -6,67 +6,72 @@
 #include "live/cluster.h"
 #include "live/read.h"
 
-#include <string.h>
-
-/* A source that is asked again and again. */
+/* What lq_live_persist() calls again and again. */
 struct attempt {
-    const struct lq_live_source *source;
-    struct lq_management_settings management;
-    struct lq_diags *diags;
+    struct lq_client *client;
+    enum lq_status (*read)(void *data);
+    void *data;
+};
+
+static enum lq_status read_majority(void *data)
+{
+    const struct attempt *const attempt = data;
+
+    lq_cluster_skip_minority(&attempt->client->api, attempt->client->diags);
+    return attempt->read(attempt->data);
+}
+
+enum lq_status lq_live_persist(struct lq_client *client,
+                               enum lq_status (*read)(void *data), void *data)
+{
+    struct attempt attempt = {client, read, data};
+    const enum lq_status status = lq_persist(
+        &client->route, client->hooks, client->diags, read_majority, &attempt);
+
+    return status == LQ_OK ? lq_check_broker(client) : status;
+}
+
+struct vhost_request {
+    const struct lq_client *client;
+    const struct lq_live_wants *wants;
     struct lq_live *live;
 };
 
 static enum lq_status ask(void *data)
 {
-    struct attempt *const attempt = data;
+    const struct vhost_request *const request = data;
+    const struct lq_client *const client = request->client;
 
-    attempt->management.peer.deadline =
-        lq_route_deadline(attempt->source->route);
-    lq_cluster_skip_minority(&attempt->management, attempt->diags);
-    return lq_live_ask(&attempt->management, attempt->source->wants,
-                       attempt->diags, attempt->live);
+    return lq_live_ask(client->management, client->vhost, request->wants,
+                       client->diags, request->live);
 }
 
-static enum lq_status count(void *data)
+enum lq_status lq_live_fetch(struct lq_client *client,
+                             const struct lq_live_wants *wants,
+                             struct lq_live *out)
 {
-    struct attempt *const attempt = data;
-
-    attempt->management.peer.deadline =
-        lq_route_deadline(attempt->source->route);
-    return lq_live_count(&attempt->management, attempt->diags, attempt->live);
-}
-
-static enum lq_status persist(const struct lq_live_source *source,
-                              struct lq_diags *diags, struct lq_live *live,
-                              enum lq_status (*try)(void *data))
-{
-    struct attempt attempt = {source, *source->management, diags, live};
-
-    attempt.management.stop = source->hooks->stop;
-    attempt.management.data = source->hooks->data;
-    return lq_persist(source->route, source->hooks, diags, try, &attempt);
-}
-
-enum lq_status lq_live_persist(const struct lq_live_source *source,
-                               struct lq_diags *diags, struct lq_live *out)
-{
-    enum lq_status status = persist(source, diags, out, ask);
+    const enum lq_status status = lq_live_persist(
+        client, ask, &(struct vhost_request){client, wants, out});
 
     if (status == LQ_OK) {
-        status = lq_check_broker(source->route, source->management,
-                                 source->hooks, diags);
-    }
-    if (status == LQ_OK) {
-        out->source = lq_management_address(diags->arena, source->management);
+        out->source = lq_client_api_address(client);
     }
     return status;
 }
 
-enum lq_status lq_live_persist_counting(const struct lq_live_source *source,
-                                        struct lq_diags *diags,
-                                        struct lq_live *live)
+static enum lq_status count(void *data)
 {
-    return persist(source, diags, live, count);
+    const struct vhost_request *const request = data;
+
+    return lq_live_count(request->client->management, request->client->diags,
+                         request->live);
+}
+
+enum lq_status lq_live_fetch_counts(struct lq_client *client,
+                                    struct lq_live *live)
+{
+    return lq_persist(&client->route, client->hooks, client->diags, count,
+                      &(struct vhost_request){client, NULL, live});
 }
 
 enum lq_status
@@ -75,15 +80,14 @@ lq_live_from_connection(const struct lilyq_connection *connection,
                         const struct lilyq_hooks *hooks, struct lq_diags *diags,
                         struct lq_live *out)
 {
-    struct lq_management_settings management;
-    struct lq_route route;
-    const struct lq_live_source source = {&route, &management, wants, hooks};
-    enum lq_status status = lq_resolve(connection, diags, &route);
+    struct lq_client *client = NULL;
+    enum lq_status status = lq_client_open(connection, hooks, diags, &client);
 
     if (status == LQ_OK) {
-        status = lq_resolve_management(connection, &route, diags, &management);
+        status = lq_live_fetch(client, wants, out);
     }
-    return status == LQ_OK ? lq_live_persist(&source, diags, out) : status;
+    lq_client_close(client);
+    return status;
 }
 
 /* Reads a file piece by piece. */
@@ -109,7 +113,7 @@ lq_live_from_any_export(const struct lilyq_definitions *definitions,
     enum lq_status status = LQ_OK;
 
     lq_live_init(out, definitions->vhost, diags->arena);
-    out->source = lq_printable(diags->arena, name, strlen(name));
+    out->source = lq_shown(diags->arena, name);
     if (definitions->vhost) {
         status = lq_vhost_check(definitions->vhost, diags);
     }
@@ -140,6 +144,5 @@ lq_live_from_definitions(const struct lilyq_definitions *definitions,
     return lq_error(diags, &place,
                     "is the export of virtual host '%s', not of '%s': export "
                     "that one, or choose with '--vhost'",
-                    lq_printable(diags->arena, out->vhost, strlen(out->vhost)),
-                    lq_printable(diags->arena, wanted, strlen(wanted)));
+                    out->vhost, wanted);
 }

@@ -2,7 +2,7 @@
 #ifndef LQ_LIVE_SOURCE_H
 #define LQ_LIVE_SOURCE_H
 
-#include "broker/route.h"
+#include "broker/client.h"
 #include "lilyq.h"
 #include "live/live.h"
 
@@ -28,11 +28,11 @@ struct lq_live_wants {
  * list. Where there are queues that the definitions lack, it asks for the lists
  * of queues and bindings too, as only these have exclusive queues. What the
  * user may not see (operator policies, the version) stays unseen. LQ_OK, or as
- * lq_management_open(), lq_management_get() and lq_management_expect();
+ * lq_management_get() and lq_management_expect();
  * LQ_REFUSED also for an answer of another shape. `out` lives in the arena of
  * `diags`.
  */
-enum lq_status lq_live_ask(const struct lq_management_settings *settings,
+enum lq_status lq_live_ask(struct lq_management *management, const char *vhost,
                            const struct lq_live_wants *wants,
                            struct lq_diags *diags,
                            struct lq_live *out) LQ_CHECK;
@@ -41,32 +41,30 @@ enum lq_status lq_live_ask(const struct lq_management_settings *settings,
  * Adds figures to what is known already, and any queue that they show and it
  * lacks. As lq_live_ask().
  */
-enum lq_status lq_live_count(const struct lq_management_settings *settings,
+enum lq_status lq_live_count(struct lq_management *management,
                              struct lq_diags *diags,
                              struct lq_live *live) LQ_CHECK;
 
-/* A management API to ask, and how long to try. */
-struct lq_live_source {
-    const struct lq_route *route; /* its times and its check count */
-    const struct lq_management_settings *management;
-    const struct lq_live_wants *wants;
-    const struct lilyq_hooks *hooks;
-};
+/*
+ * Calls `read` as often as lq_persist() tries, each time past the management
+ * URLs that are in a minority, and then lq_check_broker(). Returns as they do.
+ */
+enum lq_status lq_live_persist(struct lq_client *client,
+                               enum lq_status (*read)(void *data),
+                               void *data) LQ_CHECK;
 
-/* Asks as often as lq_persist() tries, then calls lq_check_broker(). The status
- * of that or of lq_live_ask(). */
-enum lq_status lq_live_persist(const struct lq_live_source *source,
-                               struct lq_diags *diags,
-                               struct lq_live *out) LQ_CHECK;
+/* Calls lq_live_ask() in that way, about the client's virtual host. */
+enum lq_status lq_live_fetch(struct lq_client *client,
+                             const struct lq_live_wants *wants,
+                             struct lq_live *out) LQ_CHECK;
 
-/* The same for lq_live_count(). */
-enum lq_status lq_live_persist_counting(const struct lq_live_source *source,
-                                        struct lq_diags *diags,
-                                        struct lq_live *live) LQ_CHECK;
+/* Calls lq_live_count() as often as lq_persist() tries. */
+enum lq_status lq_live_fetch_counts(struct lq_client *client,
+                                    struct lq_live *live) LQ_CHECK;
 
 /*
  * Asks the management API of a connection, which must have one. LQ_OK, or as
- * lq_resolve(), lq_resolve_management() and lq_live_persist().
+ * lq_client_open() and lq_live_fetch().
  */
 enum lq_status
 lq_live_from_connection(const struct lilyq_connection *connection,

@@ -132,19 +132,12 @@ enum lq_status lq_live_ask_report(struct lq_management *management,
     const char *const vhost = lq_url_encode(arena, live->vhost);
     const char *const path =
         lq_format(arena, "queues/%s/%s", vhost, lq_url_encode(arena, queue));
-    struct lq_response response;
-    struct lq_diags ignored;
     json_t *report = NULL;
     const enum lq_status status =
-        arena->failed ? LQ_NOMEM
-                      : lq_management_get(management, path, &response);
+        lq_management_json(management, path, LQ_JSON_IF_ANY, &report);
 
-    lq_diags_init(&ignored, arena);
-    *out = status == LQ_OK && response.status == 200 &&
-                   lq_response_json(&response, &ignored, &report) == LQ_OK
-               ? report
-               : NULL;
-    return lq_arena_status(arena, status);
+    *out = report;
+    return status;
 }
 
 /* The quorum queue that has the name of a planned queue, or NULL. */

@@ -5,25 +5,16 @@
 
 #include <string.h>
 
-#define HTTP_OK 200
-
 static enum lq_status find_client(struct lq_session *session, bool *found)
 {
     struct lq_arena *const arena = session->diags->arena;
-    struct lq_response response = {.status = 0};
     json_t *list = NULL;
-    enum lq_status status = lq_session_open_management(session);
+    const enum lq_status status = lq_management_json(
+        session->management,
+        lq_format(arena, "vhosts/%s/connections?columns=protocol",
+                  lq_url_encode(arena, session->connection.vhost)),
+        LQ_JSON_IF_OK, &list);
 
-    if (status == LQ_OK) {
-        status = lq_management_get(
-            session->management,
-            lq_format(arena, "vhosts/%s/connections?columns=protocol",
-                      lq_url_encode(arena, session->connection.vhost)),
-            &response);
-    }
-    if (status == LQ_OK && response.status == HTTP_OK) {
-        status = lq_response_json(&response, session->diags, &list);
-    }
     for (size_t i = 0; i < json_array_size(list); ++i) {
         const char *const protocol =
             lq_json_get_text(json_array_get(list, i), "protocol", "");
@@ -31,7 +22,7 @@ static enum lq_status find_client(struct lq_session *session, bool *found)
         /* "AMQP 1-0"; the plugin of RabbitMQ 3 writes "AMQP 1.0" */
         *found |= strstr(protocol, "AMQP 1") != NULL;
     }
-    return status == LQ_INVALID ? LQ_REFUSED : status;
+    return status;
 }
 
 enum lq_status lq_amqp10_mark_moves(struct lq_session *session,

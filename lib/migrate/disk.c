@@ -7,7 +7,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define HTTP_OK 200
 #define MIB (UINT64_C(1) << 20)
 
 /* What the broker stores with each message, and properties that were not read.
@@ -177,16 +176,12 @@ static enum lq_status read_disks(struct disk_check *check, bool may_list)
 {
     struct lq_diags *const diags = check->session->diags;
     struct lq_disk_needs *const needs = check->needs;
-    struct lq_response response = {.status = 0};
     json_t *list = NULL;
-    enum lq_status status = may_list
-                                ? lq_management_get(check->session->management,
-                                                    DISK_PATH, &response)
-                                : LQ_OK;
+    const enum lq_status status =
+        may_list ? lq_management_json(check->session->management, DISK_PATH,
+                                      LQ_JSON_IF_OK, &list)
+                 : LQ_OK;
 
-    if (status == LQ_OK && response.status == HTTP_OK) {
-        status = lq_response_json(&response, diags, &list);
-    }
     needs->count = json_array_size(list) > 0 ? json_array_size(list) : 1;
     needs->nodes =
         lq_alloc_array(diags->arena, needs->count, sizeof(*needs->nodes));

@@ -293,7 +293,7 @@ static enum lq_status delete_policies(const struct lq_stage *stage)
 {
     struct lq_session *const session = stage->execution->session;
     struct lq_arena *const arena = session->diags->arena;
-    enum lq_status status = lq_session_open_management(session);
+    enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
         struct lq_response response;

@@ -106,20 +106,21 @@ static enum lq_status read_live(const struct guard *guard, struct lq_live *out)
 {
     static const struct lq_live_wants wants;
     struct lq_session *const session = guard->session;
+    struct lq_management_settings *const api = &session->client->api;
+    const struct lq_management_settings usual = *api;
+    struct lq_keepalive keepalive = {session, LQ_OK};
     struct lq_diags diags;
-    enum lq_status status = lq_session_open_management(session);
+    enum lq_status status = LQ_OK;
 
     lq_diags_init(&diags, guard->arena);
-    diags.logins = session->diags->logins;
-    if (status == LQ_OK) {
-        struct lq_keepalive keepalive = {session, LQ_OK};
-        struct lq_management_settings settings = session->management_settings;
-
-        settings.stop = lq_keepalive_tick;
-        settings.data = &keepalive;
-        status = lq_live_ask(&settings, &wants, &diags, out);
-        status = lq_worse(status, keepalive.status);
-    }
+    lq_management_tell(session->management, &diags);
+    api->stop = lq_keepalive_tick; /* it notices the loss of the locks */
+    api->data = &keepalive;
+    status = lq_live_ask(session->management, session->connection.vhost, &wants,
+                         &diags, out);
+    status = lq_worse(status, keepalive.status);
+    *api = usual;
+    lq_management_tell(session->management, session->diags);
     for (size_t i = 0; i < diags.items.count && status != LQ_OK; ++i) {
         (void)lq_error(session->diags, NULL, "%s",
                        lq_diags_at(&diags, i)->text);

@@ -71,12 +71,9 @@ static bool can_compare(const struct lq_session *session,
 static enum lq_status check_alarms(struct lq_session *session)
 {
     struct lq_response response = {.status = 0};
-    enum lq_status status = lq_session_open_management(session);
+    enum lq_status status = lq_management_get(
+        session->management, "health/checks/alarms", &response);
 
-    if (status == LQ_OK) {
-        status = lq_management_get(session->management, "health/checks/alarms",
-                                   &response);
-    }
     if (status == LQ_OK && response.status == HTTP_UNAVAILABLE) {
         (void)lq_session_refuse(
             session, "the broker takes no messages while an "
@@ -385,12 +382,10 @@ static enum lq_status count_others(struct lq_session *session,
 {
     struct lq_backlog *const *const all = flows->backlogs.items;
     struct lq_map totals;
-    enum lq_status status = lq_session_open_management(session);
+    enum lq_status status =
+        lq_totals_read(session->management, session->connection.vhost,
+                       session->diags, &totals);
 
-    if (status == LQ_OK) {
-        status = lq_totals_read(session->management, session->connection.vhost,
-                                session->diags, &totals);
-    }
     for (size_t i = 0; i < flows->backlogs.count && status == LQ_OK; ++i) {
         const struct lq_count total =
             lq_totals_of(&totals, all[i]->queue->name).messages;

@@ -75,11 +75,7 @@ enum lq_status lq_replicas_check(struct lq_session *session,
     if (check.count == 0) {
         return lq_members_require_majority(session, NULL);
     }
-    status = lq_session_open_management(session);
-    if (status == LQ_OK) {
-        status =
-            lq_cluster_read(session->management, &query, session->diags, out);
-    }
+    status = lq_cluster_read(session->management, &query, session->diags, out);
     if (status == LQ_OK) {
         status = lq_members_judge(session, out, &check);
     }

@@ -358,12 +358,9 @@ static enum lq_status survey_again(struct attempts *attempts,
         status = lq_session_sleep(session, API_LAG_MILLIS);
         return status == LQ_OK ? lq_session_survey(session) : status;
     }
-    status = lq_session_open_management(session);
-    if (status == LQ_OK) {
-        session->control->identified = false;
-        status = lq_identity_verify_lock(session->management, &lock,
-                                         session->control, session->diags);
-    }
+    session->control->identified = false;
+    status = lq_identity_verify_lock(session->management, &lock,
+                                     session->control, session->diags);
     if (status == LQ_OK) {
         status = lq_session_survey(session);
     }
@@ -396,26 +393,39 @@ static enum lq_status lock_and_restore(struct attempts *attempts,
     return status;
 }
 
-/* `settings` are the session's. */
+/* Opens the session on a client of its own, in place of the one that it has. */
+static enum lq_status reconnect(struct attempts *attempts,
+                                struct lq_session *session, bool with_api)
+{
+    struct lq_client *client = NULL;
+    const enum lq_status status =
+        lq_client_reopen(attempts->rollback->failed->client, &attempts->hooks,
+                         with_api, &client);
+
+    lq_session_close(session);
+    lq_client_close(session->client);
+    if (status != LQ_OK) {
+        return status;
+    }
+    lq_session_use(session, client);
+    return lq_session_open(session);
+}
+
 static enum lq_status open_session(struct attempts *attempts,
-                                   struct lq_session *session,
-                                   struct lilyq_connection *settings)
+                                   struct lq_session *session)
 {
     enum lq_status status = LQ_OK;
 
     if (!attempts->without_api) {
-        status = lq_session_open(session);
+        status = reconnect(attempts, session, true);
         if (session->surveyed || status == LQ_NOMEM) {
             if (status == LQ_REFUSED) {
                 note_difference(attempts, session);
             }
             return status;
         }
-        lq_session_close(session);
     }
-    settings->management_url = NULL;
-    settings->read_management_url = NULL;
-    status = lq_session_open(session);
+    status = reconnect(attempts, session, false);
     session->live = attempts->rollback->failed->live;
     return status;
 }
@@ -425,21 +435,19 @@ static void attempt(struct attempts *attempts)
 {
     struct lq_rollback *const rollback = attempts->rollback;
     const struct lq_session *const failed = rollback->failed;
-    struct lilyq_connection settings = *failed->settings;
-    struct lq_session session = {.settings = &settings,
-                                 .hooks = &attempts->hooks,
-                                 .no_exclusive = true,
+    struct lq_session session = {.no_exclusive = true,
                                  .copy = failed->copy,
                                  .rescue_directory = failed->rescue_directory,
                                  .first_url = attempts->next_url,
                                  .barrier = failed->connection.barrier,
                                  .diags = failed->diags};
-    enum lq_status status = open_session(attempts, &session, &settings);
+    enum lq_status status = open_session(attempts, &session);
 
     if (status == LQ_OK) {
         status = lock_and_restore(attempts, &session);
     }
     lq_session_close(&session);
+    lq_client_close(session.client);
     lq_arena_note(session.diags->arena, status);
     rollback->complete = status == LQ_OK && session.surveyed;
     attempts->broke |= status == LQ_LOST && session.address;
@@ -455,7 +463,7 @@ static void try_urls_from(struct attempts *attempts, size_t first)
     attempts->next_url = first;
     while ((!rollback->in_service || attempts->unchecked) &&
            !rollback->failed->diags->arena->failed &&
-           attempts->next_url < rollback->failed->route.count) {
+           attempts->next_url < rollback->failed->client->route.count) {
         attempt(attempts);
     }
 }

@@ -10,7 +10,6 @@
 #include "live/object.h"
 #include "live/planned.h"
 
-#define HTTP_OK 200
 #define HTTP_NOT_FOUND 404
 
 /* The lq_live_binding_id() of an element of a list of bindings. */
@@ -35,14 +34,9 @@ static enum lq_status delete_listed(struct lq_session *session,
     struct lq_arena *const arena = session->diags->arena;
     struct lq_response response;
     json_t *list = NULL;
-    enum lq_status status = lq_session_open_management(session);
+    enum lq_status status =
+        lq_management_json(session->management, path, LQ_JSON_IF_OK, &list);
 
-    if (status == LQ_OK) {
-        status = lq_management_get(session->management, path, &response);
-    }
-    if (status == LQ_OK && response.status == HTTP_OK) {
-        status = lq_response_json(&response, session->diags, &list);
-    }
     for (size_t i = 0; i < json_array_size(list) && status == LQ_OK; ++i) {
         const json_t *const object = json_array_get(list, i);
         const char *const key = lq_json_get_text(object, "properties_key", "");

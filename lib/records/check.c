@@ -53,21 +53,21 @@ static bool lacks_component(const struct lq_records_job *job,
     struct lq_arena *const arena = job->diags->arena;
     const char *const vhost =
         job->live->items.count > 0 ? lq_record_at(job->live, 0)->vhost : NULL;
-    struct lq_management *api = NULL;
+    struct lq_management *const api = job->client->management;
     struct lq_response response;
     struct lq_diags ignored;
     bool lacks = false;
 
     lq_diags_init(&ignored, arena);
+    lq_management_tell(api, &ignored);
     lacks = vhost &&
-            lq_management_open(job->management, &ignored, &api) == LQ_OK &&
             lq_management_put(api,
                               lq_format(arena, "parameters/%s/%s/lilyq-probe",
                                         component, lq_url_encode(arena, vhost)),
                               "{\"value\":{}}", &response) == LQ_OK &&
             strstr(lq_strndup(arena, response.body, response.length),
                    lq_format(arena, "component %s not found", component));
-    lq_management_close(api);
+    lq_management_tell(api, job->diags);
     return lacks;
 }
 
@@ -376,17 +376,11 @@ static enum lq_status ask_broker(struct record_check *check,
 enum lq_status lq_records_check(struct lq_records_job *job)
 {
     struct record_check check = {.job = job, .arena = job->diags->arena};
-    struct lq_management *api = NULL;
-    enum lq_status status =
-        lq_management_open(job->management, job->diags, &api);
+    const enum lq_status status = ask_broker(&check, job->client->management);
     enum lq_status decided = LQ_OK;
 
     job->steps = lq_alloc_array(check.arena, job->wanted->items.count + 1,
                                 sizeof(*job->steps));
-    if (status == LQ_OK) {
-        status = ask_broker(&check, api);
-    }
-    lq_management_close(api);
     for (size_t i = 0; status == LQ_OK && !check.arena->failed &&
                        i < job->wanted->items.count;
          ++i) {

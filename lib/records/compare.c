@@ -246,8 +246,8 @@ enum lq_status lq_records_compare(struct lq_records_job *job)
                 job->live->earlier ? "new" : "missing");
         } else {
             add(&differ, LILYQ_UNVERIFIED, "not-seen",
-                job->management ? "only an administrator can see it"
-                                : "the source does not list such records");
+                job->client ? "only an administrator can see it"
+                            : "the source does not list such records");
         }
     }
     for (size_t i = 0; i < job->live->items.count; ++i) {

@@ -26,7 +26,7 @@ enum lq_status lq_records_get(struct lq_management *api, const char *path,
     return lq_arena_status(diags->arena, status);
 }
 
-enum lq_status lq_records_fetch(const struct lq_management_settings *settings,
+enum lq_status lq_records_fetch(struct lq_management *api,
                                 struct lq_diags *diags, struct lq_records *out)
 {
     static const enum lq_record_kind listed[] = {LQ_RECORD_VHOST,
@@ -38,15 +38,11 @@ enum lq_status lq_records_fetch(const struct lq_management_settings *settings,
     struct lq_arena *const arena = diags->arena;
     json_t *const lists = lq_json_keep(json_object(), arena);
     json_t *answer = NULL;
-    struct lq_management *api = NULL;
-    enum lq_status status = lq_management_open(settings, diags, &api);
-    bool sees_all = false; /* others get lists of their own vhosts only */
+    enum lq_status status = lq_records_get(api, "whoami", diags, &answer);
+    /* others get lists of their own vhosts only */
+    const bool sees_all =
+        lq_has_word(json_object_get(answer, "tags"), "administrator");
 
-    if (status == LQ_OK) {
-        status = lq_records_get(api, "whoami", diags, &answer);
-        sees_all =
-            lq_has_word(json_object_get(answer, "tags"), "administrator");
-    }
     for (size_t i = 0;
          sees_all && status == LQ_OK && i < sizeof(listed) / sizeof(*listed);
          ++i) {
@@ -61,7 +57,6 @@ enum lq_status lq_records_fetch(const struct lq_management_settings *settings,
             lq_set_member(lists, row->list, json_incref(answer), arena);
         }
     }
-    lq_management_close(api);
     lq_records_take(lists, diags, out);
     return lq_arena_status(arena, status);
 }

@@ -87,7 +87,7 @@ enum lq_status lq_records_read(const struct lq_records_input *input,
  * Reads the records of a broker. A kind that the user may not list is not
  * `shown`. Statuses as lq_management_get().
  */
-enum lq_status lq_records_fetch(const struct lq_management_settings *settings,
+enum lq_status lq_records_fetch(struct lq_management *api,
                                 struct lq_diags *diags,
                                 struct lq_records *out) LQ_CHECK;
 
@@ -122,9 +122,8 @@ struct lq_records_job {
     const struct lq_records *live;
     struct lq_diags *diags;
     char *const *variables; /* like environ(7); NULL: none */
-    /* The API that `live` is from; NULL: it is from files. */
-    const struct lq_management_settings *management;
-    struct lq_login amqp;  /* a further login of the run; may be empty */
+    /* The broker that `live` is from; NULL: it is from files. */
+    const struct lq_client *client;
     bool owns_vhosts;      /* all that is in the files' vhosts is theirs */
     bool update;           /* records that differ may be changed */
     bool update_passwords; /* so may passwords, and credentials in URIs */

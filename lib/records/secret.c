@@ -365,15 +365,18 @@ static enum lq_match verify(const char *password,
 
 const char *lq_own_password(const struct lq_records_job *job, const char *user)
 {
+    const struct lq_connection *amqp = NULL;
     const struct lq_connection *api = NULL;
 
-    if (!user || !job->management) {
+    if (!user || !job->client) {
         return NULL;
     }
-    if (lq_str_equal_or_null(user, job->amqp.username)) {
-        return job->amqp.password ? job->amqp.password : "";
+    amqp = job->client->route.ways;
+    if (!job->client->route.is_default &&
+        lq_str_equal_or_null(user, amqp->username)) {
+        return amqp->password ? amqp->password : "";
     }
-    api = &job->management->peer;
+    api = &job->client->api.peer;
     if (lq_str_equal_or_null(user, api->username ? api->username : "guest") ||
         lq_str_equal_or_null(user, job->user)) {
         return api->password ? api->password : "guest";

@@ -123,24 +123,20 @@ static enum lq_status write_record(struct lq_records_job *job,
 enum lq_status lq_records_write(struct lq_records_job *job,
                                 enum lq_record_phase phase)
 {
-    const struct lq_management_settings *const settings = job->management;
-    struct lq_management *api = NULL;
-    enum lq_status status =
-        job->conflict ? LQ_REFUSED
-                      : lq_management_open(settings, job->diags, &api);
+    struct lq_management *const api = job->client->management;
+    enum lq_status status = job->conflict ? LQ_REFUSED : LQ_OK;
 
     for (size_t i = 0; status == LQ_OK && i < job->wanted->items.count; ++i) {
         if (job->steps[i].outcome.result != LQ_PENDING ||
             job->steps[i].phase != phase) {
             continue;
         }
-        if (settings->stop && settings->stop(settings->data)) {
+        if (lq_client_is_stopped(job->client)) {
             lq_error(job->diags, NULL, "stopped");
             status = LQ_REFUSED;
         } else {
             status = write_record(job, api, i);
         }
     }
-    lq_management_close(api);
     return lq_arena_status(job->diags->arena, status);
 }

@@ -267,11 +267,11 @@ static bool has_quorum(const struct lq_topology *plan)
 }
 
 static enum lq_status rehearse(struct lq_rehearsal *rehearsal,
-                               const struct lq_management_settings *settings,
-                               const struct lq_route *route,
                                struct lq_diags *diags)
 {
-    struct lq_scratch scratch = {.settings = settings,
+    const struct lq_route *const route = &rehearsal->client->route;
+    struct lq_scratch scratch = {.settings = &rehearsal->client->api,
+                                 .management = rehearsal->client->management,
                                  .diags = diags,
                                  .name = rehearsal->scratch,
                                  .given = rehearsal->given,
@@ -295,26 +295,14 @@ enum lq_status lq_rehearse(struct lq_rehearsal *rehearsal,
                            struct lq_diags *diags)
 {
     const uint64_t began = lq_now_millis();
-    struct lilyq_connection connection = *rehearsal->connection;
-    struct lq_management_settings settings;
-    struct lq_route route;
     enum lq_status status = begin_proofs(rehearsal, diags->arena);
 
-    connection.vhost = rehearsal->scratch;
+    lq_client_set_vhost(rehearsal->client, rehearsal->scratch);
     if (status == LQ_OK) {
         status = lq_scenery_build(&rehearsal->scenery, diags->arena);
     }
     if (status == LQ_OK) {
-        status = lq_resolve(&connection, diags, &route);
-    }
-    if (status == LQ_OK) {
-        status = lq_resolve_management(&connection, &route, diags, &settings);
-    }
-    if (status == LQ_OK) {
-        settings.stop = rehearsal->hooks->stop;
-        settings.data = rehearsal->hooks->data;
-        route.management = &settings;
-        status = rehearse(rehearsal, &settings, &route, diags);
+        status = rehearse(rehearsal, diags);
     }
     if (status == LQ_OK) {
         status = explain_all(rehearsal, diags->arena);

@@ -3,14 +3,15 @@
 #define LQ_REHEARSE_REHEARSE_H
 
 #include "base/diag.h"
+#include "broker/client.h"
 #include "lilyq.h"
 #include "rehearse/proof.h"
 #include "rehearse/scenery.h"
 
 struct lq_rehearsal {
     /* the caller sets these; the rest is zeroed at first */
-    struct lq_scenery scenery;                 /* what its builder needs */
-    const struct lilyq_connection *connection; /* with a management API */
+    struct lq_scenery scenery; /* what its builder needs */
+    struct lq_client *client;  /* with a management API */
     const struct lilyq_hooks *hooks;
     const char *scratch; /* the virtual host to make: lq_scratch_name() */
     bool given;          /* it exists, and is empty */

@@ -84,8 +84,8 @@ static enum lq_status check_empty(struct lq_scratch *scratch)
 {
     static const struct lq_live_wants wants = {.policies = true};
     struct lq_live live;
-    enum lq_status status =
-        lq_live_ask(scratch->settings, &wants, scratch->diags, &live);
+    enum lq_status status = lq_live_ask(scratch->management, scratch->name,
+                                        &wants, scratch->diags, &live);
 
     if (status == LQ_OK && !is_empty(&live)) {
         (void)lq_error(scratch->diags, NULL,
@@ -159,13 +159,9 @@ static enum lq_status check_nodes(struct lq_scratch *scratch)
 
 enum lq_status lq_scratch_make(struct lq_scratch *scratch)
 {
-    enum lq_status status = lq_management_open(
-        scratch->settings, scratch->diags, &scratch->management);
+    enum lq_status status = check_nodes(scratch);
 
     scratch->path = lq_url_encode(scratch->diags->arena, scratch->name);
-    if (status == LQ_OK) {
-        status = check_nodes(scratch);
-    }
     if (status != LQ_OK) {
         return status;
     }
@@ -218,7 +214,8 @@ static void empty(struct farewell *farewell)
     struct lq_live live;
 
     farewell->status =
-        lq_live_ask(&farewell->settings, &wants, farewell->diags, &live);
+        lq_live_ask(farewell->management, farewell->scratch->name, &wants,
+                    farewell->diags, &live);
     for (size_t i = 0; i < live.queues.count; ++i) {
         take_away(farewell, "queues", lq_live_queue_at(&live, i)->name);
     }
@@ -327,7 +324,5 @@ enum lq_status lq_scratch_close(struct lq_scratch *scratch)
 {
     const enum lq_status status = scratch->used ? leave(scratch) : LQ_OK;
 
-    lq_management_close(scratch->management);
-    scratch->management = NULL;
     return status == LQ_NOMEM ? LQ_LOST : status;
 }

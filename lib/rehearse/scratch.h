@@ -15,12 +15,12 @@
 struct lq_scratch {
     /* the caller sets these; the rest is zeroed at first */
     const struct lq_management_settings *settings;
+    struct lq_management *management; /* open, with these settings */
     struct lq_diags *diags;
     const char *name;
     bool given;       /* it exists already */
     const char *user; /* who works in it over AMQP; NULL: that of the API */
     bool has_quorum;  /* quorum queues will be declared in it */
-    struct lq_management *management;
     const char *path; /* of its name, percent-encoded */
     const char *down; /* as in struct lq_cluster, at the start */
     size_t running;   /* the same */
@@ -31,7 +31,7 @@ struct lq_scratch {
 const char *lq_scratch_name(struct lq_arena *arena);
 
 /*
- * Opens the management API, and makes the virtual host unless it is given.
+ * Makes the virtual host unless it is given.
  * LQ_OK; LQ_REFUSED, also when there is one of that name, or when the one that
  * is given is not empty, or a quorum queue would lack a member; or as
  * lq_management_open() and lq_management_put(). The caller closes it in any

@@ -94,7 +94,7 @@ static enum lq_status await_members(struct lq_session *session,
     for (size_t i = 0; i < count; ++i) {
         queues[i] = deletions[i].depth->queue;
     }
-    return lq_has_management(session->settings)
+    return session->management
                ? lq_members_require(session,
                                     &(struct lq_members_check){
                                         .need = LQ_NEED_WHOLE,

@@ -134,29 +134,20 @@ enum lq_status lq_totals_read(struct lq_management *management,
                               struct lq_map *out)
 {
     struct lq_arena *const arena = diags->arena;
+    const char *const path =
+        lq_format(arena, "queues/%s" TOTALS_QUERY, lq_url_encode(arena, vhost));
     json_t *list = NULL;
-    struct lq_response response;
-    enum lq_status status = lq_management_get(
-        management,
-        lq_format(arena, "queues/%s" TOTALS_QUERY, lq_url_encode(arena, vhost)),
-        &response);
+    enum lq_status status =
+        lq_management_json(management, path, LQ_JSON_REQUIRED, &list);
 
     lq_map_init(out, arena);
-    if (status == LQ_OK) {
-        status = lq_management_expect(management, &response);
-    }
-    if (status == LQ_OK) {
-        status = lq_response_json(&response, diags, &list);
-    }
     if (status == LQ_OK && !json_is_array(list)) {
-        status =
-            lq_error(diags, NULL, "%s: not a list of queues", response.url);
-    }
-    if (status != LQ_OK) {
-        return status == LQ_INVALID ? LQ_REFUSED : status;
+        lq_error(diags, NULL, "%s: not a list of queues",
+                 lq_management_url(management, path));
+        status = LQ_REFUSED;
     }
     lq_totals_add(out, list);
-    return lq_arena_status(arena, LQ_OK);
+    return lq_arena_status(arena, status);
 }
 
 struct lq_queue_totals lq_totals_of(const struct lq_map *totals,
@@ -167,19 +158,15 @@ struct lq_queue_totals lq_totals_of(const struct lq_map *totals,
     return found ? *found : (struct lq_queue_totals){.listed = false};
 }
 
-enum lq_status
-lq_totals_update_live(const struct lq_management_settings *settings,
-                      struct lq_diags *diags, struct lq_live *live)
+enum lq_status lq_totals_update_live(struct lq_management *management,
+                                     struct lq_diags *diags,
+                                     struct lq_live *live)
 {
     struct lq_live_queue *const *const queues = live->queues.items;
-    struct lq_management *management = NULL;
     struct lq_map all;
-    enum lq_status status = lq_management_open(settings, diags, &management);
+    const enum lq_status status =
+        lq_totals_read(management, live->vhost, diags, &all);
 
-    if (status == LQ_OK) {
-        status = lq_totals_read(management, live->vhost, diags, &all);
-    }
-    lq_management_close(management);
     for (size_t i = 0; i < live->queues.count && status == LQ_OK; ++i) {
         const struct lq_count total =
             lq_totals_of(&all, queues[i]->name).messages;
@@ -258,13 +245,9 @@ static enum lq_status read_totals(struct lq_session *session,
                                   struct lq_map *totals)
 {
     struct lq_diags own;
-    enum lq_status status = lq_session_open_management(session);
+    enum lq_status status = LQ_OK;
 
-    if (status != LQ_OK) {
-        return status;
-    }
     lq_diags_init(&own, totals->arena);
-    own.logins = session->diags->logins;
     lq_management_tell(session->management, &own);
     status = lq_totals_read(session->management, session->connection.vhost,
                             &own, totals);
@@ -319,7 +302,7 @@ enum lq_status lq_depth_read(struct lq_session *session,
     }
     lq_arena_init(&scratch);
     lq_map_init(&all, &scratch);
-    if (lq_has_management(session->settings)) {
+    if (session->management) {
         status = read_totals(session, &all);
     }
     if (status == LQ_OK) {
@@ -362,7 +345,7 @@ enum lq_status lq_depth_wait(struct lq_session *session,
     uint64_t lowest = UINT64_MAX;
     enum lq_status status = lq_depth_read(session, depths, count);
 
-    while (status == LQ_OK && lq_has_management(session->settings)) {
+    while (status == LQ_OK && session->management) {
         uint64_t sum = 0;
         size_t met = 0;
 

@@ -71,9 +71,9 @@ struct lq_queue_totals lq_totals_of(const struct lq_map *totals,
                                     const char *queue);
 
 /* Replaces the message counts in `live`, which may be old, by the totals. */
-enum lq_status
-lq_totals_update_live(const struct lq_management_settings *settings,
-                      struct lq_diags *diags, struct lq_live *live) LQ_CHECK;
+enum lq_status lq_totals_update_live(struct lq_management *management,
+                                     struct lq_diags *diags,
+                                     struct lq_live *live) LQ_CHECK;
 
 /* All that a queue holds, as of the last lq_depth_read(). */
 struct lq_depth {

@@ -193,8 +193,7 @@ enum lq_status lq_members_require(struct lq_session *session,
                                 .may_repair = check->repairs,
                                 .over = check->count == 0 &&
                                         check->need == LQ_NEED_MEMBERS};
-    enum lq_status status =
-        wait.over ? LQ_OK : lq_session_open_management(session);
+    enum lq_status status = LQ_OK;
 
     while (status == LQ_OK && !wait.over) {
         struct lq_cluster cluster;
@@ -225,7 +224,7 @@ enum lq_status lq_members_require_majority(struct lq_session *session,
 
     lq_arena_init(&scratch);
     lq_diags_init(&unheard, &scratch);
-    if (session->surveyed && lq_session_open_management(session) == LQ_OK) {
+    if (session->surveyed) {
         lq_management_tell(session->management, &unheard);
         status =
             lq_cluster_read(session->management, &query, &unheard, &cluster);

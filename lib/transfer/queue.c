@@ -29,11 +29,8 @@ static enum lq_status read_facts(struct lq_session *session,
         (out->target != LQ_TARGET_QUORUM && out->policies_known)) {
         return lq_arena_status(arena, status);
     }
-    status = lq_session_open_management(session);
-    return status == LQ_OK
-               ? lq_live_ask_report(session->management, &session->live,
-                                    queue->name, &out->report)
-               : status;
+    return lq_live_ask_report(session->management, &session->live, queue->name,
+                              &out->report);
 }
 
 static bool is_single_active(const struct lq_queue_facts *facts)

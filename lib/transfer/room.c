@@ -61,7 +61,7 @@ static enum lq_status read_used(struct lq_session *session,
 {
     const uint64_t until = lq_now_millis() + STATISTICS_MILLIS;
     const json_t *report = NULL;
-    enum lq_status status = lq_session_open_management(session);
+    enum lq_status status = LQ_OK;
 
     while (status == LQ_OK) {
         status = lq_live_ask_report(session->management, &session->live,

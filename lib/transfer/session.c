@@ -60,9 +60,7 @@ enum lq_status lq_session_refuse(struct lq_session *session, const char *format,
     va_start(args, format);
     text = lq_vformat(session->diags->arena, format, args);
     va_end(args);
-    /* names of live queues may have any characters */
-    (void)lq_error(session->diags, NULL, "%s",
-                   lq_printable(session->diags->arena, text, strlen(text)));
+    (void)lq_error(session->diags, NULL, "%s", text);
     ++session->refused;
     return LQ_REFUSED;
 }
@@ -129,46 +127,34 @@ static bool should_stop(void *data)
     return send_heartbeat(data) || lq_session_is_cancelled(data);
 }
 
-/* A list of URLs stays at the one that has answered. */
-static enum lq_status resolve_management(struct lq_session *session)
-{
-    struct lq_management_settings *const settings =
-        &session->management_settings;
-    struct lq_api_nodes *const nodes = settings->nodes;
-    const enum lq_status status = lq_resolve_management(
-        session->settings, &session->route, session->diags, settings);
-
-    settings->nodes = nodes ? nodes : settings->nodes;
-    return status;
-}
-
 enum lq_status lq_session_survey(struct lq_session *session)
 {
     const struct lq_live_wants wants = {.policies = true,
                                         .figures = session->figures,
                                         .exclusive = !session->no_exclusive};
-    struct lq_management_settings *const management =
-        &session->management_settings;
-    const struct lq_live_source source = {&session->route, management, &wants,
-                                          session->hooks};
     enum lq_status status = LQ_OK;
 
-    if (!lq_has_management(session->settings)) {
+    if (!session->management) {
         return LQ_OK;
     }
-    status = resolve_management(session);
-    session->route.management = management;
-    if (status == LQ_OK) {
-        status = lq_live_persist(&source, session->diags, &session->live);
-    }
+    status = lq_live_fetch(session->client, &wants, &session->live);
     session->surveyed = status == LQ_OK;
     return status;
 }
 
-static enum lq_status open_control(struct lq_session *session,
-                                   const struct lq_connection **used)
+void lq_session_use(struct lq_session *session, struct lq_client *client)
 {
-    struct lq_route route = session->route;
+    session->client = client;
+    session->hooks = client->hooks;
+    session->diags = client->diags;
+    session->management = client->management;
+}
+
+enum lq_status lq_session_connect(struct lq_session *session)
+{
+    struct lq_client *const client = session->client;
+    struct lq_route route = client->route;
+    const struct lq_connection *used = NULL;
     enum lq_status status = LQ_OK;
 
     route.ways += session->first_url;
@@ -176,16 +162,9 @@ static enum lq_status open_control(struct lq_session *session,
     for (size_t i = 0; i < route.count; ++i) {
         route.ways[i].barrier = session->barrier;
     }
-    status = lq_route_open(&route, session->hooks, session->diags, used,
+    status = lq_route_open(&route, session->hooks, session->diags, &used,
                            &session->control);
-    session->url = *used ? (size_t)(*used - session->route.ways) : 0;
-    return status;
-}
-
-static enum lq_status connect(struct lq_session *session)
-{
-    const struct lq_connection *used = NULL;
-    enum lq_status status = open_control(session, &used);
+    session->url = used ? (size_t)(used - client->route.ways) : 0;
 
     if (status != LQ_OK) {
         return status;
@@ -198,7 +177,7 @@ static enum lq_status connect(struct lq_session *session)
     }
     session->address = lq_connection_address(session->diags->arena, used);
     session->connection = *used;
-    session->connection.deadline = lq_route_deadline(&session->route);
+    session->connection.deadline = lq_route_deadline(&client->route);
     session->connection.heartbeat_seconds = HEARTBEAT_SECONDS;
     session->connection.stop = session->hooks->stop;
     session->connection.stop_data = session->hooks->data;
@@ -207,56 +186,37 @@ static enum lq_status connect(struct lq_session *session)
                            .diags = session->diags,
                            .hooks = {.stop = send_heartbeat, .data = session}};
     status = lq_stages_reserve(&session->stages, 1);
-    return status == LQ_OK
-               ? lq_consumer_open(&session->connection, session->diags,
-                                  &session->consumer)
-               : status;
-}
-
-enum lq_status lq_session_open(struct lq_session *session)
-{
-    enum lq_status status =
-        lq_resolve(session->settings, session->diags, &session->route);
-
     if (status == LQ_OK) {
-        status = lq_session_survey(session);
-    }
-    if (status == LQ_OK) {
-        status = connect(session);
+        status = lq_consumer_open(&session->connection, session->diags,
+                                  &session->consumer);
     }
     if (status == LQ_OK) {
         (void)lq_version_read(lq_consumer_version(session->consumer),
                               &session->version);
+        client->api.stop = should_stop;
+        client->api.data = session;
     }
     return status;
 }
 
+enum lq_status lq_session_open(struct lq_session *session)
+{
+    const enum lq_status status = lq_session_survey(session);
+
+    return status == LQ_OK ? lq_session_connect(session) : status;
+}
+
 void lq_session_close(struct lq_session *session)
 {
-    lq_management_close(session->management);
+    if (session->client) {
+        session->client->api.stop = session->hooks->stop;
+        session->client->api.data = session->hooks->data;
+    }
     lq_consumer_close(session->consumer);
     lq_amqp_close(session->control);
-    session->management = NULL;
     session->lock = NULL;
     session->consumer = NULL;
     session->control = NULL;
-}
-
-enum lq_status lq_session_open_management(struct lq_session *session)
-{
-    struct lq_management_settings *const settings =
-        &session->management_settings;
-    enum lq_status status = LQ_OK;
-
-    if (session->management) {
-        return LQ_OK;
-    }
-    status = resolve_management(session);
-    settings->stop = should_stop;
-    settings->data = session;
-    return status == LQ_OK ? lq_management_open(settings, session->diags,
-                                                &session->management)
-                           : status;
 }
 
 void lq_session_set_barrier(struct lq_session *session, const char *exchange,
@@ -308,16 +268,11 @@ static enum lq_status identify(struct lq_session *session, const char *holder)
 {
     const struct lq_held_lock lock = {session->connection.vhost, session->lock,
                                       holder};
-    enum lq_status status = LQ_OK;
 
-    if (!session->route.management || session->control->identified) {
-        return LQ_OK;
-    }
-    status = lq_session_open_management(session);
-    return status == LQ_OK
+    return session->management && !session->control->identified
                ? lq_identity_verify_lock(session->management, &lock,
                                          session->control, session->diags)
-               : status;
+               : LQ_OK;
 }
 
 static enum lq_status take_lock(struct lq_session *session, const char *name,
@@ -387,7 +342,7 @@ enum lq_status lq_session_identify(struct lq_session *session,
     bool busy = false;
     enum lq_status status = LQ_OK;
 
-    if (!session->route.management || session->control->identified) {
+    if (!session->management || session->control->identified) {
         return LQ_OK;
     }
     status = lq_session_try_lock(session, queue,

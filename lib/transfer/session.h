@@ -5,7 +5,7 @@
 #include "base/version.h"
 #include "broker/amqp/consumer.h"
 #include "broker/amqp/publisher.h"
-#include "broker/route.h"
+#include "broker/client.h"
 #include "live/live.h"
 
 struct lq_private_copy;
@@ -27,10 +27,12 @@ struct lq_run_remedy {
  * or LQ_NOMEM.
  */
 struct lq_session {
-    /* Set by the caller, who zeroes the rest. */
-    const struct lilyq_connection *settings;
+    /* Set by lq_session_use(), to those of the client. */
+    struct lq_client *client;
     const struct lilyq_hooks *hooks;
     struct lq_diags *diags;
+    struct lq_management *management; /* NULL: there is no management API */
+    /* Set by the caller, who zeroes the rest. */
     const char *rescue_directory; /* NULL: the working directory */
     struct lq_private_copy *copy; /* of the messages that steps move; or NULL */
     bool spend_delivery; /* a read may count towards a delivery limit */
@@ -41,7 +43,6 @@ struct lq_session {
     const struct lq_binding *barrier;
     /* Set by lq_session_open(). */
     size_t url; /* the index of the broker URL that was tried last */
-    struct lq_route route;
     struct lq_connection connection; /* to open consumers and publishers */
     const char *address;             /* "host:5672", printable */
     bool surveyed;                   /* `live` shows the virtual host */
@@ -51,8 +52,6 @@ struct lq_session {
     struct lq_consumer *consumer;
     struct lq_version version;
     /* Set on demand. */
-    struct lq_management_settings management_settings;
-    struct lq_management *management;
     struct lq_consumer *follower; /* a second one that idles; borrowed */
     const char *lock;             /* the lock queue declared last, or NULL */
     size_t binds;                 /* calls of lq_session_note_bind() */
@@ -66,10 +65,16 @@ struct lq_session {
                          const struct lq_message *message, const char *queue);
 };
 
+/* Makes it a session on a client, which the caller closes after the session. */
+void lq_session_use(struct lq_session *session, struct lq_client *client);
+
 /*
- * Connects, and reads the virtual host from the management API if there is one.
- * The caller closes the session whatever the result.
+ * Connects over AMQP. Until the session is closed, which the caller does
+ * whatever the result, requests to the management API send its heartbeats.
  */
+enum lq_status lq_session_connect(struct lq_session *session) LQ_CHECK;
+
+/* The same after reading the virtual host, if there is a management API. */
 enum lq_status lq_session_open(struct lq_session *session) LQ_CHECK;
 
 /* Reads the virtual host again into `live`, if there is a management API. */
@@ -77,9 +82,6 @@ enum lq_status lq_session_survey(struct lq_session *session) LQ_CHECK;
 
 /* Disconnects: unacknowledged messages are requeued and the lock is freed. */
 void lq_session_close(struct lq_session *session);
-
-/* Opens `management` unless it is open. The settings must name an API. */
-enum lq_status lq_session_open_management(struct lq_session *session) LQ_CHECK;
 
 /*
  * From now on, new connections wait until their node knows what the run has

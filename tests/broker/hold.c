@@ -130,8 +130,8 @@ int main(int argc, char **argv)
     enum lq_queue_type type = LQ_CLASSIC;
     struct lq_arena arena;
     struct lq_diags diags;
-    struct lq_session session = {
-        .settings = &connection, .hooks = &hooks, .diags = &diags};
+    struct lq_client *client = NULL;
+    struct lq_session session = {.client = NULL};
     enum lq_status status = LQ_INVALID;
     int option = 0;
 
@@ -145,11 +145,16 @@ int main(int argc, char **argv)
     }
     if (argc - optind >= 3) {
         connection.url = argv[optind];
+        status = lq_client_open(&connection, &hooks, &diags, &client);
+    }
+    if (status == LQ_OK) {
+        lq_session_use(&session, client);
         status = run(&session, type, argv + optind + 1, argc - optind - 1);
     }
     for (size_t i = 0; i < diags.items.count; ++i) {
         fprintf(stderr, "%s\n", lq_diags_at(&diags, i)->text);
     }
+    lq_client_close(client);
     lq_arena_free(&arena);
     return (int)status;
 }

@@ -117,8 +117,8 @@ int main(int argc, char **argv)
     struct lilyq_connection connection = {.password = getenv("LILYQ_PASSWORD")};
     struct lq_arena arena;
     struct lq_diags diags;
-    struct lq_session session = {
-        .settings = &connection, .hooks = &hooks, .diags = &diags};
+    struct lq_client *client = NULL;
+    struct lq_session session = {.client = NULL};
     enum lq_status status = LQ_OK;
 
     if (argc < 5 || argc > 4 + QUEUES_MAX) {
@@ -128,7 +128,11 @@ int main(int argc, char **argv)
     connection.management_url = *argv[2] ? argv[2] : NULL;
     lq_arena_init(&arena);
     lq_diags_init(&diags, &arena);
-    status = lq_session_open(&session);
+    status = lq_client_open(&connection, &hooks, &diags, &client);
+    if (status == LQ_OK) {
+        lq_session_use(&session, client);
+        status = lq_session_open(&session);
+    }
     if (status == LQ_OK) {
         status = run(&session, argv[3], argv + 4, (size_t)argc - 4);
     }
@@ -136,6 +140,7 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < diags.items.count; ++i) {
         fprintf(stderr, "%s\n", lq_diags_at(&diags, i)->text);
     }
+    lq_client_close(client);
     lq_arena_free(&arena);
     return (int)status;
 }

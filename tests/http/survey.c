@@ -119,6 +119,7 @@ static enum lq_status learn(struct job *job, const char *url,
                             struct lq_live *live)
 {
     struct lq_json_source source = {job->definitions, NULL, 0};
+    struct lq_management *management = NULL;
     enum lq_status status = LQ_OK;
 
     if (job->definitions) {
@@ -129,9 +130,15 @@ static enum lq_status learn(struct job *job, const char *url,
                            : LQ_IO;
     }
     status = lq_management_url_parse(url, &job->diags, &job->settings);
-    return status == LQ_OK
-               ? lq_live_ask(&job->settings, &job->wants, &job->diags, live)
-               : status;
+    if (status == LQ_OK) {
+        status = lq_management_open(&job->settings, &job->diags, &management);
+    }
+    if (status == LQ_OK) {
+        status = lq_live_ask(management, job->settings.peer.vhost, &job->wants,
+                             &job->diags, live);
+    }
+    lq_management_close(management);
+    return status;
 }
 
 static void print_live(const struct lq_live *live)

@@ -96,8 +96,8 @@ int main(int argc, char **argv)
     struct lq_steps steps;
     struct lq_arena arena;
     struct lq_diags diags;
-    struct lq_session session = {
-        .settings = &connection, .hooks = &hooks, .diags = &diags};
+    struct lq_client *client = NULL;
+    struct lq_session session = {.client = NULL};
     enum lq_status status = LQ_INVALID;
     uint64_t wait_millis = 0;
     int option = 0;
@@ -117,11 +117,16 @@ int main(int argc, char **argv)
     }
     if (optind < argc) {
         connection.url = argv[optind];
+        status = lq_client_open(&connection, &hooks, &diags, &client);
+    }
+    if (status == LQ_OK) {
+        lq_session_use(&session, client);
         status = take(&session, &steps, wait_millis);
     }
     for (size_t i = 0; i < diags.items.count; ++i) {
         fprintf(stderr, "%s\n", lq_diags_at(&diags, i)->text);
     }
+    lq_client_close(client);
     lq_arena_free(&arena);
     return (int)status;
 }

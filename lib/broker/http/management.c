@@ -359,7 +359,7 @@ static struct lq_api_target target_of(const struct lq_management *management,
         .name = lq_format(
             arena, "management API %s%s%s (vhost '%s', user %s%s%s)", root,
             *management->proxy ? " through proxy " : "", management->proxy,
-            peer->vhost, quote,
+            management->peer.vhost, quote,
             peer->username ? peer->username : "of the certificate", quote)};
 }
 
@@ -471,11 +471,35 @@ enum lq_status lq_management_open(const struct lq_management_settings *settings,
     return LQ_OK;
 }
 
-void lq_management_tell(struct lq_management *management,
-                        struct lq_diags *diags)
+enum lq_status
+lq_management_open_another(const struct lq_management *management,
+                           struct lq_management **out)
 {
-    diags->logins = management->diags->logins; /* hidden there too */
+    return lq_management_open(management->settings, management->diags, out);
+}
+
+struct lq_diags *lq_management_tell(struct lq_management *management,
+                                    struct lq_diags *diags)
+{
+    struct lq_diags *const former = management->diags;
+
+    diags->logins = former->logins; /* hidden there too */
     management->diags = diags;
+    return former;
+}
+
+void lq_management_set_vhost(struct lq_management *management,
+                             const char *vhost)
+{
+    management->peer.vhost = vhost;
+    for (size_t i = 0; i < management->target_count; ++i) {
+        management->targets[i] = target_of(management, i);
+    }
+}
+
+const char *lq_management_user(const struct lq_management *management)
+{
+    return management->peer.username;
 }
 
 void lq_management_close(struct lq_management *management)
@@ -624,4 +648,28 @@ enum lq_status lq_management_accept(struct lq_management *management,
     return response->status >= 200 && response->status < 300
                ? LQ_OK
                : refused(management, response);
+}
+
+enum lq_status lq_management_json(struct lq_management *management,
+                                  const char *path, enum lq_json_need need,
+                                  json_t **out)
+{
+    struct lq_diags *const diags = management->diags;
+    struct lq_response response;
+    enum lq_status status = lq_management_get(management, path, &response);
+
+    *out = NULL;
+    if (status == LQ_OK && need == LQ_JSON_REQUIRED) {
+        status = lq_management_expect(management, &response);
+    }
+    if (status != LQ_OK || response.status != 200) {
+        return status;
+    }
+    if (need == LQ_JSON_IF_ANY) {
+        *out = lq_json_try(response.body, response.length, LQ_JSON_DUPLICATES,
+                           diags->arena);
+    } else if (lq_response_json(&response, diags, out) != LQ_OK) {
+        status = LQ_REFUSED;
+    }
+    return lq_arena_status(diags->arena, status);
 }

@@ -81,9 +81,24 @@ enum lq_status lq_management_open(const struct lq_management_settings *settings,
                                   struct lq_diags *diags,
                                   struct lq_management **out) LQ_CHECK;
 
-/* Reports problems to other diags from now on. */
-void lq_management_tell(struct lq_management *management,
-                        struct lq_diags *diags);
+/* Opens a second handle with the settings and diags of the first. */
+enum lq_status
+lq_management_open_another(const struct lq_management *management,
+                           struct lq_management **out) LQ_CHECK;
+
+/*
+ * Reports problems to other diags from now on, and allocates from their arena.
+ * Returns the former diags.
+ */
+struct lq_diags *lq_management_tell(struct lq_management *management,
+                                    struct lq_diags *diags);
+
+/* Names another virtual host in messages from now on. */
+void lq_management_set_vhost(struct lq_management *management,
+                             const char *vhost);
+
+/* Who logs in; NULL: the user of the client certificate. */
+const char *lq_management_user(const struct lq_management *management);
 
 /* Releases everything but what is in the arena. NULL is fine. */
 void lq_management_close(struct lq_management *management);
@@ -189,6 +204,21 @@ lq_management_expect(struct lq_management *management,
  */
 enum lq_status lq_response_json(const struct lq_response *response,
                                 struct lq_diags *diags, json_t **out) LQ_CHECK;
+
+/* What lq_management_json() makes of an answer that is not a document. */
+enum lq_json_need {
+    LQ_JSON_REQUIRED, /* it fails as in lq_management_expect() */
+    LQ_JSON_IF_OK,    /* NULL for a status other than 200 */
+    LQ_JSON_IF_ANY    /* NULL also for a body that is not JSON */
+};
+
+/*
+ * Asks as lq_management_get() does, and parses the answer into the arena. A
+ * body that is not JSON is LQ_REFUSED. `*out` is NULL without a document.
+ */
+enum lq_status lq_management_json(struct lq_management *management,
+                                  const char *path, enum lq_json_need need,
+                                  json_t **out) LQ_CHECK;
 
 /* Whether the response says that this user may not do that. */
 bool lq_management_denies(const struct lq_response *response);

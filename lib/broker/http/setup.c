@@ -162,6 +162,7 @@ static CURLcode set_numbers(const struct lq_management *management)
         {CURLOPT_NOPROGRESS, 0}, /* calls watch() */
         {CURLOPT_FOLLOWLOCATION, 0},
         {CURLOPT_PATH_AS_IS, 1},
+        {CURLOPT_DNS_CACHE_TIMEOUT, 0}, /* a handle lasts for a whole run */
 #if !CURL_AT_LEAST_VERSION(7, 85, 0)
         {CURLOPT_PROTOCOLS, CURLPROTO_HTTP | CURLPROTO_HTTPS},
 #endif

@@ -12,10 +12,10 @@
 #include "live/defaults.h"
 
 enum lq_status lq_policy_guard(struct lq_policy_job *job,
-                               const struct lilyq_connection *connection)
+                               struct lq_session *session)
 {
     (void)job;
-    (void)connection;
+    (void)session;
     return LQ_OK;
 }
 
@@ -41,13 +41,12 @@ enum lq_status lq_whole_file_apply(struct lilyq *run,
     return LQ_INVALID;
 }
 
-enum lq_status lq_live_ask_types(const struct lq_management_settings *settings,
+enum lq_status lq_live_ask_types(struct lq_management *management,
                                  const struct lq_topology *plan,
-                                 struct lq_diags *diags, struct lq_live *live)
+                                 struct lq_live *live)
 {
-    (void)settings;
+    (void)management;
     (void)plan;
-    (void)diags;
     (void)live;
     return LQ_OK;
 }
@@ -70,15 +69,9 @@ void lq_cluster_skip_minority(const struct lq_management_settings *settings,
     (void)diags;
 }
 
-enum lq_status lq_check_broker(const struct lq_route *route,
-                               const struct lq_management_settings *management,
-                               const struct lilyq_hooks *hooks,
-                               struct lq_diags *diags)
+enum lq_status lq_check_broker(struct lq_client *client)
 {
-    (void)route;
-    (void)management;
-    (void)hooks;
-    (void)diags;
+    (void)client;
     return LQ_OK;
 }
 

@@ -31,13 +31,14 @@ static struct {
     unsigned surveys;
 } script;
 
-enum lq_status lq_live_ask(const struct lq_management_settings *settings,
+enum lq_status lq_live_ask(struct lq_management *management, const char *vhost,
                            const struct lq_live_wants *wants,
                            struct lq_diags *diags, struct lq_live *out)
 {
     assert_false(wants->policies || wants->figures);
     ++script.surveys;
-    lq_live_init(out, settings->peer.vhost, diags->arena);
+    (void)management;
+    lq_live_init(out, vhost, diags->arena);
     out->parts = ~0U;
     if (script.lost_surveys > 0) {
         --script.lost_surveys;
@@ -47,10 +48,10 @@ enum lq_status lq_live_ask(const struct lq_management_settings *settings,
     return script.survey;
 }
 
-enum lq_status lq_live_count(const struct lq_management_settings *settings,
+enum lq_status lq_live_count(struct lq_management *management,
                              struct lq_diags *diags, struct lq_live *live)
 {
-    (void)settings;
+    (void)management;
     (void)diags;
     (void)live;
     fail_msg("nobody counts messages to apply a plan");

@@ -86,11 +86,11 @@ enum lq_status lq_amqp_open(const struct lq_connection *connection,
                : LQ_NOMEM;
 }
 
-enum lq_status
-lq_totals_update_live(const struct lq_management_settings *settings,
-                      struct lq_diags *diags, struct lq_live *live)
+enum lq_status lq_totals_update_live(struct lq_management *management,
+                                     struct lq_diags *diags,
+                                     struct lq_live *live)
 {
-    (void)settings;
+    (void)management;
     (void)diags;
     (void)live;
     fail_msg("a diff over AMQP asks no management API");

@@ -32,7 +32,6 @@ static struct {
     size_t declares;     /* so far */
     size_t puts_before;  /* the first declaration */
     char paths[4][128];  /* of what was put */
-    unsigned opened;
     unsigned closed;
 } script;
 
@@ -72,7 +71,7 @@ static enum lq_status add_policies(struct lq_live *live)
                          : LQ_OK;
 }
 
-enum lq_status lq_live_ask(const struct lq_management_settings *settings,
+enum lq_status lq_live_ask(struct lq_management *management, const char *vhost,
                            const struct lq_live_wants *wants,
                            struct lq_diags *diags, struct lq_live *out)
 {
@@ -84,7 +83,8 @@ enum lq_status lq_live_ask(const struct lq_management_settings *settings,
                                             .arguments.known = true};
 
     assert_true(wants->policies);
-    lq_live_init(out, settings->peer.vhost, diags->arena);
+    (void)management;
+    lq_live_init(out, vhost, diags->arena);
     out->parts = ~0U;
     out->version = script.version;
     if (script.blind) {
@@ -96,10 +96,10 @@ enum lq_status lq_live_ask(const struct lq_management_settings *settings,
     return script.conflict ? lq_live_add_exchange(out, &other) : LQ_OK;
 }
 
-enum lq_status lq_live_count(const struct lq_management_settings *settings,
+enum lq_status lq_live_count(struct lq_management *management,
                              struct lq_diags *diags, struct lq_live *live)
 {
-    (void)settings;
+    (void)management;
     (void)diags;
     (void)live;
     fail_msg("nobody counts messages to apply a plan");
@@ -113,7 +113,6 @@ enum lq_status lq_management_open(const struct lq_management_settings *settings,
     static struct lq_management management;
 
     assert_string_equal(settings->peer.host, "api");
-    ++script.opened;
     management.diags = diags;
     *out = &management;
     return script.open == LQ_OK ? LQ_OK
@@ -125,10 +124,13 @@ void lq_management_close(struct lq_management *management)
     script.closed += management != NULL;
 }
 
-void lq_management_tell(struct lq_management *management,
-                        struct lq_diags *diags)
+struct lq_diags *lq_management_tell(struct lq_management *management,
+                                    struct lq_diags *diags)
 {
+    struct lq_diags *const former = management->diags;
+
     management->diags = diags;
+    return former;
 }
 
 enum lq_status lq_management_put(struct lq_management *management,
@@ -282,7 +284,6 @@ static void a_dry_run_sets_nothing(void **state)
     assert_int_equal(report.ending, LILYQ_ENDED_DRY);
     assert_int_equal(report.policies.pending, 2);
     assert_int_equal(script.puts, 0);
-    assert_int_equal(script.opened, 0);
     lilyq_free(run);
 }
 
@@ -320,7 +321,6 @@ static void sets_nothing_where_another_policy_is_in_the_way(void **state)
         assert_int_equal(report.ending, LILYQ_ENDED_CONFLICT);
         assert_int_equal(report.policies.conflicts, 1);
         assert_int_equal(script.puts, 0);
-        assert_int_equal(script.opened, 0);
         assert_int_equal(script.declares, 0);
         lilyq_free(run);
     }
@@ -518,7 +518,7 @@ static void a_topology_without_any_needs_no_writing(void **state)
                      LILYQ_OK);
     assert_int_equal(report.policies.created, 0);
     assert_int_equal(report.queues.created, 5);
-    assert_int_equal(script.opened, 0);
+    assert_int_equal(script.puts, 0);
     lilyq_free(run);
 }
 

@@ -8,14 +8,14 @@
 #include "broker/identity.h"
 
 void lq_identity_begin(struct lq_identity_check *check,
-                       const struct lq_management_settings *settings,
+                       struct lq_management *management,
                        const struct lq_connection *connection,
                        struct lq_arena *arena)
 {
     (void)check;
     (void)connection;
     (void)arena;
-    (void)settings;
+    (void)management;
 }
 
 enum lq_status lq_identity_verify(struct lq_identity_check *check,
@@ -26,11 +26,6 @@ enum lq_status lq_identity_verify(struct lq_identity_check *check,
     (void)broker;
     (void)diags;
     return LQ_OK;
-}
-
-void lq_identity_end(struct lq_identity_check *check)
-{
-    (void)check;
 }
 
 #endif
