@@ -372,7 +372,9 @@ static void advise_prune(const struct adviser *it,
     }
     add_command(it,
                 lq_format(it->arena, "%s\tprune\t", prune_purpose(it, &steps)),
-                about.only, lq_format(it->arena, " --expect %zu", queues));
+                about.only,
+                lq_format(it->arena, " --expect %zu --max-steps %zu", queues,
+                          steps.items.count));
 }
 
 bool lq_advice_needs_figures(const struct lq_live *live,
