@@ -165,6 +165,12 @@ enum lilyq_option {
     LILYQ_OPTION_PUBLISHERS_STOPPED,
     /* 0 or 1: the text of a report omits conflicts that are problems too */
     LILYQ_OPTION_CONFLICTS_SHOWN,
+    /* 0 or 1: lilyq_apply() may restart federation links and shovels, although
+     * the broker then deletes their backlog */
+    LILYQ_OPTION_DROP_BACKLOG,
+    /* 0 or 1: lilyq_dlq_list() succeeds even if a queue is not scanned in full
+     */
+    LILYQ_OPTION_PARTIAL_SCAN,
 };
 
 /*

@@ -60,6 +60,8 @@ static const struct option_spec options[] = {
     NUMBER(LILYQ_OPTION_PUBLISHERS_STOPPED, 1),
     TEXT(LILYQ_OPTION_ORIGIN_HEADER, NULL),
     NUMBER(LILYQ_OPTION_ALLOW_UNROUTABLE, 1),
+    NUMBER(LILYQ_OPTION_DROP_BACKLOG, 1),
+    NUMBER(LILYQ_OPTION_PARTIAL_SCAN, 1),
 };
 
 #define OPTION_COUNT (sizeof(options) / sizeof(options[0]))

@@ -84,6 +84,7 @@ static enum lq_status begin(struct whole_file *whole)
         .variables = run->config.variables,
 
         .owns_vhosts = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST),
+        .drop_backlog = lq_option_number(run, LILYQ_OPTION_DROP_BACKLOG),
         .update = lq_option_number(run, LILYQ_OPTION_UPDATE),
         .update_passwords =
             lq_option_number(run, LILYQ_OPTION_UPDATE_PASSWORDS)};

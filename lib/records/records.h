@@ -127,6 +127,7 @@ struct lq_records_job {
     bool owns_vhosts;      /* all that is in the files' vhosts is theirs */
     bool update;           /* records that differ may be changed */
     bool update_passwords; /* so may passwords, and credentials in URIs */
+    bool drop_backlog; /* so may what deletes the backlog of a link or shovel */
     /* set by lq_records_compare() */
     struct lq_array findings; /* struct lq_record_finding */
     size_t counts[LILYQ_FINDING_COUNT];
