@@ -132,10 +132,13 @@ letters 0 5 "$dated" >sent
 put orders.created <sent
 put orders.paid <sent
 if at_least 4.0 && ! at_least 4.3; then
-    list --scan 3
-    exits 4 'nothing is looked at where that costs a delivery'
-    has "$err" ' --scan 3 --spend-delivery' 'unless it may'
-    is "$out" '' 'and nothing is listed'
+    list --scan 3 -o json
+    exits 0 'a queue where a look costs a delivery does not fail the list'
+    is "$(jq -c '[.queues[] | [.ready, .scan.letters]]' <<<"$out")" '[[5,3],[5,null],[0,null]]' \
+        'it is only counted, and the others are looked at'
+    has "$err" ' --spend-delivery' 'a warning says what allows the look'
+    list --scan 3 --fail-older 3650d
+    exits 4 'an alarm on age is refused, because it cannot see that queue'
 fi
 free_to_look
 settles $'5\n5\n0' ready
