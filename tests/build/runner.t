@@ -69,6 +69,18 @@ tap env.t <<<$'is "$COLOUR" "deep red" "the setting is there"\ndone_testing'
 judge 0 '1 passed, 0 failed' 'settings reach the programs' \
     'COLOUR=deep red' ./env.t
 
+# A program, a script and a setup, called amid files and settings that none may see.
+mkdir -p house/checkout && touch house/user house/checkout/secret house/.curlrc
+# shellcheck disable=SC2016 # for the programs
+clean='test -z "$LILYQ_URL$LILYQ_RESCUE_DIR$XDG_STATE_HOME" -a -d ~ -a ! -e ~/.curlrc'
+script house/checkout/unit <<<"$clean -a ! -e ../user -a ! -e secret -a -e tests/run &&
+    echo $'1..1\\nok 1'"
+script house/checkout/in/setup <<<"$clean && echo ready && exec sleep infinity"
+script house/checkout/in/a.t <<<"$clean && echo $'1..1\\nok 1'"
+run env -C house/checkout HOME="$tmp/house" LILYQ_URL=x LILYQ_RESCUE_DIR=x XDG_STATE_HOME=x \
+    "$root/tests/run" ./unit in/a.t '+test -e ~/.curlrc'
+has "$out" '3 passed, 0 failed' "only a command sees the caller's files and settings"
+
 tap first.t <<<"ok 'it runs' touch '$tmp/first'; done_testing"
 judge 0 '4 passed, 0 failed' 'a command runs beside earlier programs, and before later ones' \
     -j 3 -t "$patience" ./first.t \

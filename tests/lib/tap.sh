@@ -14,7 +14,7 @@
 #               on a busy machine; tests/run ends a script that hangs by itself
 #   $bad_host   a host name that the resolver rejects without asking a name server
 #   $tmp        the script's own empty directory, where it also runs; removed
-#               at the end
+#               at the end, as is its own $HOME
 #
 # A test's name is a sentence and comes last. Tests count in the shell that
 # sourced this file: not behind a pipe, not in a subshell.
@@ -44,10 +44,9 @@
 
 set -u
 
-# The user's settings must not affect the tests.
-unset LILYQ_ENV LILYQ_URL LILYQ_MANAGEMENT_URL LILYQ_PASSWORD RABBITMQ_URL AMQP_URL NO_COLOR CDPATH
-unset http_proxy https_proxy HTTPS_PROXY all_proxy ALL_PROXY "${!LILY_@}"
-export LC_ALL=C
+. "${BASH_SOURCE[0]%/*}/environment.sh"
+unset CDPATH # cd would print where it went
+
 # Python leaves nothing in the source tree.
 export PYTHONDONTWRITEBYTECODE=1
 
@@ -64,6 +63,7 @@ tap_exit_commands=()
 
 tmp=$(mktemp -d "${TMPDIR:-/tmp}/lilyq-test.XXXXXX") || exit 1
 tap_scratch=$(mktemp -d "${TMPDIR:-/tmp}/lilyq-run.XXXXXX") || exit 1
+isolate_environment "$tap_scratch/home" || exit 1
 out_file=$tap_scratch/out
 err_file=$tap_scratch/err
 status=0 out='' err=''

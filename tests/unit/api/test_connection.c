@@ -5,6 +5,10 @@
 #include "../limit.h"
 #include "api_fixture.h"
 
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
 static struct lilyq *load(const char *text)
 {
     struct lilyq *const run = lilyq_new();
@@ -55,19 +59,24 @@ static void paths_count_from_the_directory_of_their_file(void **state)
 {
     static const char *const cases[][2] = {
         {"password_file", "etc/b/secret"},
-        {"username", "etc/b/../user"},
+        {"username", "etc/b/keys/../user"},
         {"tls_ca_file", "/etc/ca.pem"},
         {"tls_key_file", "KEY"},
         {"vhost", "shop"},
     };
     struct lilyq *const run = lilyq_new();
+    const int previous = open(".", O_RDONLY);
+    char empty[] = "/tmp/lilyq-test.XXXXXX";
 
     (void)state;
     assert_non_null(run);
+    /* a path that exists only from the working directory would count from it */
+    assert_non_null(mkdtemp(empty));
+    assert_int_equal(chdir(empty), 0);
     assert_int_equal(load_ini(run, "etc/b/b.ini",
                               "[broker]\n"
                               "password_file = secret\n"
-                              "username = ${file:../user}\n"
+                              "username = ${file:keys/../user}\n"
                               "tls_ca_file = /etc/ca.pem\n"
                               "tls_key_file = ${env:KEY}\n"
                               "vhost = shop\n"),
@@ -79,6 +88,7 @@ static void paths_count_from_the_directory_of_their_file(void **state)
                          LILYQ_OK);
         assert_string_equal(setting.text, cases[i][1]);
     }
+    assert_int_equal(fchdir(previous) | close(previous) | rmdir(empty), 0);
     lilyq_free(run);
 }
 
