@@ -58,7 +58,8 @@ check_migration() {
     must dlq restore --expect 6 --dlq billing.lilyq-migrate migration.queue.jsonl
     run "$lilyq" migrate migrate.json
     exits 0 'the killed migration is finished'
-    is "$(events billing)" '1 2 3 4 5' \
+    # From 4.0 on, a quorum queue delivers event 2 first, for its priority.
+    like "$(events billing)" '^(1 2|2 1) 3 4 5$' \
         'with all events in order; identical copies of one return once, as after any kill'
     run "$lilyq" diff --owns-vhost migrate.json
     exits 0 'the broker is as the file says'
