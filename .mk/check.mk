@@ -95,8 +95,9 @@ VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/disc
 	definitions/records definitions/oracle-whole \
 	cluster/members cluster/balancer cluster/mirrored broker/one-target)
 
-.PHONY: check check-brokers check-conservation check-faults check-frameworks check-hazards \
-	check-more check-san check-valgrind check-versions coverage plain-build san-build units
+.PHONY: check check-brokers check-conservation check-debian13 check-faults check-frameworks \
+	check-hazards check-more check-san check-valgrind check-versions coverage \
+	plain-build san-build units
 
 units: $(UNIT_BINARIES) $(DRIVERS)
 
@@ -159,6 +160,10 @@ check-faults: ## kill brokers and nodes; cut, silence and change what they say
 	@tests/run -j $(JOBS) -t 840 BUILD=$(BUILD) $(FAULT_SCRIPTS)
 
 # Versions that are not installed are unpacked in BUILD/brokers.
+check-debian13: plain-build ## run the broker tests of `check` on Debian 13's RabbitMQ 4.0
+	JOBS=$$(($(JOBS) + 2)) tests/broker/versions $(BUILD) 4.0 -- -s 3 \
+		$(filter $(BROKER_SCRIPTS),$(QUICK_PLAIN))
+
 check-versions: plain-build ## run a selection on RabbitMQ 3.13 and 4.2, with a cluster
 	JOBS=$(JOBS) tests/broker/versions $(BUILD) 3.13 4.2 -- $(VERSION_SCRIPTS)
 
