@@ -151,5 +151,6 @@ class Copies(contextlib.ExitStack):
         """Compare a real prune that expects as many queues as the release's dry run counts."""
         self.settle()
         dry_run = self.both[0].run(outcomes.RELEASED, f"prune -n {options} -o json")
-        queues = json.loads(dry_run.stdout)["summary"]["queues"] if dry_run.status == 3 else 0
+        steps = json.loads(dry_run.stdout)["steps"] if dry_run.status == 3 else []
+        queues = sum(step["kind"] == "delete-queue" for step in steps)
         yield from self.change(f"prune --expect {queues} {options}")

@@ -87,6 +87,9 @@ def entries(seed, change, queue_type, options):
 def definitions(seed, options):
     """Drawn definitions and their edit, alone or beside an entry that they are bound to."""
     drawn = edits.Scenario(seed, can_mirror=False)
+    for edit in edits.remove_bindings, edits.remove_queue:  # so that prune has work
+        if edit not in drawn.edits:
+            edit(drawn)
     old, new, form = "old.json", "new.json", FORMS[seed % 2]
     names = [drawn.work[-1], "topic", "spare"]
     with Copies() as copies:

@@ -10,7 +10,8 @@ import relay
 
 WRITES = re.compile(r"(Exchange|Queue)\.|Basic\.(Publish|Ack|Nack|Reject)|Tx\.(Commit|Rollback)")
 NO_EFFECT = {"ticket", "nowait", "passive"}
-# Requests that only test a permission. They run on parallel channels, in any order.
+# Requests that only test a permission. They run on parallel channels, in any order, and
+# are sent again if a refusal closed their channel first.
 CHECK = re.compile(r'lilyq\.permission-check|"alternate-exchange": \d|": 18446744073709551615')
 MESSAGE = ("Basic.Publish", "Basic.Ack", "properties", "body")
 
@@ -19,7 +20,7 @@ def in_fixed_order(lines):
     """Sort neighbouring checks, and keep the last acknowledgement of each series of messages."""
     ordered = []
     for are_checks, series in itertools.groupby(lines, lambda line: bool(CHECK.search(line))):
-        ordered += sorted(series) if are_checks else series
+        ordered += sorted(set(series)) if are_checks else series
     # The timing of confirms decides how many messages each one covers.
     return [line for line, following in zip(ordered, [*ordered[1:], ""])
             if not (line.startswith("Basic.Ack") and following.startswith(MESSAGE))]
