@@ -1410,9 +1410,9 @@ lilyq_prune(struct lilyq *run, const struct lilyq_connection *connection,
             const struct lilyq_hooks *hooks, struct lilyq_steps_report *out);
 
 enum lilyq_steps_format {
-    LILYQ_STEPS_TEXT,  /* neighbours that are alike share a line */
-    LILYQ_STEPS_WHOLE, /* the same with a line for each step */
-    LILYQ_STEPS_JSON,  /* the lilyq-steps document, format_version 1 */
+    LILYQ_STEPS_TEXT,   /* neighbours that are alike share a line */
+    LILYQ_STEPS_WHOLE,  /* the same with a line for each step */
+    LILYQ_STEPS_JSON,   /* the lilyq-steps document, format_version 1 */
     LILYQ_STEPS_SUMMARY /* a few lines for each queue that is replaced */
 };
 
