@@ -20,10 +20,9 @@ observe() {
     [[ $out != '{'* ]] || cp "$out_file" "outputs/$1.json"
 }
 
-# observe_tool NAME TOOL ARGUMENTS: notes the result. Its null members are no part of the
-# interface: a client reads a missing one in the same way.
+# observe_tool NAME TOOL ARGUMENTS: notes the result.
 observe_tool() {
-    LILYQ_MANAGEMENT_URL=${management#*=} tool "${@:2}" | jq 'del(.. | nulls)' >"outputs/$1.json"
+    LILYQ_MANAGEMENT_URL=${management#*=} tool "${@:2}" >"outputs/$1.json"
 }
 
 # Prints the arguments that act on the preview of this name.
