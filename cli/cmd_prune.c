@@ -126,20 +126,6 @@ static bool can_agree(const struct invocation *invocation)
     return false;
 }
 
-/* lilyq_prune(), limited to the entries that `wanted` names. */
-static enum lilyq_status prune_named(struct lilyq *run,
-                                     const struct lilyq_connection *connection,
-                                     const struct lilyq_steps_options *wanted,
-                                     const struct lilyq_hooks *hooks,
-                                     struct lilyq_steps_report *out)
-{
-    const enum lilyq_status status =
-        lilyq_set_option_number(run, LILYQ_OPTION_PRUNE_ONLY, 1);
-
-    return status == LILYQ_OK ? lilyq_prune(run, connection, wanted, hooks, out)
-                              : status;
-}
-
 /* Only definitions files can own a virtual host here. */
 static enum exit_code set_ownership(struct invocation *invocation,
                                     struct stepping *stepping)
@@ -149,6 +135,10 @@ static enum exit_code set_ownership(struct invocation *invocation,
     enum exit_code code = EXIT_DONE;
 
     (void)stepping;
+    if (lilyq_set_option_number(invocation->run, LILYQ_OPTION_PRUNE_ONLY, 1) !=
+        LILYQ_OK) {
+        return command_out_of_memory(invocation);
+    }
     if (!definitions_file(invocation)) {
         return options_absent(invocation, owning,
                               "needs a definitions file; for entries, use "
@@ -168,7 +158,7 @@ static enum exit_code set_ownership(struct invocation *invocation,
 static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct stepping prune = {"prune", "pruned", agree,
-                                          prune_named};
+                                          lilyq_prune};
     static const struct option_pair owning = {&owns_vhost_option,
                                               &no_owns_vhost_option};
     struct lilyq_steps_options wanted = {

@@ -214,20 +214,12 @@ static enum exit_code call(struct invocation *invocation,
     return EXIT_DONE;
 }
 
-static int keep(void *data, const char *bytes, size_t length)
-{
-    struct lq_buffer *const buffer = data;
-
-    lq_buffer_add_bytes(buffer, bytes, length);
-    return buffer->failed ? -1 : 0;
-}
-
 /* The steps that were found; "" when out of memory. */
 static const char *steps_text(const struct invocation *invocation,
                               enum lilyq_steps_format format)
 {
     struct lq_buffer buffer;
-    const struct lilyq_sink sink = {keep, &buffer};
+    const struct lilyq_sink sink = {lq_buffer_write, &buffer};
 
     lq_buffer_init(&buffer, invocation->arena);
     return lilyq_render_steps(invocation->run, format, &sink) == LILYQ_OK
@@ -245,73 +237,41 @@ bool steps_reviewed(const struct invocation *invocation)
     return option_text(invocation, &steps_option) != NULL;
 }
 
-static enum exit_code finish(struct invocation *invocation,
-                             const struct stepping *stepping,
-                             const struct lilyq_steps_report *report)
-{
-    const enum exit_code printed = print_steps(invocation, report);
-    const enum exit_code code = conclude(invocation, stepping, report);
-
-    return code == EXIT_DONE ? printed : code;
-}
-
-/*
- * Finds the steps, has somebody agree to them, and then takes these and no
- * others.
- */
-static enum exit_code act_agreed(struct invocation *invocation,
-                                 const struct stepping *stepping,
-                                 const struct lilyq_connection *connection,
-                                 const struct lilyq_steps_options *options)
-{
-    struct lilyq_steps_options wanted = *options;
-    struct lilyq_steps_report report;
-    struct lilyq_earlier found = {.name = "steps"};
-    enum exit_code code = EXIT_DONE;
-
-    wanted.dry_run = true;
-    code = call(invocation, stepping, connection, &wanted, &report);
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    if (report.ending != LILYQ_STEPS_DRY || report.steps == 0) {
-        return finish(invocation, stepping, &report);
-    }
-    if (!stepping->agree(invocation, &report)) {
-        return EXIT_CONFLICT;
-    }
-    found.text = steps_text(invocation, LILYQ_STEPS_JSON);
-    found.length = strlen(found.text);
-    wanted.steps = &found;
-    wanted.dry_run = false;
-    code = call(invocation, stepping, connection, &wanted, &report);
-    return code == EXIT_DONE ? finish(invocation, stepping, &report) : code;
-}
-
+/* With `agree`, finds the steps first, and then takes these and no others. */
 static enum exit_code act(struct invocation *invocation,
                           const struct stepping *stepping,
-                          const struct lilyq_steps_options *options)
+                          struct lilyq_steps_options wanted)
 {
+    const bool asks = stepping->agree && !wanted.dry_run;
+    struct lilyq_earlier found = {.name = "steps"};
     struct lilyq_steps_report report;
     struct target target;
+    enum exit_code printed = EXIT_DONE;
     enum exit_code code = connection_find(invocation, &target);
 
     if (code != EXIT_DONE) {
         return code;
     }
     interrupt_catch(&invocation->reporter);
-    if (stepping->agree && !options->dry_run) {
-        return act_agreed(invocation, stepping, &target.connection, options);
+    wanted.dry_run |= asks;
+    code = call(invocation, stepping, &target.connection, &wanted, &report);
+    if (code == EXIT_DONE && asks && report.ending == LILYQ_STEPS_DRY &&
+        report.steps > 0) {
+        if (!stepping->agree(invocation, &report)) {
+            return EXIT_CONFLICT;
+        }
+        found.text = steps_text(invocation, LILYQ_STEPS_JSON);
+        found.length = strlen(found.text);
+        wanted.steps = &found;
+        wanted.dry_run = false;
+        code = call(invocation, stepping, &target.connection, &wanted, &report);
     }
-    code = call(invocation, stepping, &target.connection, options, &report);
-    return code == EXIT_DONE ? finish(invocation, stepping, &report) : code;
-}
-
-enum exit_code steps_run(struct invocation *invocation,
-                         const struct stepping *stepping,
-                         const struct lilyq_steps_options *options)
-{
-    return steps_run_prepared(invocation, *stepping, options, NULL);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    printed = print_steps(invocation, &report);
+    code = conclude(invocation, stepping, &report);
+    return code == EXIT_DONE ? printed : code;
 }
 
 enum exit_code
@@ -339,8 +299,8 @@ steps_run_prepared(struct invocation *invocation, struct stepping stepping,
     if (code == EXIT_DONE) {
         code = input_plan(invocation);
     }
-    if (code == EXIT_DONE && prepare) {
+    if (code == EXIT_DONE) {
         code = prepare(invocation, &stepping);
     }
-    return code == EXIT_DONE ? act(invocation, &stepping, &wanted) : code;
+    return code == EXIT_DONE ? act(invocation, &stepping, wanted) : code;
 }

@@ -29,13 +29,9 @@ struct stepping {
 
 /*
  * Runs one, with the files that the invocation names. `options` have what is
- * the command's own; those of the table above come on top.
+ * the command's own; those of the table above come on top. `prepare` settles
+ * what depends on the files, such as `agree`.
  */
-enum exit_code steps_run(struct invocation *invocation,
-                         const struct stepping *stepping,
-                         const struct lilyq_steps_options *options);
-
-/* The same; `prepare` settles what depends on the files, such as `agree`. */
 enum exit_code
 steps_run_prepared(struct invocation *invocation, struct stepping stepping,
                    const struct lilyq_steps_options *options,
