@@ -14,6 +14,9 @@
 /* A broker's max_message_size is at most this by default. */
 #define LARGEST_MESSAGE_BYTES (UINT64_C(128) << 20)
 
+/* The properties of a queue's messages are taken to average at most this. */
+#define MAX_PROPERTY_BYTES 4096
+
 /* What a run may take besides its moves and delays, chiefly for proofs. */
 #define RUN_MILLIS 30000
 
@@ -72,6 +75,52 @@ static struct lq_backlog *backlog_of(struct lq_flows *flows, const char *name,
     return backlog;
 }
 
+static bool counts_headers(const struct lq_flows *flows,
+                           const struct lq_queue_limits *limits)
+{
+    return limits->quorum &&
+           lq_broker_may(lq_version_of(flows->input->live->version),
+                         LQ_DOES_QUORUM_COUNTS_HEADERS);
+}
+
+/*
+ * Headers count once a classic queue's messages are in a quorum queue, and the
+ * x-death of a dead letter once that is published again.
+ */
+static void find_dropper(struct lq_flows *flows, const struct lq_replaced *item,
+                         struct lq_backlog *backlog)
+{
+    const struct lq_queue_node *const node =
+        lq_graph_node(&flows->graph, backlog->queue->name);
+
+    backlog->grows = !lq_queue_is(node, "quorum") || node->in ||
+                     node->purpose == LQ_PURPOSE_DLQ;
+    backlog->max_bytes = LQ_UNLIMITED;
+    for (size_t i = 0; i < LQ_HOLDER_COUNT; ++i) {
+        const struct lq_queue_limits limits = lq_limits_of_planned(
+            item->planned[i],
+            i == LQ_TEMPORARY && flows->policies_wait ? &flows->present
+                                                      : flows->input->policies,
+            flows->arena);
+
+        if (counts_headers(flows, &limits) && limits.drops_head &&
+            limits.bytes < backlog->max_bytes) {
+            backlog->dropper = item->planned[i];
+            backlog->max_bytes = limits.bytes;
+        }
+    }
+}
+
+bool lq_backlog_may_outgrow(const struct lq_backlog *backlog)
+{
+    const struct lq_live_queue *const queue = backlog->queue;
+
+    return backlog->dropper && backlog->grows &&
+           (queue->bytes == 0 ||
+            queue->bytes + queue->messages * MAX_PROPERTY_BYTES >
+                backlog->max_bytes);
+}
+
 static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
 {
     (void)lq_map_keep(&flows->replaced, item->planned[LQ_ORIGINAL]->name, item);
@@ -90,6 +139,9 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
             backlog->is_moved =
                 backlog->is_deleted && queue->role != LQ_ROLE_RETRY;
             backlog->to_quorum = lq_queue_is_quorum(queue);
+        }
+        if (backlog && backlog->is_moved && i == LQ_ORIGINAL) {
+            find_dropper(flows, item, backlog);
         }
     }
 }
@@ -163,6 +215,7 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
     *out = (struct lq_flows){
         .input = input,
         .arena = arena,
+        .policies_wait = migration->policies_wait,
         .run_millis = RUN_MILLIS + lq_steps_least_millis(&migration->steps)};
     lq_array_init(&out->backlogs, sizeof(struct lq_backlog *));
     lq_array_init(&out->targets, sizeof(struct dlx_target));
@@ -355,6 +408,33 @@ static void check_limits(const struct demand *demand, struct lq_diags *diags)
     }
 }
 
+/* Even under the same limit, moved messages may no longer fit. */
+static void check_growth(const struct demand *demand,
+                         const struct lq_backlog *own, struct lq_diags *diags)
+{
+    const bool is_read = own->property_bytes > 0;
+
+    if (is_read ? demand->backlog.bytes > own->max_bytes
+                : own->is_measured && demand->backlog.messages > 0 &&
+                      lq_backlog_may_outgrow(own)) {
+        (void)lq_error(
+            diags, own->dropper->place,
+            "the messages of queue '%s' %s once they are moved with their "
+            "headers, and queue '%s' would drop the oldest above %" PRIu64
+            " bytes: raise that limit%s, or consume some messages first",
+            demand->name,
+            is_read ? lq_format(diags->arena, "take %" PRIu64 " bytes",
+                                demand->backlog.bytes)
+                    : lq_format(diags->arena,
+                                "cannot be measured, may take %" PRIu64
+                                " more bytes",
+                                demand->backlog.messages * MAX_PROPERTY_BYTES),
+            own->dropper->name, own->max_bytes,
+            lq_is_temporary(own->dropper->name) ? " in the broker's policy"
+                                                : "");
+    }
+}
+
 /* A queue that a policy makes lossy when full must stay far from its limits. */
 static void check_lossy(const struct lq_flows *flows,
                         const struct demand *demand,
@@ -528,6 +608,7 @@ static void check_target(const struct lq_flows *flows,
     const struct lq_policies *const policies = flows->input->policies;
     const struct lq_replaced *const item = target->item;
     const char *const name = target->planned->name;
+    const size_t errors = diags->error_count;
     const struct lq_backlog *const own =
         lq_map_get(&flows->backlog_index, name);
     struct lq_backlog *const *const sources = target->sources.items;
@@ -546,10 +627,7 @@ static void check_target(const struct lq_flows *flows,
     demand.before =
         own ? lq_limits_of_live(own->queue, &flows->present, flows->arena)
             : demand.after;
-    demand.counts_properties =
-        demand.after.quorum &&
-        lq_broker_may(lq_version_of(flows->input->live->version),
-                      LQ_DOES_QUORUM_COUNTS_HEADERS);
+    demand.counts_properties = counts_headers(flows, &demand.after);
     add_backlog(&demand, own);
     add_backlog(&demand, temporary);
     for (size_t i = 0; i < target->sources.count; ++i) {
@@ -562,6 +640,9 @@ static void check_target(const struct lq_flows *flows,
         check_resumed(&demand, diags);
     } else {
         check_limits(&demand, diags);
+    }
+    if (own && own->dropper && diags->error_count == errors) {
+        check_growth(&demand, own, diags);
     }
     if (item && !LQ_FROM_ENTRY(target->planned)) {
         check_ttl(flows, &demand, diags);

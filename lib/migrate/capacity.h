@@ -18,7 +18,17 @@ struct lq_backlog {
     uint64_t held;    /* at-least-once dead letters among the messages */
     uint64_t expiring;       /* known to have a short expiration of their own */
     uint64_t property_bytes; /* 0: unknown */
+    /*
+     * A queue that its messages move to counts their headers, and drops the
+     * oldest messages above `max_bytes`. NULL: none does.
+     */
+    const struct lq_queue *dropper;
+    uint64_t max_bytes;
+    bool grows; /* moved messages may count for more bytes than they do now */
 };
+
+/* Whether only a reading of the messages can tell that none will be dropped. */
+bool lq_backlog_may_outgrow(const struct lq_backlog *backlog);
 
 /* The queues that a migration involves, and where their messages end up. */
 struct lq_flows {
@@ -33,6 +43,7 @@ struct lq_flows {
     struct lq_map unfinished;    /* groups that have a temporary queue */
     struct lq_queue_graph graph;
     struct lq_policies present; /* before the run */
+    bool policies_wait;         /* as in struct lq_migration */
     uint64_t run_millis;        /* for which consumers may stay stopped */
 };
 

@@ -21,6 +21,8 @@
 /* Reading more would strain the broker; the first move then is the proof. */
 #define MAX_INSPECTED_MESSAGES 100000
 #define MAX_INSPECTED_BYTES (UINT64_C(256) << 20)
+/* So many are still read if the new queue might drop some. */
+#define MAX_MEASURED_MESSAGES 1000000
 
 /* No binding has this key, so unbinding it only checks permissions. */
 #define UNUSED_KEY "lilyq.permission-check"
@@ -466,8 +468,10 @@ static bool should_inspect(const struct lq_flows *flows,
     return !lq_is_temporary(queue->name) &&
            (backlog->is_moved || (backlog->needs_size && backlog->is_own)) &&
            queue->auto_delete == LQ_LIVE_NO && queue->messages > 0 &&
-           queue->messages <= MAX_INSPECTED_MESSAGES &&
-           queue->bytes <= MAX_INSPECTED_BYTES &&
+           (lq_backlog_may_outgrow(backlog)
+                ? queue->messages <= MAX_MEASURED_MESSAGES
+                : queue->messages <= MAX_INSPECTED_MESSAGES &&
+                      queue->bytes <= MAX_INSPECTED_BYTES) &&
            !lq_limits_of_live(queue, flows->input->policies, flows->arena)
                 .delays_requeues;
 }
@@ -487,6 +491,7 @@ static enum lq_status inspect(struct lq_session *session,
     backlog->has_amqp10 = found.amqp10 > 0;
     found.amqp10 = 0; /* the steps have it among their risks */
     /* held messages cannot be read, and count as average ones */
+    queue->messages = found.messages + backlog->held;
     queue->bytes = found.body_bytes * queue->messages / found.messages;
     backlog->property_bytes =
         found.property_bytes * queue->messages / found.messages;

@@ -74,12 +74,15 @@ static enum lq_status inspect_delivery(void *data,
     const struct lq_republish how = {
         .user = inspection->session->connection.username};
     struct lq_message moved = *message;
+    struct lq_properties properties;
     struct lq_arena scratch;
 
     lq_arena_init(&scratch);
-    /* it may fit without the delivery counts */
-    if (!lq_consumer_fits(inspection->session->consumer, message)) {
-        (void)lq_republish(&how, &moved, &scratch);
+    (void)lq_republish(&how, &moved, &scratch);
+    /* a requeue may add a delivery count, whose empty table then stays */
+    if (lq_properties_read(moved.properties, &properties) &&
+        properties.parts[LQ_HEADERS].length == 0) {
+        inspection->out->property_bytes += sizeof(uint32_t);
     }
     lq_inspect_message(inspection->session, &moved, inspection->out);
     lq_arena_free(&scratch);

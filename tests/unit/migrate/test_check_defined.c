@@ -27,6 +27,7 @@ struct scene {
     struct lq_topology plan;
     struct lq_live live;
     struct lq_migration migration;
+    uint64_t property_bytes; /* of each queue; 0: its messages were not read */
 };
 
 static void define_queue(struct scene *scene, size_t index, const char *text)
@@ -82,6 +83,13 @@ static const char *check(struct scene *scene)
                      LQ_OK);
     assert_int_equal(lq_flows_find(&input, &scene->migration, arena, &flows),
                      LQ_OK);
+    for (size_t i = 0; i < flows.backlogs.count; ++i) {
+        struct lq_backlog *const backlog =
+            ((struct lq_backlog **)flows.backlogs.items)[i];
+
+        backlog->is_measured = true;
+        backlog->property_bytes = scene->property_bytes;
+    }
     lq_migration_check(&input, &scene->migration, &diags);
     lq_capacity_check(&flows, &diags);
     for (size_t i = 0; i < diags.items.count; ++i) {
@@ -100,6 +108,26 @@ static void refuses_a_backlog_only_if_the_new_queue_drops_it(void **state)
     assert_string_equal(check(&scene), "");
     define_queue(&scene, JOBS, "x-max-length=9");
     assert_non_null(strstr(check(&scene), "1: queue 'jobs' holds 10 messages"));
+}
+
+static void refuses_messages_that_may_outgrow_a_byte_limit(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state, "x-max-length-bytes=2000", "");
+    scene.live.version = "4.3.6";
+    lq_live_queue(&scene.live, "jobs")->bytes = 1000;
+    define_queue(
+        &scene, JOBS,
+        "x-delivery-limit=-1 x-max-length-bytes=2000 x-queue-type=quorum");
+    assert_non_null(strstr(check(&scene), "may take 40960 more bytes"));
+    scene.property_bytes = 1000;
+    assert_string_equal(check(&scene), "");
+    scene.property_bytes = 0;
+    define_queue(
+        &scene, JOBS,
+        "x-delivery-limit=-1 x-max-length-bytes=41960 x-queue-type=quorum");
+    assert_string_equal(check(&scene), "");
 }
 
 static void refuses_a_ttl_that_ends_during_the_run(void **state)
@@ -185,6 +213,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(refuses_a_backlog_only_if_the_new_queue_drops_it),
+        TEST(refuses_messages_that_may_outgrow_a_byte_limit),
         TEST(refuses_a_ttl_that_ends_during_the_run),
         TEST(refuses_while_dead_letters_may_come_by_name),
         TEST(gives_a_delay_queues_policy_to_its_temporary_queue),
