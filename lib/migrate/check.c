@@ -280,7 +280,7 @@ static void check_queue(const struct checker *checker,
     }
     before = lq_facts_of_live(live, checker->present, checker->diags->arena);
     after = lq_facts_of_planned(queue, policies, checker->diags->arena);
-    lq_warn_of_lapses(&before, &after, checker->diags);
+    lq_warn_of_lapses(&before, &after, policies, checker->diags);
 }
 
 /* A queue whose replacement the broker refuses must not be deleted. */

@@ -29,6 +29,7 @@ static bool lapses(const struct lq_queue_facts *before,
 static void warn_of_policy(const struct lq_queue_facts *before,
                            const struct lq_queue_facts *after,
                            const struct lq_live_policy *policy,
+                           const struct lq_policies *policies,
                            struct lq_diags *diags)
 {
     struct lq_buffer keys;
@@ -50,17 +51,24 @@ static void warn_of_policy(const struct lq_queue_facts *before,
         }
     }
     if (any) {
+        const struct lq_live_policy *const then =
+            lq_policy_named(policies, policy->name);
+        const char *const ignored =
+            then ? lq_unsupported_keys(then, after->target, after->broker,
+                                       diags->arena)
+                 : "";
+
         lq_warning(diags, after->planned->place,
                    "queue '%s' loses %s of %spolicy '%s'%s",
                    shown(diags, after->planned->name),
                    shown(diags, lq_buffer_text(&keys)),
                    policy == before->in_force.policy.policy ? "" : "operator ",
                    shown(diags, policy->name),
-                   after->target == LQ_TARGET_QUORUM &&
-                           lq_live_argument(&policy->definition, "ha-mode")
-                       ? ": quorum queues ignore a policy with ha-mode, so "
-                         "give them one without the ha- keys"
-                       : "");
+                   *ignored ? lq_format(diags->arena,
+                                        ": its new type ignores a policy with "
+                                        "%s, so give it one without",
+                                        ignored)
+                            : "");
     }
 }
 
@@ -112,10 +120,12 @@ static void warn_of_type(const struct lq_queue_facts *before,
 
 void lq_warn_of_lapses(const struct lq_queue_facts *before,
                        const struct lq_queue_facts *after,
+                       const struct lq_policies *policies,
                        struct lq_diags *diags)
 {
-    warn_of_policy(before, after, before->in_force.policy.policy, diags);
-    warn_of_policy(before, after, before->in_force.operator_policy.policy,
+    warn_of_policy(before, after, before->in_force.policy.policy, policies,
+                   diags);
+    warn_of_policy(before, after, before->in_force.operator_policy.policy, NULL,
                    diags);
     if (!LQ_FROM_ENTRY(after->planned)) {
         warn_of_type(before, after, diags);

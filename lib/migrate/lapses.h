@@ -8,10 +8,12 @@
 /*
  * Warns of what is in force on the old queue and not on the new one, where the
  * change of arguments does not show it: the keys of policies, priorities, the
- * overflow, and the default delivery limit. `before` is a live queue's.
+ * overflow, and the default delivery limit. `before` is a live queue's, and
+ * `policies` are those that `after` was found with.
  */
 void lq_warn_of_lapses(const struct lq_queue_facts *before,
                        const struct lq_queue_facts *after,
+                       const struct lq_policies *policies,
                        struct lq_diags *diags);
 
 #endif

@@ -217,9 +217,31 @@ enum lq_status lq_policies_init(struct lq_policies *policies,
     return status;
 }
 
-bool lq_policies_none(const struct lq_policies *policies)
+const struct lq_live_policy *lq_policy_named(const struct lq_policies *policies,
+                                             const char *name)
 {
-    return policies->policies.count + policies->operator_policies.count == 0;
+    for (size_t i = 0; policies && i < policies->policies.count; ++i) {
+        if (lq_str_equal(policies->policies.items[i].policy->name, name)) {
+            return policies->policies.items[i].policy;
+        }
+    }
+    return NULL;
+}
+
+const char *lq_unsupported_keys(const struct lq_live_policy *policy,
+                                enum lq_target target, struct lq_version broker,
+                                struct lq_arena *arena)
+{
+    const char *keys = "";
+
+    for (size_t i = 0; i < policy->definition.count; ++i) {
+        const char *const key = policy->definition.items[i].key;
+
+        if (is_supported(key, target, broker) == LQ_MATCH_NO) {
+            keys = lq_format(arena, "%s%s%s", keys, *keys ? ", " : "", key);
+        }
+    }
+    return keys;
 }
 
 /* Whether a policy would be in force if it were the only one. */

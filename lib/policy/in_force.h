@@ -2,6 +2,7 @@
 #ifndef LQ_POLICY_IN_FORCE_H
 #define LQ_POLICY_IN_FORCE_H
 
+#include "base/version.h"
 #include "live/live.h"
 
 /* Whether a name matches the pattern of a policy. */
@@ -93,8 +94,18 @@ enum lq_status lq_policies_init(struct lq_policies *policies,
                                 const struct lq_matcher *matcher,
                                 struct lq_arena *arena) LQ_CHECK;
 
-/* Whether there are no policies at all, so that none can be in force. */
-bool lq_policies_none(const struct lq_policies *policies);
+/* The policy, not operator policy, of that name; NULL also for no `policies`.
+ */
+const struct lq_live_policy *lq_policy_named(const struct lq_policies *policies,
+                                             const char *name);
+
+/*
+ * The keys for which a type of queue ignores the whole of a policy, such as
+ * "ha-mode, queue-mode"; "" if there are none.
+ */
+const char *lq_unsupported_keys(const struct lq_live_policy *policy,
+                                enum lq_target target, struct lq_version broker,
+                                struct lq_arena *arena);
 
 /*
  * Finds what is in force for a queue or exchange of that name, whether the

@@ -46,6 +46,7 @@ static void add(struct replacement *it, enum lq_obstacle_kind kind,
             .kind = kind,
             .refuses = kind <= LQ_OBSTACLE_TYPE ||
                        kind == LQ_OBSTACLE_FIXED_BINDING ||
+                       kind == LQ_OBSTACLE_IGNORED_POLICY ||
                        !LQ_FROM_ENTRY(it->planned),
             .deletes = kind <= LQ_OBSTACLE_TYPE || advice == empty_and_apply,
             .reason = reason,
@@ -380,6 +381,42 @@ static void check_by_name(struct replacement *it, bool bound)
     }
 }
 
+/* The new queue must not lose its dead-letter route by ignoring a policy. */
+static void check_ignored_policy(struct replacement *it)
+{
+    static const char key[] = "dead-letter-exchange";
+    const struct lq_queue_facts unreplaced =
+        lq_facts_of_live(it->live, it->query->after, it->arena);
+    const struct lq_setting route =
+        lq_setting_of(&it->before, "x-dead-letter-exchange");
+    const struct lq_live_policy *policy = unreplaced.in_force.policy.policy;
+    const char *const type =
+        it->after.target == LQ_TARGET_QUORUM ? "quorum" : "classic";
+    const char *keys = NULL;
+
+    if (route.policy &&
+        !(policy && lq_live_argument(&policy->definition, key))) {
+        policy = lq_policy_named(it->query->after, route.policy->name);
+    }
+    if (!route.text || lq_setting_of(&it->after, key).text || !policy ||
+        !lq_live_argument(&policy->definition, key) ||
+        lq_policy_applies(it->query->live, policy, it->after.target) !=
+            LQ_MATCH_NO) {
+        return;
+    }
+    keys = lq_unsupported_keys(policy, it->after.target, it->after.broker,
+                               it->arena);
+    add(it, LQ_OBSTACLE_IGNORED_POLICY,
+        lq_format(it->arena,
+                  "would lose its dead letters, because a %s queue ignores "
+                  "policy '%s', which has its dead-letter exchange",
+                  type, shown(it, policy->name)),
+        lq_format(it->arena, "%s, or give the queue that route as arguments",
+                  *keys
+                      ? lq_format(it->arena, "take %s out of that policy", keys)
+                      : "set apply-to of that policy to 'queues'"));
+}
+
 static void check_all(struct replacement *it)
 {
     const bool bound = check_bindings(it, it->live->name) +
@@ -390,6 +427,7 @@ static void check_all(struct replacement *it)
 
     check_federation(it);
     check_shovels(it);
+    check_ignored_policy(it);
     /* an entry has a binding, and stricter rules for policies of its own */
     if (LQ_FROM_ENTRY(it->planned)) {
         return;

@@ -29,9 +29,10 @@ api POST "definitions/$vhost" "$(jq '(.exchanges, .queues)[] += {durable: true, 
     {"source": "dead", "destination": "dead", "destination_type": "queue", "routing_key": ""}],
   "policies": [
     {"name": "mirror", "pattern": ".*", "apply-to": "queues", "priority": 0,
-     "definition": {"ha-mode": "all", "ha-sync-mode": "automatic"}},
+     "definition": {"ha-mode": "all", "ha-sync-mode": "automatic", "ha-promote-on-shutdown": "always"}},
     {"name": "orders", "pattern": "^orders$", "apply-to": "queues", "priority": 1,
-     "definition": {"ha-mode": "exactly", "ha-params": 2, "dead-letter-exchange": "dead"}}]}')"
+     "definition": {"ha-mode": "exactly", "ha-params": 2, "queue-mode": "lazy",
+                    "queue-master-locator": "client-local", "dead-letter-exchange": "dead"}}]}')"
 
 # publish FIRST LAST PAUSE: prints each confirmed number; the file `stop` ends it
 publish() {

@@ -125,7 +125,7 @@ exits 0 'and the broker has all of the file'
 new_vhost
 queues ring='"x-max-length": 5' fewer= smaller= sooner= later= ranked='"x-max-priority": 5' dead=
 apply base.json
-mirrored='"dead-letter-exchange": "in", "dead-letter-routing-key": "dead", "queue-mode": "lazy"'
+mirrored='"max-length": 99, "queue-mode": "lazy"'
 at_least 4.0 || mirrored+=', "ha-mode": "all"'
 set_policy policies classic '^ranked' "$mirrored"
 fill 5 ring fewer smaller sooner later ranked
@@ -154,9 +154,9 @@ exits 3 'a user who sees no shovels is not refused'
 has "$err" 'does not show shovels to this user' 'but warned'
 migrate d.json
 exits 0 'with room for the backlog, it migrates'
-has "$err" "'ranked' loses dead-letter-exchange = in, dead-letter-routing-key = dead of policy 'classic'" \
+has "$err" "'ranked' loses max-length = 99 of policy 'classic'" \
     'the keys of a policy for classic queues are named'
-at_least 4.0 || has "$err" 'quorum queues ignore a policy with ha-mode' 'with the cause'
+like "$err" 'ignores a policy with (ha-mode, )?queue-mode' 'with the cause'
 has "$err" "'ranked' loses the priorities" 'and so are priorities'
 has "$err" "the TTL of 5 messages in queue 'later' starts again" 'and a TTL that starts again'
 kept 5 ring fewer smaller sooner later ranked

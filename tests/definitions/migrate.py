@@ -267,6 +267,23 @@ def changes_a_policy_once_the_old_queue_is_gone(test, moment):
     assert test.take() == list(range(10))
 
 
+def refuses_a_queue_that_would_ignore_its_dead_letter_policy(test, key, value):
+    def document(kind, **keys):
+        return definitions(queue("jobs", queue_type=kind), queue("dead"), policies=[policy(
+            "jobs", "^jobs$", dead_letter_exchange="shop", dead_letter_routing_key="dead", **keys)])
+
+    old, new = ("quorum", "classic") if key == "delivery-limit" else ("classic", "quorum")
+    run(test, document(old, **{key: value}), "apply")
+    before = test.vhost.topology()
+    result = run(test, document(new, **{key: value}), "migrate", status=4)
+    assert f"take {key} out of" in result.stderr and test.vhost.topology() == before, result
+    run(test, document(new), "migrate", "--policies")
+    test.vhost.reconnect()
+    test.fill([7])
+    test.vhost.channel.basic_reject(test.vhost.channel.basic_get("jobs")[0].delivery_tag, False)
+    broker.wait_until(lambda: test.vhost.ready("dead"), "the message is dead-lettered")
+
+
 def keeps_dead_letters_that_grow_when_they_move(test, source, overflow):
     """Each is stored with 180 bytes, and with over 450 once it was published again."""
     def document(limit, **arguments):
@@ -375,6 +392,8 @@ CASES = [
     (declares_what_is_missing,),
     *((changes_a_policy_once_the_old_queue_is_gone, moment)
       for moment in ("", "first unbind", "first deletion")),
+    (refuses_a_queue_that_would_ignore_its_dead_letter_policy, "queue-mode", "lazy"),
+    (refuses_a_queue_that_would_ignore_its_dead_letter_policy, "delivery-limit", 30),
     (guards_the_other_queues_of_a_policy,),
     (takes_only_the_named_queue,),
     (keeps_a_binding_to_the_queue_of_an_entry,),

@@ -188,15 +188,15 @@ static void names_only_the_keys_that_lapse(void **state)
 
     open_scene(&scene, *state, "", "");
     add_policy(&scene.live, "ha ^jobs", 1,
-               "dead-letter-exchange=x ha-mode=all max-length=50 "
+               "expires=3600000 ha-mode=all max-length=50 "
                "max-length-bytes=9000");
     add_policy(&scene.live, "all ^jobs", 0, "max-length=50");
     define_queue(&scene, JOBS, "x-queue-type=quorum x-max-length-bytes=9000");
     assert_string_equal(
         check(&scene),
-        "d.json:1: warning: queue 'jobs' loses dead-letter-exchange = x of "
-        "policy 'ha': quorum queues ignore a policy with ha-mode, so give them "
-        "one without the ha- keys\n");
+        "d.json:1: warning: queue 'jobs' loses expires = 3600000 of "
+        "policy 'ha': its new type ignores a policy with ha-mode, so give it "
+        "one without\n");
 }
 
 static void refuses_a_file_with_a_temporary_queue(void **state)

@@ -53,10 +53,8 @@ static void finds_no_policy_where_none_matches(void **state)
 
     open_scene(&scene, *state);
     assert_winner(&scene, "q", "- - -");
-    assert_true(lq_policies_none(&scene.policies));
     add_operator_policy(&scene.live, "a ^x", 0, "expires=1");
     assert_winner(&scene, "q", "- - -");
-    assert_false(lq_policies_none(&scene.policies));
 }
 
 static void takes_the_greatest_priority_that_matches(void **state)

@@ -190,6 +190,23 @@ static void refuses_plugin_exchanges_and_federation(void **state)
     assert_false(only(&scene, LQ_OBSTACLE_FEDERATION)->refuses);
 }
 
+static void
+refuses_to_ignore_the_policy_with_the_dead_letter_route(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state, "");
+    add_policy(&scene.live, "old ^q", 1,
+               "dead-letter-exchange=x ha-mode=all queue-mode=lazy");
+    assert_non_null(strstr(only(&scene, LQ_OBSTACLE_IGNORED_POLICY)->advice,
+                           "take ha-mode, queue-mode out of that policy"));
+    plan_arguments(&scene, "x-queue-type=quorum x-dead-letter-exchange=x");
+    assert_int_equal(obstacles(&scene).count, 0);
+    plan_arguments(&scene, "x-queue-type=quorum");
+    add_policy(&scene.live, "new ^q", 0, "dead-letter-exchange=x");
+    assert_int_equal(obstacles(&scene).count, 0);
+}
+
 static void finds_the_shovels_that_name_the_queue(void **state)
 {
     static const char *const here[] = {
@@ -254,6 +271,7 @@ int main(void)
         TEST(refuses_a_short_expiry_from_any_source),
         TEST(refuses_policies_that_empty_the_temporary_queue),
         TEST(refuses_plugin_exchanges_and_federation),
+        TEST(refuses_to_ignore_the_policy_with_the_dead_letter_route),
         TEST(finds_the_shovels_that_name_the_queue),
         TEST(needs_the_users_word_without_a_binding),
         TEST(needs_it_for_dead_letters_that_come_by_name),
