@@ -138,6 +138,7 @@ declare_exchange theirs '{"type": "fanout"}'
 api POST "bindings/$vhost/e/theirs/q/work" '{}'
 on_broker diff base.json
 has "$err" "exchange 'theirs', which may be another team's: lilyq prune" "diff names a neighbour's binding"
+has "$err" '--expect 0 --max-steps 1 ' 'and its command agrees to that binding alone'
 on_broker prune base.json --dry-run
 has "$out" "another team's" 'and so does prune'
 
