@@ -8,7 +8,7 @@
 #include "migrate/purpose.h"
 #include "migrate/temporary.h"
 #include "policy/meeting.h"
-#include "policy/settings.h"
+#include "policy/risk.h"
 
 #include <string.h>
 
@@ -398,6 +398,17 @@ static bool changes_policy(const struct planner *planner, const char *queue,
                : before.policy.policy != after.policy.policy;
 }
 
+/* Whether a queue may lose messages with other settings than it should have. */
+static bool endangers(struct lq_queue_facts right, struct lq_queue_facts wrong)
+{
+    const struct lq_queue_limits right_limits = lq_limits_of(&right);
+    const struct lq_queue_limits wrong_limits = lq_limits_of(&wrong);
+
+    return lq_risks_between(&right_limits, &wrong_limits) != 0 ||
+           (lq_setting_of(&right, "x-dead-letter-exchange").text &&
+            !lq_setting_of(&wrong, "x-dead-letter-exchange").text);
+}
+
 /*
  * A policy that is meant for a new queue must not reach the old one, which
  * would lose its mirrors, or its dead-letter exchange, while it has messages.
@@ -405,19 +416,26 @@ static bool changes_policy(const struct planner *planner, const char *queue,
 static void add_late_policies(struct planner *planner)
 {
     const struct lq_steps *const steps = planner->input->late_policies;
+    const struct lq_policies *const future = planner->input->policies;
+    struct lq_arena *const arena = planner->arena;
     struct lq_replaced *const *const items = planner->out->replaced.items;
 
     if (!steps || !planner->present) {
         return;
     }
-    lq_steps_add_all(&planner->late, steps, planner->arena);
+    lq_steps_add_all(&planner->late, steps, arena);
     follow_needed(planner);
     for (size_t i = 0; i < planner->out->replaced.count; ++i) {
         const struct lq_live_queue *const old = items[i]->live[LQ_ORIGINAL];
         const struct lq_queue *const new = items[i]->planned[LQ_ORIGINAL];
 
-        items[i]->needs_policy =
-            changes_policy(planner, new->name, lq_queue_type_name(new));
+        items[i]->needs_policies =
+            endangers(lq_facts_of_planned(new, future, arena),
+                      lq_facts_of_planned(new, planner->present, arena));
+        items[i]->fears_policies =
+            items[i]->why &&
+            endangers(lq_facts_of_live(old, planner->present, arena),
+                      lq_facts_of_live(old, future, arena));
         planner->out->policies_wait |=
             items[i]->why && steps->items.count > 0 &&
             changes_policy(planner, old->name, old->type);

@@ -27,7 +27,12 @@ struct lq_replaced {
      */
     const char *why;
     bool reverted;          /* differs, but stays: a rollback */
-    bool needs_policy;      /* one that the run sets from a definitions file */
+    /*
+     * The new queue may lose messages without the late policies of the run, and
+     * the old queue with them.
+     */
+    bool needs_policies;
+    bool fears_policies;
     uint64_t ttl_millis;    /* in force for the old queue; UINT64_MAX: none */
     struct lq_array routes; /* struct lq_inbound */
     uint64_t messages[LQ_HOLDER_COUNT]; /* after the steps so far */

@@ -1,5 +1,6 @@
 #include "migrate/rollback.h"
 
+#include "apply/apply.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
@@ -229,13 +230,64 @@ static bool has_step(const struct lq_rollback *rollback, enum lq_step_kind kind,
     return false;
 }
 
+/* Whether a queue may lose messages with, or without, the late policies. */
+static bool is_endangered(const struct lq_rollback *rollback,
+                          const struct lq_migration *back,
+                          const struct lq_replaced *item, bool with_policies)
+{
+    const bool is_new =
+        back ? !is_old(back, item->planned[LQ_ORIGINAL]->name)
+             : !item->why || has_step(rollback, LQ_STEP_DELETE_QUEUE, 0,
+                                      rollback->done + 1);
+
+    return with_policies ? item->fears_policies && (!back || !is_new)
+                         : item->needs_policies && is_new;
+}
+
 /*
- * Leaves out the new queues whose policy was not set: without its dead-letter
- * exchange or limits, they might drop messages. LQ_REFUSED if there are any.
+ * Sets the late policies if that puts more queues back in service, and if only
+ * deletions were left before them: the old queues are then empty, and the
+ * routes of the policies exist.
  */
-static enum lq_status
-leave_out_without_policy(const struct lq_rollback *rollback,
-                         struct lq_session *session, struct lq_migration *back)
+static void set_late_policies(struct lq_rollback *rollback,
+                              struct lq_session *session,
+                              const struct lq_migration *back)
+{
+    const struct lq_array *const list = &rollback->migration->replaced;
+    struct lq_replaced *const *const items = list->items;
+    const struct lq_step *next = lq_step_at(rollback->steps, rollback->done);
+    size_t needing = 0;
+    size_t fearing = 0;
+
+    for (size_t i = 0; i < list->count; ++i) {
+        needing += is_endangered(rollback, back, items[i], false);
+        fearing += is_endangered(rollback, back, items[i], true);
+    }
+    while (next->kind == LQ_STEP_DELETE_QUEUE) {
+        ++next;
+    }
+    if (needing <= fearing || !next->late) {
+        return;
+    }
+    rollback->policies->client = session->client;
+    rollback->policies_set =
+        lq_policy_job_set_late(rollback->policies) == LQ_OK &&
+        lq_session_catch_up(session) == LQ_OK;
+    if (rollback->policies_set) {
+        lq_warning(session->diags, NULL,
+                   "the new policies were set, because the replaced queues "
+                   "need them; a queue that was not replaced has them too, and "
+                   "may have lost its mirrors");
+    }
+}
+
+/*
+ * After a run that stopped before its late policies, leaves out the queues that
+ * the policies in force do not suit. LQ_REFUSED if there are any.
+ */
+static enum lq_status settle_policies(struct lq_rollback *rollback,
+                                      struct lq_session *session,
+                                      struct lq_migration *back)
 {
     const struct lq_array *const list = &rollback->migration->replaced;
     struct lq_replaced *const *const items = list->items;
@@ -244,20 +296,20 @@ leave_out_without_policy(const struct lq_rollback *rollback,
     if (!has_step(rollback, LQ_STEP_SET_POLICY, rollback->done, SIZE_MAX)) {
         return LQ_OK;
     }
+    if (session->surveyed && rollback->policies && !rollback->policies_set) {
+        set_late_policies(rollback, session, back);
+    }
     for (size_t i = 0; i < list->count; ++i) {
         const char *const queue = items[i]->planned[LQ_ORIGINAL]->name;
 
-        if (items[i]->needs_policy &&
-            (session->surveyed
-                 ? !is_old(back, queue)
-                 : !items[i]->why || has_step(rollback, LQ_STEP_DELETE_QUEUE, 0,
-                                              rollback->done + 1))) {
+        if (is_endangered(rollback, session->surveyed ? back : NULL, items[i],
+                          rollback->policies_set)) {
             leave_out(queue, &back->steps);
             status = lq_session_refuse(
                 session,
-                "queue '%s' lacks its new policy, so its messages stay in "
-                "'%s" LQ_TEMPORARY_SUFFIX "' until the next run",
-                queue, queue);
+                "queue '%s' could lose messages %s its new policy, so they "
+                "stay in '%s" LQ_TEMPORARY_SUFFIX "' until the next run",
+                queue, rollback->policies_set ? "under" : "without", queue);
         }
     }
     return status;
@@ -305,8 +357,8 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
         }
     }
     if (status == LQ_OK) {
-        verified = lq_worse(verified,
-                            leave_out_without_policy(rollback, session, &back));
+        verified =
+            lq_worse(verified, settle_policies(rollback, session, &back));
         status = lq_worse(lq_execute(&execution), verified);
     }
     rollback->in_service = execution.in_service && verified == LQ_OK;

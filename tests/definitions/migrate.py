@@ -260,11 +260,55 @@ def changes_a_policy_once_the_old_queue_is_gone(test, moment):
     assert order[order.index(("set-policy", "jobs")) - 1] == ("delete-queue", "jobs"), order
     if moment:
         interrupt(test, new, signal.SIGTERM, MOMENTS[moment], "--policies")
-        assert "delivery-limit" not in test.vhost.topology().policies["jobs"][1]
-        assert test.vhost.ready(TEMPORARY if moment == "first deletion" else "jobs") == 10
+        is_set = "delivery-limit" in test.vhost.topology().policies["jobs"][1]
+        assert is_set == (moment == "first deletion")
+        test.assert_in_service()
+        assert test.vhost.ready("jobs") == 10
     run(test, new, "migrate", "--policies")
     run(test, new, "diff")
     assert test.take() == list(range(10))
+
+
+class ReturningConsumer(relay.Link):
+    """Consumes from a queue just before the broker gets the deletion of "jobs"."""
+
+    def __init__(self, channel, name):
+        self.channel, self.name = channel, name
+
+    def forward(self, side, data):
+        if side == relay.CLIENT and DELETE + b"\x04jobs" in data and not self.channel.consumer_tags:
+            self.channel.basic_consume(self.name, lambda *_: None)
+        super().forward(side, data)
+
+
+ROUTE = {"dead_letter_exchange": "amq.fanout"}
+POLICY_CHANGES = {  # the keys of the old and of the new policy, besides one for classic queues
+    "that no queue needs": ({"max_length": 99}, {"max_length": 99}),
+    "that suits both types": (ROUTE, ROUTE),
+    "that the old queue would ignore": (ROUTE, {**ROUTE, "delivery_limit": 30})}
+
+
+def restores_the_other_queues_when_a_consumer_returns(test, change):
+    names = "jobs", "mail", "late"
+
+    def document(kind, **keys):
+        return definitions(*(queue(name, queue_type=kind) for name in names),
+                           policies=[policy("all", "^[a-z]+$", **keys)])
+
+    old, new = POLICY_CHANGES[change]
+    run(test, document("classic", queue_mode="lazy", **old), "apply")
+    for name in names:
+        test.fill(range(5), key=name)
+    channel = test.vhost.connect()
+    with relay.Relay(broker.setting("PORT"), ReturningConsumer, channel, "late") as proxy:
+        run(test, document("quorum", **new), "migrate", "--policies", status=5, port=proxy.port)
+    broker.disconnect(channel)
+    topology = test.vhost.topology()
+    away = [name for name in names if ("shop", name, name) not in topology.bindings]
+    assert away == (["late"] if "delivery_limit" in new else []), topology
+    assert ("queue-mode" in topology.policies["all"][1]) == ("max_length" in new), topology
+    run(test, document("quorum", **new), "migrate", "--policies")
+    assert [test.take(name) for name in names] == [list(range(5))] * len(names)
 
 
 def refuses_a_queue_that_would_ignore_its_dead_letter_policy(test, key, value):
@@ -392,6 +436,7 @@ CASES = [
     (declares_what_is_missing,),
     *((changes_a_policy_once_the_old_queue_is_gone, moment)
       for moment in ("", "first unbind", "first deletion")),
+    *((restores_the_other_queues_when_a_consumer_returns, change) for change in POLICY_CHANGES),
     (refuses_a_queue_that_would_ignore_its_dead_letter_policy, "queue-mode", "lazy"),
     (refuses_a_queue_that_would_ignore_its_dead_letter_policy, "delivery-limit", 30),
     (guards_the_other_queues_of_a_policy,),
