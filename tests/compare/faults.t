@@ -51,7 +51,7 @@ like "$status $out" '^1 .*status was' 'which excuses nothing else'
 ONLY=nothing wrapped offline.t release
 like "$status $out" '^1 Bail out' 'a filter that leaves nothing fails'
 
-SEEDS=10 ONLY='^apply --whole-file +API old.json' wrapped broker.t \
+SEEDS=11 ONLY='^apply --whole-file +API old.json' wrapped broker.t \
     'sed -i "s/unused\.#/other.#/; s/\^spare/^other/" old.json; release >/dev/null'
 like "$status $out" '^1 .*write \+ Queue\.Bind [^#]*other\.#' 'another AMQP request fails'
 like "$out" 'write \+ PUT /api/policies/VHOST[^#]*\^other' 'so does another HTTP request'

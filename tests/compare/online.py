@@ -9,6 +9,7 @@ import random
 import shlex
 import sys
 from dataclasses import replace
+from pathlib import Path
 
 import edits
 import outcomes
@@ -122,6 +123,36 @@ def definitions(seed, options):
         yield from copies.read(f"diff API {new}")
 
 
+def guards(_):
+    """Policies that would drop messages, a user with few rights, and an external entry."""
+    before = {"queues": [edits.queue("jobs", None)], "exchanges": [edits.exchange("in", "topic")],
+              "bindings": [edits.binding("in", "jobs", "#")]}
+    external = Path(__file__).parent.parent / "data/plan/external/input.ini"
+    tenant = f"--username {VHOST}-tenant --password-file password"
+    with Copies() as copies:
+        copies.write("old.json", before)
+        copies.write("limit.json", {**before, "policies": [
+            edits.policy("limit", "^jobs$", {"max-length": 1})]})
+        copies.write("other.json", {"queues": [{**edits.queue("more", None), "vhost": "other"}]})
+        copies.write("lilyq.ini", plans.neighbour("post").ini())
+        copies.write("external.ini", external.read_text())
+        copies.write("password", "tenant's secret\n")
+        copies.api("PUT", f"users/{VHOST}-tenant",
+                   {"password": "tenant's secret", "tags": "management"})
+        copies.api("PUT", f"permissions/{VHOST}/{VHOST}-tenant",
+                   {"configure": "^jobs", "write": "^jobs", "read": ".*"})
+        yield from copies.change(f"apply {tenant} old.json", "apply --no-preflight old.json",
+                                 "apply --from-vhost other API other.json", "apply external.ini",
+                                 "apply --max-in-flight 1")
+        copies.publish("jobs")
+        copies.publish("mail.dlq.v2")
+        yield from copies.read(*each(
+            ["diff", "diff API", "apply -n API", "migrate -n API", "prune -n API"], ["", tenant],
+            ["limit.json", "-o json external.ini"]), f"export API {tenant}")
+        yield from copies.change("dlq list --scan 2 -o json API", "apply API limit.json",
+                                 "migrate API limit.json", "apply --expect 2 API limit.json")
+
+
 def failures(_):
     """A wrong password, a closed port and a missing virtual host."""
     with Copies() as copies:
@@ -179,6 +210,6 @@ if __name__ == "__main__":
          ("definitions without policies", definitions, "amqp"),
          ("definitions with drift", definitions, "drift"),
          ("entries and definitions", definitions, "entries"),
-         ("failures", failures)],
+         ("failures", failures), ("guards", guards)],
         # They read the whole broker, which must not change meanwhile.
         [("whole file", whole_file)], [("whole file", whole_file)], jobs=5))
