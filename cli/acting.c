@@ -131,21 +131,6 @@ static void list_destinations(const struct invocation *invocation)
     }
 }
 
-/* A number of the run; 0 if it has none. */
-static size_t info_count(const struct invocation *invocation,
-                         enum lilyq_info info)
-{
-    int64_t count = 0;
-
-    (void)lilyq_get_info_number(invocation->run, info, &count);
-    return count > 0 ? (size_t)count : 0;
-}
-
-static size_t count_not_returned(const struct invocation *invocation)
-{
-    return info_count(invocation, LILYQ_INFO_NOT_RETURNED_COUNT);
-}
-
 /* "; copy FILE" for the last line of a replay that kept one, else "". */
 static const char *copy_clause(const struct invocation *invocation)
 {
@@ -214,24 +199,13 @@ static void put(const struct prompt *question,
     (void)fflush(stderr); /* the line has no end */
 }
 
-/* Reads a line that was typed: whether it is that number. */
-static bool is_typed(size_t count)
-{
-    char line[32] = "";
-    uint64_t number = 0;
-
-    if (!typed_line(line, sizeof(line))) {
-        return false;
-    }
-    line[strcspn(line, "\n")] = '\0';
-    return lq_parse_u64(line, &number) == LQ_NUMBER_OK && number == count;
-}
-
 /* Looks whether an answer has been typed; called until there is one. */
 static enum lilyq_consent ask(void *data, const struct lilyq_intent *intent)
 {
     struct prompt *const question = data;
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    char line[32] = "";
+    uint64_t number = 0;
 
     if (!question->asked) {
         put(question, intent);
@@ -240,21 +214,11 @@ static enum lilyq_consent ask(void *data, const struct lilyq_intent *intent)
     if (poll(&input, 1, 0) <= 0) {
         return LILYQ_UNDECIDED;
     }
-    return is_typed(intent->letters) ? LILYQ_AGREED : LILYQ_DECLINED;
-}
-
-/* A run that goes on has its letters and its journal. */
-static bool is_consistent(const struct invocation *invocation)
-{
-    static const struct option_pair pairs[] = {
-        {&resume_option, &expect_option},
-        {&resume_option, &journal_option},
-    };
-
-    return option_pairs_agree(invocation, pairs,
-                              sizeof(pairs) / sizeof(pairs[0])) &&
-           letters_exclude(invocation, &resume_option) &&
-           letters_exclude(invocation, &selection_option);
+    return typed_line(line, sizeof(line)) &&
+                   lq_parse_u64(line, &number) == LQ_NUMBER_OK &&
+                   number == intent->letters
+               ? LILYQ_AGREED
+               : LILYQ_DECLINED;
 }
 
 static bool read_options(const struct invocation *invocation,
@@ -262,6 +226,8 @@ static bool read_options(const struct invocation *invocation,
                          struct lilyq_dlq_options *out)
 {
     const bool given = option_text(invocation, &expect_option) != NULL;
+    const bool asks = !given && !option_text(invocation, &resume_option) &&
+                      !option_text(invocation, &selection_option);
 
     out->letters = meant;
     out->actor = words_actor(invocation->arena);
@@ -274,16 +240,13 @@ static bool read_options(const struct invocation *invocation,
     out->spend_delivery =
         option_text(invocation, &option_spend_delivery) != NULL;
     /* the question, or the dry run before it, names queues without one */
-    out->allow_no_consumer |= !given && !out->resume &&
-                              !option_text(invocation, &selection_option) &&
-                              report_can_ask(&invocation->reporter);
+    out->allow_no_consumer |= asks && report_can_ask(&invocation->reporter);
     letters_read(invocation, meant);
     if (!acting_count(invocation, &expect_option, 0, expected) ||
         !acting_count(invocation, &window_option, 1, &out->window)) {
         return false;
     }
-    if (!given && !out->dry_run && !out->resume &&
-        !option_text(invocation, &selection_option) &&
+    if (asks && !out->dry_run &&
         !option_text(invocation, &save_selection_option) &&
         !report_can_ask(&invocation->reporter)) {
         report_error(&invocation->reporter,
@@ -350,14 +313,6 @@ static void report_doubts(const struct invocation *invocation,
     }
 }
 
-/* "37 of 40 letters" */
-static const char *share(struct lq_arena *arena, size_t part, size_t whole)
-{
-    return part == whole
-               ? letters(arena, whole)
-               : lq_format(arena, "%zu of %s", part, letters(arena, whole));
-}
-
 /* "replayed 37 letters from orders.dlq.v2 to orders on host:5672 ..." */
 static const char *account(const struct invocation *invocation,
                            const struct acting *acting,
@@ -365,11 +320,14 @@ static const char *account(const struct invocation *invocation,
 {
     struct lq_arena *const arena = invocation->arena;
 
-    return lq_format(arena, "%s %s from %s%s%s on %s vhost '%s' in %s",
-                     acting->done, share(arena, report->done, report->chosen),
-                     report->from, report->to ? " to " : "",
-                     report->to ? report->to : "", report->broker,
-                     report->vhost, words_time(arena, report->millis));
+    return lq_format(
+        arena, "%s %s%s from %s%s%s on %s vhost '%s' in %s", acting->done,
+        report->done == report->chosen
+            ? ""
+            : lq_format(arena, "%zu of ", report->done),
+        letters(arena, report->chosen), report->from, report->to ? " to " : "",
+        report->to ? report->to : "", report->broker, report->vhost,
+        words_time(arena, report->millis));
 }
 
 /* Letters that match and stay, or have come back already. */
@@ -378,36 +336,23 @@ static void report_rest(const struct invocation *invocation,
 {
     const struct reporter *const reporter = &invocation->reporter;
     struct lq_arena *const arena = invocation->arena;
+    const size_t not_returned =
+        letters_info(invocation, LILYQ_INFO_NOT_RETURNED_COUNT);
 
     if (report->refused > 0) {
         report_note(reporter,
                     "left %s in %s that the consumer would refuse again",
                     letters(arena, report->refused), report->from);
     }
-    if (count_not_returned(invocation) > 0) {
+    if (not_returned > 0) {
         report_note(reporter,
                     "left %s in %s; '--to-queue' names a destination, "
                     "'--origin-header' a header that does",
-                    letters(arena, count_not_returned(invocation)),
-                    report->from);
+                    letters(arena, not_returned), report->from);
     }
     if (report->bounces > 0 && report->stop != LILYQ_DLQ_BOUNCED) {
         report_warning(reporter, "%s came back already",
                        letters(arena, report->bounces));
-    }
-}
-
-/* When it is known whether the last letters of a replay fail again. */
-static void report_outlook(const struct invocation *invocation,
-                           const struct acting *acting,
-                           const struct lilyq_dlq_report *report)
-{
-    if (strcmp(acting->verb, "replay") == 0 && !invocation->reporter.agent &&
-        !option_text(invocation, &option_dlq)) {
-        report_note(&invocation->reporter,
-                    "a message that fails again is back in %s after about %s",
-                    report->from,
-                    words_time(invocation->arena, report->retry_millis));
     }
 }
 
@@ -417,9 +362,12 @@ static enum exit_code conclude_empty(const struct invocation *invocation,
 {
     const struct reporter *const reporter = &invocation->reporter;
     const char *const other =
-        report->refused > 0 || count_not_returned(invocation) > 0 ? "other "
-                                                                  : "";
-    const size_t before = info_count(invocation, LILYQ_INFO_DONE_BEFORE_COUNT);
+        report->refused > 0 ||
+                letters_info(invocation, LILYQ_INFO_NOT_RETURNED_COUNT) > 0
+            ? "other "
+            : "";
+    const size_t before =
+        letters_info(invocation, LILYQ_INFO_DONE_BEFORE_COUNT);
 
     if (before > 0) {
         report_note(
@@ -446,14 +394,14 @@ static const char *next_step(const struct invocation *invocation, size_t count)
 
     if (saved) {
         return lq_format(arena, "use '--selection %s'",
-                         lq_printable(arena, saved, strlen(saved)));
+                         words_shown(arena, saved));
     }
     if (option_text(invocation, &resume_option) ||
         option_text(invocation, &selection_option)) {
         return "leave out '--dry-run'";
     }
     return lq_format(arena, "use '--expect %zu'%s", count,
-                     info_count(invocation, LILYQ_INFO_NO_CONSUMER_COUNT) > 0
+                     letters_info(invocation, LILYQ_INFO_NO_CONSUMER_COUNT) > 0
                          ? " with '--allow-no-consumer'"
                          : "");
 }
@@ -501,16 +449,6 @@ static const char *advice(const struct invocation *invocation,
                : lq_format(arena, "journal %s", report->journal);
 }
 
-/* Whether the broker deleted messages that the run requeued. */
-static bool has_lost_messages(const struct invocation *invocation)
-{
-    int64_t count = 0;
-
-    (void)lilyq_get_info_number(invocation->run, LILYQ_INFO_RESCUE_COUNT,
-                                &count);
-    return count > 0;
-}
-
 static enum exit_code conclude(const struct invocation *invocation,
                                const struct acting *acting,
                                const struct lilyq_dlq_report *report)
@@ -528,14 +466,21 @@ static enum exit_code conclude(const struct invocation *invocation,
         if (report->ending == LILYQ_DLQ_DRY) {
             return conclude_dry(invocation, acting, report);
         }
-        report_outlook(invocation, acting, report);
+        if (acting->act == lilyq_dlq_replay && !reporter->agent &&
+            !option_text(invocation, &option_dlq)) {
+            report_note(
+                reporter,
+                "a message that fails again is back in %s after about %s",
+                report->from,
+                words_time(invocation->arena, report->retry_millis));
+        }
         report_note(reporter, "%s%s; journal %s",
                     account(invocation, acting, report),
                     copy_clause(invocation), report->journal);
         return EXIT_DONE;
     case LILYQ_DLQ_REFUSED:
         report_error(reporter, "nothing %s%s", acting->done,
-                     has_lost_messages(invocation)
+                     letters_info(invocation, LILYQ_INFO_RESCUE_COUNT) > 0
                          ? ""
                          : "; all messages are where they were");
         return EXIT_CONFLICT;
@@ -595,18 +540,17 @@ static enum exit_code act(struct invocation *invocation,
     status = acting->act(invocation->run, &target.connection, options,
                          &question.watch.hooks, &report);
     watch_end(&question.watch);
-    input_show_problems(invocation);
     if (status == LILYQ_NOMEM || status == LILYQ_INVALID) {
-        return status == LILYQ_NOMEM ? command_out_of_memory(invocation)
-                                     : EXIT_INVALID;
+        return letters_failure(invocation, status);
     }
+    input_show_problems(invocation);
     /* without a run there is nothing to report: a journal cannot be read */
     if (report.run &&
         option_number(invocation, &format_option) == REPORT_JSON) {
         printed = print_report(invocation);
     }
     code = conclude(invocation, acting, &report);
-    if (has_lost_messages(invocation) ||
+    if (letters_info(invocation, LILYQ_INFO_RESCUE_COUNT) > 0 ||
         (status == LILYQ_REFUSED &&
          (code == EXIT_DONE || code == EXIT_DRIFT))) {
         code =
@@ -617,31 +561,26 @@ static enum exit_code act(struct invocation *invocation,
     return code == EXIT_DONE ? printed : code;
 }
 
-static enum exit_code configure_selection(struct invocation *invocation)
-{
-    enum lilyq_status status =
-        lilyq_set_option_text(invocation->run, LILYQ_OPTION_SELECTION,
-                              option_text(invocation, &selection_option));
-
-    if (status == LILYQ_OK) {
-        status = lilyq_set_option_text(
-            invocation->run, LILYQ_OPTION_SAVE_SELECTION,
-            option_text(invocation, &save_selection_option));
-    }
-    return input_conclude(invocation, status);
-}
-
 enum exit_code acting_run(struct invocation *invocation,
                           const struct acting *acting,
                           struct lilyq_dlq_options *options)
 {
+    static const struct passed_option passed[] = {
+        {&selection_option, LILYQ_OPTION_SELECTION},
+        {&save_selection_option, LILYQ_OPTION_SAVE_SELECTION},
+        {0}};
+    /* a run that goes on has its messages and its journal */
+    static const struct option_pair pairs[] = {
+        {&resume_option, &expect_option}, {&resume_option, &journal_option}};
     struct lilyq_letters meant = {0};
     size_t expected = 0;
     enum exit_code code = EXIT_DONE;
 
     if ((!options->source &&
          !letters_have_target(invocation, options->queue)) ||
-        !is_consistent(invocation) ||
+        !option_pairs_agree(invocation, pairs, 2) ||
+        !letters_exclude(invocation, &resume_option) ||
+        !letters_exclude(invocation, &selection_option) ||
         !read_options(invocation, &meant, &expected, options)) {
         return EXIT_INVALID;
     }
@@ -651,7 +590,7 @@ enum exit_code acting_run(struct invocation *invocation,
                ? input_optional(invocation)
                : input_dlq(invocation);
     if (code == EXIT_DONE) {
-        code = configure_selection(invocation);
+        code = letters_pass(invocation, passed);
     }
     if (code == EXIT_DONE && acting->configure) {
         code = acting->configure(invocation);

@@ -32,13 +32,10 @@ static enum exit_code save(struct invocation *invocation, const char *path)
     const enum lilyq_status status =
         lilyq_export_letters(invocation->run, path, &exported);
 
-    input_show_problems(invocation);
-    if (status == LILYQ_NOMEM) {
-        return command_out_of_memory(invocation);
-    }
     if (status != LILYQ_OK) {
-        return status == LILYQ_INVALID ? EXIT_INVALID : EXIT_FAILED;
+        return letters_failure(invocation, status);
     }
+    input_show_problems(invocation);
     report_note(&invocation->reporter, "%s added to '%s'%s",
                 words_count(arena, exported.added, "message"),
                 words_shown(arena, path),
@@ -55,20 +52,15 @@ static enum exit_code run_command(struct invocation *invocation)
     struct lilyq_look_options asked = {
         .queue = input_queue(invocation, "exports its dead letters")};
     struct lilyq_look look;
-    enum exit_code code = EXIT_INVALID;
+    const enum exit_code code =
+        asked.queue ? letters_look(invocation, &asked, "exported", &look)
+                    : EXIT_INVALID;
 
-    if (asked.queue) {
-        code = letters_input(invocation, asked.queue);
+    if (code != EXIT_DONE) {
+        return code;
     }
-    if (code == EXIT_DONE) {
-        letters_ask(invocation, &asked);
-        code = letters_look(invocation, &asked, "exported", &look);
-    }
-    if (code == EXIT_DONE) {
-        letters_conclude(invocation, &look);
-        code = path ? save(invocation, path) : print(invocation);
-    }
-    return code;
+    letters_conclude(invocation, &look);
+    return path ? save(invocation, path) : print(invocation);
 }
 
 const struct command cmd_dlq_export = {

@@ -47,16 +47,12 @@ static const struct option_row *const options[] = {
 
 #define MOST_DAYS 3650
 
-static bool options_agree(const struct invocation *invocation,
-                          uint64_t *longest)
+static bool has_entries(const struct invocation *invocation)
 {
-    static const struct option_row *const about_scan[] = {
-        &fail_older_option, &option_spend_delivery, NULL};
+    struct lilyq_planned planned;
 
-    return option_duration(invocation, &fail_older_option, MOST_DAYS,
-                           longest) &&
-           (option_text(invocation, &scan_option) ||
-            options_absent(invocation, about_scan, "needs '--scan'"));
+    lilyq_count_planned(invocation->run, &planned);
+    return planned.logical_queues > 0;
 }
 
 static enum exit_code count(struct invocation *invocation,
@@ -66,7 +62,7 @@ static enum exit_code count(struct invocation *invocation,
         .scan = option_number(invocation, &scan_option),
         .spend_delivery =
             option_text(invocation, &option_spend_delivery) != NULL};
-    struct lilyq_planned planned;
+
     struct target target;
     struct watch watch;
     enum lilyq_status status = LILYQ_OK;
@@ -74,11 +70,13 @@ static enum exit_code count(struct invocation *invocation,
                               ? connection_find(invocation, &target)
                               : connection_find_view(invocation, &target);
 
+    if (code == EXIT_DONE) {
+        code = letters_configure(invocation);
+    }
     if (code != EXIT_DONE) {
         return code;
     }
-    lilyq_count_planned(invocation->run, &planned);
-    if (planned.logical_queues == 0 && invocation->options.operand_count == 0 &&
+    if (!has_entries(invocation) && invocation->options.operand_count == 0 &&
         target.connection.read_management_url &&
         lilyq_set_option_number(invocation->run, LILYQ_OPTION_ALL_QUEUES, 1) !=
             LILYQ_OK) {
@@ -105,13 +103,9 @@ static enum exit_code print(struct invocation *invocation)
     const struct lilyq_sink sink = output_sink(&output);
     const enum lilyq_dlq_list_format format =
         (enum lilyq_dlq_list_format)option_number(invocation, &format_option);
-    enum lilyq_status status =
-        lilyq_set_option_number(invocation->run, LILYQ_OPTION_COLUMNS,
-                                invocation->reporter.output_columns);
+    const enum lilyq_status status =
+        lilyq_render_dlq_list(invocation->run, format, &sink);
 
-    if (status == LILYQ_OK) {
-        status = lilyq_render_dlq_list(invocation->run, format, &sink);
-    }
     return rendering_end(invocation, status, &output);
 }
 
@@ -147,14 +141,7 @@ static void report_total(const struct invocation *invocation,
                     "AMQP shows only ready messages and consumers; for the "
                     "rest, use '--management-url'");
     }
-}
-
-static void report_scope(const struct invocation *invocation)
-{
-    struct lilyq_planned planned;
-
-    lilyq_count_planned(invocation->run, &planned);
-    if (planned.logical_queues > 0 && !option_text(invocation, &all_option)) {
+    if (has_entries(invocation) && !option_text(invocation, &all_option)) {
         report_caveat(&invocation->reporter,
                       "this list covers entries only; '--all-queues' finds "
                       "every dead-letter queue");
@@ -171,21 +158,12 @@ static bool is_alarming(const struct invocation *invocation,
             stock->oldest_millis > longest);
 }
 
-static size_t info_count(const struct invocation *invocation,
-                         enum lilyq_info info)
-{
-    int64_t count = 0;
-
-    (void)lilyq_get_info_number(invocation->run, info, &count);
-    return count > 0 ? (size_t)count : 0;
-}
-
 /* Says which scans lack messages, and returns what that means for the run. */
 static enum exit_code judge_scans(const struct invocation *invocation)
 {
-    const size_t refused = info_count(invocation, LILYQ_INFO_UNSCANNED_COUNT);
+    const size_t refused = letters_info(invocation, LILYQ_INFO_UNSCANNED_COUNT);
     const size_t incomplete =
-        info_count(invocation, LILYQ_INFO_INCOMPLETE_SCAN_COUNT);
+        letters_info(invocation, LILYQ_INFO_INCOMPLETE_SCAN_COUNT);
     const bool needed =
         refused > 0 && option_text(invocation, &fail_older_option);
 
@@ -231,11 +209,15 @@ static enum exit_code read_input(struct invocation *invocation)
 
 static enum exit_code run_command(struct invocation *invocation)
 {
+    static const struct option_row *const about_scan[] = {
+        &fail_older_option, &option_spend_delivery, NULL};
     struct lilyq_dlq_stock stock;
     uint64_t longest = 0;
     enum exit_code code = EXIT_INVALID;
 
-    if (options_agree(invocation, &longest)) {
+    if (option_duration(invocation, &fail_older_option, MOST_DAYS, &longest) &&
+        (option_text(invocation, &scan_option) ||
+         options_absent(invocation, about_scan, "needs '--scan'"))) {
         code = read_input(invocation);
     }
     if (code == EXIT_DONE) {
@@ -248,7 +230,6 @@ static enum exit_code run_command(struct invocation *invocation)
         return code;
     }
     report_total(invocation, &stock);
-    report_scope(invocation);
     input_tell_left_out(invocation, "listed");
     code = judge_scans(invocation);
     if (is_alarming(invocation, &stock, longest)) {

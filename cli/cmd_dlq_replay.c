@@ -105,7 +105,12 @@ static enum exit_code configure(struct invocation *invocation)
         {&option_dlq, &fan_out_option}};
     static const struct option_row *const of_canary[] = {&canary_wait_option,
                                                          NULL};
-    struct lilyq *const run = invocation->run;
+    static const struct passed_option passed[] = {
+        {&to_queue_option, LILYQ_OPTION_TO_QUEUE},
+        {&allow_refused_option, LILYQ_OPTION_ALLOW_REFUSED},
+        {&no_copy_option, LILYQ_OPTION_NO_COPY},
+        {&unroutable_option, LILYQ_OPTION_ALLOW_UNROUTABLE},
+        {0}};
     enum lilyq_status status = LILYQ_OK;
     uint64_t millis = 0;
 
@@ -116,28 +121,10 @@ static enum exit_code configure(struct invocation *invocation)
          !options_absent(invocation, of_canary, "needs '--canary'"))) {
         return EXIT_INVALID;
     }
-    status = lilyq_set_option_text(run, LILYQ_OPTION_TO_QUEUE,
-                                   option_text(invocation, &to_queue_option));
-    if (status == LILYQ_OK) {
-        status = lilyq_set_option_number(
-            run, LILYQ_OPTION_ALLOW_REFUSED,
-            option_text(invocation, &allow_refused_option) != NULL);
-    }
-    if (status == LILYQ_OK) {
-        status = lilyq_set_option_number(run, LILYQ_OPTION_CANARY_MILLIS,
-                                         (int64_t)millis);
-    }
-    if (status == LILYQ_OK) {
-        status = lilyq_set_option_number(
-            run, LILYQ_OPTION_NO_COPY,
-            option_text(invocation, &no_copy_option) != NULL);
-    }
-    if (status == LILYQ_OK) {
-        status = lilyq_set_option_number(
-            run, LILYQ_OPTION_ALLOW_UNROUTABLE,
-            option_text(invocation, &unroutable_option) != NULL);
-    }
-    return input_conclude(invocation, status);
+    status = lilyq_set_option_number(
+        invocation->run, LILYQ_OPTION_CANARY_MILLIS, (int64_t)millis);
+    return status == LILYQ_OK ? letters_pass(invocation, passed)
+                              : input_conclude(invocation, status);
 }
 
 static enum exit_code run_command(struct invocation *invocation)

@@ -13,79 +13,38 @@ static const struct option_row format_option =
     OPTION_FORM("messages", formats, "text");
 static const struct option_row body_option = {
     .name = "body", .help = "also show the bodies, decompressed"};
-static const struct option_row max_body_option = {
-    .name = "max-body",
-    .kind = OPTION_COUNT,
-    .metavar = "BYTES",
-    .least = 1,
-    .help = "show the bodies, but at most this many bytes of each"};
 
 static const struct option_row *const options[] = {
     &format_option,   &option_dlq,        &option_input,
-    &option_env,      &body_option,       &max_body_option,
+    &option_env,      &body_option,       &option_max_body,
     &option_group_by, &option_read_audit, NULL};
-
-static bool shows_bodies(const struct invocation *invocation)
-{
-    return option_text(invocation, &body_option) ||
-           option_text(invocation, &max_body_option);
-}
-
-static void read_options(const struct invocation *invocation,
-                         struct lilyq_look_options *out)
-{
-    const bool grouped = option_text(invocation, &option_group_by) != NULL;
-
-    letters_ask(invocation, out);
-    if (!grouped && !option_text(invocation, &option_limit)) {
-        out->letters.limit = SCREENFUL;
-    }
-    out->without_bodies =
-        grouped ||
-        (option_number(invocation, &format_option) == LILYQ_LETTERS_TEXT &&
-         !shows_bodies(invocation));
-}
-
-static enum exit_code print(struct invocation *invocation)
-{
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
-    const enum lilyq_letters_format format =
-        (enum lilyq_letters_format)option_number(invocation, &format_option);
-    const bool bodies = shows_bodies(invocation);
-    enum lilyq_status status =
-        lilyq_set_option_number(invocation->run, LILYQ_OPTION_COLUMNS,
-                                invocation->reporter.output_columns);
-
-    if (status == LILYQ_OK) {
-        status = lilyq_set_option_number(
-            invocation->run, LILYQ_OPTION_MAX_BODY,
-            option_number(invocation, &max_body_option));
-    }
-    if (status == LILYQ_OK) {
-        status = lilyq_render_letters(invocation->run, format, bodies, &sink);
-    }
-    return rendering_end(invocation, status, &output);
-}
 
 static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct option_pair pairs[] = {
-        {&option_group_by, &body_option}, {&option_group_by, &max_body_option}};
+        {&option_group_by, &body_option}, {&option_group_by, &option_max_body}};
+    const enum lilyq_letters_format format =
+        (enum lilyq_letters_format)option_number(invocation, &format_option);
+    const bool grouped = option_text(invocation, &option_group_by) != NULL;
+    const bool bodies = option_text(invocation, &body_option) ||
+                        option_text(invocation, &option_max_body);
     struct lilyq_look_options asked = {
-        .queue = input_queue(invocation, "shows its dead letters")};
+        .queue = input_queue(invocation, "shows its dead letters"),
+        .letters.limit = grouped ? 0 : SCREENFUL,
+        .without_bodies = grouped || (format == LILYQ_LETTERS_TEXT && !bodies)};
+    struct output output = {0};
+    const struct lilyq_sink sink = output_sink(&output);
     struct lilyq_look look;
     enum exit_code code = EXIT_INVALID;
 
     if (asked.queue && option_pairs_agree(invocation, pairs, 2)) {
-        code = letters_input(invocation, asked.queue);
-    }
-    if (code == EXIT_DONE) {
-        read_options(invocation, &asked);
         code = letters_look(invocation, &asked, "shown", &look);
     }
     if (code == EXIT_DONE) {
-        code = print(invocation);
+        code = rendering_end(
+            invocation,
+            lilyq_render_letters(invocation->run, format, bodies, &sink),
+            &output);
     }
     if (code == EXIT_DONE) {
         letters_conclude(invocation, &look);

@@ -1,6 +1,6 @@
 #include "base/text.h"
 #include "command.h"
-#include "input.h"
+#include "letters.h"
 #include "output.h"
 
 /* Where runs keep it unless they are told otherwise. */
@@ -19,36 +19,6 @@ static const struct option_row known_hash_option = {
 
 static const struct option_row *const options[] = {&format_option,
                                                    &known_hash_option, NULL};
-
-/* The file that is named, or the default; NULL after saying what is wrong. */
-static const char *take_file(const struct invocation *invocation)
-{
-    const struct options *const given = &invocation->options;
-
-    if (given->operand_count > 1) {
-        report_error(&invocation->reporter,
-                     "'dlq verify' takes one file, not '%s' as well",
-                     words_shown(invocation->arena, given->operands[1]));
-        return NULL;
-    }
-    if (given->operand_count == 0) {
-        return AUDIT;
-    }
-    return lq_str_equal(given->operands[0], "-") ? "/dev/stdin"
-                                                 : given->operands[0];
-}
-
-static enum exit_code print(struct invocation *invocation)
-{
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
-    const enum lilyq_status status = lilyq_render_dlq_verify(
-        invocation->run,
-        (enum lilyq_dlq_verify_format)option_number(invocation, &format_option),
-        &sink);
-
-    return rendering_end(invocation, status, &output);
-}
 
 /* Says whether the audit can be relied on. */
 static enum exit_code conclude(const struct invocation *invocation,
@@ -76,41 +46,39 @@ static enum exit_code conclude(const struct invocation *invocation,
     return EXIT_DONE;
 }
 
-static enum exit_code fail(const struct invocation *invocation,
-                           enum lilyq_status status)
-{
-    if (status == LILYQ_NOMEM) {
-        return command_out_of_memory(invocation);
-    }
-    return status == LILYQ_INVALID ? EXIT_INVALID : EXIT_FAILED;
-}
-
-static enum exit_code verify(struct invocation *invocation, const char *file)
-{
-    struct lilyq_dlq_audit audit;
-    const enum lilyq_status status =
-        lilyq_dlq_verify(invocation->run, file,
-                         option_text(invocation, &known_hash_option), &audit);
-    enum exit_code code = EXIT_DONE;
-
-    input_show_problems(invocation);
-    if (status != LILYQ_OK) {
-        return fail(invocation, status);
-    }
-    code = print(invocation);
-    return code == EXIT_DONE ? conclude(invocation, &audit) : code;
-}
-
 static enum exit_code run_command(struct invocation *invocation)
 {
-    const char *const file = take_file(invocation);
+    const struct options *const given = &invocation->options;
+    const char *const file =
+        given->operand_count > 0 ? given->operands[0] : AUDIT;
+    struct output output = {0};
+    const struct lilyq_sink sink = output_sink(&output);
+    struct lilyq_dlq_audit audit;
+    enum lilyq_status status = LILYQ_OK;
+    enum exit_code code = EXIT_DONE;
 
-    if (!file) {
+    if (given->operand_count > 1) {
+        report_error(&invocation->reporter,
+                     "'dlq verify' takes one file, not '%s' as well",
+                     words_shown(invocation->arena, given->operands[1]));
         return EXIT_INVALID;
     }
     invocation->run = lilyq_new();
-    return invocation->run ? verify(invocation, file)
-                           : command_out_of_memory(invocation);
+    if (!invocation->run) {
+        return command_out_of_memory(invocation);
+    }
+    status = lilyq_dlq_verify(
+        invocation->run, lq_str_equal(file, "-") ? "/dev/stdin" : file,
+        option_text(invocation, &known_hash_option), &audit);
+    if (status != LILYQ_OK) {
+        return letters_failure(invocation, status);
+    }
+    status = lilyq_render_dlq_verify(
+        invocation->run,
+        (enum lilyq_dlq_verify_format)option_number(invocation, &format_option),
+        &sink);
+    code = rendering_end(invocation, status, &output);
+    return code == EXIT_DONE ? conclude(invocation, &audit) : code;
 }
 
 const struct command cmd_dlq_verify = {

@@ -102,6 +102,13 @@ const struct option_row option_read_audit = {
     .metavar = "FILE",
     .help = "record in this file who read which message bodies"};
 
+const struct option_row option_max_body = {
+    .name = "max-body",
+    .kind = OPTION_COUNT,
+    .metavar = "BYTES",
+    .least = 1,
+    .help = "show the bodies, but at most this many bytes of each"};
+
 static const char *const group_keys[] = {"reason", "origin", NULL};
 
 const struct option_row option_group_by = {
@@ -119,62 +126,97 @@ const struct option_row *const letters_options[] = {
     &undated_option,        &min_attempt_option,    &match_option,
     &option_limit,          &option_spend_delivery, NULL};
 
-static enum exit_code check_dlq(struct invocation *invocation, const char *how)
+enum exit_code letters_pass(struct invocation *invocation,
+                            const struct passed_option *table)
 {
-    return input_conclude(
-        invocation,
-        lilyq_set_option_text(invocation->run, LILYQ_OPTION_CHECK_DLQ, how));
+    enum lilyq_status status = LILYQ_OK;
+
+    for (; table->row && status == LILYQ_OK; ++table) {
+        const struct option_row *const row = table->row;
+        const char *const text = option_text(invocation, row);
+        const unsigned number = option_number(invocation, row);
+
+        if (!text) {
+            continue;
+        }
+        if (row->kind == OPTION_FLAG || row->kind == OPTION_COUNT) {
+            status =
+                lilyq_set_option_number(invocation->run, table->option,
+                                        row->kind == OPTION_FLAG ? 1 : number);
+        } else {
+            status = lilyq_set_option_text(invocation->run, table->option,
+                                           row->choices ? row->choices[number]
+                                                        : text);
+        }
+    }
+    return input_conclude(invocation, status);
 }
 
 enum exit_code letters_configure(struct invocation *invocation)
 {
-    static const struct {
-        const struct option_row *row;
-        enum lilyq_option option;
-    } texts[] = {{&from_queue_option, LILYQ_OPTION_FROM_QUEUES},
-                 {&message_id_option, LILYQ_OPTION_MESSAGE_IDS},
-                 {&digest_option, LILYQ_OPTION_DIGESTS},
-                 {&header_option, LILYQ_OPTION_HEADERS},
-                 {&origin_header_option, LILYQ_OPTION_ORIGIN_HEADER},
-                 {&option_group_by, LILYQ_OPTION_GROUP_BY},
-                 {&option_read_audit, LILYQ_OPTION_READ_AUDIT}};
+    static const struct passed_option passed[] = {
+        {&from_queue_option, LILYQ_OPTION_FROM_QUEUES},
+        {&message_id_option, LILYQ_OPTION_MESSAGE_IDS},
+        {&digest_option, LILYQ_OPTION_DIGESTS},
+        {&header_option, LILYQ_OPTION_HEADERS},
+        {&origin_header_option, LILYQ_OPTION_ORIGIN_HEADER},
+        {&option_group_by, LILYQ_OPTION_GROUP_BY},
+        {&option_max_body, LILYQ_OPTION_MAX_BODY},
+        {&option_read_audit, LILYQ_OPTION_READ_AUDIT},
+        {0}};
+    enum lilyq_status status =
+        lilyq_set_option_number(invocation->run, LILYQ_OPTION_COLUMNS,
+                                invocation->reporter.output_columns);
 
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); ++i) {
-        const struct option_row *const row = texts[i].row;
-        const char *text = option_text(invocation, row);
-
-        if (text && row->choices) {
-            text = row->choices[option_number(invocation, row)];
-        }
-        if (lilyq_set_option_text(invocation->run, texts[i].option, text) !=
-            LILYQ_OK) {
-            return command_out_of_memory(invocation);
-        }
+    if (status == LILYQ_OK && invocation->reporter.agent) {
+        status = lilyq_set_option_text(invocation->run, LILYQ_OPTION_CHECK_DLQ,
+                                       "first");
     }
-    return invocation->reporter.agent ? check_dlq(invocation, "first")
-                                      : EXIT_DONE;
+    return status == LILYQ_OK ? letters_pass(invocation, passed)
+                              : input_conclude(invocation, status);
+}
+
+enum exit_code letters_failure(struct invocation *invocation,
+                               enum lilyq_status status)
+{
+    input_show_problems(invocation);
+    if (status == LILYQ_NOMEM) {
+        return command_out_of_memory(invocation);
+    }
+    return status == LILYQ_INVALID ? EXIT_INVALID : EXIT_FAILED;
+}
+
+size_t letters_info(const struct invocation *invocation, enum lilyq_info info)
+{
+    int64_t count = 0;
+
+    (void)lilyq_get_info_number(invocation->run, info, &count);
+    return count > 0 ? (size_t)count : 0;
+}
+
+/* Whether the operand can only be the name of a queue: there are no entries. */
+static bool names_queue(struct invocation *invocation, const char *operand)
+{
+    return operand && *operand && !input_is_given(invocation) &&
+           connection_is_named(invocation);
 }
 
 /* Takes an operand for a dead-letter queue, unless it proves a work queue. */
 static enum exit_code use_operand(struct invocation *invocation,
                                   const char *queue, const char *check)
 {
-    enum exit_code code = input_optional(invocation);
+    const enum exit_code code = input_optional(invocation);
+    enum lilyq_status status = LILYQ_OK;
 
-    if (code == EXIT_DONE) {
-        code = input_conclude(
-            invocation,
-            lilyq_set_option_text(invocation->run, LILYQ_OPTION_DLQ, queue));
+    if (code != EXIT_DONE) {
+        return code;
     }
-    return code == EXIT_DONE ? check_dlq(invocation, check) : code;
-}
-
-enum exit_code letters_input(struct invocation *invocation, const char *queue)
-{
-    return !*queue || input_is_given(invocation) ||
-                   !connection_is_named(invocation)
-               ? input_dlq(invocation)
-               : use_operand(invocation, queue, "first");
+    status = lilyq_set_option_text(invocation->run, LILYQ_OPTION_DLQ, queue);
+    if (status == LILYQ_OK) {
+        status = lilyq_set_option_text(invocation->run, LILYQ_OPTION_CHECK_DLQ,
+                                       check);
+    }
+    return input_conclude(invocation, status);
 }
 
 /* Reports a work queue. A broker that cannot be asked is no reason to fail. */
@@ -196,8 +238,7 @@ static bool is_work_queue(struct invocation *invocation, const char *queue)
 
 bool letters_have_target(struct invocation *invocation, const char *queue)
 {
-    if (!queue || !*queue || input_is_given(invocation) ||
-        !connection_is_named(invocation)) {
+    if (!names_queue(invocation, queue)) {
         return true;
     }
     /* the command below must not be one that deletes live messages */
@@ -229,7 +270,9 @@ void letters_read(const struct invocation *invocation,
     out->include_undated = option_text(invocation, &undated_option) != NULL;
     out->min_attempt = option_number(invocation, &min_attempt_option);
     out->match = option_text(invocation, &match_option);
-    out->limit = option_number(invocation, &option_limit);
+    if (option_text(invocation, &option_limit)) {
+        out->limit = option_number(invocation, &option_limit);
+    }
 }
 
 bool letters_exclude(const struct invocation *invocation,
@@ -246,14 +289,6 @@ bool letters_exclude(const struct invocation *invocation,
     return true;
 }
 
-void letters_ask(const struct invocation *invocation,
-                 struct lilyq_look_options *out)
-{
-    letters_read(invocation, &out->letters);
-    out->spend_delivery =
-        option_text(invocation, &option_spend_delivery) != NULL;
-}
-
 enum exit_code letters_outcome(struct invocation *invocation,
                                struct watch *watch, enum lilyq_status status,
                                bool declined, const char *done)
@@ -267,20 +302,28 @@ enum exit_code letters_outcome(struct invocation *invocation,
 }
 
 enum exit_code letters_look(struct invocation *invocation,
-                            const struct lilyq_look_options *asked,
-                            const char *done, struct lilyq_look *out)
+                            struct lilyq_look_options *asked, const char *done,
+                            struct lilyq_look *out)
 {
     struct target target;
     struct watch watch;
     enum lilyq_status status = LILYQ_OK;
-    enum exit_code code = connection_find(invocation, &target);
+    enum exit_code code = names_queue(invocation, asked->queue)
+                              ? use_operand(invocation, asked->queue, "first")
+                              : input_dlq(invocation);
 
+    if (code == EXIT_DONE) {
+        code = connection_find(invocation, &target);
+    }
     if (code == EXIT_DONE) {
         code = letters_configure(invocation);
     }
     if (code != EXIT_DONE) {
         return code;
     }
+    letters_read(invocation, &asked->letters);
+    asked->spend_delivery =
+        option_text(invocation, &option_spend_delivery) != NULL;
     interrupt_catch_read(&invocation->reporter);
     watch_begin(&watch, invocation);
     status = lilyq_dlq_look(invocation->run, &target.connection, asked,
@@ -288,16 +331,6 @@ enum exit_code letters_look(struct invocation *invocation,
     code = letters_outcome(invocation, &watch, status, out->declined, done);
     remedy_report(invocation, asked->queue);
     return code;
-}
-
-/* "20 of 4211 messages", "no messages" */
-static const char *letters_words(struct lq_arena *arena,
-                                 const struct lilyq_look *look)
-{
-    return look->ready > 0
-               ? lq_format(arena, "%zu of %s", look->chosen,
-                           words_count(arena, look->ready, "message"))
-               : "no messages";
 }
 
 void letters_report_undated(const struct invocation *invocation, size_t count)
@@ -314,12 +347,14 @@ void letters_conclude(const struct invocation *invocation,
                       const struct lilyq_look *look)
 {
     struct lq_arena *const arena = invocation->arena;
-    const struct reporter *const reporter = &invocation->reporter;
+    const char *const chosen =
+        look->ready > 0 ? lq_format(arena, "%zu of %s", look->chosen,
+                                    words_count(arena, look->ready, "message"))
+                        : "no messages";
 
     report_note(
-        reporter, "%s in queue '%s' of %s vhost '%s'%s",
-        letters_words(arena, look), look->dead_letter_queue, look->source,
-        look->vhost,
+        &invocation->reporter, "%s in queue '%s' of %s vhost '%s'%s", chosen,
+        look->dead_letter_queue, look->source, look->vhost,
         look->refused > 0
             ? lq_format(arena, "; %zu would be refused again", look->refused)
             : "");

@@ -11,18 +11,33 @@ extern const struct option_row option_limit;
 extern const struct option_row option_spend_delivery;
 extern const struct option_row option_read_audit;
 extern const struct option_row option_group_by;
+extern const struct option_row option_max_body;
 
-/* Passes on those that are options of the run, once there is one. */
+/* An option of a command, and the option of the run that gets its value. */
+struct passed_option {
+    const struct option_row *row; /* NULL ends a table */
+    enum lilyq_option option;
+};
+
+/* Sets those options of the run. Reports a failure. */
+enum exit_code letters_pass(struct invocation *invocation,
+                            const struct passed_option *table);
+
+/* The same for the options above, and for the width of the screen. */
 enum exit_code letters_configure(struct invocation *invocation);
 
-/*
- * As input_dlq(), for a command that only reads. With a URL and no entry file,
- * `queue`, from input_queue(), names the dead-letter queue itself; a work queue
- * is then refused.
- */
-enum exit_code letters_input(struct invocation *invocation, const char *queue);
+/* Shows the problems of a call that has failed, and returns its exit code. */
+enum exit_code letters_failure(struct invocation *invocation,
+                               enum lilyq_status status);
 
-/* In that case a command that changes a queue asks for --dlq: returns false. */
+/* A number of lilyq_get_info_number(); 0 if the run has none. */
+size_t letters_info(const struct invocation *invocation, enum lilyq_info info);
+
+/*
+ * With a URL and no entry file, a command that changes a queue does not take
+ * its operand `queue` for a dead-letter queue: asks for --dlq, and returns
+ * false.
+ */
 bool letters_have_target(struct invocation *invocation, const char *queue);
 
 /* What they say of letters; the library checks the texts. */
@@ -34,10 +49,6 @@ void letters_read(const struct invocation *invocation,
 bool letters_exclude(const struct invocation *invocation,
                      const struct option_row *row);
 
-/* The same for a look. */
-void letters_ask(const struct invocation *invocation,
-                 struct lilyq_look_options *out);
-
 /*
  * Ends a call that looks at letters, as watch_outcome() does; `declined`: the
  * library refused to look, and has said why.
@@ -47,13 +58,15 @@ enum exit_code letters_outcome(struct invocation *invocation,
                                bool declined, const char *done);
 
 /*
- * Looks at letters of an entry's dead-letter queue, and puts them back. Unless
- * it returns EXIT_DONE, it has said why not, and perhaps "nothing `done`", such
- * as "nothing shown".
+ * Loads the input, reads the selected messages and puts them back. `asked` has
+ * the `queue` of input_queue(), and the limit that applies without --limit.
+ * With a URL and no entry file, that operand names the dead-letter queue
+ * itself, and a work queue is refused. Unless it returns EXIT_DONE, it has said
+ * why not, and perhaps "nothing `done`", such as "nothing shown".
  */
 enum exit_code letters_look(struct invocation *invocation,
-                            const struct lilyq_look_options *asked,
-                            const char *done, struct lilyq_look *out);
+                            struct lilyq_look_options *asked, const char *done,
+                            struct lilyq_look *out);
 
 /* Says how many letters a time leaves out because theirs is not known. */
 void letters_report_undated(const struct invocation *invocation, size_t count);

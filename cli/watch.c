@@ -164,40 +164,31 @@ static void catch_by(int number, int flags, void (*handler)(int))
     (void)sigaction(number, &action, NULL);
 }
 
-static void catch_signal(int number, int flags)
-{
-    catch_by(number, flags, remember);
-}
-
-static void prepare(const struct reporter *reporter)
+/* `handler` and `flags` are for SIGINT and SIGTERM. */
+static void catch_signals(const struct reporter *reporter, int flags,
+                          void (*handler)(int))
 {
     on_terminal = reporter->terminal;
     quiet = reporter->quiet || reporter->agent;
+    catch_by(SIGINT, flags, handler);
+    catch_by(SIGTERM, flags, handler);
+    catch_by(SIGHUP, 0, remember); /* a closed terminal may send it twice */
 }
 
 void interrupt_catch(const struct reporter *reporter)
 {
-    prepare(reporter);
-    catch_signal(SIGINT, (int)SA_RESETHAND);
-    catch_signal(SIGTERM, (int)SA_RESETHAND);
-    catch_signal(SIGHUP, 0); /* a closed terminal may send it twice */
+    catch_signals(reporter, (int)SA_RESETHAND, remember);
 }
 
 void interrupt_catch_read(const struct reporter *reporter)
 {
-    prepare(reporter);
-    catch_by(SIGINT, 0, remember_or_end);
-    catch_by(SIGTERM, 0, remember_or_end);
-    catch_signal(SIGHUP, 0);
+    catch_signals(reporter, 0, remember_or_end);
 }
 
 void interrupt_hold(const struct reporter *reporter)
 {
-    prepare(reporter);
     holds = 1;
-    catch_signal(SIGINT, 0);
-    catch_signal(SIGTERM, 0);
-    catch_signal(SIGHUP, 0);
+    catch_signals(reporter, 0, remember);
 }
 
 bool interrupt_came(void)
@@ -208,6 +199,7 @@ bool interrupt_came(void)
 bool typed_line(char *line, int size)
 {
     if (fgets(line, size, stdin)) {
+        line[strcspn(line, "\n")] = '\0';
         return true;
     }
     /* Ctrl-D leaves the cursor behind the question */
@@ -233,8 +225,5 @@ bool interrupt_or_yes(const char *verb)
 
     (void)fprintf(stderr, "To %s, type yes; to cancel, press Enter: ", verb);
     (void)fflush(stderr); /* the line has no end */
-    if (interrupt_or_line(line, sizeof(line))) {
-        line[strcspn(line, "\n")] = '\0';
-    }
-    return strcmp(line, "yes") == 0;
+    return interrupt_or_line(line, sizeof(line)) && strcmp(line, "yes") == 0;
 }

@@ -55,7 +55,7 @@ void interrupt_hold(const struct reporter *reporter);
 /* Whether such a signal has arrived. */
 bool interrupt_came(void);
 
-/* Reads the answer to a question; false when it is the end of the input. */
+/* Reads an answer, without its newline; false at the end of the input. */
 bool typed_line(char *line, int size);
 
 /* Reads a line that somebody types; false when such a signal comes first. */

@@ -129,7 +129,7 @@ static const char *find_entry(const struct lilyq *run, const char *queue)
         const char *const name = lilyq_name_at(run, LILYQ_NAME_QUEUE, i);
 
         if (!name || lq_str_equal(queue, name) ||
-            (strncmp(queue, name, strlen(name)) == 0 &&
+            (lq_has_prefix(queue, name) &&
              lq_str_equal(queue + strlen(name), LQ_DEAD_LETTER_QUEUE_SUFFIX))) {
             return name;
         }

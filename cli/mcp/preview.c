@@ -48,10 +48,10 @@ const char *mcp_preview_create(struct mcp_call *call)
 /* The arguments of the preview; NULL if this tool made none of that name. */
 static json_t *load_arguments(const struct mcp_call *call)
 {
-    const char *const verb = call->tool->verb;
+
     json_t *saved = NULL;
 
-    if (strncmp(call->handle, verb, strlen(verb)) == 0 &&
+    if (lq_has_prefix(call->handle, call->tool->verb) &&
         !strchr(call->handle, '/')) {
         saved = json_load_file(path_of(call, ARGUMENTS_FILE), 0, NULL);
     }

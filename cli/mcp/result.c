@@ -346,8 +346,7 @@ static void add_rescue_files(const struct tool_result *out)
         return;
     }
     while ((file = readdir(directory))) {
-        count +=
-            strncmp(file->d_name, RESCUE_PREFIX, strlen(RESCUE_PREFIX)) == 0;
+        count += lq_has_prefix(file->d_name, RESCUE_PREFIX);
     }
     (void)closedir(directory);
     if (count > 0) {

@@ -45,15 +45,10 @@ struct line_copy {
     size_t parenthesis;    /* bytes of `out` before an open one; 0: none */
 };
 
-static bool starts_with(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
 /* The member of a list that a text starts with, or NULL. */
 static const char *find_start(const char *text, const char *const *list)
 {
-    while (*list && !starts_with(text, *list)) {
+    while (*list && !lq_has_prefix(text, *list)) {
         ++list;
     }
     return *list;
@@ -91,7 +86,7 @@ static size_t shell_length(const char *line, const char *at)
         return 0;
     }
     if (is_quote(*at)) {
-        return is_option(at + 1) || starts_with(at + 1, "lilyq ") ||
+        return is_option(at + 1) || lq_has_prefix(at + 1, "lilyq ") ||
                        find_start(at + 1, programs)
                    ? 1 + quoted_length(at + 1, *at)
                    : 0;
@@ -117,13 +112,13 @@ static size_t name_length(const struct line_copy *copy)
 {
     const char *const queue = copy->wording->queue;
     const bool is_value =
-        starts_with(copy->at, VALUE_LEAD) && strstr(copy->line, " must be ");
+        lq_has_prefix(copy->at, VALUE_LEAD) && strstr(copy->line, " must be ");
     const char *const lead =
         is_value ? VALUE_LEAD : find_start(copy->at, name_leads);
     const char *const name =
         copy->at + (lead ? strlen(lead) : is_quote(*copy->at));
 
-    if (queue && starts_with(name, queue) && has_shell_text(queue) &&
+    if (queue && lq_has_prefix(name, queue) && has_shell_text(queue) &&
         (!name[strlen(queue)] || !strchr(OPTION_BYTES, name[strlen(queue)]))) {
         return (size_t)(name - copy->at) + strlen(queue);
     }
@@ -139,13 +134,13 @@ static const char *translate(const struct mcp_wording *wording, const char *at,
         lq_strndup(wording->arena, at + quotes, length - 2 * quotes);
     const size_t name = strspn(text, OPTION_BYTES);
     const struct mcp_argument *const argument =
-        starts_with(text, "--") && !has_shell_text(text + name)
+        lq_has_prefix(text, "--") && !has_shell_text(text + name)
             ? mcp_argument_of_option(
                   wording->tool, lq_strndup(wording->arena, text + 2, name - 2))
             : NULL;
 
     for (size_t i = 0; i < sizeof(equivalents) / sizeof(equivalents[0]); ++i) {
-        if (starts_with(text, equivalents[i].start)) {
+        if (lq_has_prefix(text, equivalents[i].start)) {
             return equivalents[i].words;
         }
     }
@@ -171,7 +166,7 @@ static void drop_clause(struct line_copy *copy)
         const size_t shell = shell_length(copy->line, copy->at);
 
         /* ", '--limit' replays fewer" is another piece of advice */
-        next = starts_with(copy->at, ", '--")
+        next = lq_has_prefix(copy->at, ", '--")
                    ? ", "
                    : find_start(copy->at, separators);
         copy->at += next ? strlen(next) : shell + (shell == 0);
@@ -218,7 +213,7 @@ static void advance(struct line_copy *copy, size_t name)
     if (separator) {
         copy->clause = copy->out.length;
         copy->separator = separator;
-    } else if (starts_with(copy->at, " (")) {
+    } else if (lq_has_prefix(copy->at, " (")) {
         copy->parenthesis = copy->out.length;
     } else if (*copy->at == ')') {
         copy->parenthesis = 0;
@@ -248,14 +243,14 @@ const char *mcp_word_line(struct mcp_wording *wording, const char *line)
 /* Adds a message to its list. A warning may have a place before that word. */
 static void sort_message(struct mcp_wording *wording, const char *line)
 {
-    const bool is_own = starts_with(line, PROGRAM);
+    const bool is_own = lq_has_prefix(line, PROGRAM);
     const char *text = is_own ? line + strlen(PROGRAM) : line;
     struct lq_buffer *list = &wording->errors;
 
-    if (is_own && starts_with(text, NOTE)) {
+    if (is_own && lq_has_prefix(text, NOTE)) {
         list = &wording->notes;
         text += strlen(NOTE);
-    } else if (is_own && starts_with(text, WARNING)) {
+    } else if (is_own && lq_has_prefix(text, WARNING)) {
         list = &wording->warnings;
         text += strlen(WARNING);
     } else if (!is_own && strstr(text, ": " WARNING)) {
@@ -280,7 +275,7 @@ void mcp_word_messages(struct mcp_wording *wording, const char *text)
 
         wording->shortened |= *text == ' ';
         if (length > 0 && *text != ' ' &&
-            !(introduces && starts_with(text, PROGRAM "to "))) {
+            !(introduces && lq_has_prefix(text, PROGRAM "to "))) {
             sort_message(wording,
                          lq_strndup(wording->arena, text, length - introduces));
         }
