@@ -86,23 +86,22 @@ static enum lq_status choose(void *data, const struct lq_message *message,
 static void tell_of_others(const struct lq_look *look)
 {
     const struct lq_session *const session = &look->session;
-    const char *const name = look->queue.name;
-    const char *const shown =
-        lq_printable(session->diags->arena, name, strlen(name));
+    const bool consumed = look->queue.stats.consumers > 0;
 
+    /* with the lock, lq_browse_collect() warns of consumers */
     if (look->browse.busy && session->hooks->notice) {
         session->hooks->notice(
             session->hooks->data,
             lq_format(session->diags->arena,
                       "somebody else is working on queue '%s': the messages "
                       "that they hold are not shown",
-                      shown));
-    } else if (look->incomplete &&
-               !(session->lock && look->queue.stats.consumers > 0)) {
-        /* lq_browse_collect() warns of consumers */
+                      lq_shown(session->diags->arena, look->queue.name)));
+    } else if (look->incomplete && !(session->lock && consumed)) {
         lq_warning(session->diags, NULL,
                    "somebody holds messages of queue '%s': they are left out",
-                   shown);
+                   look->queue.name);
+    } else if (consumed && !session->lock) {
+        lq_warn_of_consumers(session, look->queue.name);
     }
 }
 
@@ -122,6 +121,7 @@ static enum lq_status open_queue(struct lq_look *look, bool *busy)
         status = lq_reading_check_ttl(session, &look->queue);
     }
     others.busy = *busy;
+    others.was_empty = look->queue.stats.ready == 0;
     if (status == LQ_OK) {
         status = lq_reading_find_holders(session, &others, &look->incomplete);
     }

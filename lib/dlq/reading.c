@@ -139,7 +139,7 @@ enum lq_status lq_reading_find_holders(struct lq_session *session,
     struct lq_count unacked = signs->unacked;
     enum lq_status status = LQ_OK;
 
-    *found = signs->busy || consumed;
+    *found = signs->busy || (consumed && !signs->was_empty);
     if (!session->surveyed) {
         return LQ_OK;
     }
@@ -152,7 +152,7 @@ enum lq_status lq_reading_find_holders(struct lq_session *session,
         status = lq_depth_wait(session, &depth, 1, LQ_DEPTH_FRESH,
                                LQ_DEPTH_TIMEOUT_MILLIS);
         unacked = depth.fresh ? depth.unacked : (struct lq_count){false, 0};
-    } else if (!unacked.known || *found) {
+    } else if (!unacked.known || signs->busy || consumed) {
         status = lq_depth_read(session, &depth, 1);
         unacked = depth.unacked;
     }

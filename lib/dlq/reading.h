@@ -22,11 +22,13 @@ enum lq_status lq_reading_check_ttl(struct lq_session *session,
 struct lq_holders {
     const struct lq_queue_info *queue; /* its name, type and `stats` count */
     bool busy;                         /* another run has its lock */
+    bool was_empty;          /* it had no ready messages when the read began */
     struct lq_count unacked; /* of a classic queue, if the caller knows them */
 };
 
 /*
- * Whether they hold messages, or that cannot be ruled out. Waits some seconds
+ * Whether they hold messages, or probably do. Where the broker does not say,
+ * a consumer of a queue that `was_empty` counts as idle. Waits some seconds
  * for the totals of a quorum queue that has consumers.
  */
 enum lq_status lq_reading_find_holders(struct lq_session *session,

@@ -189,7 +189,9 @@ static enum lq_status scan_queue(struct lq_look *look, struct lq_stock *row)
     if (row->ready.value == 0 && !row->unacked.known) {
         status =
             is_locked(&look->session, lq_stock_queue(row), &scan->incomplete);
-        scan->incomplete |= row->consumers.value > 0;
+        if (!scan->incomplete && row->consumers.value > 0) {
+            lq_warn_of_consumers(&look->session, lq_stock_queue(row));
+        }
         row->scan = scan->incomplete ? scan : NULL;
         return status;
     }

@@ -485,6 +485,14 @@ static enum lq_status read_batches(struct lq_browse *browse)
     return status == LQ_OK ? check_room(browse) : status;
 }
 
+void lq_warn_of_consumers(const struct lq_session *session, const char *queue)
+{
+    lq_warning(session->diags, NULL,
+               "somebody consumes queue '%s': the messages that they hold "
+               "are left out",
+               queue);
+}
+
 enum lq_status lq_browse_collect(struct lq_browse *browse)
 {
     const struct lq_queue_info *const queue = browse->queue;
@@ -500,10 +508,7 @@ enum lq_status lq_browse_collect(struct lq_browse *browse)
     }
     /* without the lock, the consumer is most likely the run that has it */
     if (browse->session->lock && queue->stats.consumers > 0) {
-        lq_warning(browse->session->diags, NULL,
-                   "somebody consumes queue '%s': the messages that they hold "
-                   "are left out",
-                   queue_shown(browse));
+        lq_warn_of_consumers(browse->session, queue->name);
     }
     if (queue->rules.type == LQ_QUORUM && !lq_stats_are_proven(&queue->stats) &&
         wants_more(browse)) {

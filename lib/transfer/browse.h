@@ -74,7 +74,11 @@ struct lq_browse {
  */
 enum lq_status lq_browse_collect(struct lq_browse *browse) LQ_CHECK;
 
-/* Instead: subscribes, and lets lq_browse_keepalive() read what arrives. */
+/* Warns that a read lacks the messages that consumers hold, if any. */
+void lq_warn_of_consumers(const struct lq_session *session, const char *queue);
+
+/* In place of lq_browse_collect(): subscribes, and lets lq_browse_keepalive()
+ * read what arrives. */
 enum lq_status lq_browse_follow(struct lq_browse *browse) LQ_CHECK;
 
 /*

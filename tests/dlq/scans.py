@@ -11,6 +11,12 @@ from shop import API, BOTH, run_cases, validate
 FEW = 30  # messages
 LONG = 700
 SMALL = 100  # that a read of 10 may hold
+ENTRY = """[queue:{kind}]
+exchange_name = jobs
+routing_key = {kind}
+queue_type = {kind}
+""" + "".join(f"retention.{queue}_max_{unit} = 1000000\n" for unit in ("messages", "bytes")
+              for queue in ("main", "retry_bucket", "dead_letter"))
 
 
 def put_numbered(shop, queue, count):
@@ -68,9 +74,23 @@ def an_export_beside_a_reader_fails(shop):
 
 
 def an_idle_consumer_hides_nothing(shop):
-    shop.declare("watched", queue_type="quorum")
-    shop.channel.basic_consume("watched", print)
-    assert not shop.run("dlq export --dlq watched")
+    for kind in "classic", "quorum":
+        (shop.directory / "lilyq.ini").write_text(ENTRY.format(kind=kind))
+        shop.run("apply")
+        shop.channel.basic_consume(f"{kind}.dlq.v2", print)
+        assert not shop.run(f"dlq export {kind}", says="somebody consumes")
+        assert not shop.run(f"dlq export --dlq {kind}.dlq.v2", says="somebody consumes")
+        shop.run("dlq list --scan 5 --fail-older 1s", says="" if shop.managed else "consumes")
+
+
+def a_busy_consumer_fails_an_export(shop):
+    shop.put(3)
+    consumer = shop.vhost.connect()
+    consumer.basic_qos(prefetch_count=1)
+    consumer.basic_consume("dead", print)
+    broker.wait_until(lambda: shop.vhost.ready("dead") == len("ab"), "it holds a message")
+    shop.run("dlq export --dlq dead", 1, "may be incomplete")
+    broker.disconnect(consumer)
 
 
 def a_filter_leaves_no_message_without_room(shop):
@@ -94,7 +114,8 @@ CASES = {
     small_reads_stay_small: API,
     a_refused_queue_hides_no_other: API,
     an_export_beside_a_reader_fails: BOTH,
-    an_idle_consumer_hides_nothing: API,
+    an_idle_consumer_hides_nothing: BOTH,
+    a_busy_consumer_fails_an_export: BOTH,
 }
 
 if __name__ == "__main__":
