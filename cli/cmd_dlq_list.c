@@ -76,10 +76,15 @@ static enum exit_code count(struct invocation *invocation,
     if (code != EXIT_DONE) {
         return code;
     }
-    if (!has_entries(invocation) && invocation->options.operand_count == 0 &&
-        target.connection.read_management_url &&
-        lilyq_set_option_number(invocation->run, LILYQ_OPTION_ALL_QUEUES, 1) !=
-            LILYQ_OK) {
+    status =
+        lilyq_set_option_number(invocation->run, LILYQ_OPTION_PARTIAL_SCAN, 1);
+    if (status == LILYQ_OK && !has_entries(invocation) &&
+        invocation->options.operand_count == 0 &&
+        target.connection.read_management_url) {
+        status = lilyq_set_option_number(invocation->run,
+                                         LILYQ_OPTION_ALL_QUEUES, 1);
+    }
+    if (status != LILYQ_OK) {
         return command_out_of_memory(invocation);
     }
     if (asked.scan > 0) {

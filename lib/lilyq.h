@@ -1023,7 +1023,9 @@ struct lilyq_dlq_list_options {
  * With `scan`, it also looks at the first letters of each queue, as
  * lilyq_dlq_look() does. `options` and `hooks` may be NULL. LILYQ_OK, also when
  * queues are missing; otherwise it fails as lilyq_diff() or lilyq_dlq_look()
- * does.
+ * does. A queue that it cannot scan in full may have older letters than `out`
+ * says. That is LILYQ_REFUSED, unless LILYQ_OPTION_PARTIAL_SCAN is set; `out`
+ * and the list to render have the other queues all the same.
  */
 LILYQ_API enum lilyq_status
 lilyq_dlq_list(struct lilyq *run, const struct lilyq_connection *connection,

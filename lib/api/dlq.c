@@ -112,7 +112,8 @@ static enum lq_status scan_all(const struct listing *listing, bool *declined)
     enum lq_status status = LQ_OK;
 
     lq_session_use(&look.session, listing->client);
-    status = lq_scan_all(&look, run->stocks.rows, run->stocks.count);
+    status = lq_scan_all(&look, &run->stocks,
+                         lq_option_number(run, LILYQ_OPTION_PARTIAL_SCAN));
 
     run->remedy = lq_session_remedy(&look.session);
     *declined = status != LQ_OK && look.session.refused > 0;
@@ -235,7 +236,17 @@ static enum lq_status list(struct listing *listing, struct lilyq_dlq_stock *out)
     if (status == LQ_OK) {
         sum_up(run, !managed, out);
     }
-    return status;
+    if (status != LQ_OK || lq_option_number(run, LILYQ_OPTION_PARTIAL_SCAN)) {
+        return status;
+    }
+    if (run->stocks.incomplete > 0) {
+        (void)lq_error(&run->diags, NULL,
+                       "the scan could not see all messages of %s",
+                       lq_counted(&run->arena, run->stocks.incomplete,
+                                  "dead-letter queue"));
+    }
+    out->declined = run->stocks.unscanned > 0;
+    return run->stocks.incomplete > 0 || out->declined ? LQ_REFUSED : LQ_OK;
 }
 
 enum lilyq_status lilyq_dlq_list(struct lilyq *run,

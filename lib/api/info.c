@@ -58,23 +58,12 @@ static int64_t duplicate_count(const struct lilyq *run)
 
 static int64_t unscanned_count(const struct lilyq *run)
 {
-    int64_t count = 0;
-
-    for (size_t i = 0; run->listed && i < run->stocks.count; ++i) {
-        count += run->stocks.rows[i].scan && run->stocks.rows[i].scan->refusal;
-    }
-    return run->listed ? count : -1;
+    return run->listed ? (int64_t)run->stocks.unscanned : -1;
 }
 
 static int64_t incomplete_scan_count(const struct lilyq *run)
 {
-    int64_t count = 0;
-
-    for (size_t i = 0; run->listed && i < run->stocks.count; ++i) {
-        count +=
-            run->stocks.rows[i].scan && run->stocks.rows[i].scan->incomplete;
-    }
-    return run->listed ? count : -1;
+    return run->listed ? (int64_t)run->stocks.incomplete : -1;
 }
 
 static int64_t neighbour_count(const struct lilyq *run)

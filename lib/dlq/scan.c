@@ -105,20 +105,21 @@ static bool was_declined(const struct lq_look *look, size_t refused_before)
            browse->rescue.deleted == 0;
 }
 
-/* Makes warnings of the errors since `before`, and returns the first. */
-static const char *demote_errors(struct lq_diags *diags,
-                                 const struct lq_diags *before)
+/* Lists the errors since `before`, and returns the first. */
+static const char *keep_errors(const struct lq_diags *diags,
+                               const struct lq_diags *before,
+                               struct lq_array *errors)
 {
-    struct lq_diag *const items = diags->items.items;
     const char *first = NULL;
 
     for (size_t i = before->items.count; i < diags->items.count; ++i) {
-        if (items[i].severity == LQ_ERROR) {
-            items[i].severity = LQ_WARNING;
-            first = first ? first : items[i].text;
+        const struct lq_diag *const diag = lq_diags_at(diags, i);
+
+        if (diag->severity == LQ_ERROR) {
+            (void)lq_array_add(errors, &diag->text, diags->arena);
+            first = first ? first : diag->text;
         }
     }
-    diags->error_count = before->error_count;
     return first ? first : "";
 }
 
@@ -131,7 +132,8 @@ static void add_policies(struct lq_session *session, const char *earlier)
     }
 }
 
-static enum lq_status read_queue(struct lq_look *look, struct lq_scan *out)
+static enum lq_status read_queue(struct lq_look *look, struct lq_array *errors,
+                                 struct lq_scan *out)
 {
     struct lq_session *const session = &look->session;
     const struct lq_diags before = *session->diags;
@@ -144,9 +146,11 @@ static enum lq_status read_queue(struct lq_look *look, struct lq_scan *out)
     if (status == LQ_OK) {
         status = sum_up(look, out);
     } else if (status == LQ_REFUSED && !lq_session_is_cancelled(session)) {
+        const char *const error = keep_errors(session->diags, &before, errors);
+
         status = LQ_OK;
         if (was_declined(look, refused)) {
-            out->refusal = demote_errors(session->diags, &before);
+            out->refusal = error;
         } else { /* the next queue gets new connections */
             out->incomplete = true;
             lq_session_close(session);
@@ -171,7 +175,8 @@ static enum lq_status is_locked(struct lq_session *session, const char *queue,
     return status;
 }
 
-static enum lq_status scan_queue(struct lq_look *look, struct lq_stock *row)
+static enum lq_status scan_queue(struct lq_look *look, struct lq_stock *row,
+                                 struct lq_array *errors)
 {
     struct lq_arena *const arena = look->session.diags->arena;
     struct lq_scan *const scan = lq_alloc(arena, sizeof(*scan));
@@ -201,7 +206,7 @@ static enum lq_status scan_queue(struct lq_look *look, struct lq_stock *row)
     if (!row->logical) {
         status = lq_routing_open(&look->session);
     }
-    return status == LQ_OK ? read_queue(look, scan) : status;
+    return status == LQ_OK ? read_queue(look, errors, scan) : status;
 }
 
 static bool may_have_messages(const struct lq_stock *row)
@@ -212,21 +217,32 @@ static bool may_have_messages(const struct lq_stock *row)
             !row->unacked.known);
 }
 
-enum lq_status lq_scan_all(struct lq_look *look, struct lq_stock *rows,
-                           size_t count)
+enum lq_status lq_scan_all(struct lq_look *look, struct lq_stock_list *list,
+                           bool partial)
 {
     enum lq_status status = LQ_OK;
 
     look->scans = true;
-    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
-        if (!may_have_messages(&rows[i])) {
+    lq_array_init(&list->errors, sizeof(const char *));
+    for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
+        struct lq_stock *const row = &list->rows[i];
+        const struct lq_diags before = *look->session.diags;
+
+        if (!may_have_messages(row)) {
             continue;
         }
         if (!look->session.consumer) {
             status = lq_session_open(&look->session);
         }
         if (status == LQ_OK) {
-            status = scan_queue(look, &rows[i]);
+            status = scan_queue(look, row, &list->errors);
+        }
+        if (status == LQ_OK && row->scan) {
+            list->unscanned += row->scan->refusal != NULL;
+            list->incomplete += row->scan->incomplete;
+            if (partial && row->scan->refusal) {
+                lq_diags_excuse(look->session.diags, &before);
+            }
         }
     }
     lq_session_close(&look->session);

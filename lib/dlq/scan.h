@@ -20,15 +20,16 @@ struct lq_scan {
     struct lq_array reasons; /* struct lq_reason *, the most frequent first */
 };
 
-struct lq_stock;
+struct lq_stock_list;
 
 /*
  * Gives each row that has messages its `scan`. Of `look`, the caller sets the
  * limit, and what lq_session_open() needs; the session is closed again. A queue
- * that is refused, or whose read fails, does not stop the others. The status of
- * lq_look_run() otherwise.
+ * that is refused, or whose read fails, does not stop the others; with
+ * `partial`, a refusal is only a warning. The status of lq_look_run()
+ * otherwise.
  */
-enum lq_status lq_scan_all(struct lq_look *look, struct lq_stock *rows,
-                           size_t count) LQ_CHECK;
+enum lq_status lq_scan_all(struct lq_look *look, struct lq_stock_list *list,
+                           bool partial) LQ_CHECK;
 
 #endif

@@ -32,6 +32,20 @@ struct lq_stock {
     const char *refusal; /* why the broker does not say, printable; or NULL */
 };
 
+/* What waits in all dead-letter queues of a plan, in its order. */
+struct lq_stock_list {
+    struct lq_stock *rows;
+    size_t count;
+    int64_t now_millis; /* since 1970; ages are counted up to it */
+    const char *source; /* printable */
+    const char *vhost;
+    size_t columns; /* the width that the table may have; 0: any */
+    /* Set by lq_scan_all(). */
+    size_t unscanned;       /* rows whose scan has a `refusal` */
+    size_t incomplete;      /* rows whose scan is `incomplete` */
+    struct lq_array errors; /* const char *: why scans were refused or failed */
+};
+
 static inline const char *lq_stock_queue(const struct lq_stock *row)
 {
     return row->logical ? row->logical->dead_letter_queue : row->queue;

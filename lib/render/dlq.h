@@ -12,16 +12,6 @@
 
 /* All return LQ_OK, LQ_IO (the sink refused) or LQ_NOMEM. */
 
-/* What waits in all dead-letter queues of a plan, in its order. */
-struct lq_stock_list {
-    struct lq_stock *rows;
-    size_t count;
-    int64_t now_millis; /* since 1970; ages are counted up to it */
-    const char *source; /* printable, like the next */
-    const char *vhost;
-    size_t columns; /* the width that the table may have; 0: any */
-};
-
 /* A table, a row for each queue. What does not fit is below the row. */
 enum lq_status lq_stock_text_render(const struct lq_stock_list *list,
                                     struct lq_arena *arena,

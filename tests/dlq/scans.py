@@ -1,6 +1,9 @@
 """Cases of scans.t. Arguments select cases by name."""
 
 import json
+import os
+import pathlib
+import subprocess
 import sys
 
 import pika
@@ -56,6 +59,40 @@ def a_refused_queue_hides_no_other(shop):
     shop.run("dlq list -q --scan 5 --fail-older 1d", 4, "could not check")
 
 
+def scan_by_library(shop, mode="-s"):
+    """Return what tests/broker/look.c prints, and its problems."""
+    program = pathlib.Path(os.environ["LILYQ"]).parent / "tests/broker/look"
+    done = subprocess.run([program, mode], env=shop.environment(), cwd=shop.directory,
+                          capture_output=True, text=True, check=True, timeout=broker.PATIENCE)
+    return json.loads(done.stdout), done.stderr
+
+
+def the_library_fails_a_scan_that_is_refused(shop):
+    shop.channel.queue_declare("brief.dlq", durable=True, auto_delete=True)
+    shop.put(2, "brief.dlq")
+    shop.put(1)
+    await_listed(shop, 3)
+    result, problems = scan_by_library(shop)
+    assert result == {"refused": 1, "declined": 1, "scanned": 1, "unscanned": 1}
+    assert "is auto-delete" in problems, problems
+    result, problems = scan_by_library(shop, "-p")
+    assert result == {"refused": 0, "declined": 0, "scanned": 1, "unscanned": 1}
+    assert "is auto-delete" in problems, problems
+
+
+def the_library_fails_a_scan_beside_a_reader(shop):
+    shop.put(1)
+    await_listed(shop, 1)
+    assert scan_by_library(shop)[0] == {"refused": 0, "declined": 0, "scanned": 1, "unscanned": 0}
+    holder = shop.vhost.connect()
+    holder.basic_get("dead")
+    result, problems = scan_by_library(shop)
+    assert result == {"refused": 1, "declined": 0, "scanned": 0, "unscanned": 0}
+    assert "could not see all" in problems
+    assert not scan_by_library(shop, "-p")[0]["refused"]
+    broker.disconnect(holder)
+
+
 def an_export_beside_a_reader_fails(shop):
     shop.put(3)
     holder = shop.vhost.connect()
@@ -78,8 +115,8 @@ def an_idle_consumer_hides_nothing(shop):
         (shop.directory / "lilyq.ini").write_text(ENTRY.format(kind=kind))
         shop.run("apply")
         shop.channel.basic_consume(f"{kind}.dlq.v2", print)
-        assert not shop.run(f"dlq export {kind}", says="somebody consumes")
-        assert not shop.run(f"dlq export --dlq {kind}.dlq.v2", says="somebody consumes")
+        assert not shop.run(f"dlq export --spend-delivery {kind}", says="somebody consumes")
+        assert not shop.run(f"dlq export --spend-delivery --dlq {kind}.dlq.v2")
         shop.run("dlq list --scan 5 --fail-older 1s", says="" if shop.managed else "consumes")
 
 
@@ -113,6 +150,8 @@ CASES = {
     a_filter_leaves_no_message_without_room: API,
     small_reads_stay_small: API,
     a_refused_queue_hides_no_other: API,
+    the_library_fails_a_scan_that_is_refused: API,
+    the_library_fails_a_scan_beside_a_reader: API,
     an_export_beside_a_reader_fails: BOTH,
     an_idle_consumer_hides_nothing: BOTH,
     a_busy_consumer_fails_an_export: BOTH,

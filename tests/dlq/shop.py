@@ -83,16 +83,20 @@ class Shop:
         broker.api("PUT", f"permissions/{self.vhost.name}/{self.user}",
                    {"configure": ".*", "write": ".*", "read": ".*", **permissions})
 
-    def start(self, command, wrapper=()):
+    def environment(self):
+        """Return the variables that lead a program to the shop."""
         address = f"{broker.HOST}:{broker.setting('PORT')}"
         environment = {**os.environ, "LILYQ_PASSWORD": broker.setting("PASSWORD"),
                        "LILYQ_URL": f"amqp://{self.user}@{address}/{self.vhost.name}"}
         if self.managed:
             environment["LILYQ_MANAGEMENT_URL"] = (
                 f"http://{broker.HOST}:{broker.setting('API_PORT')}")
+        return environment
+
+    def start(self, command, wrapper=()):
         return subprocess.Popen(
             [*wrapper, os.environ["LILYQ"], *command.split(), "--connect-timeout=300"],
-            cwd=self.directory, env=environment, encoding="utf-8",
+            cwd=self.directory, env=self.environment(), encoding="utf-8",
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
     def run(self, command, status=0, says="", wrapper=()):
