@@ -391,6 +391,16 @@ enum lq_status lq_stock_json_render(const struct lq_stock_list *list,
         write_row(&json, &list->rows[i]);
     }
     lq_json_lines_end(&json);
+    if (list->errors.count > 0) {
+        const char *const *const errors = list->errors.items;
+
+        lq_json_bool(&json, "refused", list->unscanned > 0);
+        lq_json_array_begin(&json, "errors");
+        for (size_t i = 0; i < list->errors.count; ++i) {
+            lq_json_text(&json, NULL, errors[i]);
+        }
+        lq_json_array_end(&json);
+    }
     return lq_json_end(&json);
 }
 

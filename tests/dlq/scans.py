@@ -56,7 +56,11 @@ def a_refused_queue_hides_no_other(shop):
     assert refused == {"brief.dlq"} | ({"aging.dlq"} if broker.version() < (4, 3) else set())
     assert all(row["ready"] == len("ab") for row in listed["queues"])
     assert all(bool(row["scan"]) != (row["name"] in refused) for row in listed["queues"])
-    shop.run("dlq list -q --scan 5 --fail-older 1d", 4, "could not check")
+    failed = validate(json.loads(
+        shop.run("dlq list -q --scan 5 --fail-older 1d -o json", 4, "could not check")), "list")
+    for document in listed, failed:
+        assert document["refused"] is True and len(document["queues"]) == len(listed["queues"])
+        assert all(any(f"'{name}'" in error for error in document["errors"]) for name in refused)
 
 
 def scan_by_library(shop, mode="-s"):
