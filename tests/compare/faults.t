@@ -31,9 +31,11 @@ exits 0 'the release is like itself'
 wrapped offline.t 'release; exit 3'
 like "$status $out" '^1 not ok.*status was 0 and is 3' 'another exit status fails'
 wrapped offline.t 'release | jq ".queues[1].durable = false"'
-like "$status $out" '^1 .*json \.queues\[1\]\.durable was True and is False' 'so does another value'
+like "$status $out" '^1 .*json \.queues\[1\]\.durable was true and is false' 'so does another value'
 wrapped offline.t 'release | jq "del(.summary)"'
 like "$status $out" '^1 .*json \.summary is missing' 'and a lost member'
+wrapped offline.t 'release | jq "del(.bindings[0])"'
+like "$status $out" '^1 .*json \.bindings - ' 'and a lost item'
 ONLY='^plan -o dot' wrapped offline.t 'release | sed 1d'
 like "$status $out" '^1 .*stdout - ' 'and a lost line of another document'
 
@@ -51,7 +53,7 @@ like "$status $out" '^1 .*status was' 'which excuses nothing else'
 ONLY=nothing wrapped offline.t release
 like "$status $out" '^1 Bail out' 'a filter that leaves nothing fails'
 
-SEEDS=11 ONLY='^apply --whole-file +API old.json' wrapped broker.t \
+SEEDS=12 ONLY='^apply --whole-file +API old.json' wrapped broker.t \
     'sed -i "s/unused\.#/other.#/; s/\^spare/^other/" old.json; release >/dev/null'
 like "$status $out" '^1 .*write \+ Queue\.Bind [^#]*other\.#' 'another AMQP request fails'
 like "$out" 'write \+ PUT /api/policies/VHOST[^#]*\^other' 'so does another HTTP request'

@@ -18,6 +18,6 @@ reserve_port
 # compare FILE: runs a Python program of this folder, which prints TAP
 compare() {
     LILYQ=$lilyq RELEASED=$released CLOSED_PORT=$closed_port \
-        PYTHONPATH=$(printf %s: "$root"/tests/{broker,conservation,definitions,release}) \
+        PYTHONPATH=$(printf %s: "$root"/tests/{broker,conservation,definitions}) \
         /usr/bin/python3 "$root/tests/compare/$1"
 }

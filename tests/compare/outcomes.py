@@ -12,8 +12,6 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-import contains
-
 RELEASED, NEW = os.environ["RELEASED"], os.environ["LILYQ"]
 EXACT = os.environ.get("EXACT", "0") not in ("", "0")
 PATIENCE = 300  # seconds
@@ -64,32 +62,35 @@ def changed_lines(label, old, new):
     return [f"{label} {line[0]} {line[1:]}" for line in lines if not line.startswith("@@")]
 
 
-def added_members(old, new, path=""):
+def json_differences(old, new, path):
     if isinstance(old, dict) and isinstance(new, dict):
-        for key, value in new.items():
-            if key in old:
-                yield from added_members(old[key], value, f"{path}.{key}")
+        for key, value in old.items():
+            if key in new:
+                yield from json_differences(value, new[key], f"{path}.{key}")
             else:
-                yield f"{path}.{key} is new"
+                yield f"{path}.{key} is missing"
+        if EXACT:
+            yield from (f"{path}.{key} is new" for key in new if key not in old)
     elif isinstance(old, list) and isinstance(new, list):
+        if len(old) != len(new):
+            yield from changed_lines(path, *(list(map(json.dumps, side)) for side in (old, new)))
+            return
         for index, pair in enumerate(zip(old, new)):
-            yield from added_members(*pair, f"{path}[{index}]")
+            yield from json_differences(*pair, f"{path}[{index}]")
+    elif json.dumps(old) != json.dumps(new):  # 1, 1.0 and true are three values
+        yield f"{path} was {json.dumps(old)} and is {json.dumps(new)}"
 
 
 def stdout_differences(old, new):
-    """Compare JSON by its values, with numbers as they are written, and other text by line."""
+    """Compare JSON by its values, and other text by line."""
     if old == new:
         return []
     by_line = changed_lines("stdout", old.split("\n"), new.split("\n"))
     try:
-        documents = [json.loads(text, parse_int=contains.number, parse_float=contains.number)
-                     for text in (old, new)]
+        found = list(json_differences(json.loads(old), json.loads(new), "json "))
     except ValueError:
         return by_line
-    found = [f"json {line}" for line in contains.differences(*documents, "")]
-    if not EXACT:
-        return found
-    return found + [f"json {line}" for line in added_members(*documents)] or by_line
+    return by_line if EXACT and not found else found
 
 
 def differences(command, old, new):
