@@ -1,3 +1,4 @@
+#include "base/shell.h"
 #include "base/text.h"
 #include "command.h"
 #include "connection.h"
@@ -100,7 +101,7 @@ static enum exit_code conclude(const struct invocation *invocation,
         }
         report_note(reporter, "  lilyq plan|diff|apply %s",
                     file && !lq_str_equal(file, "-")
-                        ? lq_printable(arena, file, strlen(file))
+                        ? lq_shell_quoted(arena, file)
                         : "definitions.json");
         report_note(reporter, "  lilyq lint --all-queues");
         report_note(reporter, "  lilyq dlq list --all-queues");

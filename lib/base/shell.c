@@ -30,22 +30,26 @@ static void write_octal(struct lq_writer *writer, const char *bytes,
 
 void lq_shell_inner(struct lq_writer *writer, const char *text)
 {
-    size_t left = strlen(text);
-
-    while (left > 0) {
+    while (*text) {
+        /* $(...) keeps line breaks only before another character */
+        const size_t breaks = strspn(text, "\n");
+        const char *const next = text + breaks;
         uint32_t code = 0;
-        const size_t known = lq_utf8_decode(text, left, &code);
-        const size_t step = known ? known : 1;
+        const size_t known = lq_utf8_decode(next, strnlen(next, 3) + 1, &code);
+        size_t step = breaks + (known ? known : 1);
 
-        if (code == '\'') {
-            lq_write_text(writer, "'\\''");
-        } else if (known && (lq_is_shown(code) || code == '\n')) {
-            lq_write_bytes(writer, text, step); /* $(...) loses a newline */
-        } else {
+        if (!*next) {
+            /* a shell starts with a blank, a tab and a line break in IFS */
+            lq_write_text(writer, "'\"${IFS#??}\"'");
+            step = 1;
+        } else if (breaks > 0 || !known || !lq_is_shown(code)) {
             write_octal(writer, text, step);
+        } else if (code == '\'') {
+            lq_write_text(writer, "'\\''");
+        } else {
+            lq_write_bytes(writer, text, step);
         }
         text += step;
-        left -= step;
     }
 }
 

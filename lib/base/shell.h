@@ -5,13 +5,16 @@
 #include "base/arena.h"
 #include "base/writer.h"
 
-/* Writes one word of a command for a POSIX shell, in quotes if need be. */
+/*
+ * Writes one word of a command for a POSIX shell, in quotes if need be. It is
+ * always on one line, so it may also stand in a comment.
+ */
 void lq_shell_word(struct lq_writer *writer, const char *word);
 
 /*
  * Writes a text between two single quotes of a shell. Quotes in it, and
  * characters for which lq_is_shown() is false, leave the quotes; the latter
- * become bytes in octal.
+ * are made by the shell.
  */
 void lq_shell_inner(struct lq_writer *writer, const char *text);
 

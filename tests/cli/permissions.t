@@ -144,6 +144,22 @@ for shell in bash dash; do
     same got want "and $shell hands on every byte"
 done
 
+# A line break ends neither the comment nor the command that has the name.
+for name in $'ci\ntouch ran\nx' $'ci\n\n\'ü' $'\nci\n\n' $'ci\r\nü'; do
+    run "$lilyq" permissions -o rabbitmqctl --role migrator --user "$name" --vhost "$name"
+    cat >commands.sh - <(sed 's/^# rabbitmqctl/rabbitmqctl/' "$out_file") "$out_file" <<'END'
+rabbitmqctl() {
+    if [ "$1" = set_user_tags ]; then printf '%s\0' "$2"; else printf '%s\0' "$3" "$4"; fi
+}
+END
+    printf '%s\0' "$name" "$name" "$name" "$name" "$name" >want
+    for shell in bash dash; do
+        run "$shell" commands.sh
+        is "$status$err" 0 "$shell runs only rabbitmqctl for ${name@Q}"
+        same "$out_file" want 'which gets the whole name'
+    done
+done
+
 # --- what cannot be granted ---------------------------------------------------------
 
 sed -n '/^\[defaults\]/,/^$/p' "$odd" >base.ini
