@@ -52,6 +52,15 @@ bool address_find(struct lq_arena *arena, struct lilyq_connection connection,
     return status == LILYQ_OK && !arena->failed;
 }
 
+const char *address_vhost(struct lq_arena *arena, const char *url)
+{
+    const struct lilyq_connection connection = {
+        .url = url, .username = "", .password = ""};
+    struct lilyq_target target;
+
+    return address_find(arena, connection, &target) ? target.vhost : NULL;
+}
+
 bool address_names_vhost(const char *url)
 {
     const char *const scheme_end = url ? strstr(url, "://") : NULL;
@@ -74,27 +83,20 @@ static const char *take_address(struct lq_arena *arena, const char **list)
                : address;
 }
 
-/* Whether each address of `some` is among `all`. */
-static bool are_among(struct lq_arena *arena, const char *some, const char *all)
+bool address_is_among(struct lq_arena *arena, const struct lilyq_target *some,
+                      const struct lilyq_target *all)
 {
-    bool found = true;
+    bool found = lq_str_equal(some->vhost, all->vhost);
 
-    while (found && *some) {
-        const char *const address = take_address(arena, &some);
+    for (const char *list = some->addresses; found && *list;) {
+        const char *const address = take_address(arena, &list);
 
         found = false;
-        for (const char *rest = all; !found && *rest;) {
+        for (const char *rest = all->addresses; !found && *rest;) {
             found = strcasecmp(address, take_address(arena, &rest)) == 0;
         }
     }
     return found;
-}
-
-bool address_is_among(struct lq_arena *arena, const struct lilyq_target *some,
-                      const struct lilyq_target *all)
-{
-    return lq_str_equal(some->vhost, all->vhost) &&
-           are_among(arena, some->addresses, all->addresses);
 }
 
 bool address_shares_host(struct lq_arena *arena,

@@ -15,6 +15,9 @@ const char *address_without_parameters(struct lq_arena *arena,
 bool address_find(struct lq_arena *arena, struct lilyq_connection connection,
                   struct lilyq_target *out);
 
+/* The vhost of a URL, in the same way; NULL if the URL is invalid. */
+const char *address_vhost(struct lq_arena *arena, const char *url);
+
 /* Whether the first URL of a list has a path. `url` may be NULL. */
 bool address_names_vhost(const char *url);
 

@@ -21,10 +21,9 @@ static const struct option_row *const options[] = {
 
 static enum exit_code run_command(struct invocation *invocation)
 {
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
+
     const char *vhost = NULL;
-    enum lilyq_status status = LILYQ_OK;
+
     enum exit_code code = input_plan(invocation);
 
     if (code == EXIT_DONE) {
@@ -33,11 +32,11 @@ static enum exit_code run_command(struct invocation *invocation)
     if (code != EXIT_DONE) {
         return code;
     }
-    status = lilyq_render_alerts(
-        invocation->run,
-        (enum lilyq_alerts_format)option_number(invocation, &format_option),
-        vhost, &sink);
-    return rendering_end(invocation, status, &output);
+    return output_rendered(
+        invocation, lilyq_render_alerts(invocation->run,
+                                        (enum lilyq_alerts_format)option_number(
+                                            invocation, &format_option),
+                                        vhost, &invocation->sink));
 }
 
 const struct command cmd_alerts = {

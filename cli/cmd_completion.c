@@ -6,18 +6,11 @@
 
 #include <string.h>
 
-static const struct {
-    const char *name;
-    void (*print)(struct output *output);
-} shells[] = {
-    {"bash", completion_bash},
-    {"zsh", completion_zsh},
-    {"fish", completion_fish},
-};
-
-#define SHELL_COUNT (sizeof(shells) / sizeof(shells[0]))
-
 const char *const completion_shells[] = {"bash", "zsh", "fish", NULL};
+
+/* Parallel to completion_shells. */
+static void (*const printers[])(struct output *output) = {
+    completion_bash, completion_zsh, completion_fish};
 
 static const char *const name_kinds[] = {[LILYQ_NAME_QUEUE] = "queues",
                                          [LILYQ_NAME_ENVIRONMENT] =
@@ -38,40 +31,31 @@ static enum exit_code list_names(struct invocation *invocation)
 {
     const enum lilyq_name_kind kind =
         (enum lilyq_name_kind)option_number(invocation, &option_list);
-    struct output output = {0};
+
     const char *name = NULL;
 
     if (invocation->options.operand_count > 0) {
-        report_error(&invocation->reporter, "'--list' takes no shell or file");
-        return EXIT_INVALID;
+        return command_refuse(invocation, "'--list' takes no shell or file");
     }
     if (!input_load_default(invocation)) {
         return command_out_of_memory(invocation);
     }
     for (size_t i = 0; (name = lilyq_name_at(invocation->run, kind, i)); ++i) {
-        if (*name && lq_str_equal(name, lq_printable(invocation->arena, name,
-                                                     strlen(name)))) {
-            output_format(&output, "%s\n", name);
+        if (*name && lq_str_equal(name, words_shown(invocation->arena, name))) {
+            output_format(&invocation->output, "%s\n", name);
         }
     }
-    return output_close(&output, &invocation->reporter) ? EXIT_DONE
-                                                        : EXIT_FAILED;
+    return output_finish(invocation);
 }
 
-static enum exit_code report_shell(const struct invocation *invocation,
-                                   const char *given)
+void completion_words(struct output *output, const char *before,
+                      const char *const *words, const char *after)
 {
-    const char *const accepted = words_or(invocation->arena, completion_shells);
-
-    if (given) {
-        report_error(&invocation->reporter,
-                     "'completion' must be for %s, not '%s'", accepted,
-                     words_shown(invocation->arena, given));
-    } else {
-        report_error(&invocation->reporter,
-                     "'completion' needs the name of a shell: %s", accepted);
+    output_text(output, before);
+    for (size_t i = 0; words[i]; ++i) {
+        output_format(output, "%s%s", i ? " " : "", words[i]);
     }
-    return EXIT_INVALID;
+    output_text(output, after);
 }
 
 static enum exit_code run_command(struct invocation *invocation)
@@ -79,19 +63,23 @@ static enum exit_code run_command(struct invocation *invocation)
     const struct options *const options = &invocation->options;
     const char *const shell =
         options->operand_count > 0 ? options->operands[0] : NULL;
-    struct output output = {0};
+    const char *const accepted = words_or(invocation->arena, completion_shells);
 
     if (option_text(invocation, &option_list)) {
         return list_names(invocation);
     }
-    for (size_t i = 0; shell && i < SHELL_COUNT; ++i) {
-        if (lq_str_equal(shells[i].name, shell)) {
-            shells[i].print(&output);
-            return output_close(&output, &invocation->reporter) ? EXIT_DONE
-                                                                : EXIT_FAILED;
+    for (size_t i = 0; shell && completion_shells[i]; ++i) {
+        if (lq_str_equal(completion_shells[i], shell)) {
+            printers[i](&invocation->output);
+            return output_finish(invocation);
         }
     }
-    return report_shell(invocation, shell);
+    return shell ? command_refuse(invocation,
+                                  "'completion' must be for %s, not '%s'",
+                                  accepted, shell)
+                 : command_refuse(invocation,
+                                  "'completion' needs the name of a shell: %s",
+                                  accepted);
 }
 
 const struct command cmd_completion = {

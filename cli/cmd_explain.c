@@ -45,79 +45,31 @@ static const struct option_row *const options[] = {
     &format_option,        &option_input,  &event_id_option,     &rate_option,
     &failure_ratio_option, &outage_option, &message_size_option, NULL};
 
-static enum lilyq_status render(const struct invocation *invocation,
-                                const struct lilyq_explain_options *asked,
-                                const char *queue, struct output *output)
-{
-    const struct lilyq_sink sink = output_sink(output);
-
-    return lilyq_explain(
-        invocation->run, queue, asked,
-        (enum lilyq_explain_format)option_number(invocation, &format_option),
-        &sink);
-}
-
-static enum exit_code
-print_explanation(struct invocation *invocation, const char *queue,
-                  const struct lilyq_explain_options *asked)
-{
-    struct output output = {0};
-    const enum lilyq_status status = render(invocation, asked, queue, &output);
-
-    return rendering_end(invocation, status, &output);
-}
-
-static bool read_rate(const struct invocation *invocation, double *out)
-{
-    const char *const text = option_text(invocation, &rate_option);
-
-    return !text || lq_parse_rate(text, out) ||
-           option_refuse(invocation, &rate_option,
-                         "a number of messages over s, m, h or d, such as 50/s "
-                         "or 3000/m, up to 1000000/s");
-}
-
-static bool read_ratio(const struct invocation *invocation, double *out)
-{
-    const char *const text = option_text(invocation, &failure_ratio_option);
-
-    return !text || lq_parse_ratio(text, out) ||
-           option_refuse(invocation, &failure_ratio_option,
-                         "a number from 0 to 1, such as 0.01");
-}
-
 /* Reads the options that describe a load. */
 static bool read_load(const struct invocation *invocation,
                       struct lilyq_explain_options *out)
 {
-    return read_rate(invocation, &out->messages_per_second) &&
-           read_ratio(invocation, &out->failure_ratio) &&
-           option_duration(invocation, &outage_option, MAX_OUTAGE_DAYS,
+    static const struct option_row *const of_rate[] = {
+        &failure_ratio_option, &outage_option, &message_size_option, NULL};
+    const char *const rate = option_text(invocation, &rate_option);
+    const char *const ratio = option_text(invocation, &failure_ratio_option);
+
+    if (!rate) {
+        return options_absent(invocation, of_rate, "needs '--rate'");
+    }
+    if (!lq_parse_rate(rate, &out->messages_per_second)) {
+        return option_refuse(
+            invocation, &rate_option,
+            "a number of messages over s, m, h or d, such as 50/s "
+            "or 3000/m, up to 1000000/s");
+    }
+    if (ratio && !lq_parse_ratio(ratio, &out->failure_ratio)) {
+        return option_refuse(invocation, &failure_ratio_option,
+                             "a number from 0 to 1, such as 0.01");
+    }
+    return option_duration(invocation, &outage_option, MAX_OUTAGE_DAYS,
                            &out->outage_millis) &&
            option_bytes(invocation, &message_size_option, &out->message_bytes);
-}
-
-/* A drawing shows an outage at some rate. */
-static bool can_draw(const struct invocation *invocation)
-{
-    if (option_number(invocation, &format_option) != LILYQ_EXPLAIN_SVG ||
-        (option_text(invocation, &rate_option) &&
-         option_text(invocation, &outage_option))) {
-        return true;
-    }
-    report_error(&invocation->reporter,
-                 "'--output svg' needs '--rate' and '--outage'");
-    return false;
-}
-
-/* Some options make sense only with a rate. */
-static bool has_rate(const struct invocation *invocation)
-{
-    static const struct option_row *const others[] = {
-        &failure_ratio_option, &outage_option, &message_size_option, NULL};
-
-    return option_text(invocation, &rate_option) ||
-           options_absent(invocation, others, "needs '--rate'");
 }
 
 static enum exit_code run_command(struct invocation *invocation)
@@ -125,15 +77,23 @@ static enum exit_code run_command(struct invocation *invocation)
     const char *const queue = input_queue(invocation, "explains one entry");
     struct lilyq_explain_options asked = {
         .event_id = option_text(invocation, &event_id_option)};
+    const enum lilyq_explain_format format =
+        (enum lilyq_explain_format)option_number(invocation, &format_option);
     enum exit_code code = EXIT_DONE;
 
-    if (!queue || !can_draw(invocation) || !has_rate(invocation) ||
-        !read_load(invocation, &asked)) {
-        return EXIT_INVALID;
+    if (queue && format == LILYQ_EXPLAIN_SVG &&
+        !(option_text(invocation, &rate_option) &&
+          option_text(invocation, &outage_option))) {
+        return command_refuse(invocation,
+                              "'--output svg' needs '--rate' and '--outage'");
     }
-    code = input_plan(invocation);
-    return code == EXIT_DONE ? print_explanation(invocation, queue, &asked)
-                             : code;
+    code = queue && read_load(invocation, &asked) ? input_plan(invocation)
+                                                  : EXIT_INVALID;
+    return code == EXIT_DONE
+               ? output_rendered(invocation,
+                                 lilyq_explain(invocation->run, queue, &asked,
+                                               format, &invocation->sink))
+               : code;
 }
 
 const struct command cmd_explain = {

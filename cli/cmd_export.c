@@ -13,11 +13,14 @@ static const struct option_row whole_option = {
 static const struct option_row *const options[] = {&whole_option, &option_env,
                                                    NULL};
 
-/* Starts the run; lilyq.ini, if there is one, may name the broker. */
-static enum exit_code prepare(struct invocation *invocation, bool whole,
-                              struct target *target)
+static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct option_pair pair = {&whole_option, &option_vhost};
+    struct target target;
+    struct watch watch;
+    enum lilyq_status status = LILYQ_OK;
+    const bool whole = option_text(invocation, &whole_option) != NULL;
+    /* lilyq.ini, if there is one, may name the broker */
     enum exit_code code = option_pairs_agree(invocation, &pair, 1)
                               ? input_optional(invocation)
                               : EXIT_INVALID;
@@ -27,31 +30,22 @@ static enum exit_code prepare(struct invocation *invocation, bool whole,
             invocation, lilyq_set_option_number(
                             invocation->run, LILYQ_OPTION_WHOLE_FILE, whole));
     }
-    return code == EXIT_DONE ? connection_find_view(invocation, target) : code;
-}
-
-static enum exit_code run_command(struct invocation *invocation)
-{
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
-    struct target target;
-    struct watch watch;
-    enum lilyq_status status = LILYQ_OK;
-    const bool whole = option_text(invocation, &whole_option) != NULL;
-    enum exit_code code = prepare(invocation, whole, &target);
-
+    if (code == EXIT_DONE) {
+        code = connection_find_view(invocation, &target);
+    }
     if (code != EXIT_DONE) {
         return code;
     }
     interrupt_catch(&invocation->reporter);
     watch_begin(&watch, invocation);
-    status =
-        lilyq_export(invocation->run, &target.connection, &watch.hooks, &sink);
-    /* rendering_end() says why the output failed */
-    code = watch_outcome(invocation, &watch, output.error ? LILYQ_OK : status,
-                         "exported");
+    status = lilyq_export(invocation->run, &target.connection, &watch.hooks,
+                          &invocation->sink);
+    /* output_rendered() says why the output failed */
+    code =
+        watch_outcome(invocation, &watch,
+                      invocation->output.error ? LILYQ_OK : status, "exported");
     if (code == EXIT_DONE) {
-        code = rendering_end(invocation, status, &output);
+        code = output_rendered(invocation, status);
     }
     if (code == EXIT_DONE && whole) {
         report_warning(&invocation->reporter,

@@ -52,51 +52,28 @@ static void print_paragraphs(struct output *output, struct lq_arena *arena,
     }
 }
 
-/* "  -o, --output FORMAT" */
-static const char *option_term(struct lq_arena *arena,
-                               const struct option_row *row)
-{
-    const char letter[] = {'-', row->letter, ',', '\0'};
-
-    return lq_format(arena, "  %3s --%s%s%s", row->letter ? letter : "",
-                     row->name, row->metavar ? " " : "",
-                     row->metavar ? row->metavar : "");
-}
-
-/* The help text, the choices and the default. */
-static const char *option_meaning(struct lq_arena *arena,
-                                  const struct option_row *row)
-{
-    const char *const help = row->choices
-                                 ? lq_format(arena, "%s: %s", row->help,
-                                             words_or(arena, row->choices))
-                                 : row->help;
-
-    return row->preset ? lq_format(arena, "%s (default: %s)", help, row->preset)
-                       : help;
-}
-
+/* "  -o, --output FORMAT", then the help text, the choices and the default. */
 static void print_option(struct output *output, struct lq_arena *arena,
                          const struct option_row *row)
 {
-    const char *term = option_term(arena, row);
+    const char letter[] = {'-', row->letter, ',', '\0'};
+    const char *term =
+        lq_format(arena, "  %3s --%s%s%s", row->letter ? letter : "", row->name,
+                  row->metavar ? " " : "", row->metavar ? row->metavar : "");
+    const char *help = row->help;
 
+    if (row->choices) {
+        help = lq_format(arena, "%s: %s", help, words_or(arena, row->choices));
+    }
+    if (row->preset) {
+        help = lq_format(arena, "%s (default: %s)", help, row->preset);
+    }
     if (strlen(term) > TERM_WIDTH) {
         output_format(output, "%s\n", term);
         term = "";
     }
     output_wrapped(output, lq_format(arena, "%-*s  ", TERM_WIDTH, term),
-                   lq_format(arena, "%-*s  ", TERM_WIDTH, ""),
-                   option_meaning(arena, row));
-}
-
-static bool table_has(const struct option_row *const *table,
-                      const struct option_row *row)
-{
-    while (*table && *table != row) {
-        ++table;
-    }
-    return *table != NULL;
+                   lq_format(arena, "%-*s  ", TERM_WIDTH, ""), help);
 }
 
 /* The index of an option's heading in `sections`. */
@@ -104,8 +81,10 @@ static size_t section_of(const struct option_row *row)
 {
     for (size_t i = 0; i < SECTION_COUNT; ++i) {
         for (size_t t = 0; sections[i].tables[t]; ++t) {
-            if (table_has(sections[i].tables[t], row)) {
-                return i;
+            for (size_t r = 0; sections[i].tables[t][r]; ++r) {
+                if (sections[i].tables[t][r] == row) {
+                    return i;
+                }
             }
         }
     }
@@ -133,23 +112,6 @@ static void print_options(struct output *output, struct lq_arena *arena,
     }
 }
 
-static void print_common_options(struct output *output, struct lq_arena *arena,
-                                 const struct command *command)
-{
-    const struct option_row *row = NULL;
-
-    output_text(output, command->common[0] ? "\nCommon options:\n" : "");
-    for (size_t c = 0; c < COMMAND_COMMON && command->common[c]; ++c) {
-        for (size_t i = 0; (row = option_at(command, i)); ++i) {
-            if (lq_str_equal(row->name, command->common[c])) {
-                print_option(output, arena, row);
-            }
-        }
-    }
-    output_format(output, "\n'lilyq %s --help' lists all options.\n",
-                  command->name);
-}
-
 /*
  * The commands of a group, or with NULL, those in none. `gap` comes before each
  * heading.
@@ -171,18 +133,6 @@ static void print_commands(struct output *output, const struct command *group,
     }
 }
 
-static void print_description(struct output *output, struct lq_arena *arena,
-                              const struct command *command)
-{
-    print_paragraphs(output, arena, command->about);
-    if (option_applies(command, &option_input)) {
-        print_paragraphs(output, arena,
-                         "\nFILE is lilyq.ini, or else lily.toml, unless "
-                         "named; '-' is standard input. Several files, or a "
-                         "directory, make one topology.");
-    }
-}
-
 static void print_command(struct output *output, struct lq_arena *arena,
                           const struct command *command, bool is_short)
 {
@@ -193,7 +143,13 @@ static void print_command(struct output *output, struct lq_arena *arena,
                       toupper((unsigned char)*command->summary),
                       command->summary + 1);
     } else {
-        print_description(output, arena, command);
+        print_paragraphs(output, arena, command->about);
+    }
+    if (!is_short && option_applies(command, &option_input)) {
+        print_paragraphs(output, arena,
+                         "\nFILE is lilyq.ini, or else lily.toml, unless "
+                         "named; '-' is standard input. Several files, or a "
+                         "directory, make one topology.");
     }
     if (command->operands == OPERAND_VERB) {
         print_commands(output, command, "\n");
@@ -201,11 +157,16 @@ static void print_command(struct output *output, struct lq_arena *arena,
     if (command->examples) {
         output_format(output, "\nExample:\n%s", command->examples);
     }
-    if (is_short) {
-        print_common_options(output, arena, command);
-    } else {
+    if (!is_short) {
         print_options(output, arena, command);
+        return;
     }
+    output_text(output, command->common[0] ? "\nCommon options:\n" : "");
+    for (size_t i = 0; i < COMMAND_COMMON && command->common[i]; ++i) {
+        print_option(output, arena, option_find(command, command->common[i]));
+    }
+    output_format(output, "\n'lilyq %s --help' lists all options.\n",
+                  command->name);
 }
 
 static void print_overview(struct output *output, struct lq_arena *arena,
@@ -247,16 +208,14 @@ static void print_overview(struct output *output, struct lq_arena *arena,
 enum exit_code help_print(struct invocation *invocation)
 {
     const bool is_short = invocation->options.short_help;
-    struct output output = {0};
 
     if (invocation->command) {
-        print_command(&output, invocation->arena, invocation->command,
-                      is_short);
+        print_command(&invocation->output, invocation->arena,
+                      invocation->command, is_short);
     } else {
-        print_overview(&output, invocation->arena, is_short);
+        print_overview(&invocation->output, invocation->arena, is_short);
     }
-    return output_close(&output, &invocation->reporter) ? EXIT_DONE
-                                                        : EXIT_FAILED;
+    return output_finish(invocation);
 }
 
 static enum exit_code run_command(struct invocation *invocation)
@@ -266,11 +225,10 @@ static enum exit_code run_command(struct invocation *invocation)
 
     for (size_t i = 0; i < options->operand_count; ++i) {
         if (command && command->operands != OPERAND_VERB) {
-            report_error(
-                &invocation->reporter,
+            return command_refuse(
+                invocation,
                 "'help' takes no argument '%s', see 'lilyq help --help'",
-                words_shown(invocation->arena, options->operands[i]));
-            return EXIT_INVALID;
+                options->operands[i]);
         }
         command = command_find(invocation, command, options->operands[i]);
         if (!command) {

@@ -18,55 +18,6 @@ static const struct option_row queue_option = {
 static const struct option_row *const options[] = {&option_definitions,
                                                    &queue_option, NULL};
 
-static enum exit_code import(struct invocation *invocation,
-                             const struct lilyq_source *source,
-                             struct lilyq_imported *out)
-{
-    struct lilyq_import_options wanted = {.queues = NULL};
-    struct watch watch;
-    enum lilyq_status status = LILYQ_OK;
-
-    if (!option_names(invocation, &queue_option, &wanted.queues)) {
-        return command_out_of_memory(invocation);
-    }
-    watch_begin(&watch, invocation);
-    status = lilyq_import(invocation->run, source, &wanted, &watch.hooks, out);
-    return watch_outcome(invocation, &watch, status, "imported");
-}
-
-static enum exit_code import_definitions(struct invocation *invocation,
-                                         struct lilyq_imported *out)
-{
-    struct lilyq_definitions definitions;
-    const enum exit_code code = input_definitions(invocation, &definitions);
-    const struct lilyq_source source = {.definitions = &definitions};
-
-    return code == EXIT_DONE ? import(invocation, &source, out) : code;
-}
-
-static enum exit_code import_broker(struct invocation *invocation,
-                                    struct lilyq_imported *out)
-{
-    struct target target;
-    const struct lilyq_source source = {.connection = &target.connection};
-    const enum exit_code code = connection_find_view(invocation, &target);
-
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    interrupt_catch(&invocation->reporter);
-    return import(invocation, &source, out);
-}
-
-static enum exit_code print_entries(struct invocation *invocation)
-{
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
-
-    return rendering_end(invocation,
-                         lilyq_render_import(invocation->run, &sink), &output);
-}
-
 /* Prints the summary; returns the exit code. */
 static enum exit_code conclude(const struct invocation *invocation,
                                const struct lilyq_imported *imported)
@@ -115,8 +66,10 @@ static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct option_pair pair = {&option_definitions,
                                             &option_management_url};
-    const bool offline = option_text(invocation, &option_definitions) != NULL;
-    struct lilyq_imported imported = {.entries = 0};
+    struct lilyq_import_options wanted = {.queues = NULL};
+    struct lilyq_imported imported;
+    struct input_source live;
+    struct watch watch;
     enum exit_code code = EXIT_DONE;
 
     if (!option_pairs_agree(invocation, &pair, 1) ||
@@ -125,18 +78,25 @@ static enum exit_code run_command(struct invocation *invocation)
         return EXIT_INVALID;
     }
     invocation->run = lilyq_new();
-    if (!invocation->run) {
+    if (!invocation->run ||
+        !option_names(invocation, &queue_option, &wanted.queues)) {
         return command_out_of_memory(invocation);
     }
-    code = offline ? import_definitions(invocation, &imported)
-                   : import_broker(invocation, &imported);
-    if (code == EXIT_DONE) {
-        code = print_entries(invocation);
-    }
+    code = input_source(invocation, &live);
     if (code != EXIT_DONE) {
         return code;
     }
-    return conclude(invocation, &imported);
+    watch_begin(&watch, invocation);
+    code = watch_outcome(invocation, &watch,
+                         lilyq_import(invocation->run, &live.source, &wanted,
+                                      &watch.hooks, &imported),
+                         "imported");
+    if (code == EXIT_DONE) {
+        code =
+            output_rendered(invocation, lilyq_render_import(invocation->run,
+                                                            &invocation->sink));
+    }
+    return code == EXIT_DONE ? conclude(invocation, &imported) : code;
 }
 
 const struct command cmd_import = {

@@ -41,28 +41,6 @@ static const char short_file[] =
 /* Keys that belong together are printed together, in the schema's order. */
 enum group { GROUP_QUEUE, GROUP_DEFAULTS, GROUP_RUNTIME, GROUP_BROKER };
 
-static const char *example_of(const struct lq_key *key)
-{
-    return key->example ? key->example : key->default_text;
-}
-
-static bool is_name(const struct lq_key *key)
-{
-    return key->section == LQ_SECTION_QUEUE && key->field == LQ_NAME;
-}
-
-static bool is_live(const struct lq_key *key)
-{
-    return key->required || (key->section == LQ_SECTION_QUEUE &&
-                             key->field == LQ_RETRY_ATTEMPTS);
-}
-
-static bool is_retry(const struct lq_key *key)
-{
-    return key->field >= LQ_RETRY_ATTEMPTS &&
-           key->field <= LQ_RETRY_JITTER_RATIO;
-}
-
 static enum group group_of(const struct lq_key *key)
 {
     if (key->section == LQ_SECTION_BROKER) {
@@ -71,62 +49,27 @@ static enum group group_of(const struct lq_key *key)
     if (key->runtime_only) {
         return GROUP_RUNTIME;
     }
-    return key->type == LQ_KEY_IDENTITY || is_retry(key) ? GROUP_QUEUE
-                                                         : GROUP_DEFAULTS;
-}
-
-/* "(1 to 16)", "(classic or quorum, by default classic)"; "" for any text */
-static const char *accepted(struct lq_arena *arena, const struct lq_key *key)
-{
-    if (key->type == LQ_KEY_TEXT) {
-        return "";
-    }
-    return lq_format(arena, " (%s%s%s)", key_accepts(arena, key),
-                     key->default_text ? ", by default " : "",
-                     key->default_text ? key->default_text : "");
+    return key->type == LQ_KEY_IDENTITY || (key->field >= LQ_RETRY_ATTEMPTS &&
+                                            key->field <= LQ_RETRY_JITTER_RATIO)
+               ? GROUP_QUEUE
+               : GROUP_DEFAULTS;
 }
 
 static void print_key(struct output *output, struct lq_arena *arena,
                       const struct lq_key *key)
 {
-    const char *const comment =
-        lq_format(arena, "%s%s", key->help, accepted(arena, key));
+    const bool is_set = key->required || key == lq_key_of(LQ_RETRY_ATTEMPTS);
 
     output_text(output, "\n");
-    output_wrapped(output, "# ", "# ", comment);
-    output_format(output, "%s%s = %s\n", is_live(key) ? "" : ";", key->name,
-                  example_of(key));
-}
-
-static void print_group(struct output *output, struct lq_arena *arena,
-                        enum group group)
-{
-    for (size_t i = 0; i < lq_key_count; ++i) {
-        const struct lq_key *const key = &lq_keys[i];
-
-        if (group_of(key) == group && !is_name(key)) {
-            print_key(output, arena, key);
-        }
-    }
-}
-
-static void print_comment(struct output *output, const char *text)
-{
-    output_wrapped(output, "# ", "# ", text);
-}
-
-static void print_title(struct output *output)
-{
-    print_comment(output, "lilyq.ini: queue entries, see lilyq.ini(5)");
-    output_text(output,
-                "#\n"
-                "#   lilyq plan -o tree   shows what this file expands to\n"
-                "#   lilyq apply          declares it on a broker\n"
-                "#\n");
-    print_comment(output,
-                  "Lines that start with '#' or ';' are comments. A key "
-                  "after a ';' shows its default, or an example if "
-                  "it has none.");
+    output_wrapped(output, "# ", "# ",
+                   key->type == LQ_KEY_TEXT
+                       ? key->help
+                       : lq_format(arena, "%s (%s%s%s)", key->help,
+                                   key_accepts(arena, key),
+                                   key->default_text ? ", by default " : "",
+                                   key->default_text ? key->default_text : ""));
+    output_format(output, "%s%s = %s\n", is_set ? "" : ";", key->name,
+                  key->example ? key->example : key->default_text);
 }
 
 static const struct {
@@ -154,28 +97,36 @@ static const struct {
      "[broker]\n"},
 };
 
-static void print_all(struct output *output, struct lq_arena *arena)
-{
-    print_title(output);
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); ++i) {
-        output_text(output, "\n");
-        print_comment(output, parts[i].intro);
-        output_text(output, parts[i].header);
-        print_group(output, arena, parts[i].group);
-    }
-}
-
 static enum exit_code run_command(struct invocation *invocation)
 {
-    struct output output = {0};
+    struct output *const output = &invocation->output;
 
-    if (option_text(invocation, &option_full)) {
-        print_all(&output, invocation->arena);
-    } else {
-        output_text(&output, short_file);
+    if (!option_text(invocation, &option_full)) {
+        output_text(output, short_file);
+        return output_finish(invocation);
     }
-    return output_close(&output, &invocation->reporter) ? EXIT_DONE
-                                                        : EXIT_FAILED;
+    output_text(output,
+                "# lilyq.ini: queue entries, see lilyq.ini(5)\n"
+                "#\n"
+                "#   lilyq plan -o tree   shows what this file expands to\n"
+                "#   lilyq apply          declares it on a broker\n"
+                "#\n");
+    output_wrapped(output, "# ", "# ",
+                   "Lines that start with '#' or ';' are comments. A key "
+                   "after a ';' shows its default, or an example if "
+                   "it has none.");
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); ++i) {
+        output_text(output, "\n");
+        output_wrapped(output, "# ", "# ", parts[i].intro);
+        output_text(output, parts[i].header);
+        for (const struct lq_key *key = lq_keys; key < lq_keys + lq_key_count;
+             ++key) {
+            if (group_of(key) == parts[i].group && key != lq_key_of(LQ_NAME)) {
+                print_key(output, invocation->arena, key);
+            }
+        }
+    }
+    return output_finish(invocation);
 }
 
 const struct command cmd_init = {

@@ -92,158 +92,73 @@ static bool is_consistent(const struct invocation *invocation)
                           "needs '--management-url'");
 }
 
-static enum exit_code check(struct invocation *invocation,
-                            const struct lilyq_lint_options *wanted,
-                            struct lilyq_findings *out)
-{
-    struct watch watch;
-    enum lilyq_status status = LILYQ_OK;
-
-    watch_begin(&watch, invocation);
-    status = lilyq_lint(invocation->run, wanted, &watch.hooks, out);
-    return watch_outcome(invocation, &watch, status, "checked");
-}
-
-static enum exit_code with_definitions(struct invocation *invocation,
-                                       const struct lilyq_lint_options *wanted,
-                                       struct lilyq_findings *out)
-{
-    struct lilyq_definitions definitions;
-    const enum exit_code code = input_definitions(invocation, &definitions);
-    const struct lilyq_source source = {.definitions = &definitions};
-    struct lilyq_lint_options whole = *wanted;
-
-    whole.source = &source;
-    return code == EXIT_DONE ? check(invocation, &whole, out) : code;
-}
-
-static enum exit_code with_broker(struct invocation *invocation,
-                                  const struct lilyq_lint_options *wanted,
-                                  struct lilyq_findings *out)
-{
-    struct target target;
-    const struct lilyq_source source = {.connection = &target.connection};
-    const enum exit_code code = connection_find_view(invocation, &target);
-    struct lilyq_lint_options whole = *wanted;
-
-    whole.source = &source;
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    interrupt_catch(&invocation->reporter);
-    return check(invocation, &whole, out);
-}
-
 /* Checks the plan, with a broker or definitions if the options name them. */
 static enum exit_code check_all(struct invocation *invocation,
-                                const struct lilyq_lint_options *wanted,
+                                struct lilyq_lint_options wanted,
                                 struct lilyq_findings *out)
 {
-    if (option_text(invocation, &option_definitions)) {
-        return with_definitions(invocation, wanted, out);
+    struct input_source live;
+    struct watch watch;
+
+    if (option_text(invocation, &option_definitions) ||
+        (definitions_file(invocation)
+             ? option_text(invocation, &option_management_url) != NULL
+             : asks_broker(invocation))) {
+        const enum exit_code code = input_source(invocation, &live);
+
+        if (code != EXIT_DONE) {
+            return code;
+        }
+        wanted.source = &live.source;
     }
-    if (definitions_file(invocation) &&
-        !option_text(invocation, &option_management_url)) {
-        return check(invocation, wanted, out);
-    }
-    return asks_broker(invocation) ? with_broker(invocation, wanted, out)
-                                   : check(invocation, wanted, out);
-}
-
-/* Reads the options for versions, times and sizes. */
-static bool read_quantities(const struct invocation *invocation,
-                            struct lilyq_lint_options *out)
-{
-    return option_version_text(invocation, &option_broker_version,
-                               &out->broker_version) &&
-           option_duration(invocation, &window_option, MAX_WINDOW_DAYS,
-                           &out->max_window_millis) &&
-           option_bytes(invocation, &disk_option, &out->max_disk_bytes);
-}
-
-static size_t count_from(const struct lilyq_findings *findings,
-                         enum lilyq_severity least)
-{
-    return findings->errors +
-           (least < LILYQ_SEVERITY_ERROR ? findings->warnings : 0) +
-           (least < LILYQ_SEVERITY_WARNING ? findings->notes : 0);
-}
-
-/* "2 errors, 1 warning, 3 notes; 1 ignored" */
-static void summarize(const struct invocation *invocation,
-                      const struct lilyq_findings *findings)
-{
-    struct lq_arena *const arena = invocation->arena;
-    const char *const ignored =
-        findings->ignored ? lq_format(arena, "; %zu ignored", findings->ignored)
-                          : "";
-
-    report_note(&invocation->reporter, "%s, %s, %s%s",
-                words_count(arena, findings->errors, "error"),
-                words_count(arena, findings->warnings, "warning"),
-                words_count(arena, findings->notes, "note"), ignored);
-}
-
-static enum lilyq_severity least_grave(const struct invocation *invocation)
-{
-    return severities[option_number(invocation, &fail_on_option)];
-}
-
-static enum exit_code print_findings(struct invocation *invocation)
-{
-    const struct lilyq_lint_style style = {
-        .fails_from = least_grave(invocation),
-        .colour = invocation->reporter.output_colour,
-        .columns = invocation->reporter.output_columns,
-    };
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
-    const enum lilyq_status status = lilyq_render_lint(
-        invocation->run,
-        (enum lilyq_lint_format)option_number(invocation, &format_option),
-        &style, &sink);
-
-    return rendering_end(invocation, status, &output);
+    watch_begin(&watch, invocation);
+    return watch_outcome(
+        invocation, &watch,
+        lilyq_lint(invocation->run, &wanted, &watch.hooks, out), "checked");
 }
 
 static enum exit_code lint(struct invocation *invocation,
                            const struct lilyq_lint_options *wanted)
 {
-    struct lilyq_findings findings;
+    struct lq_arena *const arena = invocation->arena;
+    const struct lilyq_lint_style style = {
+        .fails_from = severities[option_number(invocation, &fail_on_option)],
+        .colour = invocation->reporter.output_colour,
+        .columns = invocation->reporter.output_columns,
+    };
+    struct lilyq_findings found;
     enum exit_code code = input_conclude(
         invocation,
         lilyq_set_option_text(invocation->run, LILYQ_OPTION_LINT_IGNORE,
                               option_text(invocation, &ignore_option)));
 
     if (code == EXIT_DONE) {
-        code = check_all(invocation, wanted, &findings);
+        code = check_all(invocation, *wanted, &found);
     }
     if (code == EXIT_DONE) {
-        code = print_findings(invocation);
+        code = output_rendered(
+            invocation, lilyq_render_lint(invocation->run,
+                                          (enum lilyq_lint_format)option_number(
+                                              invocation, &format_option),
+                                          &style, &invocation->sink));
     }
     if (code != EXIT_DONE) {
         return code;
     }
-    summarize(invocation, &findings);
+    report_note(&invocation->reporter, "%s, %s, %s%s",
+                words_count(arena, found.errors, "error"),
+                words_count(arena, found.warnings, "warning"),
+                words_count(arena, found.notes, "note"),
+                found.ignored ? lq_format(arena, "; %zu ignored", found.ignored)
+                              : "");
     input_tell_left_out(invocation, "checked");
-    return count_from(&findings, least_grave(invocation)) > 0 ? EXIT_DRIFT
-                                                              : EXIT_DONE;
-}
-
-/* With a broker or definitions and no entries, there is nothing else to do. */
-static bool checks_all_queues(const struct invocation *invocation)
-{
-    if (option_text(invocation, &all_option)) {
-        return true;
-    }
-    if (input_is_given(invocation) ||
-        !(asks_broker(invocation) ||
-          option_text(invocation, &option_definitions))) {
-        return false;
-    }
-    report_warning(&invocation->reporter,
-                   "no lilyq.ini here: assuming '--all-queues'");
-    return true;
+    return found.errors > 0 ||
+                   (found.warnings > 0 &&
+                    style.fails_from < LILYQ_SEVERITY_ERROR) ||
+                   (found.notes > 0 &&
+                    style.fails_from < LILYQ_SEVERITY_WARNING)
+               ? EXIT_DRIFT
+               : EXIT_DONE;
 }
 
 static enum exit_code lint_all_queues(struct invocation *invocation,
@@ -256,8 +171,9 @@ static enum exit_code lint_all_queues(struct invocation *invocation,
 
     if (invocation->options.operand_count > 0 &&
         option_text(invocation, &option_definitions)) {
-        report_error(&invocation->reporter,
-                     "'--all-queues' with '--definitions' takes no other file");
+        command_refuse(
+            invocation,
+            "'--all-queues' with '--definitions' takes no other file");
     } else if (options_absent(invocation, for_entries, why) &&
                options_absent(invocation, policy_name_options, why) &&
                options_absent(invocation, policy_dlq_options, why)) {
@@ -303,11 +219,25 @@ static enum exit_code run_command(struct invocation *invocation)
     if (!names_source(invocation)) {
         input_default_to_definitions(invocation);
     }
-    if (!is_consistent(invocation) || !read_quantities(invocation, &wanted) ||
+    if (!is_consistent(invocation) ||
+        !option_version_text(invocation, &option_broker_version,
+                             &wanted.broker_version) ||
+        !option_duration(invocation, &window_option, MAX_WINDOW_DAYS,
+                         &wanted.max_window_millis) ||
+        !option_bytes(invocation, &disk_option, &wanted.max_disk_bytes) ||
         policy_options_read(invocation, &policies) != EXIT_DONE) {
         return EXIT_INVALID;
     }
-    if (checks_all_queues(invocation)) {
+    if (option_text(invocation, &all_option)) {
+        return lint_all_queues(invocation, &wanted);
+    }
+    /* with a broker or definitions and no entries, nothing else is left to do
+     */
+    if (!input_is_given(invocation) &&
+        (asks_broker(invocation) ||
+         option_text(invocation, &option_definitions))) {
+        report_warning(&invocation->reporter,
+                       "no lilyq.ini here: assuming '--all-queues'");
         return lint_all_queues(invocation, &wanted);
     }
     code = input_plan(invocation);

@@ -42,41 +42,14 @@ static const struct option_row *const options[] = {
     &format_option, &option_input, &option_env, &vhost_option,
     &role_option,   &user_option,  NULL};
 
-static enum lilyq_status render(const struct invocation *invocation,
-                                const char *vhost, struct output *output)
-{
-    const struct lilyq_sink sink = output_sink(output);
-    const struct lilyq_account account = {
-        (enum lilyq_role)option_number(invocation, &role_option),
-        option_text(invocation, &user_option)};
-    const struct lilyq_accounts accounts = {
-        vhost, &account, option_text(invocation, &role_option) ? 1 : 0};
-
-    return lilyq_render_permissions(
-        invocation->run,
-        (enum lilyq_permissions_format)option_number(invocation,
-                                                     &format_option),
-        &accounts, &sink);
-}
-
-static enum exit_code print_permissions(struct invocation *invocation)
-{
-    struct output output = {0};
-    const char *vhost = NULL;
-    enum lilyq_status status = LILYQ_OK;
-    const enum exit_code code =
-        connection_vhost(invocation, &vhost_option, &vhost);
-
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    status = render(invocation, vhost, &output);
-    return rendering_end(invocation, status, &output);
-}
-
 static enum exit_code run_command(struct invocation *invocation)
 {
     static const struct option_row *const user[] = {&user_option, NULL};
+    const struct lilyq_account account = {
+        (enum lilyq_role)option_number(invocation, &role_option),
+        option_text(invocation, &user_option)};
+    struct lilyq_accounts accounts = {
+        NULL, &account, option_text(invocation, &role_option) ? 1 : 0};
     enum exit_code code = EXIT_DONE;
 
     if (!option_text(invocation, &role_option) &&
@@ -84,7 +57,18 @@ static enum exit_code run_command(struct invocation *invocation)
         return EXIT_INVALID;
     }
     code = input_plan(invocation);
-    return code == EXIT_DONE ? print_permissions(invocation) : code;
+    if (code == EXIT_DONE) {
+        code = connection_vhost(invocation, &vhost_option, &accounts.vhost);
+    }
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    return output_rendered(
+        invocation,
+        lilyq_render_permissions(invocation->run,
+                                 (enum lilyq_permissions_format)option_number(
+                                     invocation, &format_option),
+                                 &accounts, &invocation->sink));
 }
 
 const struct command cmd_permissions = {

@@ -69,49 +69,29 @@ static enum lilyq_format format_of(const struct invocation *invocation)
     return (enum lilyq_format)option_number(invocation, &format_option);
 }
 
-/* Whoever loads the plan must not declare external entries either. */
-static void warn_left_out(const struct invocation *invocation)
-{
-    struct lilyq_planned planned;
-
-    lilyq_count_planned(invocation->run, &planned);
-    if (planned.external > 0) {
-        report_warning(
-            &invocation->reporter,
-            "%s not in the %s: others declare external entries",
-            words_count(invocation->arena, planned.external, "external entry"),
-            declarations[format_of(invocation)]);
-    }
-}
-
-static enum exit_code prepare_for_boot(struct invocation *invocation)
-{
-    report_note(
-        &invocation->reporter,
-        "a node that loads definitions at boot creates no default user, and "
-        "this file resets the vhost's description, tags and default queue "
-        "type: see lilyq-plan(1)");
-    return input_conclude(
-        invocation,
-        lilyq_set_option_number(invocation->run, LILYQ_OPTION_AT_BOOT, 1));
-}
-
 static enum exit_code print_plan(struct invocation *invocation,
                                  const struct lilyq_policy_options *policies)
 {
-    const bool declares = declarations[format_of(invocation)] != NULL;
+    const char *const declares = declarations[format_of(invocation)];
     struct lilyq_render_options wanted = {
         .cluster = option_text(invocation, &cluster_option),
         .policies = option_text(invocation, &option_policies) ? policies : NULL,
     };
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
+    struct lilyq_planned planned;
     enum exit_code code =
         declares ? connection_vhost(invocation, &vhost_option, &wanted.vhost)
                  : EXIT_DONE;
 
     if (code == EXIT_DONE && option_text(invocation, &boot_option)) {
-        code = prepare_for_boot(invocation);
+        report_note(
+            &invocation->reporter,
+            "a node that loads definitions at boot creates no default user, "
+            "and "
+            "this file resets the vhost's description, tags and default queue "
+            "type: see lilyq-plan(1)");
+        code = input_conclude(
+            invocation,
+            lilyq_set_option_number(invocation->run, LILYQ_OPTION_AT_BOOT, 1));
     }
     if (code != EXIT_DONE) {
         return code;
@@ -121,12 +101,17 @@ static enum exit_code print_plan(struct invocation *invocation,
         LILYQ_OK) {
         return command_out_of_memory(invocation);
     }
-    code = rendering_end(
-        invocation,
-        lilyq_render(invocation->run, format_of(invocation), &wanted, &sink),
-        &output);
-    if (code == EXIT_DONE && declares) {
-        warn_left_out(invocation);
+    code = output_rendered(invocation,
+                           lilyq_render(invocation->run, format_of(invocation),
+                                        &wanted, &invocation->sink));
+    lilyq_count_planned(invocation->run, &planned);
+    /* whoever loads the plan must not declare external entries either */
+    if (code == EXIT_DONE && declares && planned.external > 0) {
+        report_warning(
+            &invocation->reporter,
+            "%s not in the %s: others declare external entries",
+            words_count(invocation->arena, planned.external, "external entry"),
+            declares);
     }
     if (code == EXIT_DONE && wanted.policies && !definitions_only(invocation)) {
         policy_options_tell(invocation, policies->broker_version);
@@ -156,26 +141,17 @@ static bool is_consistent(const struct invocation *invocation)
                                NEEDS_DECLARATIONS));
     }
     if (!option_text(invocation, &cluster_option)) {
-        report_error(&invocation->reporter,
-                     "'--output kubernetes' needs '--cluster NAME', the "
-                     "RabbitmqCluster to declare the topology on");
+        command_refuse(invocation,
+                       "'--output kubernetes' needs '--cluster NAME', the "
+                       "RabbitmqCluster to declare the topology on");
         return false;
     }
     return true;
 }
 
-/* Entries are the same in every virtual host. */
-static bool is_vhost_used(const struct invocation *invocation)
-{
-    static const struct option_row *const rows[] = {&vhost_option, NULL};
-
-    return declarations[format_of(invocation)] ||
-           definitions_file(invocation) ||
-           options_absent(invocation, rows, NEEDS_DECLARATIONS);
-}
-
 static enum exit_code run_command(struct invocation *invocation)
 {
+    static const struct option_row *const vhost[] = {&vhost_option, NULL};
     struct lilyq_policy_options policies;
     enum exit_code code = EXIT_DONE;
 
@@ -184,7 +160,10 @@ static enum exit_code run_command(struct invocation *invocation)
         return EXIT_INVALID;
     }
     code = input_plan(invocation);
-    if (code == EXIT_DONE && !is_vhost_used(invocation)) {
+    /* entries are the same in every virtual host */
+    if (code == EXIT_DONE && !declarations[format_of(invocation)] &&
+        !definitions_file(invocation) &&
+        !options_absent(invocation, vhost, NEEDS_DECLARATIONS)) {
         return EXIT_INVALID;
     }
     if (code == EXIT_DONE && option_text(invocation, &option_policies)) {

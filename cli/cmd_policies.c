@@ -28,54 +28,15 @@ static const struct option_row *const options[] = {
 static const struct option_row *const native_options[] = {&native_retry_option,
                                                           NULL};
 
-static void report_native(const struct invocation *invocation)
-{
-    report_note(&invocation->reporter,
-                "native retry needs RabbitMQ 4.3 or later, and queues of its "
-                "own: it cannot share a queue with v2");
-}
-
-static enum exit_code print_policies(struct invocation *invocation,
-                                     const struct lilyq_policy_options *wanted)
-{
-    const unsigned format = option_number(invocation, &format_option);
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
-    const char *vhost = NULL;
-    enum lilyq_status status = LILYQ_OK;
-    enum exit_code code = connection_vhost(invocation, &vhost_option, &vhost);
-
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    status = lilyq_render_policies(invocation->run,
-                                   (enum lilyq_policies_format)format, vhost,
-                                   wanted, &sink);
-    code = rendering_end(invocation, status, &output);
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    if (wanted->native_retry) {
-        report_native(invocation);
-    } else {
-        policy_options_tell(invocation, wanted->broker_version);
-    }
-    return EXIT_DONE;
-}
-
-/* Native retry has no DLQ of its own, so no option for DLQs applies. */
-static bool is_consistent(const struct invocation *invocation)
-{
-    return option_excludes(invocation, &native_retry_option,
-                           policy_dlq_options);
-}
-
 static enum exit_code run_command(struct invocation *invocation)
 {
     struct lilyq_policy_options wanted;
+    const char *vhost = NULL;
     enum exit_code code = policy_options_read(invocation, &wanted);
 
-    if (code != EXIT_DONE || !is_consistent(invocation)) {
+    /* native retry has no DLQ of its own */
+    if (code != EXIT_DONE || !option_excludes(invocation, &native_retry_option,
+                                              policy_dlq_options)) {
         return EXIT_INVALID;
     }
     wanted.native_retry = option_text(invocation, &native_retry_option) != NULL;
@@ -83,7 +44,26 @@ static enum exit_code run_command(struct invocation *invocation)
     if (code == EXIT_DONE) {
         code = policy_options_complete(invocation, &wanted);
     }
-    return code == EXIT_DONE ? print_policies(invocation, &wanted) : code;
+    if (code == EXIT_DONE) {
+        code = connection_vhost(invocation, &vhost_option, &vhost);
+    }
+    if (code == EXIT_DONE) {
+        code = output_rendered(
+            invocation,
+            lilyq_render_policies(invocation->run,
+                                  (enum lilyq_policies_format)option_number(
+                                      invocation, &format_option),
+                                  vhost, &wanted, &invocation->sink));
+    }
+    if (code == EXIT_DONE && wanted.native_retry) {
+        report_note(
+            &invocation->reporter,
+            "native retry needs RabbitMQ 4.3 or later, and queues of its "
+            "own: it cannot share a queue with v2");
+    } else if (code == EXIT_DONE) {
+        policy_options_tell(invocation, wanted.broker_version);
+    }
+    return code;
 }
 
 const struct command cmd_policies = {

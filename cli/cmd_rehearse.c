@@ -58,43 +58,14 @@ static bool read_options(const struct invocation *invocation,
                            &out->tolerance_millis);
 }
 
-static enum exit_code print_cases(struct invocation *invocation)
-{
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
-    const enum lilyq_status status = lilyq_render_rehearsal(
-        invocation->run,
-        (enum lilyq_rehearsal_format)option_number(invocation, &format_option),
-        &sink);
-
-    return rendering_end(invocation, status, &output);
-}
-
-static enum exit_code conclude(const struct invocation *invocation,
-                               const struct lilyq_rehearsal *rehearsal)
-{
-    const struct reporter *const reporter = &invocation->reporter;
-    const char *const cases =
-        words_count(invocation->arena, rehearsal->cases, "case");
-    const char *const time = words_time(invocation->arena, rehearsal->millis);
-
-    if (rehearsal->failed == 0) {
-        report_note(reporter, "%s passed on %s in %s", cases, rehearsal->broker,
-                    time);
-        return EXIT_DONE;
-    }
-    report_error(reporter, "%zu of %s failed on %s in %s", rehearsal->failed,
-                 cases, rehearsal->broker, time);
-    return EXIT_DRIFT;
-}
-
 static enum exit_code rehearse(struct invocation *invocation,
                                const struct lilyq_rehearse_options *wanted)
 {
     struct lilyq_rehearsal rehearsal;
     struct target target;
     struct watch watch;
-    enum lilyq_status status = LILYQ_OK;
+    const char *cases = NULL;
+    const char *time = NULL;
     enum exit_code code = connection_find(invocation, &target);
 
     if (code != EXIT_DONE) {
@@ -102,13 +73,31 @@ static enum exit_code rehearse(struct invocation *invocation,
     }
     interrupt_hold(&invocation->reporter);
     watch_begin(&watch, invocation);
-    status = lilyq_rehearse(invocation->run, &target.connection, wanted,
-                            &watch.hooks, &rehearsal);
-    code = watch_outcome(invocation, &watch, status, "rehearsed");
+    code = watch_outcome(invocation, &watch,
+                         lilyq_rehearse(invocation->run, &target.connection,
+                                        wanted, &watch.hooks, &rehearsal),
+                         "rehearsed");
     if (code == EXIT_DONE) {
-        code = print_cases(invocation);
+        code = output_rendered(
+            invocation,
+            lilyq_render_rehearsal(invocation->run,
+                                   (enum lilyq_rehearsal_format)option_number(
+                                       invocation, &format_option),
+                                   &invocation->sink));
     }
-    return code == EXIT_DONE ? conclude(invocation, &rehearsal) : code;
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    cases = words_count(invocation->arena, rehearsal.cases, "case");
+    time = words_time(invocation->arena, rehearsal.millis);
+    if (rehearsal.failed == 0) {
+        report_note(&invocation->reporter, "%s passed on %s in %s", cases,
+                    rehearsal.broker, time);
+        return EXIT_DONE;
+    }
+    report_error(&invocation->reporter, "%zu of %s failed on %s in %s",
+                 rehearsal.failed, cases, rehearsal.broker, time);
+    return EXIT_DRIFT;
 }
 
 static enum exit_code run_command(struct invocation *invocation)

@@ -28,9 +28,8 @@ const char *command_verb(const struct command *command,
                : NULL;
 }
 
-/* Lists the names in a group, with NULL at the end. */
-static size_t list_verbs(const struct command *group,
-                         const char *out[COMMAND_COUNT + 1])
+size_t command_verbs(const struct command *group,
+                     const char *out[COMMAND_COUNT + 1])
 {
     size_t count = 0;
 
@@ -49,7 +48,7 @@ static size_t list_verbs(const struct command *group,
 static const char *guess(const struct command *group, const char *name)
 {
     const char *names[COMMAND_COUNT + 1];
-    const size_t count = list_verbs(group, names);
+    const size_t count = command_verbs(group, names);
 
     if (!group &&
         (lq_str_equal(name, "validate") || lq_str_equal(name, "check"))) {
@@ -69,14 +68,11 @@ const struct command *command_find(const struct invocation *invocation,
                                    const struct command *group,
                                    const char *name)
 {
-    const char *const shown = words_shown(invocation->arena, name);
     const char *near = NULL;
     const char *problem = NULL;
 
     for (size_t i = 0; i < COMMAND_COUNT; ++i) {
-        const char *const verb = command_verb(commands[i], group);
-
-        if (verb && lq_str_equal(verb, name)) {
+        if (lq_str_equal_or_null(command_verb(commands[i], group), name)) {
             return commands[i];
         }
     }
@@ -84,14 +80,13 @@ const struct command *command_find(const struct invocation *invocation,
                                                    : guess(group, name);
     problem = group
                   ? lq_format(invocation->arena, "'%s' has no command '%s'",
-                              group->name, shown)
-                  : lq_format(invocation->arena, "unknown command '%s'", shown);
+                              group->name, name)
+                  : lq_format(invocation->arena, "unknown command '%s'", name);
     if (near) {
-        report_error(&invocation->reporter, "%s; did you mean '%s'?", problem,
-                     near);
+        command_refuse(invocation, "%s; did you mean '%s'?", problem, near);
     } else {
-        report_error(&invocation->reporter, "%s, see 'lilyq help%s%s'", problem,
-                     group ? " " : "", group ? group->name : "");
+        command_refuse(invocation, "%s, see 'lilyq help%s%s'", problem,
+                       group ? " " : "", group ? group->name : "");
     }
     return NULL;
 }
@@ -101,16 +96,29 @@ enum exit_code command_missing(const struct invocation *invocation)
     const struct command *const group = invocation->command;
     const char *names[COMMAND_COUNT + 1];
 
-    (void)list_verbs(group, names);
-    if (group) {
-        report_error(&invocation->reporter,
-                     "'%s' needs a command: %s; see 'lilyq help %s'",
-                     group->name, words_or(invocation->arena, names),
-                     group->name);
-    } else {
-        report_error(&invocation->reporter,
-                     "no command given: %s; see 'lilyq help'",
-                     words_or(invocation->arena, names));
+    command_verbs(group, names);
+    return group
+               ? command_refuse(invocation,
+                                "'%s' needs a command: %s; see 'lilyq help %s'",
+                                group->name, words_or(invocation->arena, names),
+                                group->name)
+               : command_refuse(invocation,
+                                "no command given: %s; see 'lilyq help'",
+                                words_or(invocation->arena, names));
+}
+
+enum exit_code command_refuse(const struct invocation *invocation,
+                              const char *format, ...)
+{
+    struct lq_arena *const arena = invocation->arena;
+    const char *text = NULL;
+    va_list args;
+
+    va_start(args, format);
+    text = words_shown(arena, lq_vformat(arena, format, args));
+    va_end(args);
+    if (!arena->failed) { /* or command_line_run() reports that */
+        report_error(&invocation->reporter, "%s", text);
     }
     return EXIT_INVALID;
 }

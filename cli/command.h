@@ -10,12 +10,19 @@
 
 struct lq_key;
 
+/* Standard output, with its first failure. */
+struct output {
+    int error; /* an errno; 0: none so far */
+};
+
 /* One run of the program. */
 struct invocation {
     struct lq_arena *arena;
     const struct command *command; /* NULL before the command's name */
     struct options options;
     struct reporter reporter;
+    struct output output;
+    struct lilyq_sink sink; /* what the library writes to `output` with */
     struct lilyq *run;      /* what input_plan() planned; NULL before */
     const char *saved_plan; /* the file of an OPERAND_PLAN, or NULL */
     size_t shown;           /* how many of its problems the user has seen */
@@ -65,6 +72,10 @@ extern const struct command *const commands[COMMAND_COUNT];
 const char *command_verb(const struct command *command,
                          const struct command *group);
 
+/* Lists the names in a group, with NULL at the end; returns how many. */
+size_t command_verbs(const struct command *group,
+                     const char *out[COMMAND_COUNT + 1]);
+
 /*
  * The command of that name in a group, or with NULL, in none. Reports an
  * unknown name, and returns NULL.
@@ -84,6 +95,14 @@ enum exit_code command_missing(const struct invocation *invocation);
  * MCP server. In main.c.
  */
 enum exit_code command_line_run(int argc, char **argv, bool for_agent);
+
+/*
+ * Reports what is wrong with the command line or the configuration, and returns
+ * EXIT_INVALID. It makes the text printable, as lq_error() does.
+ */
+enum exit_code command_refuse(const struct invocation *invocation,
+                              const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
 /* Reports that memory ran out. */
 enum exit_code command_out_of_memory(const struct invocation *invocation);

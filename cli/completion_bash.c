@@ -115,28 +115,6 @@ static const char *const tail =
     "\n"
     "complete -F _lilyq lilyq\n";
 
-static void print_words(struct output *output, const char *const *words)
-{
-    for (size_t i = 0; words[i]; ++i) {
-        output_format(output, "%s%s", i ? " " : "", words[i]);
-    }
-}
-
-/* The names in a group, or with NULL those in none. */
-static void print_commands(struct output *output, const struct command *group)
-{
-    const char *gap = "";
-
-    for (size_t i = 0; i < COMMAND_COUNT; ++i) {
-        const char *const verb = command_verb(commands[i], group);
-
-        if (verb) {
-            output_format(output, "%s%s", gap, verb);
-            gap = " ";
-        }
-    }
-}
-
 /* A command of a group has two words. */
 static void print_groups(struct output *output)
 {
@@ -178,26 +156,12 @@ static void print_value_case(struct output *output, const char *command,
     } else if (row->kind == OPTION_ENVIRONMENT) {
         output_text(output, "names=environments ;;\n");
     } else if (row->choices) {
-        output_text(output, "words='");
-        print_words(output, row->choices);
-        output_text(output, row->kind == OPTION_CHOICES
-                                ? "' before=${current%\"${current##*,}\"} ;;\n"
-                                : "' ;;\n");
+        completion_words(output, "words='", row->choices,
+                         row->kind == OPTION_CHOICES
+                             ? "' before=${current%\"${current##*,}\"} ;;\n"
+                             : "' ;;\n");
     } else {
         output_text(output, "return ;;\n");
-    }
-}
-
-static void print_value_cases(struct output *output)
-{
-    for (size_t c = 0; c < COMMAND_COUNT; ++c) {
-        const struct option_row *row = NULL;
-
-        for (size_t i = 0; (row = option_at(commands[c], i)); ++i) {
-            if (row->kind != OPTION_FLAG) {
-                print_value_case(output, commands[c]->name, row);
-            }
-        }
     }
 }
 
@@ -212,8 +176,11 @@ static void print_options(struct output *output, const struct command *command)
 
 static void print_operands(struct output *output, const struct command *command)
 {
+    const char *verbs[COMMAND_COUNT + 1];
+
     switch (command->operands) {
     case OPERAND_NONE:
+        output_text(output, ":");
         break;
     case OPERAND_FILES:
     case OPERAND_PLAN:
@@ -223,46 +190,49 @@ static void print_operands(struct output *output, const struct command *command)
         output_text(output, "files=1 names=queues");
         break;
     case OPERAND_COMMAND:
-        output_text(output, "words='");
-        print_commands(output, NULL);
-        output_text(output, "'");
-        break;
     case OPERAND_VERB:
-        output_text(output, "words='");
-        print_commands(output, command);
-        output_text(output, "'");
+        command_verbs(command->operands == OPERAND_VERB ? command : NULL,
+                      verbs);
+        completion_words(output, "words='", verbs, "'");
         break;
     case OPERAND_SHELL:
-        output_text(output, "words='");
-        print_words(output, completion_shells);
-        output_text(output, "'");
+        completion_words(output, "words='", completion_shells, "'");
         break;
     }
 }
 
 void completion_bash(struct output *output)
 {
+    const struct option_row *row = NULL;
+    const char *verbs[COMMAND_COUNT + 1];
+
     output_text(output, helpers);
     output_text(output, head);
     print_groups(output);
-    print_value_cases(output);
-    output_text(output, "    :*) words='");
-    print_commands(output, NULL);
-    output_text(output, " ");
+    for (size_t c = 0; c < COMMAND_COUNT; ++c) {
+        for (size_t i = 0; (row = option_at(commands[c], i)); ++i) {
+            if (row->kind != OPTION_FLAG) {
+                print_value_case(output, commands[c]->name, row);
+            }
+        }
+    }
+    command_verbs(NULL, verbs);
+    completion_words(output, "    :*) words='", verbs, " ");
     print_options(output, NULL);
     output_text(output, "' ;;\n");
     for (size_t c = 0; c < COMMAND_COUNT; ++c) {
-        output_format(output, "    '%s':*)\n        ", commands[c]->name);
-        output_text(output, "if [[ $current == -* ]]; then\n"
-                            "            words='");
+        output_format(output,
+                      "    '%s':*)\n"
+                      "        if [[ $current == -* ]]; then\n"
+                      "            words='",
+                      commands[c]->name);
         print_options(output, commands[c]);
         output_text(output, "'\n"
                             "        else\n"
                             "            ");
         print_operands(output, commands[c]);
-        output_text(output,
-                    commands[c]->operands == OPERAND_NONE ? ":\n" : "\n");
-        output_text(output, "        fi\n"
+        output_text(output, "\n"
+                            "        fi\n"
                             "        ;;\n");
     }
     output_text(output, tail);

@@ -1,6 +1,8 @@
 #include "command.h"
 #include "completion.h"
 
+#include <string.h>
+
 /* Holds when the command line's command is the one named, or none if "". */
 static const char *const head =
     "# fish completion for lilyq, from 'lilyq completion fish'\n"
@@ -45,33 +47,20 @@ static const char *const head =
     "\n"
     "complete -c lilyq -f\n";
 
-static void print_quoted(struct output *output, const char *text)
+/* Ends a line with its description. */
+static void end_line(struct output *output, const char *text)
 {
-    output_text(output, "'");
+    output_text(output, " -d '");
     for (; *text; ++text) {
-        if (*text == '\'' || *text == '\\') {
-            output_text(output, "\\");
-        }
-        output_bytes(output, text, 1);
+        output_format(output, "%s%c", strchr("'\\", *text) ? "\\" : "", *text);
     }
-    output_text(output, "'");
+    output_text(output, "'\n");
 }
 
 static void begin(struct output *output, const char *command)
 {
     output_format(output, "complete -c lilyq -n '__lilyq_command_is \"%s\"'",
                   command);
-}
-
-static void print_choices(struct output *output, const struct option_row *row)
-{
-    const bool several = row->kind == OPTION_CHOICES;
-
-    output_text(output, several ? " -a '(__lilyq_several" : " -a '");
-    for (size_t i = 0; row->choices[i]; ++i) {
-        output_format(output, "%s%s", i || several ? " " : "", row->choices[i]);
-    }
-    output_text(output, several ? ")'" : "'");
 }
 
 static void print_option(struct output *output, const char *command,
@@ -92,12 +81,12 @@ static void print_option(struct output *output, const char *command,
     } else if (row->kind == OPTION_ENVIRONMENT) {
         output_text(output, " -a '(__lilyq_names environments)'");
     }
-    if (row->choices) {
-        print_choices(output, row);
+    if (row->kind == OPTION_CHOICES) {
+        completion_words(output, " -a '(__lilyq_several ", row->choices, ")'");
+    } else if (row->choices) {
+        completion_words(output, " -a '", row->choices, "'");
     }
-    output_text(output, " -d ");
-    print_quoted(output, row->help);
-    output_text(output, "\n");
+    end_line(output, row->help);
 }
 
 static void print_options(struct output *output, const struct command *command)
@@ -118,22 +107,10 @@ static void print_commands(struct output *output, const char *command,
 
         if (verb) {
             begin(output, command);
-            output_format(output, " -a %s -d ", verb);
-            print_quoted(output, commands[i]->summary);
-            output_text(output, "\n");
+            output_format(output, " -a %s", verb);
+            end_line(output, commands[i]->summary);
         }
     }
-}
-
-static void print_groups(struct output *output)
-{
-    output_text(output, "set -g __lilyq_groups");
-    for (size_t i = 0; i < COMMAND_COUNT; ++i) {
-        if (commands[i]->operands == OPERAND_VERB) {
-            output_format(output, " %s", commands[i]->name);
-        }
-    }
-    output_text(output, "\n");
 }
 
 static void print_operands(struct output *output, const struct command *command)
@@ -168,7 +145,13 @@ static void print_operands(struct output *output, const struct command *command)
 void completion_fish(struct output *output)
 {
     output_text(output, head);
-    print_groups(output);
+    output_text(output, "set -g __lilyq_groups");
+    for (size_t i = 0; i < COMMAND_COUNT; ++i) {
+        if (commands[i]->operands == OPERAND_VERB) {
+            output_format(output, " %s", commands[i]->name);
+        }
+    }
+    output_text(output, "\n");
     print_commands(output, "", NULL);
     print_options(output, NULL);
     for (size_t c = 0; c < COMMAND_COUNT; ++c) {

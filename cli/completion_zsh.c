@@ -1,6 +1,8 @@
 #include "command.h"
 #include "completion.h"
 
+#include <string.h>
+
 static const char *const head =
     "#compdef lilyq\n"
     "# zsh completion for lilyq, from 'lilyq completion zsh'\n"
@@ -27,54 +29,16 @@ static const char *const tail = "    esac\n"
                                 "    compdef _lilyq lilyq\n"
                                 "fi\n";
 
-/* Text inside single quotes, where `special` characters need a backslash. */
+/* Text inside single quotes and brackets of _arguments. */
 static void print_quoted(struct output *output, const char *text)
 {
     for (; *text; ++text) {
-        switch (*text) {
-        case '\'':
+        if (*text == '\'') {
             output_text(output, "'\\''");
-            break;
-        case '[':
-        case ']':
-        case ':':
-        case '\\':
-            output_format(output, "\\%c", *text);
-            break;
-        default:
-            output_bytes(output, text, 1);
+        } else {
+            output_format(output, "%s%c", strchr("[]:\\", *text) ? "\\" : "",
+                          *text);
         }
-    }
-}
-
-static void print_choices(struct output *output, const struct option_row *row)
-{
-    const bool several = row->kind == OPTION_CHOICES;
-
-    output_text(output, several ? "_values -s , value" : "(");
-    for (size_t i = 0; row->choices[i]; ++i) {
-        output_format(output, "%s%s", i || several ? " " : "", row->choices[i]);
-    }
-    output_text(output, several ? "" : ")");
-}
-
-/* ":FORMAT:(json tree)", or nothing for a flag */
-static void print_action(struct output *output, const struct option_row *row)
-{
-    if (row->kind == OPTION_FLAG) {
-        return;
-    }
-    output_format(output, ":%s:", row->metavar);
-    if (option_is_file(row)) {
-        output_text(output, "_files");
-    } else if (row->kind == OPTION_QUEUES) {
-        output_text(output, "{_lilyq_names queues}");
-    } else if (row->kind == OPTION_ENVIRONMENT) {
-        output_text(output, "{_lilyq_names environments}");
-    } else if (row->choices) {
-        print_choices(output, row);
-    } else {
-        output_text(output, " ");
     }
 }
 
@@ -94,7 +58,22 @@ static void print_option(struct output *output, const struct option_row *row)
     }
     print_quoted(output, row->help);
     output_text(output, "]");
-    print_action(output, row);
+    if (row->kind != OPTION_FLAG) {
+        output_format(output, ":%s:", row->metavar);
+    }
+    if (option_is_file(row)) {
+        output_text(output, "_files");
+    } else if (row->kind == OPTION_QUEUES) {
+        output_text(output, "{_lilyq_names queues}");
+    } else if (row->kind == OPTION_ENVIRONMENT) {
+        output_text(output, "{_lilyq_names environments}");
+    } else if (row->kind == OPTION_CHOICES) {
+        completion_words(output, "_values -s , value ", row->choices, "");
+    } else if (row->choices) {
+        completion_words(output, "(", row->choices, ")");
+    } else if (row->kind != OPTION_FLAG) {
+        output_text(output, " ");
+    }
     output_text(output, "' \\\n");
 }
 
@@ -131,16 +110,6 @@ static void print_list(struct output *output, const struct command *group)
                         "\n");
 }
 
-static void print_lists(struct output *output)
-{
-    print_list(output, NULL);
-    for (size_t i = 0; i < COMMAND_COUNT; ++i) {
-        if (commands[i]->operands == OPERAND_VERB) {
-            print_list(output, commands[i]);
-        }
-    }
-}
-
 static void print_operands(struct output *output, const struct command *command)
 {
     switch (command->operands) {
@@ -169,11 +138,8 @@ static void print_operands(struct output *output, const struct command *command)
                       command->name);
         break;
     case OPERAND_SHELL:
-        output_text(output, "            '1:shell:(");
-        for (size_t i = 0; completion_shells[i]; ++i) {
-            output_format(output, "%s%s", i ? " " : "", completion_shells[i]);
-        }
-        output_text(output, ")'\n");
+        completion_words(output, "            '1:shell:(", completion_shells,
+                         ")'\n");
         break;
     }
 }
@@ -211,7 +177,12 @@ static void print_group(struct output *output, const struct command *group)
 void completion_zsh(struct output *output)
 {
     output_text(output, head);
-    print_lists(output);
+    print_list(output, NULL);
+    for (size_t i = 0; i < COMMAND_COUNT; ++i) {
+        if (commands[i]->operands == OPERAND_VERB) {
+            print_list(output, commands[i]);
+        }
+    }
     output_text(output, "_lilyq() {\n"
                         "    local curcontext=$curcontext state line\n"
                         "    typeset -A opt_args\n"

@@ -3,6 +3,7 @@
 #include "address.h"
 #include "base/text.h"
 #include "consumer.h"
+#include "definitions.h"
 #include "input.h"
 #include "policy.h"
 #include "secret.h"
@@ -277,25 +278,6 @@ static enum lilyq_status locate(const struct search *search, const char *url,
                               : status;
 }
 
-/* Finds the addresses and vhost that the named environment has. */
-static enum exit_code locate_environment(const struct search *search,
-                                         struct lilyq_target *out)
-{
-    struct invocation *const invocation = search->invocation;
-    const char *url = NULL;
-    enum exit_code code = secret_resolve(invocation, &search->file_url, &url);
-
-    if (code == EXIT_DONE) {
-        code = input_conclude(invocation,
-                              locate(search, url, search->file_url.place, out));
-    }
-    if (code == EXIT_DONE && search->file_vhost.place &&
-        !option_text(invocation, &option_vhost)) {
-        code = secret_resolve(invocation, &search->file_vhost, &out->vhost);
-    }
-    return code;
-}
-
 /* Refuses an application's variable that leads away from the environment. */
 static enum exit_code check_variable(const struct search *search,
                                      const char *name)
@@ -304,8 +286,17 @@ static enum exit_code check_variable(const struct search *search,
     struct lq_arena *const arena = invocation->arena;
     struct lilyq_target wanted;
     struct lilyq_target given;
-    enum exit_code code = locate_environment(search, &wanted);
+    const char *url = NULL;
+    enum exit_code code = secret_resolve(invocation, &search->file_url, &url);
 
+    if (code == EXIT_DONE) {
+        code = input_conclude(
+            invocation, locate(search, url, search->file_url.place, &wanted));
+    }
+    if (code == EXIT_DONE && search->file_vhost.place &&
+        !option_text(invocation, &option_vhost)) {
+        code = secret_resolve(invocation, &search->file_vhost, &wanted.vhost);
+    }
     if (code == EXIT_DONE) {
         code = input_conclude(invocation,
                               locate(search, variable(name), name, &given));
@@ -319,18 +310,16 @@ static enum exit_code check_variable(const struct search *search,
     if (address_is_among(arena, &given, &wanted)) {
         return arena->failed ? command_out_of_memory(invocation) : EXIT_DONE;
     }
-    report_error(&invocation->reporter,
-                 "%s contradicts environment '%s'; nothing was done", name,
-                 words_shown(arena, search->environment));
-    report_error(&invocation->reporter, "%s: %s vhost '%s'", name,
-                 given.addresses, words_shown(arena, given.vhost));
-    report_error(&invocation->reporter, "%s: %s vhost '%s'",
-                 environment_place(search), wanted.addresses,
-                 words_shown(arena, wanted.vhost));
-    report_error(&invocation->reporter,
-                 "unset %s, or choose the broker with '--url' or " URL_VARIABLE,
-                 name);
-    return EXIT_INVALID;
+    command_refuse(invocation,
+                   "%s contradicts environment '%s'; nothing was done", name,
+                   search->environment);
+    command_refuse(invocation, "%s: %s vhost '%s'", name, given.addresses,
+                   given.vhost);
+    command_refuse(invocation, "%s: %s vhost '%s'", environment_place(search),
+                   wanted.addresses, wanted.vhost);
+    return command_refuse(
+        invocation,
+        "unset %s, or choose the broker with '--url' or " URL_VARIABLE, name);
 }
 
 /* Whether a setting is from [broker], and not from an environment. */
@@ -386,15 +375,6 @@ static bool is_readable(const char *path)
     return path && !secret_is_missing(&file);
 }
 
-/* Whether the section has a password at hand, other than guest's default. */
-static bool has_own_password(const struct search *search, const char *url,
-                             const struct lilyq_target *target)
-{
-    return search->file_password.place
-               ? is_readable(peek(search, NULL, &search->file_password))
-               : target->has_password && strchr(url, '@');
-}
-
 /* Finds how a URL of higher rank relates to the section's. */
 static void compare_with_section(struct search *search, const char *url)
 {
@@ -416,19 +396,13 @@ static void compare_with_section(struct search *search, const char *url)
         search->sources.match = lq_str_equal(given.username, wanted.username)
                                     ? MATCH_LOGIN
                                     : MATCH_BROKER;
+        /* guest's default is no password of the section's own */
         search->sources.section_can_log_in =
             (search->sources.match != MATCH_LOGIN || !given.has_password) &&
-            has_own_password(search, section.url, &wanted);
+            (search->file_password.place
+                 ? is_readable(peek(search, NULL, &search->file_password))
+                 : wanted.has_password && strchr(section.url, '@'));
     }
-}
-
-/* Whether two sections have the URLs, or one only passes the variable on. */
-static bool are_apart(const struct lilyq_setting *url,
-                      const struct lilyq_setting *management)
-{
-    return is_shared(url) != is_shared(management) ||
-           (management->kind == LILYQ_SETTING_VARIABLE &&
-            lq_str_equal(management->text, MANAGEMENT_VARIABLE));
 }
 
 /*
@@ -437,56 +411,44 @@ static bool are_apart(const struct lilyq_setting *url,
  */
 static enum exit_code check_shared_vhost(const struct search *search)
 {
-    struct invocation *const invocation = search->invocation;
-    struct lilyq_connection own = {.username = "", .password = ""};
-    struct lilyq_target target;
     const char *shared = NULL;
+    const char *url = NULL;
+    const char *own = NULL;
 
     if (search->choice.vhost == SOURCE_SECTION &&
         is_shared(&search->file_vhost) && !is_shared(&search->file_url)) {
         shared = peek(search, NULL, &search->file_vhost);
-        own.url = peek(search, NULL, &search->file_url);
+        url = peek(search, NULL, &search->file_url);
     }
-    if (!shared || !own.url || !address_find(invocation->arena, own, &target) ||
-        !*target.vhost || lq_str_equal(target.vhost, "/") ||
-        lq_str_equal(target.vhost, shared)) {
+    own = shared && url ? address_vhost(search->invocation->arena, url) : NULL;
+    if (!own || !*own || lq_str_equal(own, "/") || lq_str_equal(own, shared)) {
         return EXIT_DONE;
     }
-    report_error(
-        &invocation->reporter,
+    return command_refuse(
+        search->invocation,
         "%s names vhost '%s', but %s is '%s': give the environment a 'vhost' "
         "of its own",
-        search->file_url.place, words_shown(invocation->arena, target.vhost),
-        search->file_vhost.place, words_shown(invocation->arena, shared));
-    return EXIT_INVALID;
+        search->file_url.place, own, search->file_vhost.place, shared);
 }
 
 static enum exit_code choose(struct search *search)
 {
     const char *const url =
         search->application ? variable(search->application) : own_url(search);
+    const struct lilyq_setting *const management = &search->file_management;
 
-    if (url && search->file_management.place) {
+    if (url && management->place) {
         compare_with_section(search, url);
     }
     search->sources.parts[SOURCE_LILY] =
         consumer_has_url(search->invocation) ? PART_URL : 0;
+    /* two sections have the URLs, or one only passes the variable on */
     search->sources.section_is_split =
-        are_apart(&search->file_url, &search->file_management);
+        is_shared(&search->file_url) != is_shared(management) ||
+        (management->kind == LILYQ_SETTING_VARIABLE &&
+         lq_str_equal(management->text, MANAGEMENT_VARIABLE));
     search->choice = target_choose(&search->sources);
     return check_shared_vhost(search);
-}
-
-static void take_own_url(struct search *search, const char *source)
-{
-    search->url = own_url(search);
-    search->source = source;
-    if (environment_place(search)) {
-        report_note(&search->invocation->reporter,
-                    "%s overrides environment '%s' (%s)", source,
-                    words_shown(search->invocation->arena, search->environment),
-                    environment_place(search));
-    }
 }
 
 /* Takes the URL from the chosen source. */
@@ -494,10 +456,17 @@ static enum exit_code find_url_text(struct search *search)
 {
     switch (search->choice.url) {
     case SOURCE_OPTION:
-        take_own_url(search, "--url");
-        break;
     case SOURCE_VARIABLE:
-        take_own_url(search, URL_VARIABLE);
+        search->url = own_url(search);
+        search->source =
+            search->choice.url == SOURCE_OPTION ? "--url" : URL_VARIABLE;
+        if (environment_place(search)) {
+            report_note(
+                &search->invocation->reporter,
+                "%s overrides environment '%s' (%s)", search->source,
+                words_shown(search->invocation->arena, search->environment),
+                environment_place(search));
+        }
         break;
     case SOURCE_APPLICATION:
         search->source = search->application;
@@ -573,16 +542,16 @@ static enum exit_code take(const struct search *search,
                : EXIT_DONE;
 }
 
-static enum exit_code find_vhost(struct search *search)
+static enum exit_code find_vhost_and_user(struct search *search)
 {
-    return take(search, search->choice.vhost, &option_vhost,
-                &search->file_vhost, &search->found->vhost);
-}
+    const enum exit_code code =
+        take(search, search->choice.vhost, &option_vhost, &search->file_vhost,
+             &search->found->vhost);
 
-static enum exit_code find_user(struct search *search)
-{
-    return take(search, search->choice.username, &username_option,
-                &search->file_username, &search->found->username);
+    return code == EXIT_DONE
+               ? take(search, search->choice.username, &username_option,
+                      &search->file_username, &search->found->username)
+               : code;
 }
 
 /* Whether the run logs in as the broker's user. */
@@ -653,31 +622,23 @@ static void note_management_variable(const struct search *search)
     }
 }
 
-static enum exit_code find_management_text(struct search *search,
-                                           const char **out)
-{
-    const enum target_source source = search->choice.management;
-
-    note_management_variable(search);
-    if (source == SOURCE_VARIABLE) {
-        search->management_source = MANAGEMENT_VARIABLE;
-        *out = variable(MANAGEMENT_VARIABLE);
-        return EXIT_DONE;
-    }
-    search->management_source = source == SOURCE_OPTION
-                                    ? "--management-url"
-                                    : search->file_management.place;
-    return take(search, source, &option_management_url,
-                &search->file_management, out);
-}
-
 static enum exit_code find_management(struct search *search)
 {
     const struct reporter *const reporter = &search->invocation->reporter;
     const struct lilyq_url *url = NULL;
-    const char *text = NULL;
-    enum exit_code code = find_management_text(search, &text);
+    const enum target_source source = search->choice.management;
+    const char *text = variable(MANAGEMENT_VARIABLE);
+    enum exit_code code = EXIT_DONE;
 
+    note_management_variable(search);
+    search->management_source = MANAGEMENT_VARIABLE;
+    if (source != SOURCE_VARIABLE) {
+        search->management_source = source == SOURCE_OPTION
+                                        ? "--management-url"
+                                        : search->file_management.place;
+        code = take(search, source, &option_management_url,
+                    &search->file_management, &text);
+    }
     if (code == EXIT_DONE && text) {
         code = input_conclude(
             search->invocation,
@@ -825,119 +786,21 @@ static enum exit_code find_in_consumer(struct search *search)
                : code;
 }
 
-static void warn_insecure(const struct search *search)
-{
-    struct reporter loud = search->invocation->reporter;
-
-    loud.quiet = false;
-    if (!search->found->insecure) {
-        return;
-    }
-    if (names_tls(search)) {
-        report_warning(&loud, "'--insecure': whoever is between here and the "
-                              "broker can read and change everything, the "
-                              "password too");
-    } else {
-        report_warning(
-            &loud,
-            "'--insecure' has no effect without TLS, that is, an amqps:// URL");
-    }
-}
-
-static void find_limits(const struct search *search)
-{
-    const struct invocation *const invocation = search->invocation;
-    struct lilyq_connection *const found = search->found;
-
-    found->connect_timeout_millis =
-        option_number(invocation, &connect_timeout_option) * 1000;
-    found->answer_timeout_millis =
-        option_number(invocation, &answer_timeout_option) * 1000;
-    found->timeout_millis = option_number(invocation, &timeout_option) * 1000;
-    found->wait_millis = option_number(invocation, &wait_option) * 1000;
-    found->insecure = option_text(invocation, &insecure_option) != NULL;
-}
-
-/* "vhost '/' as guest" */
-static const char *name_login(struct lq_arena *arena,
-                              const struct lilyq_target *target)
-{
-    const char *const name =
-        lq_format(arena, "vhost '%s' as %s", words_shown(arena, target->vhost),
-                  target->username ? words_shown(arena, target->username)
-                                   : "the certificate's user");
-
-    return name;
-}
-
-static enum exit_code report_no_password(const struct search *search,
-                                         const struct target *target)
-{
-    const char *others = " or " PASSWORD_VARIABLE;
-
-    if (search->choice.section_counts) {
-        others = ", " PASSWORD_VARIABLE " or [broker] 'password_file'";
-    } else if (search->file_password.place) {
-        others = " or " PASSWORD_VARIABLE
-                 "; [broker] 'password_file' applies only to its own URL";
-    }
-    report_error(&search->invocation->reporter,
-                 "no password for %s %s: use '--password-file'%s",
-                 target->addresses, target->login, others);
-    return EXIT_INVALID;
-}
-
-/* The password as a person types it; NULL: there is nobody, or none. */
-static const char *ask_password(const struct search *search,
-                                const struct target *target)
-{
-    struct lq_arena *const arena = search->invocation->arena;
-
-    return secret_ask(arena, lq_format(arena, "Password for %s %s: ",
-                                       target->addresses, target->login));
-}
-
-/* Finds out where the settings lead. */
-static enum exit_code resolve(const struct search *search,
-                              struct lilyq_target *out)
-{
-
-    return input_conclude(
-        search->invocation,
-        lilyq_resolve(search->invocation->run, search->found, out));
-}
-
-/* A URL that ends in '/' names the virtual host '', which few brokers have. */
-static void warn_no_vhost(const struct search *search,
-                          const struct lilyq_target *target)
-{
-    if (!*target->vhost && !search->found->vhost) {
-        report_warning(&search->invocation->reporter,
-                       "%s: the URL ends in '/', which means vhost '': leave "
-                       "the '/' out for vhost '/'",
-                       search->source);
-    }
-}
-
-/* Those of a definitions file are set without '--policies' too. */
-static bool sets_policies(struct invocation *invocation)
-{
-    int64_t defined = 0;
-
-    (void)lilyq_get_info_number(invocation->run,
-                                LILYQ_INFO_DEFINED_POLICY_COUNT, &defined);
-    return defined > 0 || policy_is_wanted(invocation);
-}
-
 static enum target_use use_of(const struct search *search)
 {
-    const struct command *const command = search->invocation->command;
+    struct invocation *const invocation = search->invocation;
+    const struct command *const command = invocation->command;
 
     if (search->only_looks || command == &cmd_dlq_list) {
         return USE_READ;
     }
     if (command == &cmd_apply) {
-        return sets_policies(search->invocation) ? USE_POLICIES : USE_DECLARE;
+        /* those of a definitions file are set without '--policies' too */
+        return definitions_count(invocation, LILYQ_INFO_DEFINED_POLICY_COUNT) >
+                           0 ||
+                       policy_is_wanted(invocation)
+                   ? USE_POLICIES
+                   : USE_DECLARE;
     }
     return command == &cmd_rehearse ? USE_SCRATCH : USE_SESSION;
 }
@@ -959,29 +822,53 @@ static enum exit_code set_check(const struct search *search,
                                use == USE_DECLARE || use == USE_POLICIES, api));
 }
 
+/* Finds where the settings lead, says so, and asks for a missing password. */
 static enum exit_code settle(const struct search *search, struct target *out)
 {
-    const struct reporter *const reporter = &search->invocation->reporter;
+    struct invocation *const invocation = search->invocation;
+    struct lq_arena *const arena = invocation->arena;
+    const struct reporter *const reporter = &invocation->reporter;
+    struct lilyq_connection *const found = search->found;
+    const char *others = " or " PASSWORD_VARIABLE;
     struct lilyq_target target;
-    const enum exit_code code = resolve(search, &target);
+    const enum exit_code code = input_conclude(
+        invocation, lilyq_resolve(invocation->run, found, &target));
 
     if (code != EXIT_DONE) {
         return code;
     }
     out->addresses = target.addresses;
-    out->login = name_login(search->invocation->arena, &target);
-    warn_no_vhost(search, &target);
-    consumer_compare_vhost(search->invocation, target.vhost);
+    out->login =
+        lq_format(arena, "vhost '%s' as %s", words_shown(arena, target.vhost),
+                  target.username ? words_shown(arena, target.username)
+                                  : "the certificate's user");
+    if (!*target.vhost && !found->vhost) {
+        report_warning(reporter,
+                       "%s: the URL ends in '/', which means vhost '': leave "
+                       "the '/' out for vhost '/'",
+                       search->source);
+    }
+    consumer_compare_vhost(invocation, target.vhost);
     report_detail(reporter, "broker from %s: %s %s", search->source,
                   out->addresses, out->login);
     if (target.management) {
         report_detail(reporter, "management API from %s: %s",
                       search->management_source, target.management);
     }
+    if (search->choice.section_counts) {
+        others = ", " PASSWORD_VARIABLE " or [broker] 'password_file'";
+    } else if (search->file_password.place) {
+        others = " or " PASSWORD_VARIABLE
+                 "; [broker] 'password_file' applies only to its own URL";
+    }
     if (target.username && !target.has_password && needs_password(search)) {
-        search->found->password = ask_password(search, out);
-        if (!search->found->password) {
-            return report_no_password(search, out);
+        found->password = secret_ask(
+            arena, lq_format(arena, "Password for %s %s: ", out->addresses,
+                             out->login));
+        if (!found->password) {
+            return command_refuse(
+                invocation, "no password for %s %s: use '--password-file'%s",
+                out->addresses, out->login, others);
         }
     }
     return target.management ? set_check(search, &target) : EXIT_DONE;
@@ -991,15 +878,24 @@ static enum exit_code find(struct invocation *invocation, bool only_looks,
                            struct target *out)
 {
     static enum exit_code (*const steps[])(struct search *) = {
-        find_parts,    find_application, choose,          find_url,
-        find_vhost,    find_user,        find_management, find_proxy,
-        find_password, note_unused,      find_tls,        find_in_consumer};
+        find_parts,          find_application, choose,          find_url,
+        find_vhost_and_user, find_management,  find_proxy,      find_password,
+        note_unused,         find_tls,         find_in_consumer};
     struct search search = {.invocation = invocation,
                             .found = &out->connection,
                             .only_looks = only_looks};
+    struct reporter loud = invocation->reporter;
     enum exit_code code = EXIT_DONE;
 
-    *out = (struct target){.login = NULL};
+    *out = (struct target){
+        .connection = {
+            .connect_timeout_millis =
+                option_number(invocation, &connect_timeout_option) * 1000,
+            .answer_timeout_millis =
+                option_number(invocation, &answer_timeout_option) * 1000,
+            .timeout_millis = option_number(invocation, &timeout_option) * 1000,
+            .wait_millis = option_number(invocation, &wait_option) * 1000,
+            .insecure = option_text(invocation, &insecure_option) != NULL}};
     for (size_t i = 0; code == EXIT_DONE && i < sizeof(steps) / sizeof(*steps);
          ++i) {
         code = steps[i](&search);
@@ -1007,8 +903,15 @@ static enum exit_code find(struct invocation *invocation, bool only_looks,
     if (code != EXIT_DONE) {
         return code;
     }
-    find_limits(&search);
-    warn_insecure(&search);
+    if (out->connection.insecure) {
+        loud.quiet = false;
+        report_warning(
+            &loud, "'--insecure'%s",
+            names_tls(&search)
+                ? ": whoever is between here and the "
+                  "broker can read and change everything, the password too"
+                : " has no effect without TLS, that is, an amqps:// URL");
+    }
     return settle(&search, out);
 }
 
@@ -1036,26 +939,6 @@ static void note_vhost(const struct search *search, const char *vhost,
                 words_shown(search->invocation->arena, vhost), source);
 }
 
-/* The vhost of the chosen URL, or else of lily.toml; NULL: neither has one. */
-static enum exit_code vhost_of_url(struct search *search, const char **out)
-{
-    struct lilyq_target target;
-    enum exit_code code = find_url_text(search);
-
-    if (code == EXIT_DONE) {
-        code =
-            input_conclude(search->invocation, locate(search, search->url,
-                                                      search->source, &target));
-    }
-    if (code == EXIT_DONE && address_names_vhost(search->url)) {
-        *out = target.vhost;
-        note_vhost(search, *out, search->source);
-    }
-    return code == EXIT_DONE
-               ? consumer_vhost(search->invocation, search->url, out)
-               : code;
-}
-
 /*
  * Finds the first application's variable that has a valid URL. Sets `*assumed`
  * if it skips one that has not.
@@ -1065,8 +948,7 @@ static void find_valid_application(struct search *search, bool *assumed)
     for (const char *const *name = application_variables;
          !own_url(search) && !search->application && *name; ++name) {
         const char *const url = application_url(search, *name);
-        const struct lilyq_connection alone = {
-            .url = url, .username = "", .password = ""};
+
         struct lilyq_target target;
 
         if (url && environment_place(search)) {
@@ -1074,8 +956,7 @@ static void find_valid_application(struct search *search, bool *assumed)
                 &search->invocation->reporter,
                 "%s does not apply to environment '%s'", *name,
                 words_shown(search->invocation->arena, search->environment));
-        } else if (url &&
-                   address_find(search->invocation->arena, alone, &target)) {
+        } else if (url && address_vhost(search->invocation->arena, url)) {
             search->application = *name;
             search->sources.parts[SOURCE_APPLICATION] = PART_URL;
         } else if (url && !search->before_plan) {
@@ -1106,6 +987,7 @@ static bool is_available(const struct search *search,
 static enum exit_code find_named_vhost(struct search *search, bool *assumed,
                                        const char **out)
 {
+    struct lilyq_target target;
     enum exit_code code = find_parts(search);
 
     if (code != EXIT_DONE) {
@@ -1128,24 +1010,31 @@ static enum exit_code find_named_vhost(struct search *search, bool *assumed,
         !is_available(search, &search->file_url, assumed)) {
         search->choice.url = SOURCE_NONE;
     }
-    return vhost_of_url(search, out);
+    code = find_url_text(search);
+    if (code == EXIT_DONE) {
+        code =
+            input_conclude(search->invocation, locate(search, search->url,
+                                                      search->source, &target));
+    }
+    if (code == EXIT_DONE && address_names_vhost(search->url)) {
+        *out = target.vhost;
+        note_vhost(search, *out, search->source);
+    }
+    return code == EXIT_DONE
+               ? consumer_vhost(search->invocation, search->url, out)
+               : code;
 }
 
 enum exit_code connection_named_vhost(struct invocation *invocation,
                                       const char **out)
 {
-    const struct options *const given = &invocation->options;
+
     const bool quiet = invocation->reporter.quiet;
     struct search search = {.invocation = invocation, .before_plan = true};
     bool assumed = false;
     enum exit_code code = EXIT_DONE;
 
-    *out = NULL;
-    for (size_t i = 0; i < given->count; ++i) {
-        if (lq_str_equal(given->values[i].row->name, option_vhost.name)) {
-            *out = given->values[i].text;
-        }
-    }
+    *out = option_named(invocation, option_vhost.name);
     if (!*out) {
         invocation->reporter.quiet = true;
         code = find_named_vhost(&search, &assumed, out);

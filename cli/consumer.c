@@ -21,12 +21,10 @@ static enum exit_code report_conflict(const struct invocation *invocation,
                                       const char *place, const char *other,
                                       const char *options)
 {
-    report_error(&invocation->reporter, "%s differs from %s: use %s",
-                 place ? place : other,
-                 place && other ? other
-                                : "another file or cell, which has none",
-                 options);
-    return EXIT_INVALID;
+    return command_refuse(
+        invocation, "%s differs from %s: use %s", place ? place : other,
+        place && other ? other : "another file or cell, which has none",
+        options);
 }
 
 /* Finds a key, on which all TOML files must agree; `options` override it. */
@@ -61,10 +59,9 @@ static enum exit_code find_value(const struct invocation *invocation,
     const enum exit_code code = find_setting(invocation, key, options, out);
 
     if (code == EXIT_DONE && is_secret(out)) {
-        report_error(&invocation->reporter,
-                     "%s is a ${secret:...} of the application: use %s",
-                     out->place, options);
-        return EXIT_INVALID;
+        return command_refuse(
+            invocation, "%s is a ${secret:...} of the application: use %s",
+            out->place, options);
     }
     return code == EXIT_DONE ? secret_resolve(invocation, out, &out->text)
                              : code;
@@ -86,11 +83,10 @@ static enum exit_code compose_url(const struct invocation *invocation,
         return code;
     }
     if (!host.text || !*host.text || strpbrk(host.text, "/@?#, ")) {
-        report_error(
-            &invocation->reporter,
+        return command_refuse(
+            invocation,
             "%s must be a host name or an address; or use " URL_OPTIONS,
             host.place ? host.place : "Lily's 'hostname'");
-        return EXIT_INVALID;
     }
     if (*host.text != '[' &&
         strchr(host.text, ':') != strrchr(host.text, ':')) {
@@ -140,36 +136,13 @@ enum exit_code consumer_url(const struct invocation *invocation,
     }
     if (lq_str_equal_or_null(tls.text, "true") &&
         strncasecmp(whole.text, secure, strlen(secure)) != 0) {
-        report_error(&invocation->reporter,
-                     "%s must begin with %s, since 'use_tls' is true",
-                     whole.place, secure);
-        return EXIT_INVALID;
+        return command_refuse(invocation,
+                              "%s must begin with %s, since 'use_tls' is true",
+                              whole.place, secure);
     }
     *url = whole.text;
     *source = whole.place;
     return EXIT_DONE;
-}
-
-/* A password that is not available is left to be asked for. */
-static enum exit_code find_password(const struct invocation *invocation,
-                                    struct lilyq_connection *connection)
-{
-    struct lilyq_setting password;
-    const enum exit_code code =
-        find_setting(invocation, "password", PASSWORD_OPTIONS, &password);
-
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    if (is_secret(&password) || secret_is_missing(&password)) {
-        report_note(&invocation->reporter, "%s %s: use " PASSWORD_OPTIONS,
-                    password.place,
-                    is_secret(&password)
-                        ? "is a ${secret:...} of the application"
-                        : "refers to a missing file or variable");
-        return EXIT_DONE;
-    }
-    return secret_resolve(invocation, &password, &connection->password);
 }
 
 static enum exit_code fill(const struct invocation *invocation, const char *key,
@@ -188,11 +161,24 @@ enum exit_code consumer_login(const struct invocation *invocation,
                               struct lilyq_connection *connection)
 {
     const bool needs_password = !connection->username && !connection->password;
+    struct lilyq_setting password = {.kind = LILYQ_SETTING_ABSENT};
     enum exit_code code =
         fill(invocation, "username", "'--username'", &connection->username);
 
     if (code == EXIT_DONE && needs_password) {
-        code = find_password(invocation, connection);
+        code =
+            find_setting(invocation, "password", PASSWORD_OPTIONS, &password);
+    }
+    /* a password that is not available is left to be asked for */
+    if (code == EXIT_DONE &&
+        (is_secret(&password) || secret_is_missing(&password))) {
+        report_note(&invocation->reporter, "%s %s: use " PASSWORD_OPTIONS,
+                    password.place,
+                    is_secret(&password)
+                        ? "is a ${secret:...} of the application"
+                        : "refers to a missing file or variable");
+    } else if (code == EXIT_DONE && needs_password) {
+        code = secret_resolve(invocation, &password, &connection->password);
     }
     if (code == EXIT_DONE) {
         code = fill(invocation, "tls.additional_ca_bundle", "'--tls-ca-file'",
@@ -206,16 +192,6 @@ enum exit_code consumer_login(const struct invocation *invocation,
                ? fill(invocation, "tls.client_certificate_chain",
                       "'--tls-cert-file'", &connection->tls_cert_file)
                : code;
-}
-
-/* NULL for an invalid URL, whose errors stay out of the invocation's run. */
-static const char *vhost_in(const char *url, struct lq_arena *arena)
-{
-    const struct lilyq_connection connection = {
-        .url = url, .username = "", .password = ""};
-    struct lilyq_target target;
-
-    return address_find(arena, connection, &target) ? target.vhost : NULL;
 }
 
 /*
@@ -237,28 +213,8 @@ static bool vhost_at(const struct invocation *invocation, size_t index,
                             (!out->withheld && !secret_is_missing(out)))) {
         (void)secret_resolve(invocation, out, &text);
     }
-    out->text = text && in_url ? vhost_in(text, invocation->arena) : text;
+    out->text = text && in_url ? address_vhost(invocation->arena, text) : text;
     return true;
-}
-
-static enum exit_code adopt_vhost(const struct invocation *invocation,
-                                  const struct lilyq_setting *vhost,
-                                  const char **out)
-{
-    if (invocation->arena->failed) {
-        return command_out_of_memory(invocation);
-    }
-    if (!vhost->text) {
-        report_error(&invocation->reporter,
-                     "%s is a secret, unavailable or invalid, so the virtual "
-                     "host is unknown: use '--vhost'",
-                     vhost->place);
-        return EXIT_INVALID;
-    }
-    report_note(&invocation->reporter, "vhost '%s', from %s",
-                words_shown(invocation->arena, vhost->text), vhost->place);
-    *out = vhost->text;
-    return EXIT_DONE;
 }
 
 enum exit_code consumer_vhost(const struct invocation *invocation,
@@ -278,7 +234,23 @@ enum exit_code consumer_vhost(const struct invocation *invocation,
         }
         found = vhost;
     }
-    return found.place ? adopt_vhost(invocation, &found, out) : EXIT_DONE;
+    if (!found.place) {
+        return EXIT_DONE;
+    }
+    if (invocation->arena->failed) {
+        return command_out_of_memory(invocation);
+    }
+    if (!found.text) {
+        return command_refuse(
+            invocation,
+            "%s is a secret, unavailable or invalid, so the virtual "
+            "host is unknown: use '--vhost'",
+            found.place);
+    }
+    report_note(&invocation->reporter, "vhost '%s', from %s",
+                words_shown(invocation->arena, found.text), found.place);
+    *out = found.text;
+    return EXIT_DONE;
 }
 
 void consumer_compare_vhost(const struct invocation *invocation,

@@ -53,16 +53,6 @@ size_t definitions_count(const struct invocation *invocation,
     return count > 0 ? (size_t)count : 0;
 }
 
-static bool is_given(const struct invocation *invocation, const char *name)
-{
-    for (size_t i = 0; i < invocation->options.count; ++i) {
-        if (lq_str_equal(invocation->options.values[i].row->name, name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Tells the run whether to cover all vhosts, or the whole file. */
 static enum exit_code set_scope(struct invocation *invocation)
 {
@@ -72,17 +62,16 @@ static enum exit_code set_scope(struct invocation *invocation)
     const bool whole = option_text(invocation, &option_whole_file) != NULL;
     const bool offline =
         command == &cmd_plan || command == &cmd_lint ||
-        (command == &cmd_diff && is_given(invocation, "against"));
+        (command == &cmd_diff && option_named(invocation, "against"));
     bool narrowed = false;
 
     for (size_t i = 0; i < sizeof(narrowing) / sizeof(*narrowing); ++i) {
-        if (whole && is_given(invocation, narrowing[i])) {
-            report_error(&invocation->reporter,
-                         "'--whole-file' cannot be used with '--%s'",
-                         narrowing[i]);
-            return EXIT_INVALID;
+        if (whole && option_named(invocation, narrowing[i])) {
+            return command_refuse(invocation,
+                                  "'--whole-file' cannot be used with '--%s'",
+                                  narrowing[i]);
         }
-        narrowed |= is_given(invocation, narrowing[i]);
+        narrowed |= option_named(invocation, narrowing[i]) != NULL;
     }
     if (whole) {
         lilyq_set_variables(invocation->run, environ);
@@ -115,11 +104,11 @@ enum exit_code definitions_prepare(struct invocation *invocation)
                    : EXIT_INVALID;
     }
     if (!takes_definitions(invocation->command)) {
-        report_error(&invocation->reporter,
-                     "%s is a definitions file, but '%s' needs queue entries; "
-                     "plan, apply, diff, lint, migrate and prune take it",
-                     file, invocation->command->name);
-        return EXIT_INVALID;
+        return command_refuse(
+            invocation,
+            "%s is a definitions file, but '%s' needs queue entries; "
+            "plan, apply, diff, lint, migrate and prune take it",
+            file, invocation->command->name);
     }
     if (lilyq_error_count(run) == 0) {
         /* planning sorts the warnings so far; they are shown after it */

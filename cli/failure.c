@@ -27,10 +27,9 @@ static void write_errors(struct lq_json *json, const struct lilyq *run)
     lq_json_array_end(json);
 }
 
-void failure_print(const struct invocation *invocation, enum exit_code code)
+void failure_print(struct invocation *invocation, enum exit_code code)
 {
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
+
     const char *first = NULL;
     struct lq_json json;
 
@@ -43,11 +42,11 @@ void failure_print(const struct invocation *invocation, enum exit_code code)
         !first) {
         return;
     }
-    lq_json_begin(&json, &sink);
+    lq_json_begin(&json, &invocation->sink);
     lq_json_text(&json, "format", "lilyq-dlq-error");
     lq_json_count(&json, "format_version", 1);
     lq_json_bool(&json, "refused", code == EXIT_CONFLICT);
     write_errors(&json, invocation->run);
     lq_arena_note(invocation->arena, lq_json_end(&json));
-    (void)output_close(&output, &invocation->reporter);
+    (void)output_finish(invocation);
 }

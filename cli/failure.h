@@ -8,6 +8,6 @@
  * Prints the errors of the run if a dlq command with '-o json' was refused or
  * failed with `code`, and has printed nothing. Otherwise does nothing.
  */
-void failure_print(const struct invocation *invocation, enum exit_code code);
+void failure_print(struct invocation *invocation, enum exit_code code);
 
 #endif

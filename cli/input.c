@@ -8,6 +8,7 @@
 #include "consumer.h"
 #include "definitions.h"
 #include "toml.h"
+#include "watch.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -61,22 +62,10 @@ static bool is_stdin(const char *file)
     return lq_str_equal(file, "-");
 }
 
-static char *grow(struct lq_arena *arena, char *text, size_t *capacity)
-{
-    const size_t size = *capacity < LQ_FILE_MAX_BYTES / 2
-                            ? *capacity * 2
-                            : LQ_FILE_MAX_BYTES + 1;
-    char *const larger = lq_alloc(arena, size);
-
-    if (larger) {
-        memcpy(larger, text, *capacity);
-        lq_arena_drop(arena, text, *capacity);
-        *capacity = size;
-    }
-    return larger;
-}
-
-/* Reads standard input to its end; NULL and errno when that fails. */
+/*
+ * Reads standard input to its end, or to beyond LQ_FILE_MAX_BYTES; NULL and
+ * errno when that fails.
+ */
 static char *read_stdin(struct lq_arena *arena, size_t *length)
 {
     size_t capacity = FIRST_CAPACITY;
@@ -84,18 +73,23 @@ static char *read_stdin(struct lq_arena *arena, size_t *length)
 
     *length = 0;
     while (text) {
+        const char *const before = text;
+
         errno = 0;
         *length += fread(text + *length, 1, capacity - *length, stdin);
         if (ferror(stdin)) {
             return NULL;
         }
-        if (*length < capacity) {
+        if (*length < capacity || *length > LQ_FILE_MAX_BYTES) {
             return text;
         }
-        if (*length > LQ_FILE_MAX_BYTES) {
-            return text; /* too long; the caller reports it */
+        capacity = capacity < LQ_FILE_MAX_BYTES / 2 ? capacity * 2
+                                                    : LQ_FILE_MAX_BYTES + 1;
+        text = lq_alloc(arena, capacity);
+        if (text) {
+            memcpy(text, before, *length);
+            lq_arena_drop(arena, before, *length);
         }
-        text = grow(arena, text, &capacity);
     }
     errno = ENOMEM;
     return NULL;
@@ -108,23 +102,6 @@ struct loading {
     enum lilyq_status status; /* LILYQ_OK or LILYQ_NOMEM */
 };
 
-static void load_stdin(const struct invocation *invocation,
-                       enum lilyq_input input, struct loading *loading)
-{
-    size_t length = 0;
-    const char *const text = read_stdin(invocation->arena, &length);
-
-    if (text) {
-        loading->status =
-            lilyq_load_text(invocation->run, STDIN_NAME, text, length, input);
-    } else if (errno == ENOMEM) {
-        loading->status = LILYQ_NOMEM;
-    } else {
-        loading->status = LILYQ_OK;
-        loading->stdin_fault = strerror(errno);
-    }
-}
-
 static void load_file(struct lilyq *run, const char *file,
                       enum lilyq_input input, struct loading *loading)
 {
@@ -134,33 +111,6 @@ static void load_file(struct lilyq *run, const char *file,
     if (loading->status == LILYQ_IO) {
         loading->unreadable += lilyq_problem_count(run) - before;
     }
-}
-
-/* Loads every file, even if others are wrong. */
-static struct loading load_all(const struct invocation *invocation,
-                               char *const *files, size_t count)
-{
-    const enum lilyq_input input =
-        option_text(invocation, &option_input)
-            ? (enum lilyq_input)(option_number(invocation, &option_input) +
-                                 LILYQ_INPUT_INI)
-            : LILYQ_INPUT_AUTO;
-    struct loading loading = {.status = LILYQ_OK};
-
-    for (size_t i = 0; i < count && loading.status != LILYQ_NOMEM; ++i) {
-        if (is_stdin(files[i])) {
-            load_stdin(invocation, input, &loading);
-        } else {
-            load_file(invocation->run, files[i], input, &loading);
-        }
-    }
-    return loading;
-}
-
-static void report_stdin(const struct invocation *invocation, const char *fault)
-{
-    report_error(&invocation->reporter, "cannot read standard input: %s",
-                 fault);
 }
 
 void input_show_problems(struct invocation *invocation)
@@ -184,10 +134,9 @@ enum exit_code input_file(const struct invocation *invocation,
     out->name = STDIN_NAME;
     out->text = read_stdin(invocation->arena, &out->length);
     if (out->text && out->length > LQ_FILE_MAX_BYTES) {
-        report_error(&invocation->reporter,
-                     "standard input must be at most %zu MiB",
-                     LQ_FILE_MAX_BYTES / 1024 / 1024);
-        return EXIT_INVALID;
+        return command_refuse(invocation,
+                              "standard input must be at most %zu MiB",
+                              LQ_FILE_MAX_BYTES / 1024 / 1024);
     }
     if (out->text) {
         out->text = lq_decode_text(invocation->arena, out->text, &out->length);
@@ -196,7 +145,8 @@ enum exit_code input_file(const struct invocation *invocation,
     if (errno == ENOMEM) {
         return command_out_of_memory(invocation);
     }
-    report_stdin(invocation, strerror(errno));
+    report_error(&invocation->reporter, "cannot read standard input: %s",
+                 strerror(errno));
     return EXIT_FAILED;
 }
 
@@ -214,6 +164,23 @@ enum exit_code input_definitions(const struct invocation *invocation,
                : code;
 }
 
+enum exit_code input_source(struct invocation *invocation,
+                            struct input_source *out)
+{
+    enum exit_code code = EXIT_DONE;
+
+    if (option_text(invocation, &option_definitions)) {
+        out->source = (struct lilyq_source){.definitions = &out->definitions};
+        return input_definitions(invocation, &out->definitions);
+    }
+    out->source = (struct lilyq_source){.connection = &out->target.connection};
+    code = connection_find_view(invocation, &out->target);
+    if (code == EXIT_DONE) {
+        interrupt_catch(&invocation->reporter);
+    }
+    return code;
+}
+
 const char *input_queue(struct invocation *invocation, const char *does)
 {
     struct options *const given = &invocation->options;
@@ -222,9 +189,8 @@ const char *input_queue(struct invocation *invocation, const char *does)
         return "";
     }
     if (given->operand_count == 0) {
-        report_error(&invocation->reporter,
-                     "no queue named: 'lilyq %s QUEUE' %s",
-                     invocation->command->name, does);
+        command_refuse(invocation, "no queue named: 'lilyq %s QUEUE' %s",
+                       invocation->command->name, does);
         return NULL;
     }
     --given->operand_count;
@@ -244,10 +210,9 @@ static enum exit_code close_problems(const struct invocation *invocation,
     lq_map_init(&files, arena);
     for (size_t i = 0; i < lilyq_problem_count(run); ++i) {
         const struct lilyq_problem *const problem = lilyq_problem_at(run, i);
-        void *held = NULL;
 
         if (!problem->warning && problem->file &&
-            lq_map_add(&files, problem->file, &files, &held) != LQ_OK) {
+            !lq_map_keep(&files, problem->file, &files)) {
             return command_out_of_memory(invocation);
         }
     }
@@ -274,8 +239,8 @@ static bool stdin_is_named_once(const struct invocation *invocation)
         times += is_stdin(options->operands[i]);
     }
     if (times > 1) {
-        report_error(&invocation->reporter,
-                     "'-', standard input, can be named only once");
+        command_refuse(invocation,
+                       "'-', standard input, can be named only once");
     }
     return times < 2;
 }
@@ -311,18 +276,26 @@ static char *default_file(void)
     return !exists(own) && has_framework_file() ? framework_file() : own;
 }
 
-/* Whether Lily's file is valid and has entries. Reports nothing. */
-static bool framework_has_entries(void)
+/* A run that reads TOML too; NULL: out of memory. */
+static struct lilyq *new_run(void)
 {
     struct lilyq *const run = lilyq_new();
-    bool found = false;
 
     if (run) {
         toml_enable(run);
-        found = lilyq_load_file(run, framework_file(), LILYQ_INPUT_TOML) ==
-                    LILYQ_OK &&
-                lilyq_name_at(run, LILYQ_NAME_QUEUE, 0);
     }
+    return run;
+}
+
+/* Whether Lily's file is valid and has entries. Reports nothing. */
+static bool framework_has_entries(void)
+{
+    struct lilyq *const run = new_run();
+    const bool found =
+        run &&
+        lilyq_load_file(run, framework_file(), LILYQ_INPUT_TOML) == LILYQ_OK &&
+        lilyq_name_at(run, LILYQ_NAME_QUEUE, 0);
+
     lilyq_free(run);
     return found;
 }
@@ -409,41 +382,6 @@ void input_default_to_definitions(struct invocation *invocation)
     given->operand_count = exists(own) ? 2 : 1;
 }
 
-static bool default_exists(const struct invocation *invocation)
-{
-    if (has_framework_file() || access(default_file(), F_OK) == 0 ||
-        errno != ENOENT) {
-        return true;
-    }
-    if (invocation->saved_plan) {
-        report_error(&invocation->reporter,
-                     "no " DEFAULT_FILE " here: after the saved plan, name the "
-                     "file that it was made from");
-        return false;
-    }
-    report_error(&invocation->reporter,
-                 "no " DEFAULT_FILE " here: name a file, or start with "
-                 "'lilyq init > " DEFAULT_FILE "'");
-    return false;
-}
-
-static void report_plan(const struct invocation *invocation)
-{
-    const struct reporter *const reporter = &invocation->reporter;
-    struct lq_arena *const arena = invocation->arena;
-    struct lilyq_planned planned;
-
-    lilyq_count_planned(invocation->run, &planned);
-    if (planned.logical_queues == 0 && !definitions_file(invocation)) {
-        report_warning(reporter, "the input has no queue entry");
-    }
-    report_detail(reporter, "planned %s: %s, %s, %s",
-                  words_count(arena, planned.logical_queues, "entry"),
-                  words_count(arena, planned.exchanges, "exchange"),
-                  words_count(arena, planned.queues, "queue"),
-                  words_count(arena, planned.bindings, "binding"));
-}
-
 enum exit_code input_conclude(struct invocation *invocation,
                               enum lilyq_status status)
 {
@@ -499,22 +437,6 @@ enum exit_code input_answer(struct invocation *invocation, const char *key,
     return code;
 }
 
-/* Limits the run to the entries that '--only' names. */
-static enum exit_code choose(struct invocation *invocation)
-{
-    const char *const *names = NULL;
-    enum lilyq_status status = LILYQ_NOMEM;
-
-    if (option_names(invocation, &option_only, &names)) {
-        status = names ? lilyq_choose(invocation->run, names) : LILYQ_OK;
-    }
-    if (status == LILYQ_NOMEM) {
-        return command_out_of_memory(invocation);
-    }
-    input_show_problems(invocation);
-    return status == LILYQ_OK ? EXIT_DONE : EXIT_INVALID;
-}
-
 void input_tell_left_out(const struct invocation *invocation, const char *done)
 {
     struct lilyq_planned planned;
@@ -530,135 +452,161 @@ void input_tell_left_out(const struct invocation *invocation, const char *done)
     }
 }
 
-/* Takes a saved plan from the operands, which leaves the entries. */
-static void take_saved_plan(struct invocation *invocation)
+/* Loads the files that are named, or the default one, even if some are wrong.
+ */
+static struct loading load_all(const struct invocation *invocation,
+                               bool needs_entries)
 {
-    struct options *const given = &invocation->options;
-
-    if (invocation->command->operands == OPERAND_PLAN &&
-        given->operand_count > 0 && !is_stdin(given->operands[0]) &&
-        lilyq_is_saved_plan(invocation->run, given->operands[0])) {
-        invocation->saved_plan = *given->operands++;
-        --given->operand_count;
-    }
-}
-
-/* Loads the files that are named, or the default one. */
-static enum exit_code load_named(struct invocation *invocation,
-                                 bool needs_entries, struct loading *out)
-{
+    const struct options *const given = &invocation->options;
+    const enum lilyq_input input =
+        option_text(invocation, &option_input)
+            ? (enum lilyq_input)(option_number(invocation, &option_input) +
+                                 LILYQ_INPUT_INI)
+            : LILYQ_INPUT_AUTO;
     char *const defaults[] = {default_file()};
-    const struct options *const options = &invocation->options;
-    const bool named = options->operand_count > 0;
+    char *const *const files =
+        given->operand_count > 0 ? given->operands : defaults;
+    const size_t count = given->operand_count > 0 ? given->operand_count : 1;
+    struct loading loading = {.status = LILYQ_OK};
 
-    if (!named && !default_exists(invocation)) {
-        return EXIT_INVALID;
+    for (size_t i = 0; i < count && loading.status != LILYQ_NOMEM; ++i) {
+        const char *text = NULL;
+        size_t length = 0;
+
+        if (!is_stdin(files[i])) {
+            load_file(invocation->run, files[i], input, &loading);
+        } else if ((text = read_stdin(invocation->arena, &length))) {
+            loading.status = lilyq_load_text(invocation->run, STDIN_NAME, text,
+                                             length, input);
+        } else {
+            loading.status = errno == ENOMEM ? LILYQ_NOMEM : LILYQ_OK;
+            loading.stdin_fault = strerror(errno);
+        }
     }
-    *out = load_all(invocation, named ? options->operands : defaults,
-                    named ? options->operand_count : 1);
-    if (!named) {
-        add_framework_file(invocation, needs_entries, out);
+    if (files == defaults) {
+        add_framework_file(invocation, needs_entries, &loading);
     }
-    return EXIT_DONE;
+    return loading;
 }
 
-static bool begin_run(struct invocation *invocation)
+/* Plans what was loaded, and shows all problems. */
+static enum exit_code plan(struct invocation *invocation,
+                           const struct loading *loading)
 {
-    invocation->run = lilyq_new();
-    if (invocation->run) {
-        toml_enable(invocation->run);
+    const enum lilyq_status status = loading->status == LILYQ_NOMEM
+                                         ? LILYQ_NOMEM
+                                         : lilyq_plan(invocation->run);
+    /* lint has findings in place of warnings about lines of definitions */
+    const bool has_findings = status == LILYQ_OK &&
+                              invocation->command == &cmd_lint &&
+                              definitions_only(invocation);
+
+    if (status == LILYQ_NOMEM) {
+        return command_out_of_memory(invocation);
     }
-    return invocation->run != NULL;
+    while (invocation->shown < lilyq_problem_count(invocation->run)) {
+        const struct lilyq_problem *const problem =
+            lilyq_problem_at(invocation->run, invocation->shown++);
+
+        if (!has_findings || !problem->warning || problem->line == 0) {
+            report_problem(&invocation->reporter, problem);
+        }
+    }
+    if (loading->stdin_fault) {
+        report_error(&invocation->reporter, "cannot read standard input: %s",
+                     loading->stdin_fault);
+    }
+    return status != LILYQ_OK || loading->stdin_fault
+               ? close_problems(invocation, loading)
+               : EXIT_DONE;
+}
+
+/* Shows the problems of a call about the input files; returns the exit code. */
+static enum exit_code show_outcome(struct invocation *invocation,
+                                   enum lilyq_status status)
+{
+    if (status == LILYQ_NOMEM) {
+        return command_out_of_memory(invocation);
+    }
+    input_show_problems(invocation);
+    return status == LILYQ_OK ? EXIT_DONE : EXIT_INVALID;
+}
+
+/* Says what was planned, and warns of suspect names where they matter. */
+static enum exit_code report_plan(struct invocation *invocation)
+{
+    const struct command *const command = invocation->command;
+    struct lq_arena *const arena = invocation->arena;
+    struct lilyq_planned planned;
+
+    lilyq_count_planned(invocation->run, &planned);
+    if (planned.logical_queues == 0 && !definitions_file(invocation)) {
+        report_warning(&invocation->reporter, "the input has no queue entry");
+    }
+    report_detail(&invocation->reporter, "planned %s: %s, %s, %s",
+                  words_count(arena, planned.logical_queues, "entry"),
+                  words_count(arena, planned.exchanges, "exchange"),
+                  words_count(arena, planned.queues, "queue"),
+                  words_count(arena, planned.bindings, "binding"));
+    return command == &cmd_plan || command == &cmd_apply ||
+                   command == &cmd_diff || command == &cmd_migrate
+               ? show_outcome(invocation, lilyq_check_names(invocation->run))
+               : EXIT_DONE;
 }
 
 bool input_load_default(struct invocation *invocation)
 {
     struct loading loading = {.status = LILYQ_NOMEM};
 
-    if (begin_run(invocation)) {
+    invocation->run = new_run();
+    if (invocation->run) {
         load_file(invocation->run, default_file(), LILYQ_INPUT_AUTO, &loading);
         add_framework_file(invocation, false, &loading);
     }
     return loading.status != LILYQ_NOMEM;
 }
 
-/* Warns about suspect names where a command declares or compares them. */
-static enum exit_code check_names(struct invocation *invocation)
-{
-    const struct command *const command = invocation->command;
-
-    if (command != &cmd_plan && command != &cmd_apply && command != &cmd_diff &&
-        command != &cmd_migrate) {
-        return EXIT_DONE;
-    }
-    if (lilyq_check_names(invocation->run) != LILYQ_OK) {
-        return command_out_of_memory(invocation);
-    }
-    input_show_problems(invocation);
-    return EXIT_DONE;
-}
-
-/* Lint has findings in place of warnings about lines of definitions files. */
-static void show_planned(struct invocation *invocation,
-                         enum lilyq_status status)
-{
-    const size_t count = lilyq_problem_count(invocation->run);
-    const bool has_findings = status == LILYQ_OK &&
-                              invocation->command == &cmd_lint &&
-                              definitions_only(invocation);
-
-    for (; invocation->shown < count; ++invocation->shown) {
-        const struct lilyq_problem *const problem =
-            lilyq_problem_at(invocation->run, invocation->shown);
-
-        if (!has_findings || !problem->warning || problem->line == 0) {
-            report_problem(&invocation->reporter, problem);
-        }
-    }
-}
-
 static enum exit_code load_and_plan(struct invocation *invocation,
                                     bool needs_entries)
 {
+    struct options *const given = &invocation->options;
+    const char *const *only = NULL;
     struct loading loading;
-    enum lilyq_status status = LILYQ_OK;
     enum exit_code code = EXIT_DONE;
 
     if (!stdin_is_named_once(invocation)) {
         return EXIT_INVALID;
     }
-    if (!begin_run(invocation)) {
+    invocation->run = new_run();
+    if (!invocation->run || !option_names(invocation, &option_only, &only)) {
         return command_out_of_memory(invocation);
     }
-    take_saved_plan(invocation);
-    if (load_named(invocation, needs_entries, &loading) != EXIT_DONE) {
-        return EXIT_INVALID;
+    if (invocation->command->operands == OPERAND_PLAN &&
+        given->operand_count > 0 && !is_stdin(given->operands[0]) &&
+        lilyq_is_saved_plan(invocation->run, given->operands[0])) {
+        invocation->saved_plan = *given->operands++;
+        --given->operand_count;
     }
+    if (given->operand_count == 0 && !has_framework_file() &&
+        access(DEFAULT_FILE, F_OK) != 0 && errno == ENOENT) {
+        return command_refuse(
+            invocation, "no " DEFAULT_FILE " here: %s",
+            invocation->saved_plan
+                ? "after the saved plan, name the file that it was made from"
+                : "name a file, or start with 'lilyq init > " DEFAULT_FILE "'");
+    }
+    loading = load_all(invocation, needs_entries);
     code = definitions_prepare(invocation);
-    if (code != EXIT_DONE) {
-        return code;
+    if (code == EXIT_DONE) {
+        code = plan(invocation, &loading);
     }
-    status = loading.status == LILYQ_NOMEM ? LILYQ_NOMEM
-                                           : lilyq_plan(invocation->run);
-    if (status == LILYQ_NOMEM) {
-        return command_out_of_memory(invocation);
+    if (code == EXIT_DONE && only) {
+        code = show_outcome(invocation, lilyq_choose(invocation->run, only));
     }
-    show_planned(invocation, status);
-    if (loading.stdin_fault) {
-        report_stdin(invocation, loading.stdin_fault);
-    }
-    if (status != LILYQ_OK || loading.stdin_fault) {
-        return close_problems(invocation, &loading);
-    }
-    code = choose(invocation);
     if (code == EXIT_DONE && option_text(invocation, &option_env)) {
         code = input_set_environment(invocation);
     }
-    if (code == EXIT_DONE) {
-        report_plan(invocation);
-        code = check_names(invocation);
-    }
-    return code;
+    return code == EXIT_DONE ? report_plan(invocation) : code;
 }
 
 enum exit_code input_plan(struct invocation *invocation)
@@ -679,11 +627,10 @@ enum exit_code input_check_compared(const struct invocation *invocation,
         lilyq_name_at(invocation->run, LILYQ_NAME_QUEUE, 0)) {
         return EXIT_DONE;
     }
-    report_error(
-        &invocation->reporter,
+    return command_refuse(
+        invocation,
         "nothing compared: name a file with entries, or uncomment some; "
         "if none are meant, give {\"queues\": []} as JSON");
-    return EXIT_INVALID;
 }
 
 bool input_is_given(const struct invocation *invocation)

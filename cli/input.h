@@ -2,6 +2,7 @@
 #define CLI_INPUT_H
 
 #include "command.h"
+#include "connection.h"
 #include "lilyq.h"
 
 #include <stdbool.h>
@@ -83,6 +84,20 @@ enum exit_code input_file(const struct invocation *invocation,
 /* The same for the file and virtual host of --definitions. */
 enum exit_code input_definitions(const struct invocation *invocation,
                                  struct lilyq_definitions *out);
+
+/* Where a command reads what is live. `source` points to another member. */
+struct input_source {
+    struct lilyq_source source;
+    struct lilyq_definitions definitions;
+    struct target target;
+};
+
+/*
+ * Finds the file of --definitions, or else the broker, and then catches
+ * signals. Reports what is wrong.
+ */
+enum exit_code input_source(struct invocation *invocation,
+                            struct input_source *out);
 
 /*
  * Says which entries '--only' left out, if any: "not compared: 3 other

@@ -69,9 +69,8 @@ const struct option_row *option_at(const struct command *command, size_t index)
     return row || command ? row : row_at(top_options, &index);
 }
 
-/* The option of a command that has this name, or NULL. */
-static const struct option_row *find_row(const struct command *command,
-                                         const char *name)
+const struct option_row *option_find(const struct command *command,
+                                     const char *name)
 {
     for (size_t i = 0;; ++i) {
         const struct option_row *const row = option_at(command, i);
@@ -84,7 +83,7 @@ static const struct option_row *find_row(const struct command *command,
 
 bool option_applies(const struct command *command, const struct option_row *row)
 {
-    return find_row(command, row->name) == row;
+    return option_find(command, row->name) == row;
 }
 
 bool option_is_file(const struct option_row *row)
@@ -92,8 +91,8 @@ bool option_is_file(const struct option_row *row)
     return row->kind == OPTION_FILE || row->kind == OPTION_INPUT_FILE;
 }
 
-static const struct option_value *find_value(const struct options *options,
-                                             const struct option_row *row)
+static struct option_value *find_value(const struct options *options,
+                                       const struct option_row *row)
 {
     for (size_t i = 0; i < options->count; ++i) {
         if (options->values[i].row == row) {
@@ -125,82 +124,19 @@ static bool read_choice(const struct invocation *invocation,
                         const struct option_row *row, const char *value,
                         unsigned *out)
 {
-    size_t count = 0;
     const char *near = NULL;
-    const char *hint = NULL;
 
-    for (; row->choices[count]; ++count) {
-        if (lq_str_equal(row->choices[count], value)) {
-            *out = (unsigned)count;
+    for (*out = 0; row->choices[*out]; ++*out) {
+        if (lq_str_equal(row->choices[*out], value)) {
             return true;
         }
     }
-    near = lq_suggest(value, row->choices, count);
-    hint =
-        near ? lq_format(invocation->arena, "; did you mean '%s'?", near) : "";
-    report_error(&invocation->reporter, "'--%s' must be %s, not '%s'%s",
-                 row->name, words_or(invocation->arena, row->choices),
-                 words_shown(invocation->arena, value), hint);
+    near = lq_suggest(value, row->choices, *out);
+    command_refuse(
+        invocation, "'--%s' must be %s, not '%s'%s", row->name,
+        words_or(invocation->arena, row->choices), value,
+        near ? lq_format(invocation->arena, "; did you mean '%s'?", near) : "");
     return false;
-}
-
-/* Reads choices separated by commas; each sets its bit. */
-static bool read_choices(const struct invocation *invocation,
-                         const struct option_row *row, const char *value,
-                         unsigned *out)
-{
-    unsigned bits = 0;
-
-    for (const char *at = value; at;) {
-        const size_t length = strcspn(at, ",");
-        const char *const word = lq_strndup(invocation->arena, at, length);
-        unsigned choice = 0;
-
-        if (!read_choice(invocation, row, word, &choice)) {
-            return false;
-        }
-        bits |= 1U << choice;
-        at = at[length] ? at + length + 1 : NULL;
-    }
-    *out = bits;
-    return true;
-}
-
-static bool read_number(const struct invocation *invocation,
-                        const struct option_row *row, const char *value,
-                        unsigned *out)
-{
-    const bool timed = row->kind == OPTION_SECONDS;
-    const unsigned most = timed                       ? MAX_SECONDS
-                          : row->kind == OPTION_COUNT ? MAX_COUNT
-                                                      : MAX_NUMBER;
-    uint64_t number = 0;
-
-    if (!(timed ? lq_parse_seconds : lq_parse_count)(value, &number) ||
-        number < row->least || number > most) {
-        report_error(&invocation->reporter,
-                     "'--%s' must be a whole number %sfrom %u to %u, not '%s'",
-                     row->name, timed ? "of seconds " : "", row->least, most,
-                     words_shown(invocation->arena, value));
-        return false;
-    }
-    *out = (unsigned)number;
-    return true;
-}
-
-static bool read_vhost(const struct invocation *invocation,
-                       const struct option_row *row, const char *value)
-{
-    const size_t length = strlen(value);
-    const bool good = length <= VHOST_MAX_BYTES && lq_utf8_valid(value, length);
-
-    if (!good) {
-        report_error(&invocation->reporter,
-                     "'--%s' must be at most %u bytes of UTF-8, not '%s'",
-                     row->name, VHOST_MAX_BYTES,
-                     words_shown(invocation->arena, value));
-    }
-    return good;
 }
 
 /* Whether the option accepts its text; also sets its number. */
@@ -208,12 +144,25 @@ static bool check_value(const struct invocation *invocation,
                         struct option_value *value)
 {
     const struct option_row *const row = value->row;
+    const char *const text = value->text;
+    const bool timed = row->kind == OPTION_SECONDS;
+    const unsigned most = timed                       ? MAX_SECONDS
+                          : row->kind == OPTION_COUNT ? MAX_COUNT
+                                                      : MAX_NUMBER;
+    uint64_t number = 0;
 
     switch (row->kind) {
     case OPTION_FLAG:
         return true;
     case OPTION_VHOST:
-        return read_vhost(invocation, row, value->text);
+        if (strlen(text) <= VHOST_MAX_BYTES &&
+            lq_utf8_valid(text, strlen(text))) {
+            return true;
+        }
+        command_refuse(invocation,
+                       "'--%s' must be at most %u bytes of UTF-8, not '%s'",
+                       row->name, VHOST_MAX_BYTES, text);
+        break;
     case OPTION_TEXT:
     case OPTION_FILE:
     case OPTION_INPUT_FILE:
@@ -221,33 +170,42 @@ static bool check_value(const struct invocation *invocation,
     case OPTION_LINES:
     case OPTION_QUEUES:
     case OPTION_ENVIRONMENT:
-        if (!*value->text) {
-            report_error(&invocation->reporter, "'--%s' must not be empty",
-                         row->name);
+        if (*text) {
+            return true;
         }
-        return *value->text != '\0';
+        command_refuse(invocation, "'--%s' must not be empty", row->name);
+        break;
     case OPTION_CHOICE:
-        return read_choice(invocation, row, value->text, &value->number);
+        return read_choice(invocation, row, text, &value->number);
     case OPTION_CHOICES:
-        return read_choices(invocation, row, value->text, &value->number);
+        for (const char *at = text; at;) {
+            const size_t length = strcspn(at, ",");
+            unsigned choice = 0;
+
+            if (!read_choice(invocation, row,
+                             lq_strndup(invocation->arena, at, length),
+                             &choice)) {
+                return false;
+            }
+            value->number |= 1U << choice;
+            at = at[length] ? at + length + 1 : NULL;
+        }
+        return true;
     case OPTION_SECONDS:
     case OPTION_NUMBER:
     case OPTION_COUNT:
-        return read_number(invocation, row, value->text, &value->number);
+        if ((timed ? lq_parse_seconds : lq_parse_count)(text, &number) &&
+            number >= row->least && number <= most) {
+            value->number = (unsigned)number;
+            return true;
+        }
+        command_refuse(
+            invocation,
+            "'--%s' must be a whole number %sfrom %u to %u, not '%s'",
+            row->name, timed ? "of seconds " : "", row->least, most, text);
+        break;
     }
     return false;
-}
-
-/* The place for the value of an option. */
-static struct option_value *slot_of(struct options *options,
-                                    const struct option_row *row)
-{
-    for (size_t i = 0; i < options->count; ++i) {
-        if (options->values[i].row == row) {
-            return &options->values[i];
-        }
-    }
-    return &options->values[options->count++];
 }
 
 /* What joins the values of an option; NULL: the last one counts. */
@@ -269,21 +227,20 @@ static enum exit_code read_value(struct invocation *invocation,
                                  const struct option_row *row,
                                  const char *argument)
 {
+    struct options *const given = &invocation->options;
     struct option_value value = {row, argument ? argument : "", 0};
-    const char *const before = option_text(invocation, row);
+    struct option_value *const before = find_value(given, row);
 
     if (!check_value(invocation, &value)) {
         return EXIT_INVALID;
     }
     if (joint_of(row) && before) {
-        value.text = lq_format(invocation->arena, "%s%s%s", before,
+        value.text = lq_format(invocation->arena, "%s%s%s", before->text,
                                joint_of(row), value.text);
-        if (invocation->arena->failed) {
-            return command_out_of_memory(invocation);
-        }
     }
-    *slot_of(&invocation->options, row) = value;
-    return EXIT_DONE;
+    *(before ? before : &given->values[given->count++]) = value;
+    return invocation->arena->failed ? command_out_of_memory(invocation)
+                                     : EXIT_DONE;
 }
 
 /* The options of one command, and the same in getopt's own terms. */
@@ -296,24 +253,28 @@ struct grammar {
     size_t spelled;       /* the names and aliases among them */
 };
 
-/* Makes room for all options of the command. False: out of memory. */
-static bool allocate(struct invocation *invocation, struct grammar *out)
+/* Also makes room for the values of all options. False: out of memory. */
+static bool make_grammar(struct invocation *invocation, struct grammar *out)
 {
     struct lq_arena *const arena = invocation->arena;
+    const struct command *const command = invocation->command;
     struct options *const options = &invocation->options;
     struct option_value *values = NULL;
     const struct option_row *row = NULL;
+    struct option *next = NULL;
+    char *letter = NULL;
     size_t count = 0;
     size_t longs = 1;
 
-    for (; (row = option_at(invocation->command, count)); ++count) {
+    for (; (row = option_at(command, count)); ++count) {
         longs += strlen(row->name) + 1; /* each start of it, and an alias */
     }
-    out->command = invocation->command;
-    out->count = count;
-    out->names = lq_alloc_array(arena, count, sizeof(*out->names));
-    out->letters = lq_alloc(arena, 2 * count + sizeof("+:"));
-    out->longs = lq_alloc_array(arena, longs, sizeof(*out->longs));
+    *out = (struct grammar){
+        .command = command,
+        .count = count,
+        .names = lq_alloc_array(arena, count, sizeof(*out->names)),
+        .letters = lq_alloc(arena, 2 * count + sizeof("+:")),
+        .longs = lq_alloc_array(arena, longs, sizeof(*out->longs))};
     values = lq_alloc_array(arena, options->count + count, sizeof(*values));
     if (!values) {
         return false;
@@ -322,58 +283,41 @@ static bool allocate(struct invocation *invocation, struct grammar *out)
         values[i] = options->values[i]; /* given before the command's name */
     }
     options->values = values;
-    return true;
-}
 
-static void fill_grammar(struct grammar *grammar, const struct command *command)
-{
-    char *letter = grammar->letters;
-    size_t aliases = 0;
-
-    if (!command || command->operands == OPERAND_VERB) {
-        *letter++ = '+'; /* stop at the command's name */
-    }
-    *letter++ = ':'; /* return ':' for a missing value, not '?' */
-    for (size_t i = 0; i < grammar->count; ++i) {
-        const struct option_row *const row = option_at(command, i);
+    /* '+' stops at a command's name; ':' reports a missing value apart */
+    letter = stpcpy(out->letters,
+                    !command || command->operands == OPERAND_VERB ? "+:" : ":");
+    next = out->longs + count;
+    for (size_t i = 0; (row = option_at(command, i)); ++i) {
         const bool is_flag = row->kind == OPTION_FLAG;
 
-        grammar->names[i] = row->name;
-        grammar->longs[i] = (struct option){
-            .name = row->name,
-            .has_arg = is_flag ? no_argument : required_argument,
-            .val = LONG_BASE + (int)i};
+        out->names[i] = row->name;
+        out->longs[i] = (struct option){.name = row->name,
+                                        .has_arg = is_flag ? no_argument
+                                                           : required_argument,
+                                        .val = LONG_BASE + (int)i};
         if (row->alias) {
-            struct option *const alias =
-                &grammar->longs[grammar->count + aliases++];
-
-            *alias = grammar->longs[i];
-            alias->name = row->alias;
+            *next = out->longs[i];
+            next++->name = row->alias;
         }
         if (row->letter) {
             *letter++ = row->letter;
-            if (!is_flag) {
-                *letter++ = ':';
-            }
+            letter = stpcpy(letter, is_flag ? "" : ":");
         }
     }
-    grammar->spelled = grammar->count + aliases;
-}
+    out->spelled = (size_t)(next - out->longs);
 
-/* Adds them as names of their own, which getopt_long() prefers to any start. */
-static void add_abbreviations(struct grammar *grammar, struct lq_arena *arena)
-{
-    struct option *next = grammar->longs + grammar->spelled;
+    /* getopt_long() prefers a name of its own to any start of another */
+    for (size_t i = 0; command && i < count; ++i) {
+        const char *const name = out->names[i];
 
-    for (size_t i = 0; grammar->command && i < grammar->count; ++i) {
-        const char *const name = grammar->names[i];
-
-        for (size_t length = abbreviation_length(grammar->command->name, name);
+        for (size_t length = abbreviation_length(command->name, name);
              name[length]; ++length) {
-            *next = grammar->longs[i];
+            *next = out->longs[i];
             next++->name = lq_strndup(arena, name, length);
         }
     }
+    return true;
 }
 
 /* The option that getopt_long() returned, or NULL. */
@@ -399,7 +343,7 @@ static const struct command *owner_of(const char *name,
 {
     for (size_t c = 0; c < COMMAND_COUNT; ++c) {
         if ((!group || command_verb(commands[c], group)) &&
-            find_row(commands[c], name)) {
+            option_find(commands[c], name)) {
             return commands[c];
         }
     }
@@ -423,22 +367,6 @@ static const char *find_ambiguity(const struct grammar *grammar,
     return count > 1 ? words_or(arena, names) : NULL;
 }
 
-/* What does here what an option of many other programs does, or NULL. */
-static const char *find_habit(const char *option)
-{
-    static const struct {
-        const char *option;
-        const char *here;
-    } habits[] = {{"-V", "lilyq --version"}};
-
-    for (size_t i = 0; i < sizeof(habits) / sizeof(habits[0]); ++i) {
-        if (lq_str_equal(option, habits[i].option)) {
-            return habits[i].here;
-        }
-    }
-    return NULL;
-}
-
 /* What a user of kubectl or terraform needs in place of an option, or NULL. */
 static const char *find_advice(const struct command *command,
                                const char *option)
@@ -454,110 +382,98 @@ static const char *find_advice(const struct command *command,
         !lq_str_equal(option, "--auto-approve")) {
         return NULL;
     }
-    if (find_row(command, "no-confirm")) {
+    if (option_find(command, "no-confirm")) {
         return "'--no-confirm' skips the question";
     }
-    return find_row(command, "expect")
+    return option_find(command, "expect")
                ? "'--expect COUNT' answers the question, and '--dry-run' counts"
                : "it asks nothing";
 }
 
-/* `option` has its dashes, and is printable. */
-static void report_unknown(const struct invocation *invocation,
-                           const char *option)
+/* `given` has its dashes, and no value. */
+static enum exit_code refuse_unknown(const struct invocation *invocation,
+                                     const struct grammar *grammar,
+                                     const char *given)
 {
-    const struct reporter *const reporter = &invocation->reporter;
-    const struct command *const command = invocation->command;
-    const char *const habit = find_habit(option);
-    const char *const advice = find_advice(command, option);
-
-    if (advice) {
-        report_error(reporter, "'%s' has no option '%s': %s", command->name,
-                     option, advice);
-    } else if (habit) {
-        report_error(reporter, "unknown option '%s'; did you mean '%s'?",
-                     option, habit);
-    } else if (command) {
-        report_error(reporter, "'%s' has no option '%s', see 'lilyq %s --help'",
-                     command->name, option, command->name);
-    } else {
-        report_error(reporter, "unknown option '%s', see 'lilyq --help'",
-                     option);
-    }
-}
-
-static void report_unknown_long(const struct invocation *invocation,
-                                const struct grammar *grammar, char *argument)
-{
-    const struct reporter *const reporter = &invocation->reporter;
     const struct command *const command = invocation->command;
     const bool is_early = !command || command->operands == OPERAND_VERB;
-    const struct command *owner = NULL;
-    const char *given = NULL;
-    const char *near = NULL;
-    const char *candidates = NULL;
+    const char *const name = strlen(given) > 2 ? given + 2 : "";
+    const char *const advice = find_advice(command, given);
+    const struct command *const owner =
+        owner_of(name, is_early ? command : NULL);
+    const char *const near = lq_suggest(name, grammar->names, grammar->count);
+    const char *const candidates =
+        find_ambiguity(grammar, name, invocation->arena);
 
-    argument[strcspn(argument, "=")] = '\0';
-    given = words_shown(invocation->arena, argument);
-    owner = owner_of(argument + 2, is_early ? command : NULL);
-    near = lq_suggest(argument + 2, grammar->names, grammar->count);
-    candidates = find_ambiguity(grammar, argument + 2, invocation->arena);
-    if (find_advice(command, given)) {
-        report_unknown(invocation, given);
-        return;
+    if (advice) {
+        return command_refuse(invocation, "'%s' has no option '%s': %s",
+                              command->name, given, advice);
     }
     if (owner && !is_early) {
-        report_error(reporter, "'%s' is an option of '%s', not of '%s'", given,
-                     owner->name, command->name);
-    } else if (owner) {
-        report_error(reporter,
-                     "'%s' comes after the command, as in 'lilyq %s %s'", given,
-                     owner->name, given);
-    } else if (candidates) {
-        report_error(reporter, "option '%s' is ambiguous: it could be %s",
-                     given, candidates);
-    } else if (near) {
-        report_error(reporter, "unknown option '%s'; did you mean '--%s'?",
-                     given, near);
-    } else {
-        report_unknown(invocation, given);
+        return command_refuse(invocation,
+                              "'%s' is an option of '%s', not of '%s'", given,
+                              owner->name, command->name);
     }
+    if (owner) {
+        return command_refuse(
+            invocation, "'%s' comes after the command, as in 'lilyq %s %s'",
+            given, owner->name, given);
+    }
+    if (candidates) {
+        return command_refuse(invocation,
+                              "option '%s' is ambiguous: it could be %s", given,
+                              candidates);
+    }
+    if (near) {
+        return command_refuse(invocation,
+                              "unknown option '%s'; did you mean '--%s'?",
+                              given, near);
+    }
+    if (lq_str_equal(given, "-V")) {
+        return command_refuse(
+            invocation, "unknown option '-V'; did you mean 'lilyq --version'?");
+    }
+    return command ? command_refuse(
+                         invocation,
+                         "'%s' has no option '%s', see 'lilyq %s --help'",
+                         command->name, given, command->name)
+                   : command_refuse(invocation,
+                                    "unknown option '%s', see 'lilyq --help'",
+                                    given);
 }
 
-/* Says what is wrong with the argument before optind. */
-static void report_bad(const struct invocation *invocation,
-                       const struct grammar *grammar, int answer, char **argv)
+/* Says what is wrong with the argument that getopt_long() has just read. */
+static enum exit_code refuse_argument(const struct invocation *invocation,
+                                      const struct grammar *grammar, int answer,
+                                      const char *argument)
 {
+    struct lq_arena *const arena = invocation->arena;
     const struct option_row *const row = row_of(grammar, optopt);
 
-    if (answer == ':' && row) {
-        report_error(&invocation->reporter, "'--%s' needs a value: %s",
-                     row->name,
-                     row->choices ? words_or(invocation->arena, row->choices)
-                                  : row->metavar);
-    } else if (row) {
-        report_error(&invocation->reporter, "'--%s' takes no value", row->name);
-    } else if (optopt == 0) {
-        report_unknown_long(invocation, grammar, argv[optind - 1]);
-    } else {
-        const char letter[] = {'-', (char)optopt, '\0'};
-
-        report_unknown(invocation, words_shown(invocation->arena, letter));
+    if (!row) {
+        return refuse_unknown(
+            invocation, grammar,
+            optopt ? lq_format(arena, "-%c", optopt)
+                   : lq_strndup(arena, argument, strcspn(argument, "=")));
     }
+    return answer == ':'
+               ? command_refuse(invocation, "'--%s' needs a value: %s",
+                                row->name,
+                                row->choices ? words_or(arena, row->choices)
+                                             : row->metavar)
+               : command_refuse(invocation, "'--%s' takes no value", row->name);
 }
 
 enum exit_code options_read(struct invocation *invocation, int argc,
                             char **argv)
 {
-    struct grammar grammar = {.count = 0};
+    struct grammar grammar;
     enum exit_code code = EXIT_DONE;
     int answer = 0;
 
-    if (!allocate(invocation, &grammar)) {
+    if (!make_grammar(invocation, &grammar)) {
         return command_out_of_memory(invocation);
     }
-    fill_grammar(&grammar, invocation->command);
-    add_abbreviations(&grammar, invocation->arena);
     optind = 0; /* glibc then starts again */
     opterr = 0;
     while (code == EXIT_DONE &&
@@ -567,8 +483,8 @@ enum exit_code options_read(struct invocation *invocation, int argc,
             answer == '?' || answer == ':' ? NULL : row_of(&grammar, answer);
 
         if (!row) {
-            report_bad(invocation, &grammar, answer, argv);
-            return EXIT_INVALID;
+            return refuse_argument(invocation, &grammar, answer,
+                                   argv[optind - 1]);
         }
         invocation->options.short_help |= answer == option_help.letter;
         code = read_value(invocation, row, optarg);
@@ -585,9 +501,9 @@ bool option_pairs_agree(const struct invocation *invocation,
     for (size_t i = 0; i < count; ++i) {
         if (option_text(invocation, pairs[i].one) &&
             option_text(invocation, pairs[i].other)) {
-            report_error(&invocation->reporter,
-                         "'--%s' and '--%s' cannot be used together",
-                         pairs[i].one->name, pairs[i].other->name);
+            command_refuse(invocation,
+                           "'--%s' and '--%s' cannot be used together",
+                           pairs[i].one->name, pairs[i].other->name);
             return false;
         }
     }
@@ -613,8 +529,7 @@ bool options_absent(const struct invocation *invocation,
 {
     for (; *table; ++table) {
         if (option_text(invocation, *table)) {
-            report_error(&invocation->reporter, "'--%s' %s", (*table)->name,
-                         why);
+            command_refuse(invocation, "'--%s' %s", (*table)->name, why);
             return false;
         }
     }
@@ -624,9 +539,8 @@ bool options_absent(const struct invocation *invocation,
 bool option_refuse(const struct invocation *invocation,
                    const struct option_row *row, const char *wanted)
 {
-    report_error(&invocation->reporter, "'--%s' must be %s, not '%s'",
-                 row->name, wanted,
-                 words_shown(invocation->arena, option_text(invocation, row)));
+    command_refuse(invocation, "'--%s' must be %s, not '%s'", row->name, wanted,
+                   option_text(invocation, row));
     return false;
 }
 
@@ -635,16 +549,14 @@ bool option_duration(const struct invocation *invocation,
                      uint64_t *out)
 {
     const char *const text = option_text(invocation, row);
-    const char *wanted = NULL;
 
-    if (!text || lq_parse_span(text, most_days * MILLIS_PER_DAY, out)) {
-        return true;
-    }
-    wanted = lq_format(invocation->arena,
-                       "a whole number of ms, s, m, h, d or w, such as 90s, "
-                       "15m or 2h, up to %ud",
-                       most_days);
-    return option_refuse(invocation, row, wanted);
+    return !text || lq_parse_span(text, most_days * MILLIS_PER_DAY, out) ||
+           option_refuse(
+               invocation, row,
+               lq_format(invocation->arena,
+                         "a whole number of ms, s, m, h, d or w, such as 90s, "
+                         "15m or 2h, up to %ud",
+                         most_days));
 }
 
 bool option_bytes(const struct invocation *invocation,
@@ -661,38 +573,32 @@ bool option_bytes(const struct invocation *invocation,
 bool option_version_text(const struct invocation *invocation,
                          const struct option_row *row, const char **out)
 {
-    const char *const text = option_text(invocation, row);
-    struct lq_version version;
-
-    *out = text;
-    return !text || lq_version_read(text, &version) ||
+    *out = option_text(invocation, row);
+    return !*out || lq_version_of(*out).known ||
            option_refuse(invocation, row, "a version such as 4.3 or 3.10.8");
-}
-
-/* The values between the joints, with NULL at the end; NULL: out of memory. */
-static const char *const *split(struct lq_arena *arena, const char *list,
-                                const char *joint)
-{
-    const char **const names =
-        lq_alloc_array(arena, strlen(list) + 2, sizeof(*names));
-    size_t count = 0;
-
-    while (names && *list) {
-        const size_t length = strcspn(list, joint);
-
-        names[count++] = lq_strndup(arena, list, length);
-        list += length + (list[length] != '\0');
-    }
-    return names;
 }
 
 bool option_names(const struct invocation *invocation,
                   const struct option_row *row, const char *const **out)
 {
-    const char *const list = option_text(invocation, row);
+    const char *list = option_text(invocation, row);
+    const char **names = NULL;
 
-    if (list) {
-        *out = split(invocation->arena, list, joint_of(row));
+    if (!list) {
+        return true;
     }
-    return !list || *out;
+    *out = names =
+        lq_alloc_array(invocation->arena, strlen(list) + 2, sizeof(*names));
+    while (names && *list) {
+        const size_t length = strcspn(list, joint_of(row));
+
+        *names++ = lq_strndup(invocation->arena, list, length);
+        list += length + (list[length] != '\0');
+    }
+    return names != NULL;
+}
+
+const char *option_named(const struct invocation *invocation, const char *name)
+{
+    return option_text(invocation, option_find(invocation->command, name));
 }

@@ -79,6 +79,10 @@ extern const struct option_row option_version;
  */
 const struct option_row *option_at(const struct command *command, size_t index);
 
+/* The option of a command that has this name, or NULL. */
+const struct option_row *option_find(const struct command *command,
+                                     const char *name);
+
 /* Whether the command has that option. */
 bool option_applies(const struct command *command,
                     const struct option_row *row);
@@ -118,6 +122,9 @@ enum exit_code options_read(struct invocation *invocation, int argc,
 /* The value of an option, "" for a flag, or NULL if it is not given. */
 const char *option_text(const struct invocation *invocation,
                         const struct option_row *row);
+
+/* The same by the option's name, where commands have rows of their own. */
+const char *option_named(const struct invocation *invocation, const char *name);
 
 /* The number of struct option_value, or 0 if the option is not given. */
 unsigned option_number(const struct invocation *invocation,

@@ -93,8 +93,15 @@ bool output_close(struct output *output, const struct reporter *reporter)
     return output->error == 0;
 }
 
-enum exit_code rendering_end(struct invocation *invocation,
-                             enum lilyq_status status, struct output *output)
+enum exit_code output_finish(struct invocation *invocation)
+{
+    return output_close(&invocation->output, &invocation->reporter)
+               ? EXIT_DONE
+               : EXIT_FAILED;
+}
+
+enum exit_code output_rendered(struct invocation *invocation,
+                               enum lilyq_status status)
 {
     invocation->rendered = true;
     if (status == LILYQ_NOMEM) {
@@ -104,9 +111,16 @@ enum exit_code rendering_end(struct invocation *invocation,
     if (status == LILYQ_INVALID) {
         return EXIT_INVALID;
     }
-    return output_close(output, &invocation->reporter) && status != LILYQ_IO
+    return output_finish(invocation) == EXIT_DONE && status != LILYQ_IO
                ? EXIT_DONE
                : EXIT_FAILED;
+}
+
+enum exit_code rendering_end(struct invocation *invocation,
+                             enum lilyq_status status, struct output *output)
+{
+    invocation->output = *output;
+    return output_rendered(invocation, status);
 }
 
 static int write_error(void *data, const char *bytes, size_t length)

@@ -8,11 +8,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Standard output, with its first failure. */
-struct output {
-    int error; /* an errno; 0: none so far */
-};
-
 /* Writes all bytes, unless an earlier write has failed. */
 void output_bytes(struct output *output, const char *bytes, size_t length);
 
@@ -37,10 +32,17 @@ struct lilyq_sink output_sink(struct output *output);
  */
 bool output_close(struct output *output, const struct reporter *reporter);
 
+/* The same for the invocation's output: EXIT_DONE or EXIT_FAILED. */
+enum exit_code output_finish(struct invocation *invocation);
+
 /*
- * The exit code of a command after the library rendered into `output` and
+ * The exit code of a command after the library rendered into its `sink` and
  * returned `status`. Shows new problems of the run, and closes the output.
  */
+enum exit_code output_rendered(struct invocation *invocation,
+                               enum lilyq_status status);
+
+/* The same for a sink of `output`. */
 enum exit_code rendering_end(struct invocation *invocation,
                              enum lilyq_status status, struct output *output);
 

@@ -120,84 +120,47 @@ enum exit_code policy_options_read(const struct invocation *invocation,
                : EXIT_INVALID;
 }
 
-static bool store_name(const char *text, struct lilyq_policy_options *options)
-{
-    options->name = text;
-    return true;
-}
-
-/* The loader has checked the range. */
-static bool store_number(const char *text, unsigned *out)
-{
-    uint64_t number = 0;
-    const bool valid = lq_parse_count(text, &number);
-
-    *out = (unsigned)number;
-    return valid;
-}
-
-static bool store_priority(const char *text,
-                           struct lilyq_policy_options *options)
-{
-    return store_number(text, &options->priority);
-}
-
-static bool store_limit(const char *text, struct lilyq_policy_options *options)
-{
-    return store_number(text, &options->dlq_delivery_limit);
-}
-
-/* A unit is required: seconds read as milliseconds would drop messages. */
-static bool store_retention(const char *text,
-                            struct lilyq_policy_options *options)
-{
-    uint64_t millis = 0;
-    const bool valid =
-        lq_parse_span(text, RETENTION_MAX_DAYS * UINT64_C(86400000), &millis);
-
-    options->dlq_retention_seconds = (unsigned)(millis / 1000);
-    return valid && millis % 1000 == 0;
-}
-
-static bool store_version(const char *text,
-                          struct lilyq_policy_options *options)
-{
-    options->broker_version = text;
-    return lq_version_of(text).known;
-}
-
 /* The key of [broker] that stands for an option. */
-struct policy_key {
+static const struct policy_key {
     const char *name;
     const struct option_row *option;
-    bool (*store)(const char *text, struct lilyq_policy_options *options);
-    const char *wanted; /* what `store` accepts */
+} policy_keys[] = {
+    {"policy_name", &name_option},
+    {"policy_priority", &priority_option},
+    {"dlq_delivery_limit", &option_dlq_delivery_limit},
+    {"dlq_retention", &option_dlq_retention},
+    {"broker_version", &option_broker_version},
 };
 
-static const struct policy_key policy_keys[] = {
-    {"policy_name", &name_option, store_name, "a name"},
-    {"policy_priority", &priority_option, store_priority, "a number"},
-    {"dlq_delivery_limit", &option_dlq_delivery_limit, store_limit, "a number"},
-    {"dlq_retention", &option_dlq_retention, store_retention,
-     "whole seconds with a unit, such as 12h or 7d, up to 49d"},
-    {"broker_version", &option_broker_version, store_version,
-     "a version such as 4.3 or 3.10.8"},
-};
-
-/* The file asks for policies, so the next plain apply sets them its way. */
-static void note_passing_option(struct invocation *invocation,
-                                const struct policy_key *key)
+/* Stores a key's value. Returns what it must be instead, or NULL if it is. */
+static const char *store_key(const struct option_row *option, const char *text,
+                             struct lilyq_policy_options *options)
 {
-    bool in_file = false;
+    uint64_t number = 0;
 
-    if (invocation->command == &cmd_apply &&
-        input_answer(invocation, "policies", &in_file) == EXIT_DONE &&
-        in_file) {
-        report_note(&invocation->reporter,
-                    "'--%s' holds until the next apply without it; '%s' in "
-                    "[broker] keeps it",
-                    key->option->name, key->name);
+    if (option == &name_option) {
+        options->name = text;
+    } else if (option == &option_broker_version) {
+        options->broker_version = text;
+        return lq_version_of(text).known ? NULL
+                                         : "a version such as 4.3 or 3.10.8";
+    } else if (option == &option_dlq_retention) {
+        /* a unit is required: seconds read as milliseconds would drop messages
+         */
+        if (!lq_parse_span(text, RETENTION_MAX_DAYS * UINT64_C(86400000),
+                           &number) ||
+            number % 1000 != 0) {
+            return "whole seconds with a unit, such as 12h or 7d, up to 49d";
+        }
+        options->dlq_retention_seconds = (unsigned)(number / 1000);
+    } else if (!lq_parse_count(text, &number)) {
+        return "a number";
+    } else if (option == &priority_option) {
+        options->priority = (unsigned)number; /* the loader checks the range */
+    } else {
+        options->dlq_delivery_limit = (unsigned)number;
     }
+    return NULL;
 }
 
 static enum exit_code take_key(struct invocation *invocation,
@@ -206,10 +169,20 @@ static enum exit_code take_key(struct invocation *invocation,
 {
     struct lilyq_setting setting;
     const char *text = NULL;
+    const char *wanted = NULL;
+    bool in_file = false;
     enum exit_code code = EXIT_DONE;
 
     if (option_text(invocation, key->option)) {
-        note_passing_option(invocation, key);
+        /* if the file asks for policies, a plain apply sets them its way */
+        if (invocation->command == &cmd_apply &&
+            input_answer(invocation, "policies", &in_file) == EXIT_DONE &&
+            in_file) {
+            report_note(&invocation->reporter,
+                        "'--%s' holds until the next apply without it; '%s' in "
+                        "[broker] keeps it",
+                        key->option->name, key->name);
+        }
         return EXIT_DONE;
     }
     code = input_conclude(
@@ -217,12 +190,10 @@ static enum exit_code take_key(struct invocation *invocation,
     if (code == EXIT_DONE && option_applies(invocation->command, key->option)) {
         code = secret_resolve(invocation, &setting, &text);
     }
-    if (code == EXIT_DONE && text && !key->store(text, options)) {
-        report_error(&invocation->reporter, "%s must be %s", setting.place,
-                     key->wanted);
-        return EXIT_INVALID;
-    }
-    return code;
+    wanted = text ? store_key(key->option, text, options) : NULL;
+    return wanted ? command_refuse(invocation, "%s must be %s", setting.place,
+                                   wanted)
+                  : code;
 }
 
 enum exit_code policy_options_complete(struct invocation *invocation,
@@ -294,39 +265,13 @@ static bool is_given(const struct invocation *invocation,
             setting.text);
 }
 
-static void warn_of_limit(const struct invocation *invocation,
-                          struct lq_version broker)
-{
-    const struct reporter *const reporter = &invocation->reporter;
-    const bool given =
-        is_given(invocation, &option_dlq_delivery_limit, "dlq_delivery_limit");
-
-    if (!broker.known) {
-        report_warning(
-            reporter,
-            "no delivery-limit for quorum DLQs: RabbitMQ 4.0 and "
-            "later drop a message that was delivered more than 20 times "
-            "without being acknowledged; '--broker-version' names the version");
-    } else if (given &&
-               !lq_broker_may(broker, LQ_DOES_NEGATIVE_LIMIT_IS_NONE)) {
-        report_warning(
-            reporter,
-            "no delivery-limit for quorum DLQs: RabbitMQ %u.%u has none by "
-            "default, and would drop messages that were delivered that often",
-            broker.major, broker.minor);
-    }
-}
-
 void policy_options_tell(const struct invocation *invocation,
                          const char *broker_version)
 {
-    struct lq_version broker = {0};
+    const struct lq_version broker = lq_version_of(broker_version);
     struct lilyq_planned planned;
 
     lilyq_count_planned(invocation->run, &planned);
-    if (broker_version) {
-        (void)lq_version_read(broker_version, &broker);
-    }
     if (!planned.has_quorum_dlq) {
         /* a retention makes a policy for classic DLQs */
         if (planned.external == planned.logical_queues ||
@@ -337,7 +282,21 @@ void policy_options_tell(const struct invocation *invocation,
         }
         return;
     }
-    warn_of_limit(invocation, broker);
+    if (!broker.known) {
+        report_warning(
+            &invocation->reporter,
+            "no delivery-limit for quorum DLQs: RabbitMQ 4.0 and "
+            "later drop a message that was delivered more than 20 times "
+            "without being acknowledged; '--broker-version' names the version");
+    } else if (is_given(invocation, &option_dlq_delivery_limit,
+                        "dlq_delivery_limit") &&
+               !lq_broker_may(broker, LQ_DOES_NEGATIVE_LIMIT_IS_NONE)) {
+        report_warning(
+            &invocation->reporter,
+            "no delivery-limit for quorum DLQs: RabbitMQ %u.%u has none by "
+            "default, and would drop messages that were delivered that often",
+            broker.major, broker.minor);
+    }
     report_note(&invocation->reporter,
                 "a message whose dead-letter target is full is offered again "
                 "within two rounds of about three minutes each; the broker's "

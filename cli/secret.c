@@ -16,124 +16,64 @@
 #define FILE_MAX_BYTES (SECRET_MAX_BYTES + 8) /* with a mark and CR LF */
 #define TYPED_MAX_BYTES 4096 /* more than a terminal takes in a line */
 
-/* Reads up to `size` bytes; false and errno when reading fails. */
-static bool slurp(const char *path, char *bytes, size_t size, size_t *length)
-{
-    FILE *const file = fopen(path, "rb");
-    int reason = 0;
-
-    if (!file) {
-        return false;
-    }
-    *length = fread(bytes, 1, size, file);
-    reason = ferror(file) ? errno : 0;
-    (void)fclose(file);
-    errno = reason;
-    return reason == 0;
-}
-
-/* What is wrong with the content, or NULL. */
-static const char *fault_of(const char *bytes, size_t length)
-{
-    if (length == 0) {
-        return "is empty";
-    }
-    if (length > SECRET_MAX_BYTES) {
-        return "is larger than 64 KiB";
-    }
-    return memchr(bytes, '\0', length) ? "contains a NUL byte" : NULL;
-}
-
-/* What an editor may have added to a secret without showing it, or NULL. */
+/* What an editor may have added unseen to a secret, which is not empty. */
 static const char *find_addition(const char *secret)
 {
-    if (*secret && strchr(" \t", secret[strlen(secret) - 1])) {
+    const char last = secret[strlen(secret) - 1];
+
+    if (last == ' ' || last == '\t') {
         return "ends in a space or tab";
     }
     if (strchr(secret, '\n')) {
         return "has more than one line";
     }
-    return *secret && secret[strlen(secret) - 1] == '\r'
-               ? "ends in a carriage return (CR)"
-               : NULL;
-}
-
-static void warn_addition(const struct invocation *invocation,
-                          const char *source, const char *path,
-                          const char *secret)
-{
-    const char *const addition = find_addition(secret);
-
-    if (addition) {
-        report_warning(&invocation->reporter,
-                       "%s: '%s' %s, which is sent as part of it", source,
-                       words_shown(invocation->arena, path), addition);
-    }
-}
-
-/* The text of a file without its byte order mark and its last LF or CR LF. */
-static const char *decode(struct lq_arena *arena, const char *bytes,
-                          size_t *length)
-{
-    const char *text = bytes;
-
-    if (*length == FILE_MAX_BYTES) {
-        return text; /* too large, and perhaps not read to its end */
-    }
-    text = lq_decode_text(arena, bytes, length);
-    if (*length > 0 && text[*length - 1] == '\n') {
-        *length -= *length > 1 && text[*length - 2] == '\r' ? 2 : 1;
-    }
-    return text;
+    return last == '\r' ? "ends in a carriage return (CR)" : NULL;
 }
 
 enum exit_code secret_read(const struct invocation *invocation,
                            const char *source, const char *path,
                            const char **out)
 {
-    char *const bytes = lq_alloc(invocation->arena, FILE_MAX_BYTES);
-    size_t length = 0;
-    const char *text = NULL;
-    const char *fault = NULL;
+    struct lq_arena *const arena = invocation->arena;
+    char *const bytes = lq_alloc(arena, FILE_MAX_BYTES);
+    FILE *const file = bytes ? fopen(path, "rb") : NULL;
+    size_t length = file ? fread(bytes, 1, FILE_MAX_BYTES, file) : 0;
+    const int reason = !file || ferror(file) ? errno : 0;
+    const char *text = bytes;
 
-    if (!bytes) {
-        return command_out_of_memory(invocation);
+    if (file) {
+        (void)fclose(file);
     }
-    if (!slurp(path, bytes, FILE_MAX_BYTES, &length)) {
+    if (bytes && reason) {
         report_error(&invocation->reporter, "%s: cannot read '%s': %s", source,
-                     words_shown(invocation->arena, path), strerror(errno));
+                     words_shown(arena, path), strerror(reason));
         return EXIT_FAILED;
     }
-    text = decode(invocation->arena, bytes, &length);
-    text = lq_copy(invocation->arena, text, length);
-    if (invocation->arena->failed) {
+    /* a file that fills the buffer is too large, and may not be read to its end
+     */
+    if (bytes && length < FILE_MAX_BYTES) {
+        text = lq_decode_text(arena, bytes, &length);
+        if (length > 0 && text[length - 1] == '\n') {
+            length -= length > 1 && text[length - 2] == '\r' ? 2 : 1;
+        }
+    }
+    text = lq_strndup(arena, text, length);
+    if (arena->failed) {
         return command_out_of_memory(invocation);
     }
-    fault = fault_of(text, length);
-    if (fault) {
-        report_error(&invocation->reporter, "%s: '%s' %s", source,
-                     words_shown(invocation->arena, path), fault);
-        return EXIT_INVALID;
+    if (length == 0 || length > SECRET_MAX_BYTES || strlen(text) < length) {
+        return command_refuse(invocation, "%s: '%s' %s", source, path,
+                              length == 0 ? "is empty"
+                              : length > SECRET_MAX_BYTES
+                                  ? "is larger than 64 KiB"
+                                  : "contains a NUL byte");
     }
-    warn_addition(invocation, source, path, text);
+    if (find_addition(text)) {
+        report_warning(&invocation->reporter,
+                       "%s: '%s' %s, which is sent as part of it", source,
+                       words_shown(arena, path), find_addition(text));
+    }
     *out = text;
-    return EXIT_DONE;
-}
-
-static enum exit_code read_variable(const struct invocation *invocation,
-                                    const char *source, const char *name,
-                                    const char **out)
-{
-    const char *const value = getenv(name);
-
-    if (!value || !*value) {
-        report_error(&invocation->reporter,
-                     "%s: the environment variable '%s' is %s", source,
-                     words_shown(invocation->arena, name),
-                     value ? "empty" : "not set");
-        return EXIT_INVALID;
-    }
-    *out = value;
     return EXIT_DONE;
 }
 
@@ -141,16 +81,20 @@ enum exit_code secret_resolve(const struct invocation *invocation,
                               const struct lilyq_setting *setting,
                               const char **out)
 {
-    switch (setting->kind) {
-    case LILYQ_SETTING_ABSENT:
-    case LILYQ_SETTING_TEXT:
-        break;
-    case LILYQ_SETTING_VARIABLE:
-        return read_variable(invocation, setting->place, setting->text, out);
-    case LILYQ_SETTING_FILE:
+    const char *value = setting->text;
+
+    if (setting->kind == LILYQ_SETTING_FILE) {
         return secret_read(invocation, setting->place, setting->text, out);
     }
-    *out = setting->text;
+    if (setting->kind == LILYQ_SETTING_VARIABLE) {
+        value = getenv(setting->text);
+        if (!value || !*value) {
+            return command_refuse(
+                invocation, "%s: the environment variable '%s' is %s",
+                setting->place, setting->text, value ? "empty" : "not set");
+        }
+    }
+    *out = value;
     return EXIT_DONE;
 }
 
@@ -175,37 +119,19 @@ static const int signals[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP};
 #define SIGNAL_COUNT (sizeof(signals) / sizeof(signals[0]))
 #define SLICE_MILLIS 50 /* how soon a signal is noticed */
 
-static void hold_signals(sigset_t *before)
-{
-    sigset_t held;
-
-    (void)sigemptyset(&held);
-    for (size_t i = 0; i < SIGNAL_COUNT; ++i) {
-        (void)sigaddset(&held, signals[i]);
-    }
-    (void)sigprocmask(SIG_BLOCK, &held, before);
-}
-
-static bool is_signalled(void)
-{
-    sigset_t pending;
-    bool any = false;
-
-    (void)sigpending(&pending);
-    for (size_t i = 0; i < SIGNAL_COUNT; ++i) {
-        any = any || sigismember(&pending, signals[i]) == 1;
-    }
-    return any;
-}
-
 /* Reads what is typed in a line; -1: a signal came first. */
 static ssize_t read_typed(char *bytes, size_t size)
 {
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
 
     while (poll(&input, 1, SLICE_MILLIS) != 1) {
-        if (is_signalled()) {
-            return -1;
+        sigset_t pending;
+
+        (void)sigpending(&pending);
+        for (size_t i = 0; i < SIGNAL_COUNT; ++i) {
+            if (sigismember(&pending, signals[i]) == 1) {
+                return -1;
+            }
         }
     }
     return read(STDIN_FILENO, bytes, size);
@@ -219,10 +145,15 @@ static ssize_t read_hidden(const char *question, char *bytes, size_t size)
 {
     struct termios shown;
     struct termios hidden;
+    sigset_t held;
     sigset_t before;
     ssize_t length = 0;
 
-    hold_signals(&before);
+    (void)sigemptyset(&held);
+    for (size_t i = 0; i < SIGNAL_COUNT; ++i) {
+        (void)sigaddset(&held, signals[i]);
+    }
+    (void)sigprocmask(SIG_BLOCK, &held, &before);
     if (tcgetattr(STDIN_FILENO, &shown) == 0) {
         hidden = shown;
         hidden.c_lflag &= ~(tcflag_t)ECHO;
