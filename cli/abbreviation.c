@@ -11,6 +11,7 @@ static const struct {
 } kept[] = {
     {"alerts", "o", "output"},
     {"apply", "c", "connect-timeout"},
+    {"apply", "dr", "dry-run"},
     {"apply", "e", "env"},
     {"apply", "f", "fail-when-blocked"},
     {"apply", "no-c", "no-color"},

@@ -56,17 +56,27 @@ static const struct option_row passwords_option = {
     .name = "update-passwords",
     .help = "with --whole-file, set the file's passwords where the broker has "
             "others"};
+static const struct option_row backlog_option = {
+    .name = "drop-backlog",
+    .help =
+        "with --whole-file, restart federation links and shovels even if that "
+        "deletes the messages that wait for them"};
 
-static const struct option_row *const options[] = {
-    &format_option,     &option_input,
-    &option_env,        &option_only,
-    &option_policies,   &option_no_policies,
-    &option_whole_file, &update_option,
-    &passwords_option,  NULL};
+static const struct option_row *const options[] = {&format_option,
+                                                   &option_input,
+                                                   &option_env,
+                                                   &option_only,
+                                                   &option_policies,
+                                                   &option_no_policies,
+                                                   &option_whole_file,
+                                                   &update_option,
+                                                   &passwords_option,
+                                                   &backlog_option,
+                                                   NULL};
 static const struct option_row *const apply_options[] = {
-    &dry_run_option,    &no_preflight_option, &max_in_flight_option,
-    &pause_option,      &fail_option,         &confirm_option,
-    &no_confirm_option, &option_expect_dropped,       NULL};
+    &dry_run_option,    &no_preflight_option,   &max_in_flight_option,
+    &pause_option,      &fail_option,           &confirm_option,
+    &no_confirm_option, &option_expect_dropped, NULL};
 
 /* "3 exchanges, 5 queues, 5 bindings", counted in one way */
 static const char *counted(struct lq_arena *arena,
@@ -578,8 +588,8 @@ static bool is_consistent(const struct invocation *invocation)
         {&confirm_option, &no_confirm_option},
         {&option_whole_file, &no_preflight_option},
     };
-    static const struct option_row *const updates[] = {&update_option,
-                                                       &passwords_option, NULL};
+    static const struct option_row *const updates[] = {
+        &update_option, &passwords_option, &backlog_option, NULL};
 
     return (option_text(invocation, &option_whole_file) ||
             options_absent(invocation, updates, "needs '--whole-file'")) &&
@@ -610,14 +620,17 @@ static enum exit_code apply_input(struct invocation *invocation,
     if (code != EXIT_DONE || !allows_preflight(invocation, policies)) {
         return EXIT_INVALID;
     }
-    if (lilyq_set_option_text(invocation->run, LILYQ_OPTION_EXPECT_DROPPED,
-                              option_text(invocation, &option_expect_dropped)) !=
-            LILYQ_OK ||
+    if (lilyq_set_option_text(
+            invocation->run, LILYQ_OPTION_EXPECT_DROPPED,
+            option_text(invocation, &option_expect_dropped)) != LILYQ_OK ||
         lilyq_set_option_number(invocation->run, LILYQ_OPTION_UPDATE,
                                 option_text(invocation, &update_option) !=
                                     NULL) != LILYQ_OK ||
         lilyq_set_option_number(invocation->run, LILYQ_OPTION_UPDATE_PASSWORDS,
                                 option_text(invocation, &passwords_option) !=
+                                    NULL) != LILYQ_OK ||
+        lilyq_set_option_number(invocation->run, LILYQ_OPTION_DROP_BACKLOG,
+                                option_text(invocation, &backlog_option) !=
                                     NULL) != LILYQ_OK) {
         return command_out_of_memory(invocation);
     }

@@ -24,7 +24,8 @@ void lq_records_mark_conflict(struct lq_records_job *job, size_t index,
     job->conflict = true;
 }
 
-static void refuse(struct lq_records_job *job, size_t index, const char *reason)
+void lq_records_refuse(struct lq_records_job *job, size_t index,
+                       const char *reason)
 {
     const struct lq_record *const record = lq_record_at(job->wanted, index);
 
@@ -327,13 +328,13 @@ static enum lq_status decide(const struct record_check *check, size_t index)
     }
     if (lq_own_password(job, lq_record_user(&record)) &&
         locks_out(job, &record, actual, new_password)) {
-        refuse(job, index, lockout);
+        lq_records_refuse(job, index, lockout);
     } else if (change && !job->update && !unused) {
-        refuse(
+        lq_records_refuse(
             job, index,
             lq_format(check->arena, "%s; change it with '--update'", change));
     } else {
-        refuse(job, index, find_obstacle(check, &record));
+        lq_records_refuse(job, index, find_obstacle(check, &record));
     }
     return LQ_OK;
 }
@@ -385,6 +386,9 @@ enum lq_status lq_records_check(struct lq_records_job *job)
                        i < job->wanted->items.count;
          ++i) {
         decided = lq_worse(decided, decide(&check, i));
+    }
+    if (status == LQ_OK && decided == LQ_OK && !check.arena->failed) {
+        decided = lq_records_guard_backlogs(job);
     }
     return lq_arena_status(check.arena, status == LQ_OK ? decided : status);
 }
@@ -483,7 +487,7 @@ enum lq_status lq_records_check_vhost(struct lq_records_job *job,
         } else if (record->kind == LQ_RECORD_PERMISSION && step->actual &&
                    lq_own_password(job, lq_record_user(record)) &&
                    loses_objects(step, plan, arena)) {
-            refuse(job, i, lockout);
+            lq_records_refuse(job, i, lockout);
         }
     }
     return lq_arena_status(arena, LQ_OK);

@@ -1,5 +1,7 @@
 #include "records/kind.h"
 
+#include "policy/pcre.h"
+
 #include <string.h>
 
 const struct lq_kind_row lq_record_kinds[LQ_RECORD_KINDS] = {
@@ -141,4 +143,20 @@ void lq_set_member(json_t *object, const char *key, json_t *value,
     if (json_object_set_new_nocheck(object, key, value)) {
         lq_arena_note(arena, LQ_NOMEM);
     }
+}
+
+enum lq_match lq_matches(const char *pattern, const char *text,
+                         struct lq_arena *arena)
+{
+    const struct lq_matcher *const matcher = lq_pcre_matcher(arena);
+    enum lq_match found = LQ_MATCH_UNKNOWN;
+    void *compiled = NULL;
+
+    lq_arena_note(arena,
+                  matcher->compile(matcher->context, pattern, &compiled));
+    if (compiled) {
+        lq_arena_note(arena,
+                      matcher->match(matcher->context, compiled, text, &found));
+    }
+    return found;
 }
