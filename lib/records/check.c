@@ -290,7 +290,7 @@ static void keep_settings(json_t *body, const struct lq_record *vhost,
     }
 }
 
-/* LQ_INVALID: a variable is needed and not set. */
+/* LQ_INVALID: a variable is needed and not set, or a secret is a template. */
 static enum lq_status decide(const struct record_check *check, size_t index)
 {
     struct lq_records_job *const job = check->job;
@@ -300,7 +300,8 @@ static enum lq_status decide(const struct record_check *check, size_t index)
         lq_map_get(&job->live->by_id, record.id);
     const struct lq_record_match match = lq_record_match(job, &record, actual);
     const bool new_password =
-        job->update_passwords && (match.secret_differs || match.unset);
+        job->update_passwords &&
+        (match.secret_differs || match.unset || match.templated);
     const char *const change =
         actual ? differences(job, &record, match.fields, actual) : NULL;
     /* as the import does, this clears the description that the broker gave */
@@ -319,6 +320,14 @@ static enum lq_status decide(const struct record_check *check, size_t index)
             job->diags, &record.place,
             "%s: the environment variable '%s' is not set, or empty",
             lq_record_label(&record, check->arena), match.unset);
+    }
+    if (match.templated) {
+        return lq_error(job->diags, &record.place,
+                        "%s: '%s' looks like a template, which lilyq does not "
+                        "replace: write ${env:NAME} in its place, and set that "
+                        "variable to the real text",
+                        lq_record_label(&record, check->arena),
+                        match.templated);
     }
     step->body = record.fields = match.fields;
     step->phase = phase_of(&record, actual);

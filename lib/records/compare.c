@@ -170,7 +170,8 @@ static void compare_secret(const struct record_differ *differ,
     } else if (match->secret_unknown) {
         finding = add(differ, LILYQ_UNVERIFIED, "password-not-seen",
                       "the password cannot be compared: its variable is not "
-                      "set, or the source has no known hash");
+                      "set or not written as ${env:NAME}, or the source has no "
+                      "known hash");
     }
     if (finding) {
         finding->field = "password";

@@ -78,8 +78,10 @@ const char *lq_record_refusal(const struct lq_record *record,
 
 /* A wanted record beside the one that exists. */
 struct lq_record_match {
-    json_t *fields;      /* as they would be written, variables replaced */
-    const char *unset;   /* a variable that they lack, or NULL */
+    json_t *fields;    /* as they would be written, variables replaced */
+    const char *unset; /* a variable that they lack, or NULL */
+    const char
+        *templated;      /* a member of the file that is a template, or NULL */
     bool secret_differs; /* `fields` has the new one with update_passwords */
     bool secret_unknown; /* it cannot be compared */
 };
@@ -101,6 +103,12 @@ const char *lq_uri_host(const char *authority);
 
 /* secret.c: whether a text is ${env:NAME} as a whole. */
 bool lq_is_reference(const char *text);
+
+/*
+ * secret.c: whether a password or URI seems to have a placeholder of another
+ * tool, such as ${NAME}, $SOME_NAME or {{ name }}.
+ */
+bool lq_is_template(const char *text, struct lq_arena *arena);
 
 /* secret.c: a text without percent-encoding; itself if that is malformed. */
 const char *lq_percent_decoded(const char *text, struct lq_arena *arena);

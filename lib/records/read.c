@@ -150,8 +150,7 @@ static void add_user(struct record_reader *reader, json_t *value)
     const json_t *const administrator = json_object_get(value, "administrator");
     const char *const password = lq_json_get_text(value, "password", "");
 
-    if (is_wanted(reader) && !strstr(password, "${env:") &&
-        (strstr(password, "${") || strstr(password, "{{"))) {
+    if (is_wanted(reader) && lq_is_template(password, reader->arena)) {
         lq_warning(
             reader->diags, &reader->place,
             "a template in 'password' is not replaced; only ${env:NAME} is");

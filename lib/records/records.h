@@ -146,8 +146,9 @@ enum lq_status lq_records_compare(struct lq_records_job *job) LQ_CHECK;
 /*
  * For apply: decides on each step, and changes nothing on the broker. A
  * conflict is reported, sets `conflict`, and is no failure. LQ_INVALID for a
- * variable that is needed and not set, LQ_REFUSED for a user who is no
- * administrator; otherwise as lq_management_get().
+ * variable that is needed and not set or a template that would be written,
+ * LQ_REFUSED for a user who is no administrator; otherwise as
+ * lq_management_get().
  */
 enum lq_status lq_records_check(struct lq_records_job *job) LQ_CHECK;
 

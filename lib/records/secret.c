@@ -39,6 +39,21 @@ bool lq_is_reference(const char *text)
     return *text && !text[reference_length(text)];
 }
 
+bool lq_is_template(const char *text, struct lq_arena *arena)
+{
+    static const char pattern[] =
+        /* anywhere: envsubst, Helm, Jinja, ERB */
+        "\\$\\{(?!env:[^}:/@= ]+\\})[A-Za-z_][\\w.]*([-:?=+][^}]*)?\\}"
+        "|\\{\\{[-\\s]*[\\w.$\"].*\\}\\}|<%=.+%>"
+        /* signs that passwords have too: only as a whole, or a whole part */
+        "|(^|[:/=])(\\$[A-Z0-9]*(_|PASS|PWD)[A-Z0-9_]*|\\$\\([\\w.-]+\\)"
+        "|[#%]\\{[\\w.-]+\\}|\\(\\([\\w./-]+\\)\\)|<[\\w:/#.-]+>"
+        "|%[A-Z_]{3,}%|@[A-Z_]{3,}@|__[A-Z_]{3,}__)($|[@:/&])";
+
+    return strpbrk(text, "${(<%@_") &&
+           lq_matches(pattern, text, arena) == LQ_MATCH_YES;
+}
+
 /* The value of the reference at `text`; NULL if it is not set, or empty. */
 static const char *variable(struct secret_merge *merge, const char *text)
 {
@@ -252,8 +267,21 @@ static const char *merge_text(struct secret_merge *merge, const char *key,
     const char *there = same_place(text, actual, merge->arena);
     bool differs = false;
 
-    if (lq_str_equal_or_null(there, text)) {
+    if (lq_str_equal_or_null(text, json_string_value(actual)) ||
+        lq_has_word(actual, text)) {
         return text; /* or the same reference, in an earlier file */
+    }
+    if ((password || is_uri_key(key)) && !merge->job->live->earlier &&
+        (lq_is_template(text, merge->arena) ||
+         (password && !lq_is_reference(text) && strstr(text, REFERENCE)))) {
+        there = password ? json_string_value(actual) : there;
+        merge->match.secret_unknown = true;
+        if (there && !merge->job->update_passwords &&
+            !lq_is_template(there, merge->arena)) {
+            return there;
+        }
+        merge->match.templated = key;
+        return text;
     }
     if (is_uri_key(key) || (password && lq_is_reference(text))) {
         wanted = expand(merge, text);
@@ -453,13 +481,18 @@ static void merge_user(struct secret_merge *merge, const struct lq_record *user,
     } else if (resolve(merge, &wanted) && resolve(merge, &there)) {
         same = same_secret(merge, lq_record_user(user), &wanted, &there);
     }
+    if (same != LQ_MATCH_YES && !merge->job->live->earlier &&
+        lq_is_template(given, merge->arena)) {
+        same = LQ_MATCH_UNKNOWN;
+        match->templated = "password";
+    }
     match->secret_differs = same == LQ_MATCH_NO;
     match->secret_unknown = same == LQ_MATCH_UNKNOWN;
     if (!actual || (same != LQ_MATCH_YES && merge->job->update_passwords)) {
         match->secret_differs = actual != NULL;
         set_secret(merge, &wanted);
     } else {
-        match->unset = NULL;
+        match->unset = match->templated = NULL;
         set_secret(merge, &there);
     }
 }

@@ -144,6 +144,20 @@ ok '--update-passwords puts it back' logs_in app:hunter2
 whole diff
 exits 0 'and that in a URI'
 
+# shellcheck disable=SC2016 # for envsubst
+templates='.users[0].password = "${APP_PASSWORD}" |
+    .parameters[0].value["src-uri"] |= sub("env:"; "")'
+refused 2 "'app': 'password' looks like a template" "$templates" --update-passwords
+like "$err" "'src-uri' looks like a template.*write .\{env:NAME}" 'so does that of a URI, with advice'
+write "$templates"' | .parameters[0].value["reconnect-delay"] = 7'
+whole diff
+hasnt "$err" --update-passwords 'diff does not advise writing a template'
+whole apply --update
+is "$status $(api GET parameters/shovel/shop/s | jq -r '.value["src-uri"]')" \
+    "0 amqp://far:hunter%2F3@$closed" 'other changes are written, and the passwords stay'
+write .
+whole apply --update
+
 url=$url/shop pika 'for _ in range(5): channel.basic_publish("", "orders", "m")'
 refused 4 "agree to drop up to 3 messages" '.parameters[1].value.definition["max-length"] = 2' --update
 whole apply --update --expect 3

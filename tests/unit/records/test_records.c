@@ -114,7 +114,8 @@ static struct lq_records_job job_of(const char *wanted, const char *live,
     static char password[] = "PW=hunter2";
     static char odd[] = "ODD=hunter/2!";
     static char uri[] = "URI=amqp://a:hunter2@h";
-    static char *const variables[] = {password, odd, uri, NULL};
+    static char like[] = "LIKE=${PW}";
+    static char *const variables[] = {password, odd, uri, like, NULL};
     struct lq_records *const sides =
         lq_alloc_array(diags->arena, 2, sizeof(*sides));
 
@@ -317,6 +318,88 @@ static void keeps_the_login_of_a_uri_that_changes(void **state)
     }
 }
 
+static void tells_templates_from_passwords(void **state)
+{
+    static const char *const templates[] = {"${APP_PASSWORD}",
+                                            "pre${pw:-x}",
+                                            "${env:A:-b}",
+                                            "$APP_SECRET",
+                                            "$PASSWORD",
+                                            "$(pw)",
+                                            "{{ .Values.pw }}",
+                                            "${{ secrets.PW }}",
+                                            "<%= pw %>",
+                                            "%SECRET%",
+                                            "#{Rabbit.Password}",
+                                            "((rabbit/pw))",
+                                            "__SECRET__",
+                                            "@SECRET@",
+                                            "<path:kv/data#pw>",
+                                            "amqp://u:${PW}@h",
+                                            "amqp://u:$APP_PW@h/v",
+                                            "amqp://u:p@${HOST}",
+                                            "amqps://h?password=%SECRET%"};
+    static const char *const plain[] = {"",
+                                        "${env:PW}",
+                                        "amqp://u:${env:PW}@h",
+                                        "$ecret",
+                                        "$3CR3T",
+                                        "pa$$_WORD",
+                                        "a${b",
+                                        "x{{y",
+                                        "}}{{",
+                                        "a<b>c",
+                                        "50%OFF%x",
+                                        "amqp://u:%C3%A4%AB%CD@h/%2F",
+                                        "amqp://u:a_b@my_host"};
+    struct fixture *const fixture = *state;
+
+    for (size_t i = 0; i < COUNT(templates); ++i) {
+        if (!lq_is_template(templates[i], &fixture->arena)) {
+            fail_msg("%s passes for a password", templates[i]);
+        }
+    }
+    for (size_t i = 0; i < COUNT(plain); ++i) {
+        if (lq_is_template(plain[i], &fixture->arena)) {
+            fail_msg("%s passes for a template", plain[i]);
+        }
+    }
+}
+
+static void finds_a_template_only_where_it_would_be_written(void **state)
+{
+    static const char uri[] = UPSTREAM("'amqp://a:${PW}@h'");
+    static const char live[] = UPSTREAM("'amqp://a:hunter2@h'");
+    /* wanted, live, and the member without and with update_passwords */
+    static const char *const cases[][4] = {
+        {USER("'password':'${PW}'"), "", "password", "password"},
+        {USER("'password':'${PW}'"), USER(SHA256), NULL, "password"},
+        {USER("'password':'${PW}'"), USER("'password':'${PW}'"), NULL, NULL},
+        {USER("'password':'${env:LIKE}'"), "", NULL, NULL},
+        {uri, "", "uri", "uri"},
+        {uri, live, NULL, "uri"},
+        {uri, uri, NULL, NULL},
+        {UPSTREAM("['amqp://a:hunter2@h/${V}']"), live, "uri", "uri"},
+        {PARAMETER("x", "'token':'a${env:PW}'"), PARAMETER("x", "'token':'b'"),
+         NULL, "token"},
+        {PARAMETER("x", "'greeting':'{{ name }}'"), "", NULL, NULL}};
+    struct fixture *const fixture = *state;
+
+    for (size_t i = 0; i < 2 * COUNT(cases); ++i) {
+        const char *const *const row = cases[i / 2];
+        struct lq_records_job job = job_of(row[0], row[1], &fixture->diags);
+
+        job.update_passwords = i % 2 == 1;
+        if (!lq_str_equal_or_null(
+                row[2 + i % 2],
+                lq_record_match(&job, lq_record_at(job.wanted, 0),
+                                *row[1] ? lq_record_at(job.live, 0) : NULL)
+                    .templated)) {
+            fail_msg("%s against %s, case %zu", row[0], row[1], i);
+        }
+    }
+}
+
 static void prints_lists_that_read_back_the_same(void **state)
 {
     struct fixture *const fixture = *state;
@@ -352,6 +435,8 @@ int main(void)
         TEST(needs_no_secret_against_an_earlier_version),
         TEST(keeps_the_secrets_of_the_broker_unless_asked),
         TEST(keeps_the_login_of_a_uri_that_changes),
+        TEST(tells_templates_from_passwords),
+        TEST(finds_a_template_only_where_it_would_be_written),
         TEST(prints_lists_that_read_back_the_same),
     };
 
