@@ -114,9 +114,10 @@ enum lq_status lq_map_add(struct lq_map *map, const char *key, void *value,
     return LQ_OK;
 }
 
-void *lq_map_keep(struct lq_map *map, const char *key, void *value)
+void *lq_map_keep(struct lq_map *map, const char *key, const void *value)
 {
     void *held = NULL;
 
-    return lq_map_add(map, key, value, &held) == LQ_OK ? held : NULL;
+    memcpy(&held, &value, sizeof(held));
+    return lq_map_add(map, key, held, &held) == LQ_OK ? held : NULL;
 }

@@ -33,7 +33,10 @@ void *lq_map_get(const struct lq_map *map, const char *key);
 enum lq_status lq_map_add(struct lq_map *map, const char *key, void *value,
                           void **out) LQ_CHECK;
 
-/* The same as what the map now holds; NULL when out of memory. */
-void *lq_map_keep(struct lq_map *map, const char *key, void *value);
+/*
+ * The same, but returns what the map now holds; NULL when out of memory. As
+ * with strchr(), the caller must not change a value that was const.
+ */
+void *lq_map_keep(struct lq_map *map, const char *key, const void *value);
 
 #endif

@@ -5,18 +5,6 @@
 
 #include <string.h>
 
-/* Holds a pointer to a constant, which a map cannot hold itself. */
-struct box {
-    const void *item;
-};
-
-static const void *unbox(const struct lq_map *map, const char *key)
-{
-    const struct box *const box = lq_map_get(map, key);
-
-    return box ? box->item : NULL;
-}
-
 const struct lq_own_exchange *lq_own_exchange_at(const struct lq_own *own,
                                                  size_t index)
 {
@@ -29,7 +17,7 @@ const struct lq_own_exchange *lq_own_exchange(const struct lq_own *own,
     const struct lq_own_exchange *const found =
         lq_map_get(&own->exchange_index, name);
 
-    return found && found->logical ? found : NULL;
+    return lq_own_is(found, LQ_OWN_NOT_DECLARED) ? NULL : found;
 }
 
 bool lq_own_has_exchange(const struct lq_own *own, const char *name)
@@ -48,7 +36,7 @@ bool lq_own_is_private(const struct lq_own_exchange *exchange)
 const struct lq_binding *lq_own_binding_to(const struct lq_own *own,
                                            const char *queue)
 {
-    return unbox(&own->bindings, queue);
+    return lq_map_get(&own->bindings, queue);
 }
 
 /* Joins two texts so that no other two give the same. */
@@ -61,13 +49,13 @@ static const char *pair(const struct lq_own *own, const char *source,
 const struct lq_binding *lq_own_binding_of(const struct lq_own *own,
                                            const char *source, const char *key)
 {
-    return unbox(&own->keys, pair(own, source, key));
+    return lq_map_get(&own->keys, pair(own, source, key));
 }
 
 enum lq_own_entry lq_own_entry(const struct lq_own *own, const char *name,
                                size_t length, const struct lq_logical **logical)
 {
-    *logical = unbox(&own->entries, lq_strndup(own->arena, name, length));
+    *logical = lq_map_get(&own->entries, lq_strndup(own->arena, name, length));
     if (!*logical) {
         return LQ_OWN_NOT_HERE;
     }
@@ -78,32 +66,13 @@ enum lq_own_entry lq_own_entry(const struct lq_own *own, const char *name,
 static struct lq_own_exchange *take(struct lq_own *own, const char *name)
 {
     struct lq_own_exchange *item = lq_map_get(&own->exchange_index, name);
-    void **place = NULL;
-    void *held = NULL;
 
-    if (item) {
-        return item;
+    if (!item && (item = lq_alloc(own->arena, sizeof(*item)))) {
+        item->name = name;
+        lq_array_add(&own->exchanges, &item, own->arena);
+        (void)lq_map_keep(&own->exchange_index, name, item);
     }
-    item = lq_alloc(own->arena, sizeof(*item));
-    place = lq_array_push(&own->exchanges, own->arena);
-    if (!item || !place ||
-        lq_map_add(&own->exchange_index, name, item, &held) != LQ_OK) {
-        return NULL;
-    }
-    *place = item;
-    item->name = name;
     return item;
-}
-
-static void add_planned(struct lq_own *own, const struct lq_exchange *exchange)
-{
-    struct lq_own_exchange *const item = take(own, exchange->name);
-
-    if (item) {
-        item->uses = LQ_OWN_PLANNED;
-        item->logical =
-            exchange->ownership == LQ_EXTERNAL ? NULL : exchange->logical;
-    }
 }
 
 /* Adds a use to an exchange of an entry. */
@@ -136,77 +105,42 @@ static void derive(struct lq_own *own, const struct lq_logical *logical,
     item->main = root;
 }
 
-static bool is_external(const struct lq_logical *logical)
-{
-    return lq_owner(logical) == LQ_EXTERNAL;
-}
-
 /* Planned exchanges first, so that no derived name takes the place of one. */
 static void add_exchanges(struct lq_own *own)
 {
     const struct lq_topology *const plan = own->plan;
 
     for (size_t i = 0; i < plan->exchange_count; ++i) {
-        add_planned(own, &plan->exchanges[i]);
+        const struct lq_exchange *const exchange = &plan->exchanges[i];
+        struct lq_own_exchange *const item = take(own, exchange->name);
+
+        if (item) {
+            item->uses =
+                LQ_OWN_PLANNED |
+                (exchange->ownership == LQ_EXTERNAL ? LQ_OWN_NOT_DECLARED : 0);
+            item->logical = exchange->logical;
+        }
     }
     for (size_t i = 0; i < plan->logical_count; ++i) {
         const struct lq_logical *const logical = &plan->logicals[i];
         const char *const main = logical->entry->exchange_name;
 
-        if (!is_external(logical)) {
+        if (lq_owner(logical) != LQ_EXTERNAL) {
             add_use(own, main, LQ_OWN_MAIN, NULL);
         }
-        if (!is_external(logical) && logical->retry_exchange) {
+        if (lq_owner(logical) != LQ_EXTERNAL && logical->retry_exchange) {
             add_use(own, logical->retry_exchange, LQ_OWN_RETRY, main);
         }
     }
     for (size_t i = 0; i < plan->logical_count; ++i) {
         const struct lq_logical *const logical = &plan->logicals[i];
 
-        if (!is_external(logical)) {
+        if (lq_owner(logical) != LQ_EXTERNAL) {
             derive(own, logical, LQ_RETRY_EXCHANGE_SUFFIX, LQ_OWN_RETRY);
             derive(own, logical, LQ_DEAD_LETTER_EXCHANGE_SUFFIX,
                    LQ_OWN_DEAD_LETTER);
             derive(own, logical, LQ_V1_RETRY_SUFFIX, LQ_OWN_V1);
             derive(own, logical, LQ_V1_DEAD_LETTER_EXCHANGE_SUFFIX, LQ_OWN_V1);
-        }
-    }
-}
-
-/* Keeps the first item of each name. */
-static void note(struct lq_own *own, struct lq_map *map, const char *name,
-                 const void *item)
-{
-    struct box *const box = lq_alloc(own->arena, sizeof(*box));
-    void *held = NULL;
-
-    if (box) {
-        box->item = item;
-        lq_arena_note(own->arena, lq_map_add(map, name, box, &held));
-    }
-}
-
-static void add_entries(struct lq_own *own)
-{
-    const struct lq_topology *const plan = own->plan;
-
-    for (size_t i = 0; i < plan->logical_count; ++i) {
-        note(own, &own->entries, plan->logicals[i].entry->name,
-             &plan->logicals[i]);
-    }
-}
-
-static void add_bindings(struct lq_own *own)
-{
-    const struct lq_topology *const plan = own->plan;
-
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        const struct lq_binding *const binding = &plan->bindings[i];
-
-        note(own, &own->bindings, binding->destination, binding);
-        if (!is_external(binding->logical)) {
-            note(own, &own->keys,
-                 pair(own, binding->source, binding->routing_key), binding);
         }
     }
 }
@@ -221,7 +155,19 @@ enum lq_status lq_own_init(struct lq_own *own, const struct lq_topology *plan,
     lq_map_init(&own->keys, arena);
     lq_map_init(&own->entries, arena);
     add_exchanges(own);
-    add_entries(own);
-    add_bindings(own);
+    for (size_t i = 0; i < plan->logical_count; ++i) {
+        (void)lq_map_keep(&own->entries, plan->logicals[i].entry->name,
+                          &plan->logicals[i]);
+    }
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        const struct lq_binding *const binding = &plan->bindings[i];
+
+        (void)lq_map_keep(&own->bindings, binding->destination, binding);
+        if (binding->ownership != LQ_EXTERNAL) {
+            (void)lq_map_keep(&own->keys,
+                              pair(own, binding->source, binding->routing_key),
+                              binding);
+        }
+    }
     return lq_arena_status(arena, LQ_OK);
 }

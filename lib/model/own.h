@@ -12,7 +12,8 @@ enum lq_own_use {
     LQ_OWN_RETRY = 1 << 2,       /* a retry exchange of `main` */
     LQ_OWN_DEAD_LETTER = 1 << 3, /* has the derived name of `main`'s dead-letter
                                     exchange */
-    LQ_OWN_V1 = 1 << 4           /* one that v1 derived */
+    LQ_OWN_V1 = 1 << 4,          /* one that v1 derived */
+    LQ_OWN_NOT_DECLARED = 1 << 5 /* planned as external */
 };
 
 struct lq_own_exchange {
