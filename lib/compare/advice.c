@@ -15,7 +15,7 @@
 
 static const char *shown(const char *text, struct lq_arena *arena)
 {
-    return lq_printable(arena, text, strlen(text));
+    return lq_shown(arena, text);
 }
 
 static bool touches(const struct lq_finding *about, const char *source,

@@ -52,8 +52,7 @@ static bool differs_in_type(const struct lq_difference *difference)
 static const char *side_text(const struct lq_side *side, const char *type,
                              struct lq_arena *arena)
 {
-    const char *const text =
-        lq_printable(arena, side->value, strlen(side->value));
+    const char *const text = lq_shown(arena, side->value);
     const bool is_word = type && side->type && is_text(side->type);
     const bool bare =
         text && !is_word && (is_whole_number(text) || is_truth(text));
@@ -98,8 +97,7 @@ const char *lq_difference_text(const struct lq_difference *difference,
     const struct lq_side *const actual = &difference->there;
     const bool typed = differs_in_type(difference);
     const char *const type = actual->type ? actual->type : "of another type";
-    const char *const field =
-        lq_printable(arena, difference->field, strlen(difference->field));
+    const char *const field = lq_shown(arena, difference->field);
     const char *const there = there_text(actual, typed ? type : NULL, arena);
     const char *const plan = plan_text(
         &difference->planned, typed ? difference->planned.type : NULL, arena);
@@ -149,7 +147,7 @@ const char *lq_answer_words(const struct lq_answer *answer)
 
 static const char *shown(struct lq_arena *arena, const char *text)
 {
-    return lq_printable(arena, text, strlen(text));
+    return lq_shown(arena, text);
 }
 
 /* What to do about a difference. */

@@ -92,7 +92,7 @@ const char *lq_lint_format(struct lq_lint_run *run, const char *format, ...)
 
 const char *lq_lint_shown(struct lq_lint_run *run, const char *text)
 {
-    return lq_printable(run->arena, text, strlen(text));
+    return lq_shown(run->arena, text);
 }
 
 const char *lq_lint_entry_text(struct lq_lint_run *run,

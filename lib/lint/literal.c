@@ -115,10 +115,9 @@ static const char *describe(const struct lq_key *key, const void *section,
     if (!notation && is_binding_key && has_wildcard(text)) {
         notation = ": a direct exchange has no wildcards";
     }
-    return notation
-               ? lq_format(arena, "'%s' is '%s'%s", key->name,
-                           lq_printable(arena, text, strlen(text)), notation)
-               : NULL;
+    return notation ? lq_format(arena, "'%s' is '%s'%s", key->name,
+                                lq_shown(arena, text), notation)
+                    : NULL;
 }
 
 void lq_lint_literals(struct lq_lint_run *run, const struct lq_logical *logical)

@@ -27,7 +27,7 @@ static void parse_line(const char *line, struct lq_diags *diags,
 {
     struct lq_arena *const arena = diags->arena;
     const char *const end = line + strcspn(line, ":");
-    const char *const shown = lq_printable(arena, line, strlen(line));
+    const char *const shown = lq_shown(arena, line);
 
     for (const char *at = line; at <= end; at += strcspn(at, ",:") + 1) {
         const char *const start = at + strspn(at, " ");
@@ -136,8 +136,7 @@ void lq_vhost_report(struct lq_vhost_lint *lint,
     va_start(args, format);
     text = lq_vformat(arena, format, args);
     va_end(args);
-    add_finding(lint, node->queue->name, code,
-                lq_printable(arena, text, strlen(text)));
+    add_finding(lint, node->queue->name, code, lq_shown(arena, text));
 }
 
 static void check_queue(struct lq_vhost_lint *lint,

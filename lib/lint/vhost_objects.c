@@ -46,7 +46,7 @@ static void report(const struct object_lint *check,
                          ? *subject->place
                          : (struct lq_place){.file = check->lint->file},
             .queue = node ? node->queue->name : NULL,
-            .text = lq_printable(check->arena, text, strlen(text))});
+            .text = lq_shown(check->arena, text)});
 }
 
 static void report_violation(struct object_lint *check,
@@ -55,8 +55,7 @@ static void report_violation(struct object_lint *check,
 {
     const char *const whole =
         lq_format(check->arena, "%s: %s", subject->label, violation->text);
-    const char *const as_warning =
-        lq_printable(check->arena, whole, strlen(whole));
+    const char *const as_warning = lq_shown(check->arena, whole);
     const char *const text =
         lq_is_certain(violation)
             ? violation->text

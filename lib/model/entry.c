@@ -35,8 +35,7 @@ const char *lq_entry_label(struct lq_arena *arena, const struct lq_entry *entry)
 {
     const char *const name = entry->name ? entry->name : "";
 
-    return lq_format(arena, "[queue:%s]",
-                     lq_printable(arena, name, strlen(name)));
+    return lq_format(arena, "[queue:%s]", lq_shown(arena, name));
 }
 
 enum lq_status lq_entry_error(struct lq_diags *diags,

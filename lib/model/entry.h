@@ -48,6 +48,19 @@ static inline bool lq_entry_sound(const struct lq_entry *entry, uint64_t fields)
     return (entry->broken & fields) == 0;
 }
 
+/* The same for one field. */
+static inline bool lq_field_sound(const struct lq_entry *entry,
+                                  enum lq_entry_field field)
+{
+    return lq_entry_sound(entry, lq_field_bit(field));
+}
+
+/* "framework_managed" or "external" */
+const char *lq_ownership_word(enum lq_ownership ownership);
+
+/* "classic" or "quorum" */
+const char *lq_queue_type_word(enum lq_queue_type type);
+
 /* The framework's name of a field, e.g. "retention.main_max_bytes". */
 const char *lq_field_name(enum lq_entry_field field);
 

@@ -46,6 +46,16 @@ const struct lq_key *lq_key_of(enum lq_entry_field field)
     return &lq_keys[LQ_BROKER_KEY_COUNT + (size_t)field];
 }
 
+const char *lq_ownership_word(enum lq_ownership ownership)
+{
+    return ownerships[ownership];
+}
+
+const char *lq_queue_type_word(enum lq_queue_type type)
+{
+    return queue_types[type];
+}
+
 bool lq_unit_read(enum lq_unit unit, const char *text, uint64_t *out)
 {
     switch (unit) {
@@ -59,11 +69,6 @@ bool lq_unit_read(enum lq_unit unit, const char *text, uint64_t *out)
     }
     return false;
 }
-
-/* Holds a pointer to a constant, which a map cannot hold itself. */
-struct key_row {
-    const struct lq_key *key;
-};
 
 /* The name without the prefix, or NULL when it does not begin with it. */
 static const char *short_name(const struct lq_keys *keys,
@@ -79,49 +84,42 @@ static const char *short_name(const struct lq_keys *keys,
 
 /* A key of [broker] is also found as its option spells it, with dashes. */
 static void add_name(struct lq_keys *keys, const char *name,
-                     struct key_row *row, struct lq_arena *arena)
+                     const struct lq_key *key, struct lq_arena *arena)
 {
-    void *held = NULL;
     char *const dashed = keys->section == LQ_SECTION_BROKER && strchr(name, '_')
                              ? lq_alloc(arena, strlen(name) + 1)
                              : NULL;
 
-    lq_arena_note(arena, lq_map_add(&keys->rows, name, row, &held));
+    (void)lq_map_keep(&keys->rows, name, key);
     if (dashed) {
         for (size_t i = 0; name[i]; ++i) {
             dashed[i] = (char)(name[i] == '_' ? '-' : name[i]);
         }
-        lq_arena_note(arena, lq_map_add(&keys->rows, dashed, row, &held));
+        (void)lq_map_keep(&keys->rows, dashed, key);
     }
 }
 
 void lq_keys_init(struct lq_keys *keys, enum lq_section section,
                   const char *prefix, struct lq_arena *arena)
 {
-    struct key_row *const rows =
-        lq_alloc_array(arena, lq_key_count, sizeof(*rows));
-
     keys->section = section;
     keys->prefix = prefix;
     lq_map_init(&keys->rows, arena);
-    for (size_t i = 0; rows && i < lq_key_count; ++i) {
+    for (size_t i = 0; i < lq_key_count; ++i) {
         const char *const name = short_name(keys, &lq_keys[i]);
 
-        rows[i].key = &lq_keys[i];
         if (name) {
-            add_name(keys, name, &rows[i], arena);
+            add_name(keys, name, &lq_keys[i], arena);
         }
         if (name && lq_keys[i].alias) {
-            add_name(keys, lq_keys[i].alias, &rows[i], arena);
+            add_name(keys, lq_keys[i].alias, &lq_keys[i], arena);
         }
     }
 }
 
 const struct lq_key *lq_keys_get(const struct lq_keys *keys, const char *name)
 {
-    const struct key_row *const row = lq_map_get(&keys->rows, name);
-
-    return row ? row->key : NULL;
+    return lq_map_get(&keys->rows, name);
 }
 
 #define WORDS_MAX 64

@@ -6,39 +6,12 @@
 #include "model/topology.h"
 
 /*
- * A topology under construction. Some of its logicals may be incomplete, as
- * lq_expand_entry() leaves them: the checks below take what is there, so that
- * one run finds every problem.
+ * Gives `plan` the exchanges, queues and bindings of its logicals. Reports each
+ * exchange with two ownerships, entries of one name and queues that collide.
+ * Logicals may be incomplete, as lq_expand_entry() leaves them, so that one run
+ * finds every problem; `plan` is of no use then. `bucket_count` must be set.
  */
-struct lq_draft {
-    struct lq_diags *diags;
-    struct lq_logical *logicals;
-    size_t logical_count;
-    struct lq_exchange *exchanges;
-    size_t exchange_count;
-    struct lq_queue *queues;
-    size_t queue_count;
-    struct lq_binding *bindings;
-    size_t binding_count;
-};
-
-/*
- * Collects the exchanges, each at its first appearance, and reports every one
- * that is used with two ownerships. LQ_OK, LQ_INVALID or LQ_NOMEM.
- */
-enum lq_status lq_draft_exchanges(struct lq_draft *draft) LQ_CHECK;
-
-/*
- * Collects the physical queues (name, role, logical) and reports entries of
- * one name and queues that collide. LQ_OK, LQ_INVALID or LQ_NOMEM.
- */
-enum lq_status lq_draft_queues(struct lq_draft *draft) LQ_CHECK;
-
-/*
- * Completes the collected queues with flags and arguments, and binds them. All
- * logicals must be complete. LQ_OK or LQ_NOMEM.
- */
-enum lq_status lq_draft_declare(struct lq_draft *draft) LQ_CHECK;
+void lq_plan_declare(struct lq_topology *plan, struct lq_diags *diags);
 
 /*
  * Fills `out` with the delays, buckets, names and keys that v2 derives from

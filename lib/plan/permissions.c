@@ -17,32 +17,15 @@ struct collector {
 static void add(struct collector *collector, enum lq_access access,
                 const char *name)
 {
-    const char **const slot =
-        lq_array_push(&collector->grants->names[access], collector->arena);
-    void *held = NULL;
-
-    if (slot) {
-        *slot = name;
-        lq_arena_note(collector->arena, lq_map_add(&collector->names, name,
-                                                   collector->grants, &held));
-    }
-}
-
-/* The exchange that a queue dead-letters to, or NULL. */
-static const char *dead_letter_exchange(const struct lq_queue *queue)
-{
-    for (size_t i = 0; i < queue->argument_count; ++i) {
-        if (lq_str_equal(queue->arguments[i].key, "x-dead-letter-exchange")) {
-            return queue->arguments[i].text;
-        }
-    }
-    return NULL;
+    lq_array_add(&collector->grants->names[access], &name, collector->arena);
+    (void)lq_map_keep(&collector->names, name, collector->grants);
 }
 
 static void add_queue_declaration(struct collector *collector,
                                   const struct lq_queue *queue)
 {
-    const char *const target = dead_letter_exchange(queue);
+    const char *const target = lq_argument_text(
+        queue->arguments, queue->argument_count, "x-dead-letter-exchange");
 
     add(collector, LQ_CONFIGURE, queue->name);
     if (target) {
@@ -262,16 +245,6 @@ static struct lq_pattern find_pattern(const struct lq_array *names,
 /* The same for an exchange_name. */
 #define EXCHANGE_SUFFIXES "(\\.(retry|dlx)\\.v[12])?"
 
-static void push_name(struct lq_array *names, const char *name,
-                      struct lq_arena *arena)
-{
-    const char **const slot = lq_array_push(names, arena);
-
-    if (slot) {
-        *slot = name;
-    }
-}
-
 /* Adds an alternative for these names followed by `suffixes`. */
 static void add_alternative(struct lq_pattern *all,
                             const struct lq_array *names, const char *suffixes,
@@ -311,10 +284,10 @@ static enum lq_status build_migrator(const struct lq_topology *topology,
         const struct lq_entry *const entry = topology->logicals[i].entry;
 
         if (entry->topology_ownership == LQ_FRAMEWORK_MANAGED) {
-            push_name(&queues, entry->name, arena);
-            push_name(&exchanges, entry->exchange_name, arena);
+            lq_array_add(&queues, &entry->name, arena);
+            lq_array_add(&exchanges, &entry->exchange_name, arena);
             if (entry->dead_letter_exchange) {
-                push_name(&exchanges, entry->dead_letter_exchange, arena);
+                lq_array_add(&exchanges, &entry->dead_letter_exchange, arena);
             }
         }
     }

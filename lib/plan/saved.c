@@ -490,8 +490,7 @@ static void expect_part(struct plan_reader *reader, const struct lq_map *parts,
     if (lq_check_ok(check) && !lq_map_get(parts, name)) {
         check->status = lq_error(
             check->diags, &logical->entry->place, "%s '%s' must be in the plan",
-            parts == &reader->queues ? "queue" : "exchange",
-            lq_printable(check->diags->arena, name, strlen(name)));
+            parts == &reader->queues ? "queue" : "exchange", name);
     }
 }
 

@@ -431,9 +431,7 @@ static void write_result(struct apply_document *document,
         lq_json_integer(json, "code", outcome->code);
     }
     if (outcome->text) {
-        lq_json_text(json, "text",
-                     lq_printable(document->arena, outcome->text,
-                                  strlen(outcome->text)));
+        lq_json_text(json, "text", lq_shown(document->arena, outcome->text));
     }
     lq_json_object_end(json);
 }

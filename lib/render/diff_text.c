@@ -290,14 +290,12 @@ static void write_together(struct diff_printer *printer,
     const struct lq_finding *const first = line->named[0];
     const char *const second = line->named[1]->name;
 
-    write_finding(
-        printer, first,
-        lq_format(arena, "%zu %s%s '%s', '%s' and %zu more", line->count,
-                  lq_resource_words(first->resource),
-                  first->binding ? " to" : "",
-                  lq_printable(arena, first->name, strlen(first->name)),
-                  lq_printable(arena, second, strlen(second)),
-                  line->count - MOST_NAMED));
+    write_finding(printer, first,
+                  lq_format(arena, "%zu %s%s '%s', '%s' and %zu more",
+                            line->count, lq_resource_words(first->resource),
+                            first->binding ? " to" : "",
+                            lq_shown(arena, first->name),
+                            lq_shown(arena, second), line->count - MOST_NAMED));
 }
 
 static void write_line(struct diff_printer *printer, const struct line *line)
@@ -376,7 +374,7 @@ static const char *heading(const struct diff_printer *printer,
         return printer->about->plan->entries ? "definitions"
                                              : "no longer planned";
     }
-    shown = lq_printable(printer->arena, name, strlen(name));
+    shown = lq_shown(printer->arena, name);
     return logical ? lq_in_vhost(printer->arena, finding->vhost, shown)
                    : lq_format(printer->arena, "virtual host '%s'", shown);
 }

@@ -47,7 +47,7 @@ const char *lq_resource_words(enum lq_resource resource)
 
 static const char *shown(const char *text, struct lq_arena *arena)
 {
-    return lq_printable(arena, text, strlen(text));
+    return lq_shown(arena, text);
 }
 
 static const char *binding_subject(const struct lq_finding *finding,

@@ -58,7 +58,7 @@ static enum lq_status read_cluster(const char *text, struct lq_diags *diags,
                : lq_error(diags, NULL,
                           "cluster must be the name of a RabbitmqCluster, or "
                           "NAMESPACE/NAME, not '%s'",
-                          lq_printable(diags->arena, text, strlen(text)));
+                          text);
 }
 
 static void begin_resource(struct manifests *manifests, const char *kind,

@@ -13,9 +13,7 @@ static const char *label_of(const struct lq_lint_finding *finding,
                             struct lq_arena *arena)
 {
     if (finding->queue) {
-        return lq_format(
-            arena, "queue '%s':",
-            lq_printable(arena, finding->queue, strlen(finding->queue)));
+        return lq_format(arena, "queue '%s':", lq_shown(arena, finding->queue));
     }
     return finding->logical ? lq_entry_label(arena, finding->logical->entry)
                             : "";
@@ -85,9 +83,8 @@ static void print_group(struct lint_printer *printer,
     const char *text = "the same applies to";
 
     for (size_t i = 1; i < group->count && i < NAMED_MAX; ++i) {
-        text = lq_format(
-            arena, "%s%s '%s'", text, i > 1 ? "," : "",
-            lq_printable(arena, group->names[i], strlen(group->names[i])));
+        text = lq_format(arena, "%s%s '%s'", text, i > 1 ? "," : "",
+                         lq_shown(arena, group->names[i]));
     }
     if (group->count > NAMED_MAX) {
         text = lq_format(arena, "%s and %zu more, which '-o json' lists", text,
@@ -158,8 +155,7 @@ static void print_finding(struct lint_printer *printer,
                           printer->last->queue != finding->queue)) {
         lq_write_text(&printer->writer, "\n");
     }
-    lq_write_hanging(&printer->writer,
-                     lq_printable(printer->arena, message, strlen(message)),
+    lq_write_hanging(&printer->writer, lq_shown(printer->arena, message),
                      print_place(printer, finding), 2, printer->style->columns);
     if (!printer->told[finding->code]) {
         print_advice(printer, finding);
@@ -299,10 +295,9 @@ static enum lq_status add_case(struct lint_cases *builder,
     struct lq_case *const item = &builder->cases[builder->case_count++];
     enum lq_status status = LQ_OK;
 
-    *item = (struct lq_case){
-        .name = queue ? lq_printable(builder->arena, queue, strlen(queue))
-                      : "the input",
-        .rows = builder->rows + builder->row_count};
+    *item = (struct lq_case){.name = queue ? lq_shown(builder->arena, queue)
+                                           : "the input",
+                             .rows = builder->rows + builder->row_count};
     if (logical) {
         item->name = logical->entry->name;
         item->file = logical->entry->place.file;

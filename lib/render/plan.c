@@ -305,7 +305,7 @@ static void write_warning(struct lq_json *json, struct lq_arena *arena,
                           const char *text)
 {
     lq_json_object_begin(json, NULL);
-    lq_json_text(json, "text", lq_printable(arena, text, strlen(text)));
+    lq_json_text(json, "text", lq_shown(arena, text));
     lq_json_object_end(json);
 }
 

@@ -200,8 +200,7 @@ static void check_entry(const struct lq_entry *entry, struct lq_diags *diags)
                 diags, entry, parts[i].field,
                 "'%s' must not contain '@' or '/' for Terraform, whose "
                 "provider cannot manage such a name, but is '%s'",
-                lq_field_name(parts[i].field),
-                lq_printable(diags->arena, name, strlen(name)));
+                lq_field_name(parts[i].field), name);
         }
     }
 }
@@ -215,7 +214,7 @@ static enum lq_status check(const struct lq_topology *topology,
         return lq_error(diags, NULL,
                         "vhost must not be empty or contain '@' for "
                         "Terraform, but is '%s'",
-                        lq_printable(diags->arena, vhost, strlen(vhost)));
+                        vhost);
     }
     for (size_t i = 0; i < topology->logical_count; ++i) {
         if (lq_owner(&topology->logicals[i]) == LQ_FRAMEWORK_MANAGED) {

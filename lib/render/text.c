@@ -108,16 +108,6 @@ struct lq_aside lq_aside_of(const char *key, uint64_t number)
     return aside;
 }
 
-const char *lq_ownership_word(enum lq_ownership ownership)
-{
-    return ownership == LQ_EXTERNAL ? "external" : "framework_managed";
-}
-
-const char *lq_queue_type_word(enum lq_queue_type type)
-{
-    return type == LQ_QUORUM ? "quorum" : "classic";
-}
-
 const char *lq_exchange_role_word(enum lq_role role)
 {
     static const char *const words[] = {[LQ_ROLE_MAIN] = "main",

@@ -53,12 +53,6 @@ struct lq_aside lq_aside_of(const char *key, uint64_t number);
 
 /* The words for enumerators in all output. All are constants. */
 
-/* "framework_managed" or "external" */
-const char *lq_ownership_word(enum lq_ownership ownership);
-
-/* "classic" or "quorum" */
-const char *lq_queue_type_word(enum lq_queue_type type);
-
 /* Of an exchange: "main", "retry" or "dead_letter". */
 const char *lq_exchange_role_word(enum lq_role role);
 
