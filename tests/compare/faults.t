@@ -8,7 +8,7 @@
 # shellcheck source=tests/compare/lib.sh
 . "$root/tests/compare/lib.sh"
 
-export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
+export "${!BROKER_@}" # broker.t uses this broker
 export EXACT=0 MEANT=$tmp/meant.ini SEEDS=3 ONLY='^plan -o json new.json'
 : >meant.ini
 
