@@ -177,62 +177,57 @@ static bool is_passed_on(const struct command *command,
            (option_applies(command, row) || row == &option_only);
 }
 
-/* Takes the next field of LILYQ_INFO_COMMANDS. */
-static const char *next_field(struct lq_arena *arena, const char **text)
+static void add_words(struct lq_buffer *line, const char *const *words)
 {
-    const size_t length = strcspn(*text, "\t\n");
-    const char *const field = lq_strndup(arena, *text, length);
-
-    *text += length + 1;
-    return field;
+    for (; words && *words; ++words) {
+        remedy_add_word(line, *words);
+    }
 }
 
-static const char *advised_line(const struct invocation *invocation,
-                                const char *name, const char *added)
+static bool has_option(const char *const *words, const struct option_row *row)
 {
-    const struct options *const given = &invocation->options;
-    const struct command *command = &cmd_apply;
-    struct lq_buffer line;
-
-    for (size_t i = 0; i < COMMAND_COUNT; ++i) {
-        command = lq_str_equal(commands[i]->name, name) ? commands[i] : command;
+    while (*words && !(lq_has_prefix(*words, "--") &&
+                       lq_str_equal(*words + 2, row->name))) {
+        ++words;
     }
-    lq_buffer_init(&line, invocation->arena);
-    lq_buffer_add(&line, lq_format(line.arena, "lilyq %s", command->name));
-    for (size_t i = 0; i < given->count; ++i) {
-        const struct option_row *const row = given->values[i].row;
-
-        if (is_passed_on(command, row) &&
-            !strstr(lq_format(line.arena, "%s ", added),
-                    lq_format(line.arena, " --%s ", row->name))) {
-            remedy_add_option(&line, &given->values[i]);
-        }
-    }
-    lq_buffer_add(&line, added);
-    add_operands(&line, "", given);
-    return lq_buffer_text(&line);
+    return *words != NULL;
 }
 
 void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
 {
-    struct lq_arena *const arena = invocation->arena;
-    const bool asks = report_can_ask(&invocation->reporter);
+    const struct options *const given = &invocation->options;
+    const struct lilyq_command *advised = NULL;
 
-    for (const char *at = info_text(invocation, LILYQ_INFO_COMMANDS);
-         at && *at;) {
-        const char *const purpose = next_field(arena, &at);
-        const char *const name = next_field(arena, &at);
-        const char *const options = next_field(arena, &at);
-        const char *const agreement = next_field(arena, &at);
-        const bool needs_api = lacks_api && !lq_str_equal(name, "apply");
+    for (size_t at = 0; (advised = lilyq_command_at(invocation->run, at));
+         ++at) {
+        const struct command *command = &cmd_apply;
+        struct lq_buffer line;
 
-        report_note(
-            &invocation->reporter, "%s%s: %s", purpose,
-            password_note(invocation),
-            advised_line(invocation, name,
-                         lq_format(arena, "%s%s%s", options,
-                                   asks ? "" : agreement,
-                                   needs_api ? " --management-url URL" : "")));
+        for (size_t i = 0; i < COMMAND_COUNT; ++i) {
+            command = lq_str_equal(commands[i]->name, advised->name)
+                          ? commands[i]
+                          : command;
+        }
+        lq_buffer_init(&line, invocation->arena);
+        for (size_t i = 0; i < given->count; ++i) {
+            const struct option_row *const row = given->values[i].row;
+
+            if (is_passed_on(command, row) &&
+                !has_option(advised->arguments, row)) {
+                remedy_add_option(&line, &given->values[i]);
+            }
+        }
+        add_words(&line, advised->arguments);
+        if (!report_can_ask(&invocation->reporter)) {
+            add_words(&line, advised->agreement);
+        }
+        if (lacks_api && command != &cmd_apply) {
+            lq_buffer_add(&line, " --management-url URL");
+        }
+        add_operands(&line, "", given);
+        report_note(&invocation->reporter, "%s%s: lilyq %s%s", advised->purpose,
+                    password_note(invocation), command->name,
+                    lq_buffer_text(&line));
     }
 }
 

@@ -247,6 +247,23 @@ enum lilyq_info {
     LILYQ_INFO_COMMANDS,
 };
 
+/* A command of the program that ends drift. The run owns it. */
+struct lilyq_command {
+    const char *purpose; /* "to migrate the queues", printable */
+    const char *name;    /* "apply", "migrate" or "prune" */
+    /* Options to give beside the input and the broker, up to a NULL. */
+    const char *const *arguments;
+    /* The same for those that agree in place of a question; or NULL. */
+    const char *const *agreement;
+};
+
+/*
+ * The commands of LILYQ_INFO_COMMANDS as argument vectors, which need no
+ * unquoting; NULL after the last. Valid until the next diff or apply.
+ */
+LILYQ_API const struct lilyq_command *lilyq_command_at(const struct lilyq *run,
+                                                       size_t index);
+
 /*
  * Reads a result; one that is not known is -1 or NULL. LILYQ_OK, or
  * LILYQ_INVALID: this library has no such result, or it has the other type.

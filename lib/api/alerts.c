@@ -13,7 +13,7 @@ static enum lq_status render(struct lilyq *run, enum lilyq_alerts_format format,
     }
     switch (format) {
     case LILYQ_ALERTS_PROMETHEUS:
-        return lq_alerts_render(run->chosen, found, &run->arena,
+        return lq_alerts_render(lq_session_chosen(run), found, &run->arena,
                                 lq_session_sink(run, sink));
     }
     return lq_error(&run->diags, NULL, "no format of alerts has number %d",
@@ -27,7 +27,7 @@ enum lilyq_status lilyq_render_alerts(struct lilyq *run,
 {
     const size_t first = run->diags.items.count;
     const enum lq_status status =
-        run->topology
+        lq_session_entries(run)
             ? render(run, format, vhost, sink)
             : lq_error(&run->diags, NULL, "there is no plan to render");
 

@@ -31,7 +31,7 @@ static enum lq_status read_managed(void *data)
     struct lilyq *const run = listing->run;
 
     return lq_stock_manage(listing->client->management, run->stocks.vhost,
-                           listing->all_queues ? NULL : run->chosen,
+                           listing->all_queues ? NULL : lq_session_chosen(run),
                            &run->diags, &listing->rows);
 }
 
@@ -92,8 +92,8 @@ static enum lq_status list_asked(struct listing *listing)
             lq_stock_ask(&stages, listing->rows.items, listing->rows.count);
     }
     if (status == LQ_OK) {
-        lq_probe_unfinished(run->chosen, stages.broker, listing->hooks,
-                            &run->diags);
+        lq_probe_unfinished(lq_session_chosen(run), stages.broker,
+                            listing->hooks, &run->diags);
     }
     lq_amqp_close(stages.broker);
     return status;
@@ -171,16 +171,16 @@ static void keep_rows(const struct lq_array *rows, struct lq_stock_list *out)
 static struct lq_array former_dlqs(struct lilyq *run)
 {
     const char *const *const names = run->config.former_dlqs.items;
+    const struct lq_topology *const chosen = lq_session_chosen(run);
     struct lq_map left_out;
     struct lq_array kept;
 
     lq_map_init(&left_out, &run->arena);
     lq_array_init(&kept, sizeof(*names));
-    for (size_t i = 0; run->marks && i < run->topology->logical_count; ++i) {
-        if (!run->marks[i]) {
-            (void)lq_map_keep(&left_out, run->topology->logicals[i].entry->name,
-                              run);
-        }
+    for (size_t i = chosen->logical_count; i < lq_whole(chosen)->logical_count;
+         ++i) {
+        (void)lq_map_keep(&left_out, lq_whole(chosen)->logicals[i].entry->name,
+                          run);
     }
     for (size_t i = 0; i < run->config.former_dlqs.count; ++i) {
         const char **const slot = lq_name_origin(&left_out, names[i])
@@ -206,7 +206,7 @@ static enum lq_status list(struct listing *listing, struct lilyq_dlq_stock *out)
                         "AMQP cannot list queues: give the URL of the "
                         "management API with '--management-url'");
     }
-    if (!listing->all_queues && !run->topology) {
+    if (!listing->all_queues && !lq_session_entries(run)) {
         return lq_error(&run->diags, NULL, "there is no plan to list");
     }
     status = lq_client_open(listing->connection, listing->hooks, &run->diags,
@@ -222,7 +222,8 @@ static enum lq_status list(struct listing *listing, struct lilyq_dlq_stock *out)
     if (!listing->all_queues) {
         const struct lq_array former = former_dlqs(run);
 
-        lq_discover_planned(run->chosen, &former, &run->arena, &listing->rows);
+        lq_discover_planned(lq_session_chosen(run), &former, &run->arena,
+                            &listing->rows);
     }
     if (run->arena.failed) {
         return LQ_NOMEM;

@@ -161,7 +161,7 @@ static enum lq_status find_queue(struct lilyq *run, struct lq_source *source,
     if (source->dlq) {
         return lq_queue_name_check(source->dlq, &run->diags);
     }
-    if (source->queue && !run->topology) {
+    if (source->queue && !lq_session_entries(run)) {
         return lq_error(
             &run->diags, NULL,
             "the messages belong to entry '%s': name its entry file, or a "

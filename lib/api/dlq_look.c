@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "dlq/queue.h"
 #include "dlq/read_audit.h"
+#include "vhosts/choose.h"
 
 #include <string.h>
 
@@ -16,10 +17,11 @@ enum lq_status lq_session_dlq(struct lilyq *run, const char *entry,
         *out = lq_dlq_describe(name, NULL, &run->arena);
         return *out ? lq_queue_name_check(name, &run->diags) : LQ_NOMEM;
     }
-    if (!run->topology) {
+    if (!lq_session_entries(run)) {
         return lq_error(&run->diags, NULL, "there is no plan to work with");
     }
-    return lq_session_entry(run, entry, out) == LQ_OK
+    return lq_find_entry(lq_session_entries(run), entry, &run->diags, out) ==
+                   LQ_OK
                ? LQ_OK
                : lq_error(&run->diags, NULL,
                           "for a dead-letter queue without an entry, use "

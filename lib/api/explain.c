@@ -5,6 +5,7 @@
 #include "explain/life.h"
 #include "model/names.h"
 #include "render/explain.h"
+#include "vhosts/choose.h"
 
 #include <inttypes.h>
 #include <stdint.h>
@@ -111,7 +112,8 @@ static enum lq_status explain(struct lilyq *run, const char *queue,
     enum lq_status status = check_event(run, options);
 
     if (status == LQ_OK) {
-        status = lq_session_entry(run, queue, &logical);
+        status = lq_find_entry(lq_session_entries(run), queue, &run->diags,
+                               &logical);
     }
     if (status != LQ_OK) {
         return status;
@@ -132,7 +134,7 @@ enum lilyq_status lilyq_explain(struct lilyq *run, const char *queue,
     static const struct lilyq_explain_options no_options;
     const size_t first = run->diags.items.count;
     const enum lq_status status =
-        run->topology
+        lq_session_entries(run)
             ? explain(run, queue, options ? options : &no_options, format,
                       lq_session_sink(run, sink))
             : lq_error(&run->diags, NULL, "there is no plan to explain");

@@ -88,17 +88,21 @@ static int64_t not_returned_count(const struct lilyq *run)
 
 static const char *definitions_file(const struct lilyq *run)
 {
-    return run->definitions_file;
+    return lq_wanted_file(&run->wanted);
 }
 
 static const char *definitions_vhost(const struct lilyq *run)
 {
-    return run->wanted && !run->wanted->listed ? run->wanted->vhost : NULL;
+    return lq_session_plan(run) && !run->wanted.first.name
+               ? lq_session_plan(run)->vhost
+               : NULL;
 }
 
 static int64_t defined_policy_count(const struct lilyq *run)
 {
-    return run->wanted ? (int64_t)run->wanted->policy_count : -1;
+    return lq_session_plan(run) && lq_wanted_file(&run->wanted)
+               ? (int64_t)lq_session_plan(run)->policy_count
+               : -1;
 }
 
 static const char *entry_files(const struct lilyq *run)
@@ -126,7 +130,8 @@ static int64_t vhost_count(const struct lilyq *run)
 {
     int64_t count = 0;
 
-    for (const struct lq_topology *at = run->wanted; at; at = at->next) {
+    for (const struct lq_topology *at = lq_session_plan(run); at;
+         at = at->next) {
         count += at->listed;
     }
     return count > 0 ? count : -1;
@@ -155,7 +160,7 @@ static int64_t record_conflict_count(const struct lilyq *run)
 
 static const char *commands(const struct lilyq *run)
 {
-    return run->commands;
+    return run->command_lines;
 }
 
 static const struct info_getter getters[] = {

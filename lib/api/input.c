@@ -58,14 +58,15 @@ static enum lq_status check_names(struct lilyq *run)
     const struct lq_array *const remarks = &run->config.remarks;
     struct lq_ignores *ignores = NULL;
 
-    if (!run->chosen) {
+    if (!lq_session_chosen(run)) {
         return lq_error(&run->diags, NULL, "there is no plan to check");
     }
     ignores = lq_ignores_read(remarks->items, remarks->count, &run->arena);
     if (!ignores) {
         return LQ_NOMEM;
     }
-    lq_warn_literals(run->chosen, &run->config.broker, ignores, &run->diags);
+    lq_warn_literals(lq_session_chosen(run), &run->config.broker, ignores,
+                     &run->diags);
     return LQ_OK;
 }
 

@@ -40,8 +40,8 @@ static enum lq_status fill_in(struct lilyq *run,
                                           lq_user_role_word(role));
     status = check_user(out->user, &run->diags);
     return status == LQ_OK
-               ? lq_permissions_build(run->topology, role, &run->diags,
-                                      &out->permissions)
+               ? lq_permissions_build(lq_session_entries(run), role,
+                                      &run->diags, &out->permissions)
                : status;
 }
 
@@ -91,7 +91,7 @@ enum lilyq_status lilyq_render_permissions(
     struct lq_accounts found;
     enum lq_status status = LQ_OK;
 
-    if (!run->topology) {
+    if (!lq_session_entries(run)) {
         status = lq_error(&run->diags, NULL, "there is no plan to render");
     } else {
         status = find_all(run, accounts ? accounts : &no_accounts, &found);

@@ -17,8 +17,9 @@ static enum lq_status add_policies(struct lilyq *run,
 {
     const struct lq_own_policies *own = NULL;
     const struct lq_live before = *live;
-    const enum lq_status status = lq_session_own_policies(
-        run->topology, live->version, options->policies, &run->diags, &own);
+    const enum lq_status status =
+        lq_own_policies_at(lq_session_entries(run), live->version,
+                           options->policies, &run->diags, &own);
 
     return status == LQ_OK && own
                ? lq_policy_future_live(&before, own, &run->arena, live)
@@ -93,7 +94,7 @@ static enum lq_status rehearse(struct lilyq *run,
     if (status != LQ_OK) {
         return status;
     }
-    rehearsal->scenery.plan = run->topology;
+    rehearsal->scenery.plan = lq_session_entries(run);
     rehearsal->scenery.live = live;
     rehearsal->scenery.scale = options->scale > 0 ? options->scale : 1;
     rehearsal->hooks = rehearsal->client->hooks;
@@ -121,7 +122,7 @@ enum lilyq_status lilyq_rehearse(struct lilyq *run,
 
     *rehearsal = (struct lq_rehearsal){.count = 0};
     status =
-        run->topology
+        lq_session_entries(run)
             ? rehearse(run, connection, options ? options : &no_options, hooks)
             : lq_error(&run->diags, NULL, "there is no plan to rehearse");
     lq_client_close(rehearsal->client);

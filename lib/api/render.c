@@ -11,7 +11,7 @@ static enum lq_status read_options(struct lilyq *run,
     const struct lilyq_policy_options *const policies = options->policies;
     struct lq_policy_wants wants;
     enum lq_status status = lq_session_vhost(
-        options->vhost ? options->vhost : lq_session_wanted(run)->vhost,
+        options->vhost ? options->vhost : lq_session_plan(run)->vhost,
         &run->diags, &out->vhost);
 
     if (status != LQ_OK || !policies) {
@@ -21,15 +21,18 @@ static enum lq_status read_options(struct lilyq *run,
         return lq_error(&run->diags, NULL,
                         "native retry cannot be combined with v2 definitions");
     }
-    status = lq_session_policy_wants(policies, &run->diags, &wants);
-    return status == LQ_OK ? lq_own_policies_build(run->topology, &wants,
-                                                   &run->diags, &out->own)
-                           : status;
+    status = lq_policy_wants_read(policies, &run->diags, &wants);
+    return status == LQ_OK
+               ? lq_own_policies_build(lq_session_entries(run), &wants,
+                                       &run->diags, &out->own)
+               : status;
 }
 
 static json_t *records_of(struct lilyq *run)
 {
-    return run->records ? lq_records_document(run->records, &run->arena) : NULL;
+    return run->wanted.records
+               ? lq_records_document(run->wanted.records, &run->arena)
+               : NULL;
 }
 
 /* Writes a form that declares the topology. */
@@ -44,29 +47,31 @@ render_declarations(struct lilyq *run, enum lilyq_format format,
     if (status != LQ_OK) {
         return status;
     }
-    if (run->wanted && format != LILYQ_FORMAT_DEFINITIONS) {
-        return lq_session_need_entries(run, "this output format");
+    if (lq_wanted_file(&run->wanted) && format != LILYQ_FORMAT_DEFINITIONS) {
+        return lq_wanted_need_entries(&run->wanted, "this output format",
+                                      &run->diags);
     }
-    if (run->records) {
+    if (run->wanted.records) {
         lq_warning(&run->diags, NULL,
                    "passwords are left out: RabbitMQ's import of this file "
                    "would clear them");
-        return lq_whole_definitions_render(run->wanted, records_of(run),
-                                           options->policies ? &set : NULL,
-                                           sink);
+        return lq_whole_definitions_render(
+            lq_session_plan(run), records_of(run),
+            options->policies ? &set : NULL, sink);
     }
     if (format == LILYQ_FORMAT_KUBERNETES) {
         const struct lq_kubernetes_options wanted = {
             options->cluster,
             lq_option_text(run, LILYQ_OPTION_DELETION_POLICY)};
 
-        return lq_kubernetes_render(run->chosen, &set, &wanted, &run->diags,
-                                    sink);
+        return lq_kubernetes_render(lq_session_chosen(run), &set, &wanted,
+                                    &run->diags, sink);
     }
     return format == LILYQ_FORMAT_TERRAFORM
-               ? lq_terraform_render(run->chosen, &set, &run->diags, sink)
+               ? lq_terraform_render(lq_session_chosen(run), &set, &run->diags,
+                                     sink)
                : lq_definitions_render(
-                     lq_session_wanted(run), set.vhost,
+                     lq_session_plan(run), set.vhost,
                      lq_option_number(run, LILYQ_OPTION_AT_BOOT) != 0,
                      options->policies ? &set : NULL, sink);
 }
@@ -75,15 +80,16 @@ static enum lq_status render_defined_tree(struct lilyq *run,
                                           const struct lilyq_sink *sink)
 {
     const enum lq_status status =
-        lq_defined_tree_render(run->wanted, &run->arena, sink);
+        lq_defined_tree_render(lq_session_plan(run), &run->arena, sink);
     struct lq_writer writer;
 
-    if (status != LQ_OK || !run->records || run->records->items.count == 0) {
+    if (status != LQ_OK || !run->wanted.records ||
+        run->wanted.records->items.count == 0) {
         return status;
     }
     lq_writer_init(&writer, sink);
     lq_write_text(&writer, "\n");
-    lq_records_list(run->records, &run->arena, &writer);
+    lq_records_list(run->wanted.records, &run->arena, &writer);
     return lq_writer_end(&writer);
 }
 
@@ -93,20 +99,20 @@ static enum lq_status render(struct lilyq *run, enum lilyq_format format,
 {
     switch (format) {
     case LILYQ_FORMAT_JSON:
-        return lq_whole_plan_json_render(lq_session_wanted(run),
-                                         records_of(run), &run->chosen_warnings,
-                                         sink);
+        return lq_whole_plan_json_render(lq_session_plan(run), records_of(run),
+                                         &run->chosen_warnings, sink);
     case LILYQ_FORMAT_TREE:
-        return run->wanted ? render_defined_tree(run, sink)
-                           : lq_tree_render(run->chosen, sink);
+        return lq_wanted_file(&run->wanted)
+                   ? render_defined_tree(run, sink)
+                   : lq_tree_render(lq_session_chosen(run), sink);
     case LILYQ_FORMAT_DEFINITIONS:
     case LILYQ_FORMAT_KUBERNETES:
     case LILYQ_FORMAT_TERRAFORM:
         return render_declarations(run, format, options, sink);
     case LILYQ_FORMAT_DOT:
-        return lq_dot_render(lq_session_wanted(run), &run->arena, sink);
+        return lq_dot_render(lq_session_plan(run), &run->arena, sink);
     case LILYQ_FORMAT_MERMAID:
-        return lq_mermaid_render(lq_session_wanted(run), &run->arena, sink);
+        return lq_mermaid_render(lq_session_plan(run), &run->arena, sink);
     }
     return lq_error(&run->diags, NULL, "no output format has number %d",
                     (int)format);
@@ -120,7 +126,7 @@ enum lilyq_status lilyq_render(struct lilyq *run, enum lilyq_format format,
     static const struct lilyq_render_options defaults;
     const size_t first = run->diags.items.count;
     const enum lq_status status =
-        run->topology
+        lq_session_entries(run)
             ? render(run, format, options ? options : &defaults,
                      lq_session_sink(run, sink))
             : lq_error(&run->diags, NULL, "there is no plan to render");

@@ -1,14 +1,12 @@
 #include "api/session.h"
 
-#include "api/vhosts.h"
-#include "base/text.h"
+#include "base/shell.h"
 #include "broker/connection.h"
-#include "definitions/definitions.h"
 #include "plan/plan.h"
+#include "render/plan.h"
+#include "vhosts/choose.h"
 
-#include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
 const char *lilyq_version(void)
 {
@@ -23,6 +21,8 @@ struct lilyq *lilyq_new(void)
         lq_arena_init(&run->arena);
         lq_diags_init(&run->diags, &run->arena);
         lq_config_init(&run->config);
+        run->wanted.config = &run->config;
+        lq_array_init(&run->commands, sizeof(struct lilyq_command));
         lq_array_init(&run->problems, sizeof(struct lilyq_problem *));
     }
     return run;
@@ -110,108 +110,11 @@ const struct lilyq_sink *lq_session_sink(struct lilyq *run,
     return &run->guarded;
 }
 
-enum lq_status lq_session_version(const char *text, struct lq_diags *diags,
-                                  struct lq_version *out)
-{
-    *out = (struct lq_version){0};
-    return !text || lq_version_read(text, out)
-               ? LQ_OK
-               : lq_error(diags, NULL,
-                          "the broker's version must be like 3.10 or 4.0.5, "
-                          "not '%s'",
-                          text);
-}
-
 enum lq_status lq_session_vhost(const char *vhost, struct lq_diags *diags,
                                 const char **out)
 {
     *out = vhost ? vhost : "/";
     return lq_vhost_check(*out, diags);
-}
-
-enum lq_status lq_session_need_entries(struct lilyq *run, const char *what)
-{
-    const struct lq_place place = {.file = run->definitions_file};
-
-    return place.file
-               ? lq_error(&run->diags, &place,
-                          "is a definitions file, but %s needs queue entries",
-                          what)
-               : LQ_OK;
-}
-
-enum lq_status lq_session_check_vhost(struct lilyq *run, const char *vhost)
-{
-    const struct lq_place place = {.file = run->definitions_file};
-    const char *const wanted = run->wanted ? run->wanted->vhost : NULL;
-
-    if (run->wanted && run->wanted->listed) {
-        return lq_error(&run->diags, &place,
-                        "is planned for all its vhosts, but this needs one: "
-                        "choose it with '--vhost'");
-    }
-    vhost = vhost ? vhost : "/";
-    return wanted && !lq_str_equal(wanted, vhost)
-               ? lq_error(
-                     &run->diags, &place,
-                     "is planned for vhost '%s', but the connection is to '%s'",
-                     wanted, vhost)
-               : LQ_OK;
-}
-
-/* The entry that a bucket or DLQ of this name belongs to, or NULL. */
-static const char *owner_of(const struct lq_topology *topology,
-                            const char *name)
-{
-    for (size_t i = 0; i < topology->queue_count; ++i) {
-        if (lq_str_equal(topology->queues[i].name, name)) {
-            return topology->queues[i].logical->entry->name;
-        }
-    }
-    return NULL;
-}
-
-/* The entry that a mistyped name most likely means, or NULL. */
-static const char *find_near(struct lilyq *run, const char *name)
-{
-    const struct lq_topology *const topology = run->topology;
-    const char **const names =
-        lq_alloc_array(&run->arena, topology->logical_count, sizeof(*names));
-
-    for (size_t i = 0; names && i < topology->logical_count; ++i) {
-        names[i] = topology->logicals[i].entry->name;
-    }
-    return names ? lq_suggest(name, names, topology->logical_count) : NULL;
-}
-
-static enum lq_status report_unknown(struct lilyq *run, const char *name)
-{
-    const char *const owner = owner_of(run->topology, name);
-    const char *const near = owner ? NULL : find_near(run, name);
-
-    if (owner) {
-        return lq_error(&run->diags, NULL,
-                        "'%s' is a queue of the entry '%s'; did you mean '%s'?",
-                        name, owner, owner);
-    }
-    return near ? lq_error(&run->diags, NULL,
-                           "no entry is named '%s'; did you mean '%s'?", name,
-                           near)
-                : lq_error(&run->diags, NULL, "no entry is named '%s'", name);
-}
-
-enum lq_status lq_session_entry(struct lilyq *run, const char *name,
-                                const struct lq_logical **out)
-{
-    const struct lq_topology *const topology = run->topology;
-
-    for (size_t i = 0; i < topology->logical_count; ++i) {
-        if (lq_str_equal(topology->logicals[i].entry->name, name)) {
-            *out = &topology->logicals[i];
-            return LQ_OK;
-        }
-    }
-    return report_unknown(run, name);
 }
 
 /* A run that ran out of memory once may lack input, so it never plans. */
@@ -220,12 +123,6 @@ static enum lilyq_status end_load(struct lilyq *run, size_t first,
 {
     const enum lilyq_status ended = lq_session_end(run, first, status);
 
-    if (run->config.definitions.count > 0) {
-        const struct lq_json_source *const files =
-            run->config.definitions.items;
-
-        run->definitions_file = files->file;
-    }
     if (ended == LILYQ_NOMEM) {
         run->stage = LQ_STAGE_PLANNED;
         run->outcome = LQ_NOMEM;
@@ -271,66 +168,104 @@ enum lilyq_status lilyq_load_text(struct lilyq *run, const char *name,
     return end_load(run, first, status);
 }
 
-/* `entries` is NULL if they have errors; the files are checked all the same. */
-static enum lq_status add_definitions(struct lilyq *run,
-                                      const struct lq_topology *entries)
-{
-    const bool whole = lq_option_number(run, LILYQ_OPTION_WHOLE_FILE);
-    const char *const named = lq_option_text(run, LILYQ_OPTION_VHOST);
-    const struct lq_definitions_input input = {
-        .files = run->config.definitions.items,
-        .count = run->config.definitions.count,
-        .vhost = named,
-        .from_vhost = lq_option_text(run, LILYQ_OPTION_FROM_VHOST),
-        .skip_policies = lq_option_number(run, LILYQ_OPTION_SKIP_POLICIES),
-        .all_vhosts = !named && lq_option_number(run, LILYQ_OPTION_ALL_VHOSTS),
-        .listed = whole,
-        .records = whole};
-    enum lq_status status = LQ_OK;
-
-    if (whole && (input.count == 0 || input.from_vhost)) {
-        return lq_error(&run->diags, NULL, "'--whole-file' %s",
-                        input.count ? "cannot be used with '--from-vhost'"
-                                    : "needs a definitions file");
-    }
-    if (input.count == 0) {
-        return LQ_OK;
-    }
-    status = lq_definitions_plan(&input, entries, &run->diags, &run->wanted);
-    if (status == LQ_NOMEM) {
-        return status;
-    }
-    run->home_vhost = run->wanted->next ? "/" : run->wanted->vhost;
-    run->home_vhost = named ? named : run->home_vhost;
-    status = whole ? lq_worse(status, lq_session_add_records(run)) : status;
-    run->vhosts = run->wanted;
-    return status;
-}
-
 enum lilyq_status lilyq_plan(struct lilyq *run)
 {
-    const struct lq_topology *topology = NULL;
+    const char *const vhost = lq_option_text(run, LILYQ_OPTION_VHOST);
+    const bool whole = lq_option_number(run, LILYQ_OPTION_WHOLE_FILE);
     enum lq_status status = LQ_OK;
 
     if (run->stage != LQ_STAGE_LOADING) {
         return (enum lilyq_status)run->outcome;
     }
-    status = lq_plan_build(run->config.entries.items, run->config.entries.count,
-                           &run->diags, &topology);
-    status = lq_worse(status,
-                      add_definitions(run, status == LQ_OK ? topology : NULL));
+    run->wanted.definitions = (struct lq_definitions_input){
+        .vhost = vhost,
+        .from_vhost = lq_option_text(run, LILYQ_OPTION_FROM_VHOST),
+        .skip_policies = lq_option_number(run, LILYQ_OPTION_SKIP_POLICIES),
+        .all_vhosts = !vhost && lq_option_number(run, LILYQ_OPTION_ALL_VHOSTS),
+        .listed = whole,
+        .records = whole};
+    status = lq_wanted_plan(&run->wanted, &run->diags);
     if (status == LQ_OK && run->diags.error_count > run->option_errors) {
         status = LQ_INVALID;
     }
     run->stage = LQ_STAGE_PLANNED;
-    status = (enum lq_status)lq_session_end(run, 0, status);
-    run->topology = status == LQ_OK ? topology : NULL;
-    run->wanted = status == LQ_OK ? run->wanted : NULL;
-    run->ranked = run->topology;
-    run->chosen = run->topology;
+    run->outcome = (enum lq_status)lq_session_end(run, 0, status);
     run->chosen_warnings = run->diags;
-    run->outcome = status;
-    return (enum lilyq_status)status;
+    if (run->outcome != LQ_OK) {
+        run->wanted.first = (struct lq_vhost){.plan = NULL};
+    }
+    return (enum lilyq_status)run->outcome;
+}
+
+enum lilyq_status lilyq_choose(struct lilyq *run, const char *const *queues)
+{
+    const size_t first = run->diags.items.count;
+    struct lq_vhost *const vhost = &run->wanted.first;
+    const enum lq_status status =
+        vhost->all
+            ? lq_choose(vhost->all, queues, &run->diags, &vhost->plan)
+            : lq_error(&run->diags, NULL, "there is no plan to choose from");
+
+    if (status == LQ_OK && vhost->all->logical_count > 0) {
+        run->chosen_warnings = run->diags;
+        lq_array_init(&run->chosen_warnings.items, sizeof(struct lq_diag));
+        (void)lq_capacity_total(vhost->plan->logicals,
+                                vhost->plan->logical_count,
+                                &run->chosen_warnings);
+        lq_diags_sort(&run->chosen_warnings);
+    }
+    return lq_session_end(run, first, status);
+}
+
+enum lq_status lq_session_earlier(struct lilyq *run,
+                                  const struct lilyq_earlier *source,
+                                  struct lq_earlier *out)
+{
+    *out = (struct lq_earlier){.wanted = &run->wanted,
+                               .diags = &run->diags,
+                               .saved.render = lq_plan_json_render};
+    return lq_earlier_read(out, source);
+}
+
+bool lilyq_is_saved_plan(struct lilyq *run, const char *path)
+{
+    return lq_is_saved_plan(path, &run->arena);
+}
+
+/* Appends a tab, and each argument after a blank. */
+static void write_arguments(struct lq_buffer *line,
+                            const char *const *arguments)
+{
+    lq_buffer_add(line, "\t");
+    for (; arguments && *arguments; ++arguments) {
+        lq_buffer_add(line, " ");
+        lq_buffer_add(line, lq_shell_quoted(line->arena, *arguments));
+    }
+}
+
+void lq_session_write_commands(struct lilyq *run)
+{
+    const struct lilyq_command *const commands = run->commands.items;
+    struct lq_buffer lines;
+
+    lq_buffer_init(&lines, &run->arena);
+    for (size_t i = 0; i < run->commands.count; ++i) {
+        lq_buffer_add(&lines, lq_format(&run->arena, "%s\t%s",
+                                        commands[i].purpose, commands[i].name));
+        write_arguments(&lines, commands[i].arguments);
+        write_arguments(&lines, commands[i].agreement);
+        lq_buffer_add(&lines, "\n");
+    }
+    run->command_lines =
+        run->commands.count > 0 ? lq_buffer_text(&lines) : NULL;
+}
+
+const struct lilyq_command *lilyq_command_at(const struct lilyq *run,
+                                             size_t index)
+{
+    return index < run->commands.count && !run->arena.failed
+               ? (const struct lilyq_command *)run->commands.items + index
+               : NULL;
 }
 
 size_t lilyq_problem_count(const struct lilyq *run)
@@ -353,20 +288,21 @@ size_t lilyq_error_count(const struct lilyq *run)
 
 void lilyq_count_planned(const struct lilyq *run, struct lilyq_planned *out)
 {
-    const struct lq_topology *const topology = lq_session_wanted(run);
+    const struct lq_topology *const topology = lq_session_plan(run);
 
     *out = (struct lilyq_planned){0};
     if (!topology) {
         return;
     }
     out->logical_queues = topology->logical_count;
-    out->left_out = run->topology->logical_count - topology->logical_count;
+    out->left_out =
+        lq_session_entries(run)->logical_count - topology->logical_count;
     for (const struct lq_topology *at = topology; at; at = at->next) {
         out->exchanges += at->exchange_count;
         out->queues += at->queue_count;
         out->bindings += at->binding_count;
     }
-    out->has_quorum_dlq = lq_has_quorum_dlq(run->chosen);
+    out->has_quorum_dlq = lq_has_quorum_dlq(lq_session_chosen(run));
     for (size_t i = 0; i < topology->logical_count; ++i) {
         out->external += lq_owner(&topology->logicals[i]) == LQ_EXTERNAL;
     }

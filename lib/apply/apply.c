@@ -1,208 +1,581 @@
+#include "apply/apply.h"
+
+#include "apply/defined_policies.h"
 #include "apply/job.h"
+#include "apply/policy_guard.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "broker/url.h"
+#include "compare/amqp.h"
+#include "compare/unfinished.h"
+#include "policy/options.h"
+#include "vhosts/survey.h"
 
-/* One check of everything, one declaration of everything managed. */
-static size_t count_requests(const struct lq_job *job)
+#include <inttypes.h>
+#include <poll.h>
+
+/* One virtual host, from its check to its writes. */
+struct vhost_apply {
+    const struct lq_vhost *vhost;
+    struct lq_live live; /* if the management API is used */
+    struct lq_apply_options options;
+    struct lq_job topology;
+    struct lq_policy_job policies; /* has `policies` once there are any */
+};
+
+struct apply_run {
+    const struct lq_apply_request *request;
+    struct lq_diags *diags;
+    struct lq_apply_report *report;
+    struct vhost_apply *vhosts;
+    size_t count;
+    struct lq_survey survey;
+    struct lq_policy_wants own_policies; /* if the request has `policies` */
+    struct lq_drop_consent consent;
+    uint64_t dropped;    /* messages that the policies of all vhosts may drop */
+    uint64_t durable_at; /* as in struct lq_apply_options */
+    bool conflict;       /* in the check, or in a write */
+    bool wrote;          /* to a topology or a policy */
+    /* For the whole file: where the user of AMQP may declare anything. */
+    struct lq_map open_vhosts;
+    bool permissions_known;
+    bool lacks_amqp;
+};
+
+/* Begins the report, with a part for each vhost of the whole file. */
+static enum lq_status begin(struct apply_run *run)
 {
-    const struct lq_topology *const plan = job->plan;
-    const bool blind = job->report->mode == LILYQ_NO_PREFLIGHT;
-    size_t count = 0;
+    const struct lq_wanted *const wanted = run->request->wanted;
+    const enum lilyq_apply_mode mode = run->request->options->mode;
+    struct lq_arena *const arena = run->diags->arena;
+    struct lq_apply_report all = {.mode = mode,
+                                  .ending = LILYQ_ENDED_UNTOUCHED,
+                                  .records = wanted->records};
+    const struct lq_vhost *vhost = &wanted->first;
 
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        const bool managed = lq_is_managed(plan->exchanges[i].ownership);
-
-        count += managed && !blind ? 2 : 1;
+    for (; vhost; vhost = wanted->records ? vhost->next : NULL) {
+        ++run->count;
     }
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        const bool managed = lq_is_managed(lq_queue_owner(&plan->queues[i]));
-
-        count += managed && !blind ? 2 : 1;
+    run->vhosts = lq_alloc_array(arena, run->count, sizeof(*run->vhosts));
+    if (wanted->records) {
+        all.part_count = run->count;
+        all.parts = lq_alloc_array(arena, run->count, sizeof(*all.parts));
+        all.record_count = wanted->records->items.count;
+        all.record_outcomes = lq_alloc_array(arena, all.record_count,
+                                             sizeof(*all.record_outcomes));
     }
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        count += lq_is_managed(lq_owner(plan->bindings[i].logical));
+    vhost = &wanted->first;
+    for (size_t i = 0; i < run->count && !arena->failed;
+         ++i, vhost = vhost->next) {
+        lq_apply_report_init(all.parts ? &all.parts[i] : &all, vhost->plan,
+                             mode, arena);
+        run->vhosts[i].vhost = vhost;
+        run->vhosts[i].topology =
+            (struct lq_job){.stages.diags = run->diags,
+                            .options = &run->vhosts[i].options,
+                            .plan = vhost->plan,
+                            .report = all.parts ? &all.parts[i] : run->report};
     }
-    return count;
-}
-
-void lq_apply_report_init(struct lq_apply_report *report,
-                          const struct lq_topology *topology,
-                          enum lilyq_apply_mode mode, struct lq_arena *arena)
-{
-    const size_t size = sizeof(struct lq_outcome);
-
-    const struct lq_apply_report begun = {
-        .mode = mode,
-        .ending = LILYQ_ENDED_UNTOUCHED,
-        .exchanges = lq_alloc_array(arena, topology->exchange_count, size),
-        .queues = lq_alloc_array(arena, topology->queue_count, size),
-        .bindings = lq_alloc_array(arena, topology->binding_count, size)};
-
     if (!arena->failed) {
-        *report = begun;
+        *run->report = all;
     }
-}
-
-static enum lq_status prepare(struct lq_job *job)
-{
-    const struct lq_topology *const plan = job->plan;
-    struct lq_arena *const arena = job->stages.diags->arena;
-
-    lq_apply_report_init(job->report, plan, job->options->mode, arena);
-    job->unseen_exchanges =
-        lq_alloc_array(arena, plan->exchange_count, sizeof(bool));
-    job->unseen_queues = lq_alloc_array(arena, plan->queue_count, sizeof(bool));
-    job->shows_bindings = job->options->live != NULL;
-    job->stages.total = count_requests(job);
     return lq_arena_status(arena, LQ_OK);
 }
 
-/* A dry run says what is missing even if something else is in the way. */
-static enum lq_status end_dry_run(struct lq_job *job, enum lq_status status)
+/* Refuses an exchange or queue that AMQP cannot check before it writes. */
+static enum lq_status need_comparable(struct lq_diags *diags,
+                                      struct lq_request request,
+                                      const struct lq_place *place)
 {
-    const bool compared = status == LQ_OK || status == LQ_REFUSED;
+    return lq_amqp_can_compare(&request)
+               ? LQ_OK
+               : lq_error(diags, place,
+                          "%s: checking %s needs the management API: give its "
+                          "URL with '--management-url'",
+                          lq_request_subject(&request, diags->arena),
+                          lq_is_about_exchange(&request)
+                              ? "the type of a plugin"
+                              : "a stream");
+}
 
-    if (compared && !job->stages.stopped &&
-        lq_job_leave_pending(job) != LQ_OK) {
-        return LQ_NOMEM;
+/* Reads the options, and refuses what cannot be done with them. */
+static enum lq_status check_request(struct apply_run *run, bool with_api)
+{
+    const struct lq_apply_request *const request = run->request;
+    const struct lilyq_policy_options *const own = request->options->policies;
+    const struct lq_topology *const plan = request->wanted->first.plan;
+    const bool blind = request->options->mode == LILYQ_NO_PREFLIGHT;
+    struct lq_diags *const diags = run->diags;
+    enum lq_status status =
+        lq_drop_consent_read(request->expect_dropped, diags, &run->consent);
+
+    if (status == LQ_OK && own) {
+        status = lq_policy_wants_read_v2(own, diags, &run->own_policies);
+    }
+    if (status != LQ_OK || with_api) {
+        return status;
+    }
+    if (request->wanted->records) {
+        return blind ? lq_error(diags, NULL, "'--whole-file' needs a preflight")
+                     : LQ_OK;
+    }
+    if (own) {
+        return blind
+                   ? lq_error(diags, NULL, "setting policies needs a preflight")
+                   : lq_error(
+                         diags, NULL,
+                         "setting policies needs the management API: give its "
+                         "URL with '--management-url', or as 'management_url' "
+                         "in [broker]");
+    }
+    if (plan->policy_count > 0) {
+        return lq_error(
+            diags, plan->policies->place,
+            "policies need a preflight through the management API: give its "
+            "URL with '--management-url', or skip them with '--no-policies'");
+    }
+    for (size_t i = 0; !blind && status == LQ_OK && i < plan->exchange_count;
+         ++i) {
+        status = need_comparable(
+            diags,
+            (struct lq_request){LQ_CHECK_EXCHANGE,
+                                {.exchange = &plan->exchanges[i]}},
+            plan->exchanges[i].place);
+    }
+    for (size_t i = 0; !blind && status == LQ_OK && i < plan->queue_count;
+         ++i) {
+        status = need_comparable(
+            diags,
+            (struct lq_request){LQ_CHECK_QUEUE, {.queue = &plan->queues[i]}},
+            plan->queues[i].place);
     }
     return status;
 }
 
-/* Keeps a missing object from being declared, or ends that. */
-static void hold_back(struct lq_outcome *outcome, bool held)
+/* Why a run failed, as far as the outcomes of a vhost tell. */
+static enum lilyq_cause cause_of(const struct vhost_apply *job,
+                                 enum lq_status status)
 {
-    if (outcome->result == (held ? LQ_NOT_DONE : LQ_PENDING)) {
-        outcome->result = held ? LQ_PENDING : LQ_NOT_DONE;
+    const struct lq_apply_report *const report = job->topology.report;
+    const struct lq_client *const client = job->policies.client;
+
+    if (report->ending == LILYQ_ENDED_CONFLICT) {
+        return LILYQ_CAUSE_CONFLICT;
+    }
+    if (client->amqp.broker.refused || lq_job_has(&job->topology, LQ_FAILED) ||
+        (report->policies &&
+         lq_any_outcome(report->policy_outcomes, report->policies->count,
+                        LQ_FAILED))) {
+        return LILYQ_CAUSE_REFUSED;
+    }
+    if (job->policies.conflict || lq_job_has(&job->topology, LQ_CONFLICT)) {
+        return LILYQ_CAUSE_CONFLICT;
+    }
+    /* once connected, only a stop or an alarm fails without a failed object */
+    return status != LQ_LOST && job->options.fail_when_blocked &&
+                   client->amqp.used
+               ? LILYQ_CAUSE_STOPPED
+               : LILYQ_NO_CAUSE;
+}
+
+/* Completes the report of a vhost that was compared, or written too. */
+static void end_vhost(struct apply_run *run, struct vhost_apply *job,
+                      enum lq_status status)
+{
+    struct lq_apply_report *const report = job->topology.report;
+    struct lq_policy_job *const policies = &job->policies;
+    const struct lq_client *const client = run->survey.client;
+
+    lq_job_end(&job->topology, status);
+    report->management = job->live.source;
+    if (client->amqp.used) {
+        report->broker =
+            lq_connection_address(run->diags->arena, client->amqp.used);
+        report->vhost = client->vhost;
+    }
+    if (policies->policies && status != LQ_OK &&
+        lq_policy_job_wrote(policies)) {
+        report->ending = LILYQ_ENDED_PARTLY;
+    } else if (policies->conflict) {
+        report->ending = LILYQ_ENDED_CONFLICT;
+    }
+    if (report->ending == LILYQ_ENDED_CONFLICT &&
+        !(run->request->options->policies && policies->conflict)) {
+        report->in_conflict = job->options.live;
+    }
+    /* a first deployment has no migration to look for */
+    if (!client->management &&
+        (status == LQ_OK || report->ending == LILYQ_ENDED_CONFLICT) &&
+        lq_any_outcome(report->exchanges,
+                       lq_v2_part(job->vhost->plan)->exchange_count,
+                       LQ_EXISTING)) {
+        lq_probe_unfinished(lq_v2_part(job->vhost->plan),
+                            job->topology.stages.broker, client->hooks,
+                            run->diags);
     }
 }
 
-/* Holds back all that is not part of the routes; NULL: holds back nothing. */
-static void hold_back_others(const struct lq_job *job,
-                             const struct lq_policy_routes *routes)
+/* Finds out which policies to set, in which order, and whether that is safe. */
+static enum lq_status check_policies(struct apply_run *run,
+                                     struct vhost_apply *job)
 {
-    const struct lq_topology *const plan = job->plan;
-    const struct lq_apply_report *const report = job->report;
+    const struct lq_topology *const plan = job->vhost->plan;
+    enum lq_status status = lq_policy_job_compare_defined(
+        &job->policies, plan,
+        run->request->options->policies ? &run->own_policies : NULL,
+        &job->live);
 
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        hold_back(&report->exchanges[i],
-                  routes &&
-                      !lq_map_get(&routes->exchanges, plan->exchanges[i].name));
+    if (status == LQ_OK) {
+        status = lq_policy_job_plan(&job->policies, plan, &job->live);
     }
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        hold_back(&report->queues[i],
-                  routes && !lq_map_get(&routes->queues, plan->queues[i].name));
-    }
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        hold_back(&report->bindings[i],
-                  routes && !lq_map_get(&routes->exchanges,
-                                        plan->bindings[i].source));
-    }
+    return status == LQ_OK ? lq_policy_guard(&job->policies, NULL) : status;
 }
 
-static enum lq_status declare_routes(struct lq_job *job)
+/* Reads a vhost, guards its policies, and compares it. Writes nothing. */
+static enum lq_status check_vhost(struct apply_run *run,
+                                  struct vhost_apply *job)
 {
-    const struct lq_apply_options *const options = job->options;
+    const struct lilyq_apply_options *const options = run->request->options;
+    const struct lq_topology *const plan = job->vhost->plan;
+    struct lq_apply_report *const report = job->topology.report;
+    struct lq_client *const client = run->survey.client;
+    struct lq_records_job *const records =
+        run->survey.records.wanted ? &run->survey.records : NULL;
+    const bool has_policies = options->policies || plan->policy_count > 0;
+    const struct lq_live_wants wants = {.policies = has_policies || records,
+                                        .limits =
+                                            plan->policy_count > 0 || records,
+                                        .limits_for = plan};
+    const bool exists = lq_survey_has_vhost(&run->survey);
     enum lq_status status = LQ_OK;
 
-    hold_back_others(job, options->routes);
-    status = lq_job_declare(job);
-    hold_back_others(job, NULL);
-    return status == LQ_OK ? options->after_routes(options->before_data)
-                           : status;
+    job->options = (struct lq_apply_options){
+        .mode = options->mode,
+        .live = client->management ? &job->live : NULL,
+        .max_in_flight = options->max_in_flight,
+        .fail_when_blocked = options->fail_when_blocked,
+        .await_durable = true,
+        .has_policies = has_policies,
+        .hooks = *client->hooks};
+    job->topology.stages.broker = &client->amqp.broker;
+    job->policies = (struct lq_policy_job){.topology = job->vhost->entries,
+                                           .diags = run->diags,
+                                           .client = client,
+                                           .consent = run->consent};
+    status = client->management
+                 ? lq_survey_read(&run->survey, plan, &wants, &job->live)
+                 : lq_lazy_connect(&client->amqp);
+    if (records) {
+        job->options.durable_at = &run->durable_at;
+        job->policies.consent.least = 0; /* that is checked for the sum */
+        job->policies.consent.counted = &run->dropped;
+        if (plan->default_queue_type && records->update) {
+            job->live.default_queue_type = plan->default_queue_type;
+        }
+    }
+    if (status == LQ_OK && records && (exists || !lq_topology_is_empty(plan))) {
+        status = lq_records_check_vhost(records, plan, &job->live);
+    }
+    if (status == LQ_OK && has_policies) {
+        status = check_policies(run, job);
+    }
+    if (status == LQ_OK && records && exists) {
+        status =
+            lq_operator_policy_guard(records, &job->policies, plan, &job->live);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    status = lq_worse(lq_job_check(&job->topology),
+                      job->policies.conflict ? LQ_REFUSED : LQ_OK);
+    if (has_policies) {
+        report->policies = job->policies.policies;
+        report->policy_outcomes = job->policies.outcomes;
+        report->version = job->policies.version;
+        if (options->mode == LILYQ_DRY_RUN) {
+            lq_policy_job_leave_pending(&job->policies);
+        }
+    }
+    if (client->management) {
+        lq_warn_unfinished(lq_v2_part(plan), &job->live, run->diags);
+    }
+    if (status != LQ_OK || options->mode == LILYQ_DRY_RUN) {
+        end_vhost(run, job, status);
+    }
+    return status;
 }
 
-static enum lq_status compare(struct lq_job *job)
+/* The permissions of that kind that the user of AMQP has; NULL: not shown. */
+static json_t *ask_permissions(const struct apply_run *run, const char *kind)
 {
-    struct lq_diags *const diags = job->stages.diags;
-    const struct lq_diags before = *diags;
-    const enum lq_status status = lq_job_compare(job);
+    const struct lq_client *const client = run->survey.client;
+    struct lq_arena *const arena = run->diags->arena;
+    const char *const user = client->route.ways->username;
+    struct lq_diags ignored;
+    json_t *list = NULL;
 
-    if (job->options->checked) {
-        lq_diags_rewind(diags, &before);
+    lq_diags_init(&ignored, arena);
+    lq_management_tell(client->management, &ignored);
+    if (user && !run->lacks_amqp) {
+        lq_arena_note(arena, lq_management_json(
+                                 client->management,
+                                 lq_format(arena, "users/%s/%s",
+                                           lq_url_encode(arena, user), kind),
+                                 LQ_JSON_IF_ANY, &list));
     }
+    lq_management_tell(client->management, run->diags);
+    return list;
+}
+
+static bool permits_all(const json_t *permission, const char *key)
+{
+    return lq_str_equal(lq_json_get_text(permission, key, ""), ".*");
+}
+
+/* Finds the vhosts of the whole file where AMQP may declare anything. */
+static void find_open_vhosts(struct apply_run *run)
+{
+    const json_t *plain = NULL;
+    const json_t *topics = NULL;
+    struct lq_map limited;
+
+    run->lacks_amqp = run->survey.client->route.is_default;
+    plain = ask_permissions(run, "permissions");
+    topics = ask_permissions(run, "topic-permissions");
+    run->permissions_known = plain != NULL;
+    lq_map_init(&run->open_vhosts, run->diags->arena);
+    lq_map_init(&limited, run->diags->arena);
+    for (size_t i = 0; i < json_array_size(topics); ++i) {
+        json_t *const item = json_array_get(topics, i);
+
+        (void)lq_map_keep(&limited, lq_json_get_text(item, "vhost", ""), item);
+    }
+    for (size_t i = 0; i < json_array_size(plain); ++i) {
+        json_t *const item = json_array_get(plain, i);
+        const char *const vhost = lq_json_get_text(item, "vhost", "");
+
+        if (permits_all(item, "configure") && permits_all(item, "write") &&
+            permits_all(item, "read") && !lq_map_get(&limited, vhost)) {
+            (void)lq_map_keep(&run->open_vhosts, vhost, item);
+        }
+    }
+}
+
+/* For the whole file, AMQP is faster than an import, but no reason to stop. */
+static bool can_use_amqp(struct apply_run *run)
+{
+    struct lq_client *const client = run->survey.client;
+    const struct lq_diags before = *run->diags;
+    enum lq_status status = LQ_OK;
+
+    if (run->lacks_amqp || (run->permissions_known &&
+                            !lq_map_get(&run->open_vhosts, client->vhost))) {
+        return false;
+    }
+    status = lq_lazy_connect(&client->amqp);
+    if (status != LQ_OK) {
+        lq_diags_excuse(run->diags, &before);
+        lq_warning(run->diags, NULL,
+                   "declaring through the management API instead");
+        run->lacks_amqp = status == LQ_LOST;
+    }
+    return status == LQ_OK;
+}
+
+/*
+ * Sets the policies that need no new route, declares the routes of the other
+ * policies, sets those, and declares the rest.
+ */
+static enum lq_status write_vhost(struct apply_run *run,
+                                  struct vhost_apply *job)
+{
+    struct lq_client *const client = run->survey.client;
+    struct lq_http_broker over_http = {
+        {.run = lq_http_broker_run}, client, run->request->render_definitions};
+    struct lq_policy_job *const policies = &job->policies;
+    const bool declares = lq_job_has(&job->topology, LQ_NOT_DONE);
+    enum lq_status status = LQ_OK;
+
+    if (declares && run->survey.records.wanted && !can_use_amqp(run)) {
+        job->topology.stages.broker = &over_http.broker;
+    } else if (declares && policies->policies) {
+        /* first, so that policies and queues do not go to different brokers */
+        status = lq_lazy_connect(&client->amqp);
+    }
+    if (policies->policies && (status == LQ_OK || status == LQ_LOST)) {
+        const enum lq_status set = lq_policy_job_set(policies);
+
+        status = set == LQ_OK ? status : set;
+    }
+    if (status == LQ_OK &&
+        policies->order.early_count < policies->order.count) {
+        status = lq_job_declare_routes(&job->topology, &policies->order.routes);
+        status = status == LQ_OK ? lq_policy_job_set_late(policies) : status;
+    }
+    if (status == LQ_OK) {
+        status = lq_job_declare(&job->topology);
+    }
+    job->topology.stages.broker = &client->amqp.broker;
+    end_vhost(run, job, status);
+    run->wrote |=
+        status == LQ_OK
+            ? declares || (policies->policies && lq_policy_job_wrote(policies))
+            : job->topology.report->ending == LILYQ_ENDED_PARTLY;
     return status;
 }
 
 /*
- * An apply compares; sets the policies that need no new route; declares the
- * routes of the others; sets those; and declares the rest.
+ * Takes a step in each vhost, up to the first failure. The check goes on after
+ * a conflict, so that one run reports them all.
  */
-static enum lq_status run_stages(struct lq_job *job)
+static enum lq_status each_vhost(struct apply_run *run,
+                                 enum lq_status (*step)(struct apply_run *,
+                                                        struct vhost_apply *))
 {
-    const struct lq_apply_options *const options = job->options;
-    enum lq_status status = compare(job);
+    enum lq_status status = LQ_OK;
 
-    if (options->mode == LILYQ_DRY_RUN) {
-        return end_dry_run(job, status);
+    for (size_t i = 0; status == LQ_OK && i < run->count; ++i) {
+        struct vhost_apply *const job = &run->vhosts[i];
+
+        lq_survey_enter(&run->survey, job->vhost->name);
+        status = step(run, job);
+        if (status != LQ_OK) {
+            const bool conflict =
+                job->topology.report->ending == LILYQ_ENDED_CONFLICT;
+
+            run->report->cause = cause_of(job, status);
+            run->conflict = conflict;
+            status = conflict && step == check_vhost ? LQ_OK : status;
+        }
+        lq_survey_enter(&run->survey, NULL);
     }
-    if (options->check_only) {
-        return status;
-    }
-    if (status == LQ_OK && options->mode == LILYQ_PREFLIGHT &&
-        options->before) {
-        status = options->before(options->before_data);
-    }
-    if (status == LQ_OK && options->after_routes) {
-        status = declare_routes(job);
-    }
-    return status == LQ_OK ? lq_job_declare(job) : status;
+    return status;
 }
 
-static bool any_written(const struct lq_outcome *outcomes, size_t count)
+/* LQ_REFUSED if the checks have found anything in the way. */
+static enum lq_status refuse_conflicts(struct apply_run *run)
 {
-    for (size_t i = 0; i < count; ++i) {
-        if (lq_is_write(outcomes[i].result) ||
-            outcomes[i].result == LQ_UNCERTAIN) {
-            return true;
+    if (run->dropped > 0 && run->dropped < run->consent.least) {
+        run->conflict = true;
+        (void)lq_error(run->diags, NULL,
+                       "the policies drop up to %" PRIu64
+                       " messages in all, which is not what '--expect' says",
+                       run->dropped);
+    }
+    run->conflict |= run->survey.records.conflict;
+    run->report->cause = run->conflict ? LILYQ_CAUSE_CONFLICT : LILYQ_NO_CAUSE;
+    return run->conflict ? LQ_REFUSED : LQ_OK;
+}
+
+/* Waits once for the quorum queues of all vhosts: see durable.c. */
+static enum lq_status await_durable(const struct apply_run *run)
+{
+    struct lq_response response;
+    enum lq_status status = LQ_OK;
+
+    while (status == LQ_OK && lq_now_millis() < run->durable_at) {
+        const uint64_t left = lq_millis_until(run->durable_at);
+
+        (void)poll(NULL, 0, left < 250 ? (int)left : 250);
+        status = lq_management_get(run->survey.client->management, "whoami",
+                                   &response);
+    }
+    return status;
+}
+
+/* Gives the report its ending and its cause, and the outcomes of the records.
+ */
+static void end(const struct apply_run *run, enum lq_status status)
+{
+    struct lq_apply_report *const report = run->report;
+    const struct lq_client *const client = run->survey.client;
+    const struct lq_records_job *const records = &run->survey.records;
+    const bool dry = report->mode == LILYQ_DRY_RUN;
+
+    for (size_t i = 0; records->steps && i < report->record_count; ++i) {
+        report->record_outcomes[i] = records->steps[i].outcome;
+        if (!dry && report->record_outcomes[i].result == LQ_PENDING) {
+            report->record_outcomes[i].result = LQ_NOT_DONE;
         }
     }
-    return false;
-}
-
-static enum lilyq_ending ending_of(const struct lq_job *job,
-                                   enum lq_status status)
-{
-    const struct lq_topology *const plan = job->plan;
-    const struct lq_apply_report *const report = job->report;
-
+    for (size_t i = 0; !report->broker && i < report->part_count; ++i) {
+        report->broker = report->parts[i].broker;
+    }
+    if (report->parts && records->steps) {
+        report->management = lq_client_api_address(client);
+        report->version = report->parts->version;
+    }
     if (status == LQ_OK) {
-        return report->mode == LILYQ_DRY_RUN ? LILYQ_ENDED_DRY : LILYQ_APPLIED;
+        report->ending = dry ? LILYQ_ENDED_DRY : LILYQ_APPLIED;
+        return;
     }
-    if (any_written(report->exchanges, plan->exchange_count) ||
-        any_written(report->queues, plan->queue_count) ||
-        any_written(report->bindings, plan->binding_count)) {
-        return LILYQ_ENDED_PARTLY;
+    if (run->wrote || records->wrote) {
+        report->ending = LILYQ_ENDED_PARTLY;
+    } else if (run->conflict) {
+        report->ending = LILYQ_ENDED_CONFLICT;
     }
-    return job->conflict && status == LQ_REFUSED ? LILYQ_ENDED_CONFLICT
-                                                 : LILYQ_ENDED_UNTOUCHED;
+    if (report->cause == LILYQ_NO_CAUSE && status == LQ_LOST) {
+        report->cause = LILYQ_CAUSE_LOST;
+    } else if (report->cause == LILYQ_NO_CAUSE) {
+        report->cause = client && lq_client_is_stopped(client)
+                            ? LILYQ_CAUSE_STOPPED
+                            : LILYQ_CAUSE_REFUSED;
+    }
 }
 
-enum lq_status lq_apply(struct lq_broker *broker,
-                        const struct lq_topology *topology,
-                        const struct lq_apply_options *options,
+enum lq_status lq_apply(const struct lq_apply_request *request,
                         struct lq_diags *diags, struct lq_apply_report *out)
 {
-    struct lq_job job = {
-        .stages = {.broker = broker,
-                   .diags = diags,
-                   .hooks = options->hooks,
-                   .max_in_flight = options->max_in_flight,
-                   .fail_when_blocked = options->fail_when_blocked},
-        .options = options,
-        .plan = topology,
-        .report = out,
-    };
-    enum lq_status status = prepare(&job);
+    const enum lilyq_apply_mode mode = request->options->mode;
+    const bool with_api =
+        lq_has_management(request->connection) && mode != LILYQ_NO_PREFLIGHT;
+    const bool has_records = request->wanted->records != NULL;
+    struct apply_run run = {.request = request,
+                            .diags = diags,
+                            .report = out,
+                            .survey.records = request->records};
+    enum lq_status status = begin(&run);
 
+    if (status != LQ_OK) {
+        return status;
+    }
+    /* Check everything. */
+    status = check_request(&run, with_api);
     if (status == LQ_OK) {
-        status = run_stages(&job);
+        status =
+            lq_survey_open(&run.survey, request->wanted, request->connection,
+                           request->hooks, with_api, diags);
     }
-    if (status == LQ_NOMEM) {
-        return LQ_NOMEM;
+    if (status == LQ_OK && has_records) {
+        status = lq_records_check(&run.survey.records);
     }
-    out->ending = ending_of(&job, status);
-    if (status == LQ_OK && options->hooks.progress && !options->check_only) {
-        options->hooks.progress(options->hooks.data, job.stages.total,
-                                job.stages.total);
+    if (status == LQ_OK) {
+        status = each_vhost(&run, check_vhost);
     }
+    if (status == LQ_OK) {
+        status = refuse_conflicts(&run);
+    }
+    if (status != LQ_OK || mode == LILYQ_DRY_RUN) {
+        goto done;
+    }
+    /* Write what the topologies need, the topologies, and what uses them. */
+    if (has_records) {
+        status = lq_records_write(&run.survey.records, LQ_RECORDS_EARLY);
+    }
+    if (status == LQ_OK && has_records) {
+        find_open_vhosts(&run);
+    }
+    if (status == LQ_OK) {
+        status = each_vhost(&run, write_vhost);
+    }
+    if (status == LQ_OK) {
+        status = await_durable(&run); /* before a shovel fills the queues */
+    }
+    if (status == LQ_OK && has_records) {
+        status = lq_records_write(&run.survey.records, LQ_RECORDS_LATE);
+    }
+done:
+    end(&run, status);
+    lq_client_close(run.survey.client);
     return status;
 }

@@ -244,8 +244,8 @@ static enum lq_status declare_exchanges(struct lq_job *job, struct steps *steps)
 /* A queue declared through a node that lacks a new policy never gets it. */
 static enum lq_status await_policies(struct lq_job *job)
 {
-    for (size_t i = 0; job->options->before && i < job->plan->binding_count;
-         ++i) {
+    for (size_t i = 0;
+         job->options->has_policies && i < job->plan->binding_count; ++i) {
         const struct lq_binding *const binding = &job->plan->bindings[i];
 
         if (is_binding_missing(job, i) && !binding->to_exchange) {

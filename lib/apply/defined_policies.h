@@ -3,7 +3,7 @@
 #ifndef LQ_APPLY_DEFINED_POLICIES_H
 #define LQ_APPLY_DEFINED_POLICIES_H
 
-#include "apply/apply.h"
+#include "apply/policies.h"
 
 /*
  * As lq_policy_job_compare() for a topology with definitions files, whose

@@ -2,7 +2,7 @@
 #ifndef LQ_APPLY_JOB_H
 #define LQ_APPLY_JOB_H
 
-#include "apply/apply.h"
+#include "apply/topology.h"
 #include "broker/broker.h"
 
 /*
@@ -26,6 +26,28 @@ static inline bool lq_is_managed(enum lq_ownership ownership)
 {
     return ownership == LQ_FRAMEWORK_MANAGED;
 }
+
+/*
+ * topology.c: the steps of lq_declare(), for a caller that sets policies in
+ * between. The first begins a job whose `stages.broker`, `stages.diags`,
+ * `options`, `plan` and `report` are set, and compares: see lq_job_compare().
+ */
+enum lq_status lq_job_check(struct lq_job *job) LQ_CHECK;
+
+/* topology.c: lq_job_declare() of only what belongs to these routes. */
+enum lq_status
+lq_job_declare_routes(struct lq_job *job,
+                      const struct lq_policy_routes *routes) LQ_CHECK;
+
+/* topology.c: gives the report the ending for that status. */
+void lq_job_end(struct lq_job *job, enum lq_status status);
+
+/* topology.c: whether one of the outcomes has that result. */
+bool lq_any_outcome(const struct lq_outcome *outcomes, size_t count,
+                    enum lq_result result);
+
+/* topology.c: whether an exchange, queue or binding has that result. */
+bool lq_job_has(const struct lq_job *job, enum lq_result result);
 
 /* Whether a request with this result has, or may have, changed the broker. */
 bool lq_is_write(enum lq_result result);

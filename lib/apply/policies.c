@@ -1,4 +1,4 @@
-#include "apply/apply.h"
+#include "apply/policies.h"
 
 #include "apply/defined_policies.h"
 #include "broker/url.h"

@@ -1,6 +1,6 @@
 /* Works out what the writes of a job do to the objects that exist. No I/O. */
 
-#include "apply/apply.h"
+#include "apply/policies.h"
 
 #include "apply/policy_risk.h"
 #include "base/text.h"

@@ -14,7 +14,7 @@ static bool is_in_part(const struct lq_topology *part,
         return true;
     }
     /* lilyq's own policies are for the queues of many entries */
-    if (resource == LQ_POLICY && LQ_FROM_ENTRY(finding) &&
+    if (resource == LQ_POLICY && !finding->logical && !finding->place &&
         finding->code != LQ_POLICY_UNDEFINED) {
         return part->logical_count > 0;
     }

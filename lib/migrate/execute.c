@@ -1,6 +1,6 @@
 #include "migrate/execute.h"
 
-#include "apply/apply.h"
+#include "apply/policies.h"
 #include "base/text.h"
 #include "broker/url.h"
 #include "migrate/demand.h"

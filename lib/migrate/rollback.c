@@ -1,6 +1,6 @@
 #include "migrate/rollback.h"
 
-#include "apply/apply.h"
+#include "apply/policies.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/amqp/amqp.h"

@@ -11,8 +11,11 @@
 #ifndef LQ_RECORDS_RECORDS_H
 #define LQ_RECORDS_RECORDS_H
 
-#include "apply/apply.h"
 #include "base/writer.h"
+#include "broker/client.h"
+#include "live/live.h"
+#include "model/outcome.h"
+#include "policy/in_force.h"
 #include "json/parse.h"
 
 /* In the order in which they are listed, and written within a phase. */

@@ -1,6 +1,6 @@
 #include "rehearse/rehearse.h"
 
-#include "apply/apply.h"
+#include "apply/topology.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
@@ -67,8 +67,8 @@ static enum lq_status declare(struct lq_rehearsal *rehearsal,
                          diags->arena);
     status = lq_arena_status(diags->arena, LQ_OK);
     if (status == LQ_OK) {
-        status =
-            lq_apply(broker, &rehearsal->scenery.set, &options, diags, &report);
+        status = lq_declare(broker, &rehearsal->scenery.set, &options, diags,
+                            &report);
     }
     return status == LQ_OK
                ? lq_scratch_import(scratch, rehearsal->scenery.after)

@@ -1,7 +1,7 @@
 #ifndef LQ_RENDER_APPLY_H
 #define LQ_RENDER_APPLY_H
 
-#include "apply/apply.h"
+#include "apply/topology.h"
 #include "lilyq.h"
 #include "model/topology.h"
 

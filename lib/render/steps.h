@@ -4,22 +4,7 @@
 
 #include "base/diag.h"
 #include "lilyq.h"
-#include "migrate/disk.h"
-#include "migrate/step.h"
-
-/* Steps, and what they are for. */
-struct lq_steps_document {
-    const char *command; /* "migrate" or "prune" */
-    const char *source;  /* where it was learnt what is live, printable */
-    const char *vhost;
-    const char *version; /* of the broker; NULL: not known */
-    struct lq_steps steps;
-    bool lists_all; /* no steps share a line: prune of definitions */
-    struct lq_disk_needs disk;
-    struct lilyq_steps_report report; /* what became of them */
-    struct lq_array copies;           /* struct lq_queue_copy * */
-    const char *rollback;             /* LILYQ_INFO_ROLLBACK */
-};
+#include "migrate/job.h"
 
 /* Gives the `notice` hook the risks that nobody should miss without a dry run.
  */

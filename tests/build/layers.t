@@ -19,14 +19,18 @@ rooms=(
     'dlq: transfer letter compare graph policy live broker model json base'
     'compare: policy live broker model json base'
     'import: compare graph policy live broker plan config model json base'
-    'apply: compare graph policy live broker model json base'
-    'records: apply compare policy live broker model json base'
-    'migrate: apply transfer letter compare graph policy live broker model json base'
+    'records: compare policy live broker model json base'
+    'vhosts: records definitions graph policy live broker plan config model json base'
+    'apply: vhosts records transfer compare graph policy live broker model json base'
+    'migrate: apply vhosts transfer letter compare graph policy live broker model json base'
+    'prune: migrate apply vhosts transfer compare graph policy live broker model json base'
     'rehearse: apply transfer letter compare policy live broker plan model json base'
-    'lint: compare graph policy live broker model json base'
+    'lint: vhosts compare graph policy live broker model json base'
     'explain: plan model json base'
     'render: records rehearse migrate dlq transfer letter apply lint explain compare graph policy live broker plan model json base'
-    'api: records definitions import render rehearse migrate dlq transfer letter apply lint explain compare graph policy live broker plan config model json base'
+    'diff: render prune migrate apply lint vhosts transfer compare graph policy live broker model json base'
+    'export: render rehearse migrate apply records live broker model json base'
+    'api: diff export prune vhosts records definitions import render rehearse migrate dlq transfer letter apply lint explain compare graph policy live broker plan config model json base'
 )
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"

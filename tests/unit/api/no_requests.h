@@ -5,8 +5,7 @@
 #ifndef TESTS_UNIT_API_NO_REQUESTS_H
 #define TESTS_UNIT_API_NO_REQUESTS_H
 
-#include "api/policy_guard.h"
-#include "api/vhosts.h"
+#include "apply/policy_guard.h"
 #include "broker/check.h"
 #include "live/cluster.h"
 #include "live/defaults.h"
@@ -17,28 +16,6 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
     (void)job;
     (void)session;
     return LQ_OK;
-}
-
-enum lq_status lq_whole_file_diff(struct lilyq *run,
-                                  const struct lilyq_source *source,
-                                  const struct lilyq_hooks *hooks)
-{
-    (void)run;
-    (void)source;
-    (void)hooks;
-    return LQ_INVALID;
-}
-
-enum lq_status lq_whole_file_apply(struct lilyq *run,
-                                   const struct lilyq_connection *connection,
-                                   const struct lilyq_apply_options *options,
-                                   const struct lilyq_hooks *hooks)
-{
-    (void)run;
-    (void)connection;
-    (void)options;
-    (void)hooks;
-    return LQ_INVALID;
 }
 
 enum lq_status lq_live_ask_types(struct lq_management *management,

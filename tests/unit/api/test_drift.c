@@ -40,14 +40,16 @@ findings_are_in_the_order_of_the_plan_and_else_as_found(void **state)
         const struct lq_finding finding = {
             .code = LQ_QUEUE_MISSING,
             .name = found[i].name,
-            .logical = found[i].logical < 0
-                           ? NULL
-                           : &run->topology->logicals[found[i].logical],
+            .logical =
+                found[i].logical < 0
+                    ? NULL
+                    : &lq_session_entries(run)->logicals[found[i].logical],
         };
 
         lq_diff_add(&diff, &finding, &run->arena);
     }
-    assert_int_equal(lq_diff_order(run->topology, &run->arena, &diff), LQ_OK);
+    assert_int_equal(lq_diff_order(lq_session_entries(run), &run->arena, &diff),
+                     LQ_OK);
     assert_int_equal(diff.findings.count, sizeof(wanted) - 1);
     for (size_t i = 0; i < diff.findings.count; ++i) {
         assert_int_equal(lq_diff_at(&diff, i)->name[0], wanted[i]);
@@ -64,8 +66,8 @@ static void more_can_be_added_once_they_are_in_order(void **state)
     (void)state;
     lq_array_init(&diff.findings, sizeof(struct lq_finding));
     for (size_t i = 1; i <= 20; ++i) {
-        assert_int_equal(lq_diff_order(run->topology, &run->arena, &diff),
-                         LQ_OK);
+        assert_int_equal(
+            lq_diff_order(lq_session_entries(run), &run->arena, &diff), LQ_OK);
         lq_diff_add(&diff, &finding, &run->arena);
         assert_int_equal(diff.findings.count, i);
         assert_string_equal(lq_diff_at(&diff, i - 1)->name, "a");
@@ -77,7 +79,7 @@ static void
 an_empty_broker_lacks_all_of_one_entry_then_of_the_next(void **state)
 {
     struct lilyq *const run = plan_two();
-    const struct lq_logical *last = run->topology->logicals;
+    const struct lq_logical *last = lq_session_entries(run)->logicals;
     struct lq_live live;
     struct lq_diff diff;
 
@@ -85,7 +87,8 @@ an_empty_broker_lacks_all_of_one_entry_then_of_the_next(void **state)
     lq_live_init(&live, "/", &run->arena);
     live.parts = ~0U;
     assert_int_equal(
-        lq_diff_all(run->topology, &live, NULL, &run->arena, &diff), LQ_OK);
+        lq_diff_all(lq_session_entries(run), &live, NULL, &run->arena, &diff),
+        LQ_OK);
     assert_int_equal(diff.counts[LILYQ_MISSING], 3 + 7 + 7);
     assert_int_equal(diff.findings.count, 3 + 7 + 7);
     for (size_t i = 0; i < diff.findings.count; ++i) {

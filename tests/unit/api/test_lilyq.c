@@ -445,9 +445,10 @@ static void counts_what_is_planned(void **state)
     lilyq_count_planned(run, &planned);
     assert_int_equal(planned.logical_queues, 2);
     assert_int_equal(planned.external, 1);
-    assert_int_equal(planned.exchanges, run->topology->exchange_count);
-    assert_int_equal(planned.queues, run->topology->queue_count);
-    assert_int_equal(planned.bindings, run->topology->binding_count);
+    assert_int_equal(planned.exchanges,
+                     lq_session_entries(run)->exchange_count);
+    assert_int_equal(planned.queues, lq_session_entries(run)->queue_count);
+    assert_int_equal(planned.bindings, lq_session_entries(run)->binding_count);
     assert_true(planned.has_quorum_dlq);
     lilyq_free(run);
 }

@@ -28,7 +28,7 @@ static void looks_first_and_then_declares_in_order(void **state)
 
     fake_init(&fake, fixture);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_OK);
     assert_log(&fake, log, COUNT(log));
     assert_int_equal(report.ending, LILYQ_APPLIED);
@@ -49,7 +49,7 @@ static void finds_everything_in_place_the_second_time(void **state)
     fake_init(&fake, fixture);
     put_all(&fake, topology);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_OK);
     assert_int_equal(report.ending, LILYQ_APPLIED);
     assert_all(report.exchanges, 3, LQ_EXISTING);
@@ -73,7 +73,7 @@ static void tells_new_bindings_from_those_it_cannot_know(void **state)
     fake_put(&fake, "queue", "q");
     fake_put(&fake, "queue", "q.dlq.v2");
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_OK);
     /* q.retry.v2.1000ms and the exchange orders.dlx.v2 are new */
     assert_results(report.bindings, bindings, COUNT(bindings));
@@ -115,7 +115,7 @@ static void lists_every_conflict_and_writes_nothing(void **state)
     fake_put(&fake, "exchange", "orders");
     fake_put(&fake, "queue", "q");
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_REFUSED);
     assert_int_equal(report.ending, LILYQ_ENDED_CONFLICT);
     assert_reported(fixture, lines, COUNT(lines));
@@ -144,7 +144,7 @@ static void only_verifies_what_is_external(void **state)
     fake_init(&fake, fixture);
     put_all(&fake, topology);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_OK);
     assert_log(&fake, log, COUNT(log));
     assert_int_equal(report.ending, LILYQ_APPLIED);
@@ -171,7 +171,7 @@ static void writes_nothing_when_something_external_is_missing(void **state)
     fake_put(&fake, "exchange", "orders");
     fake_put(&fake, "queue", "q");
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_REFUSED);
     assert_int_equal(report.ending, LILYQ_ENDED_CONFLICT);
     assert_reported(fixture, lines, COUNT(lines));
@@ -199,7 +199,7 @@ static void is_untouched_by_a_refused_check(void **state)
     fake.rules = rules;
     fake.rule_count = COUNT(rules);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_REFUSED);
     assert_int_equal(report.ending, LILYQ_ENDED_UNTOUCHED);
     assert_results(report.queues, queues, COUNT(queues));
@@ -225,7 +225,7 @@ static void stops_at_the_first_refused_declaration(void **state)
     fake.rules = rules;
     fake.rule_count = COUNT(rules);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_REFUSED);
     assert_int_equal(report.ending, LILYQ_ENDED_PARTLY);
     assert_all(report.exchanges, 3, LQ_CREATED);
@@ -251,7 +251,7 @@ is_untouched_when_the_very_first_declaration_is_refused(void **state)
     fake.rules = rules;
     fake.rule_count = COUNT(rules);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_REFUSED);
     assert_int_equal(report.ending, LILYQ_ENDED_UNTOUCHED);
     assert_int_equal(fake.there.count, 0);
@@ -273,7 +273,7 @@ static void reports_a_queue_that_another_made_meanwhile(void **state)
     fake.rules = rules;
     fake.rule_count = COUNT(rules);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_REFUSED);
     assert_int_equal(report.ending, LILYQ_ENDED_PARTLY);
     assert_int_equal(report.queues[0].result, LQ_CONFLICT);
@@ -295,9 +295,9 @@ static void declares_what_vanishes_while_it_looks(void **state)
         fake_init(&fake, fixture);
         put_all(&fake, topology);
         fake.vanish_at = at;
-        assert_int_equal(
-            lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
-            LQ_OK);
+        assert_int_equal(lq_declare(&fake.broker, topology, &plain,
+                                    &fixture->diags, &report),
+                         LQ_OK);
         assert_int_equal(report.ending, LILYQ_APPLIED);
         assert_int_equal(count_all(&report, LQ_EXISTING), at > 6 ? at - 6 : 0);
         assert_int_equal(count_of(report.exchanges, 3, LQ_CREATED) +
@@ -322,7 +322,7 @@ static void writes_nothing_when_all_vanishes_beside_a_conflict(void **state)
     put_all(&fake, topology);
     fake.vanish_at = 6;
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_REFUSED);
     assert_int_equal(report.ending, LILYQ_ENDED_CONFLICT);
     assert_int_equal(fake.there.count, 0);
@@ -348,7 +348,7 @@ static void does_not_say_which_it_is_of_what_comes_and_goes(void **state)
     fake.rule_count = COUNT(rules);
     put_all(&fake, topology);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_OK);
     assert_int_equal(report.queues[0].result, LQ_DECLARED);
     assert_int_equal(count_all(&report, LQ_EXISTING), 5);
@@ -372,9 +372,9 @@ static void accounts_for_all_wherever_the_connection_is_lost(void **state)
         topology = plan(fixture, &entry, 1);
         fake_init(&fake, fixture);
         fake.lost_at = at;
-        assert_int_equal(
-            lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
-            LQ_LOST);
+        assert_int_equal(lq_declare(&fake.broker, topology, &plain,
+                                    &fixture->diags, &report),
+                         LQ_LOST);
         assert_int_equal(report.ending, uncertain ? LILYQ_ENDED_PARTLY
                                                   : LILYQ_ENDED_UNTOUCHED);
         assert_int_equal(count_all(&report, LQ_CREATED), created);
@@ -397,7 +397,7 @@ static void a_lost_comparison_leaves_nothing_uncertain(void **state)
     put_all(&fake, topology);
     fake.lost_at = 8; /* six checks, two of six comparisons */
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_LOST);
     assert_int_equal(report.ending, LILYQ_ENDED_UNTOUCHED);
     assert_int_equal(count_all(&report, LQ_EXISTING), 2);
@@ -421,8 +421,8 @@ static void stops_when_asked_and_says_what_is_done(void **state)
         restart(fixture, SIZE_MAX);
         topology = plan(fixture, &entry, 1);
         fake_init(&fake, fixture);
-        assert_int_equal(lq_apply(&fake.broker, topology, &options,
-                                  &fixture->diags, &report),
+        assert_int_equal(lq_declare(&fake.broker, topology, &options,
+                                    &fixture->diags, &report),
                          LQ_REFUSED);
         assert_int_equal(report.ending, count_all(&report, LQ_CREATED)
                                             ? LILYQ_ENDED_PARTLY
@@ -449,7 +449,7 @@ static void shows_progress_up_to_the_end(void **state)
 
     fake_init(&fake, fixture);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &options, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &options, &fixture->diags, &report),
         LQ_OK);
     assert_int_equal(watch.total, 15);
     assert_int_equal(watch.done, 15);
@@ -464,7 +464,7 @@ static void applies_an_empty_topology(void **state)
 
     fake_init(&fake, fixture);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_OK);
     assert_int_equal(report.ending, LILYQ_APPLIED);
     assert_int_equal(fake.log.count, 0);
@@ -484,7 +484,7 @@ static enum lq_status apply_within(struct fixture *fixture, size_t limit,
     fake.rules = rule;
     fake.rule_count = rule != NULL;
     limit_memory(&fixture->arena, limit);
-    return lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report);
+    return lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report);
 }
 
 static void survives_any_failed_allocation(void **state)

@@ -1,4 +1,4 @@
-/* What lq_apply() does when told to look and write less, or to wait. */
+/* What lq_declare() does when told to look and write less, or to wait. */
 #include "../broker/apply_fixture.h"
 #include "../limit.h"
 
@@ -27,7 +27,7 @@ static void declares_at_once_without_a_look(void **state)
     fake_init(&fake, fixture);
     fake_put(&fake, "exchange", "orders");
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &blind, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &blind, &fixture->diags, &report),
         LQ_OK);
     assert_log(&fake, log, COUNT(log));
     assert_int_equal(report.mode, LILYQ_NO_PREFLIGHT);
@@ -54,7 +54,7 @@ static void still_looks_at_what_is_external(void **state)
     put_all(&fake, topology);
     fake.lost_at = COUNT(log);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &blind, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &blind, &fixture->diags, &report),
         LQ_LOST);
     assert_log(&fake, log, COUNT(log));
     assert_all(report.exchanges, 2, LQ_VERIFIED);
@@ -74,7 +74,7 @@ static void declares_nothing_when_something_external_is_missing(void **state)
     topology = plan(fixture, entries, COUNT(entries));
     fake_init(&fake, fixture);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &blind, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &blind, &fixture->diags, &report),
         LQ_REFUSED);
     assert_int_equal(report.ending, LILYQ_ENDED_CONFLICT);
     assert_int_equal(fake.log.count, 4);
@@ -97,7 +97,7 @@ static void finds_a_conflict_only_among_the_declarations(void **state)
     fake.rules = rules;
     fake.rule_count = COUNT(rules);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &blind, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &blind, &fixture->diags, &report),
         LQ_REFUSED);
     assert_int_equal(report.ending, LILYQ_ENDED_PARTLY);
     assert_all(report.exchanges, 3, LQ_DECLARED);
@@ -120,7 +120,7 @@ static void a_dry_run_only_looks(void **state)
 
     fake_init(&fake, fixture);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &dry, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &dry, &fixture->diags, &report),
         LQ_OK);
     assert_log(&fake, log, COUNT(log));
     assert_int_equal(report.ending, LILYQ_ENDED_DRY);
@@ -148,7 +148,7 @@ static void a_dry_run_compares_what_it_finds(void **state)
     fake_put(&fake, "queue", "q");
     fake_put(&fake, "queue", "q.dlq.v2");
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &dry, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &dry, &fixture->diags, &report),
         LQ_OK);
     assert_results(report.exchanges, exchanges, COUNT(exchanges));
     assert_results(report.queues, queues, COUNT(queues));
@@ -174,7 +174,7 @@ static void a_dry_run_tells_conflicts_and_what_is_missing(void **state)
     fake.rule_count = COUNT(rules);
     fake_put(&fake, "queue", "q");
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &dry, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &dry, &fixture->diags, &report),
         LQ_REFUSED);
     assert_int_equal(report.ending, LILYQ_ENDED_CONFLICT);
     assert_int_equal(report.queues[0].result, LQ_CONFLICT);
@@ -193,7 +193,7 @@ static void a_dry_run_creates_nothing_that_vanishes(void **state)
     put_all(&fake, topology);
     fake.vanish_at = 6;
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &dry, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &dry, &fixture->diags, &report),
         LQ_OK);
     assert_int_equal(count_all(&report, LQ_PENDING), 9);
     assert_int_equal(fake.there.count, 0);
@@ -219,7 +219,7 @@ static void a_dry_run_does_not_verify_what_comes_and_goes(void **state)
     fake.rule_count = COUNT(rules);
     put_all(&fake, topology);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &dry, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &dry, &fixture->diags, &report),
         LQ_OK);
     assert_int_equal(report.exchanges[0].result, LQ_UNVERIFIED);
     assert_int_equal(report.queues[0].result, LQ_UNVERIFIED);
@@ -243,7 +243,7 @@ static void a_dry_run_reports_what_it_may_not_compare(void **state)
     fake.rule_count = COUNT(rules);
     put_all(&fake, topology);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &dry, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &dry, &fixture->diags, &report),
         LQ_REFUSED);
     assert_int_equal(report.queues[0].result, LQ_FAILED);
     assert_int_equal(report.queues[0].code, 403);
@@ -264,7 +264,7 @@ static void a_dry_run_that_is_stopped_guesses_nothing(void **state)
 
     fake_init(&fake, fixture);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &options, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &options, &fixture->diags, &report),
         LQ_REFUSED);
     assert_int_equal(report.ending, LILYQ_ENDED_UNTOUCHED);
     assert_int_equal(count_all(&report, LQ_PENDING), 0);
@@ -282,7 +282,7 @@ static void a_dry_run_verifies_what_is_external(void **state)
     fake_init(&fake, fixture);
     put_all(&fake, topology);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &dry, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &dry, &fixture->diags, &report),
         LQ_OK);
     assert_int_equal(report.ending, LILYQ_ENDED_DRY);
     assert_all(report.queues, 2, LQ_VERIFIED);
@@ -300,7 +300,7 @@ static void passes_on_how_much_may_be_in_flight(void **state)
 
     fake_init(&fake, fixture);
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &options, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &options, &fixture->diags, &report),
         LQ_OK);
     assert_int_equal(fake.max_in_flight, 7);
 }
@@ -332,7 +332,7 @@ static void says_that_it_waits_for_an_alarm_to_end(void **state)
     fake_init(&fake, fixture);
     fake.blocked_at = 8;
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &options, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &options, &fixture->diags, &report),
         LQ_OK);
     assert_int_equal(report.ending, LILYQ_APPLIED);
     assert_string_equal(told.text,
@@ -352,7 +352,7 @@ static void waits_without_a_word_when_nobody_listens(void **state)
     fake_init(&fake, fixture);
     fake.blocked_at = 8;
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &plain, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &plain, &fixture->diags, &report),
         LQ_OK);
     assert_int_equal(report.ending, LILYQ_APPLIED);
 }
@@ -369,7 +369,7 @@ static void ends_at_an_alarm_when_told_to(void **state)
     fake_init(&fake, fixture);
     fake.blocked_at = 8;
     assert_int_equal(
-        lq_apply(&fake.broker, topology, &options, &fixture->diags, &report),
+        lq_declare(&fake.broker, topology, &options, &fixture->diags, &report),
         LQ_REFUSED);
     assert_int_equal(report.ending, LILYQ_ENDED_PARTLY);
     assert_int_equal(count_all(&report, LQ_CREATED), 2);
@@ -391,7 +391,8 @@ static enum lq_status apply_within(struct fixture *fixture, size_t limit,
     fake_init(&fake, fixture);
     fake.blocked_at = 2;
     limit_memory(&fixture->arena, limit);
-    return lq_apply(&fake.broker, topology, options, &fixture->diags, &report);
+    return lq_declare(&fake.broker, topology, options, &fixture->diags,
+                      &report);
 }
 
 static void survives_any_failed_allocation(void **state)

@@ -1,4 +1,4 @@
-/* lq_apply() when all that the broker holds is known beforehand. */
+/* lq_declare() when all that the broker holds is known beforehand. */
 #include "../broker/apply_fixture.h"
 
 #include "../limit.h"
@@ -60,8 +60,8 @@ static void hold_all_but(struct scene *scene, const char *name)
 static enum lq_status run(struct scene *scene)
 {
     const enum lq_status status =
-        lq_apply(&scene->fake.broker, scene->plan, &scene->options,
-                 &scene->fixture->diags, &scene->report);
+        lq_declare(&scene->fake.broker, scene->plan, &scene->options,
+                   &scene->fixture->diags, &scene->report);
 
     return lq_arena_status(&scene->fixture->arena, status);
 }

@@ -1,8 +1,8 @@
-/* What the tests of lq_apply() share. */
+/* What the tests of lq_declare() share. */
 #ifndef APPLY_FIXTURE_H
 #define APPLY_FIXTURE_H
 
-#include "apply/apply.h"
+#include "apply/topology.h"
 
 #include "fake.h"
 #include "plan/plan.h"

@@ -1,4 +1,4 @@
-/* lq_apply() through the AMQP client, with a peer at the other end. */
+/* lq_declare() through the AMQP client, with a peer at the other end. */
 #include "amqp_fixture.h"
 #include "apply_fixture.h"
 
@@ -12,8 +12,8 @@ static enum lq_status apply(struct amqp_fixture *fixture,
     const struct lq_entry entry = with_one_bucket("q");
     const struct lq_topology *const topology = plan(&fixture->base, &entry, 1);
 
-    return lq_apply(fixture->broker, topology, options, &fixture->base.diags,
-                    report);
+    return lq_declare(fixture->broker, topology, options, &fixture->base.diags,
+                      report);
 }
 
 static void creates_all_that_is_missing(void **state)

@@ -1,8 +1,9 @@
 /* Keeps new policies from removing messages that the user has not agreed to. */
 
-#ifndef LQ_API_POLICY_GUARD_H
-#define LQ_API_POLICY_GUARD_H
+#ifndef LQ_APPLY_POLICY_GUARD_H
+#define LQ_APPLY_POLICY_GUARD_H
 
+#include "apply/policies.h"
 #include "records/records.h"
 #include "transfer/session.h"
 
@@ -16,8 +17,16 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
                                struct lq_session *session) LQ_CHECK;
 
 /*
- * The same for the operator policies that `records` would write in the vhost of
- * `live`, once it has `plan`. Takes the client and the consent from `like`.
+ * Reads LILYQ_OPTION_EXPECT_DROPPED: "90", a range such as "0-500", or NULL.
+ * LQ_OK, or LQ_INVALID with an error.
+ */
+enum lq_status lq_drop_consent_read(const char *text, struct lq_diags *diags,
+                                    struct lq_drop_consent *out) LQ_CHECK;
+
+/*
+ * As lq_policy_guard() for the operator policies that `records` would write in
+ * the vhost of `live`, once it has `plan`. Takes the client and the consent
+ * from `like`.
  */
 enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
                                         const struct lq_policy_job *like,

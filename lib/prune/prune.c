@@ -1,8 +1,6 @@
-#include "api/steps.h"
+#include "prune/prune.h"
 
-#include "api/choose.h"
-#include "api/option.h"
-#include "api/policy_guard.h"
+#include "apply/policy_guard.h"
 #include "base/text.h"
 #include "live/planned.h"
 #include "live/status.h"
@@ -11,6 +9,7 @@
 #include "migrate/replicas.h"
 #include "migrate/unwanted.h"
 #include "transfer/depth.h"
+#include "vhosts/choose.h"
 
 /* Reads the depths, and waits for fresh ones if a total may be outdated. */
 static enum lq_status read_depths(struct lq_session *session,
@@ -36,7 +35,7 @@ static enum lq_status count_messages(struct lq_steps_job *job,
                                      const struct lq_steps *steps)
 {
     struct lq_depth *const depths = lq_alloc_array(
-        &job->run->arena, steps->items.count + 1, sizeof(*depths));
+        job->diags->arena, steps->items.count + 1, sizeof(*depths));
     size_t count = 0;
     enum lq_status status = LQ_OK;
 
@@ -84,7 +83,7 @@ static enum lq_status count_unwanted(struct lq_steps_job *job,
                                      const struct lq_prune_case *about)
 {
     const struct lq_topology *const whole = lq_whole(about->plan);
-    struct lq_arena *const arena = &job->run->arena;
+    struct lq_arena *const arena = job->diags->arena;
     struct lq_diff files;
     struct lq_diff entries;
     struct lq_steps steps;
@@ -120,15 +119,16 @@ static enum lq_status count_unwanted(struct lq_steps_job *job,
 /* Refuses to delete policies if that would remove messages, or may. */
 static enum lq_status guard_policies(struct lq_steps_job *job)
 {
-    struct lq_arena *const arena = &job->run->arena;
+    struct lq_arena *const arena = job->diags->arena;
     struct lq_array deleted;
     struct lq_own_policies list = {.name = NULL};
-    struct lq_policy_job guard = {.diags = &job->run->diags,
-                                  .client = job->client,
+    struct lq_policy_job guard = {.diags = job->diags,
+                                  .client = job->session.client,
                                   .policies = &list,
                                   .deletes = true};
-    enum lq_status status = lq_unwanted_risks(&job->steps, &job->session.live,
-                                              arena, &deleted, &guard.risks);
+    enum lq_status status =
+        lq_unwanted_risks(&job->document.steps, &job->session.live, arena,
+                          &deleted, &guard.risks);
 
     list.list = deleted.items;
     list.count = deleted.count;
@@ -158,30 +158,51 @@ static bool has_object(const struct lq_prune_case *about, const char *name,
 {
     const struct lq_map policies = lq_policy_index(about->live, arena);
 
-    return lq_wanted_has(lq_whole(about->plan), name) ||
-           (about->before && lq_wanted_has(about->before, name)) ||
+    return lq_topology_has(lq_whole(about->plan), name) ||
+           (about->before && lq_topology_has(about->before, name)) ||
            lq_live_queue(about->live, name) ||
            lq_live_exchange(about->live, name) || lq_map_get(&policies, name);
 }
 
-/* Adds an error for each chosen name that neither plan has. */
-static enum lq_status check_names(struct lilyq *run,
-                                  const struct lq_prune_case *about)
+/* Checks the earlier plan and the chosen names, and finds the part to prune. */
+static enum lq_status choose(const struct lq_steps_job *job,
+                             const struct lq_earlier *against,
+                             struct lq_prune_case *about)
 {
+    const struct lq_topology *const all = job->wanted->first.all;
+    const struct lq_topology *const before = about->before;
+    struct lq_diags *const diags = job->diags;
     enum lq_status status = LQ_OK;
 
+    if (before && before->entries && !all->entries) {
+        return lq_error(
+            diags, NULL,
+            "%s has definitions, but this command needs queue entries",
+            against->name);
+    }
+    if (before && before->vhost && !before->portable &&
+        !lq_str_equal(before->vhost, about->live->vhost)) {
+        return lq_error(
+            diags, &(struct lq_place){.file = against->name},
+            "is planned for vhost '%s', but the connection is to '%s'",
+            before->vhost, about->live->vhost);
+    }
     for (const char *const *name = about->only; name && *name; ++name) {
         const struct lq_logical *logical = NULL;
 
-        if (run->wanted && !has_object(about, *name, &run->arena)) {
+        if (all->entries && !has_object(about, *name, diags->arena)) {
             status =
-                lq_error(&run->diags, NULL,
+                lq_error(diags, NULL,
                          "no queue, exchange or policy is named '%s'", *name);
-        } else if (!run->wanted && !has_entry(about->before, *name)) {
-            status = lq_worse(status, lq_session_entry(run, *name, &logical));
+        } else if (!all->entries && !has_entry(before, *name)) {
+            status =
+                lq_worse(status, lq_find_entry(all, *name, diags, &logical));
         }
     }
-    return status;
+    if (status == LQ_OK && all->entries && about->only) {
+        about->plan = lq_part_of(all, about->only, diags->arena);
+    }
+    return lq_arena_status(diags->arena, status);
 }
 
 /* Plans once to know which queues matter, and once more with their figures. */
@@ -193,7 +214,7 @@ static enum lq_status plan(struct lq_steps_job *job,
     struct lq_cluster cluster;
     enum lq_status status = LQ_OK;
 
-    lq_diags_init(&unheard, &job->run->arena);
+    lq_diags_init(&unheard, job->diags->arena);
     status = lq_prune(about, &unheard, &steps);
     if (status != LQ_NOMEM) {
         status = lq_replicas_check(&job->session, &steps, &cluster);
@@ -201,105 +222,72 @@ static enum lq_status plan(struct lq_steps_job *job,
     if (status == LQ_OK) {
         status = count_messages(job, &steps);
     }
-    return status == LQ_OK ? lq_prune(about, &job->run->diags, &job->steps)
+    return status == LQ_OK ? lq_prune(about, job->diags, &job->document.steps)
                            : status;
-}
-
-/* Finds the two plans, and the part of them that is to be pruned. */
-static enum lq_status read_case(struct lq_steps_job *job,
-                                struct lq_prune_case *about)
-{
-    struct lilyq *const run = job->run;
-    const struct lilyq_earlier *const against = job->options->against;
-    enum lq_status status = LQ_OK;
-
-    if (against) {
-        status = run->wanted
-                     ? lq_session_any_earlier(run, against, &about->before)
-                     : lq_session_earlier(run, against, &about->before);
-    }
-    if (status == LQ_OK && about->before && about->before->vhost &&
-        !about->before->portable &&
-        !lq_str_equal(about->before->vhost, about->live->vhost)) {
-        return lq_error(
-            &run->diags, &(struct lq_place){.file = against->name},
-            "is planned for vhost '%s', but the connection is to '%s'",
-            about->before->vhost, about->live->vhost);
-    }
-    if (lq_option_number(run, LILYQ_OPTION_PRUNE_ONLY)) {
-        about->only = job->options->queues;
-    }
-    about->plan = run->wanted ? run->wanted : run->topology;
-    status = status == LQ_OK ? check_names(run, about) : status;
-    if (status == LQ_OK && run->wanted && about->only) {
-        status = lq_session_choose_part(run, about->only);
-        about->plan = run->wanted;
-    }
-    return status;
-}
-
-static enum lq_status derive(struct lq_steps_job *job)
-{
-    struct lilyq *const run = job->run;
-    struct lq_prune_case about = {
-        .live = &job->session.live,
-        .owns_vhost = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST) != 0,
-        /* The dry run that found these steps has warned already. */
-        .quiet = job->options->steps && !job->options->dry_run,
-        .moves_letters = job->options->move_letters};
-    enum lq_status status = read_case(job, &about);
-
-    if (status == LQ_OK && run->wanted) {
-        status = count_unwanted(job, &about);
-    }
-    if (status == LQ_OK) {
-        status = plan(job, &about);
-    }
-    if (status == LQ_OK && run->wanted) {
-        status = guard_policies(job);
-    }
-    for (size_t i = 0; i < job->steps.items.count; ++i) {
-        job->report->queues +=
-            lq_step_at(&job->steps, i)->kind == LQ_STEP_DELETE_QUEUE;
-    }
-    return status;
 }
 
 /* Keeps others from working on dead letters whose queue goes. */
 static enum lq_status lock(struct lq_steps_job *job)
 {
-    const char *const actor = job->options->actor;
+    const struct lq_steps *const steps = &job->document.steps;
+    const char *const holder = lq_steps_job_holder(job);
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < job->steps.items.count && status == LQ_OK; ++i) {
-        const struct lq_step *const step = lq_step_at(&job->steps, i);
+    for (size_t i = 0; holder && i < steps->items.count && status == LQ_OK;
+         ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
 
         if (step->kind == LQ_STEP_DELETE_QUEUE &&
-            step->role == LQ_ROLE_DEAD_LETTER && !job->options->no_lock) {
-            status = lq_letters_lock(&job->session, step->name,
-                                     actor ? actor : "lilyq");
+            step->role == LQ_ROLE_DEAD_LETTER) {
+            status = lq_letters_lock(&job->session, step->name, holder);
         }
     }
     return status == LQ_OK && job->session.refused > 0 ? LQ_REFUSED : status;
 }
 
-enum lilyq_status lilyq_prune(struct lilyq *run,
-                              const struct lilyq_connection *connection,
-                              const struct lilyq_steps_options *options,
-                              const struct lilyq_hooks *hooks,
-                              struct lilyq_steps_report *out)
+enum lq_status lq_prune_vhost(struct lq_steps_job *job,
+                              const struct lq_prune_request *request)
 {
-    const size_t first = run->diags.items.count;
-    struct lq_steps_job job = {.run = run,
-                               .command = "prune",
-                               .connection = connection,
-                               .options = options,
-                               .hooks = hooks,
-                               .report = out,
-                               .derive = derive,
-                               .begin = lock};
-    const enum lq_status status = lq_steps_job_run(&job);
+    const struct lq_vhost *const vhost = &job->wanted->first;
+    struct lq_steps_document *const document = &job->document;
+    struct lq_prune_case about = {
+        .plan = vhost->all->entries ? vhost->plan : vhost->all,
+        .live = &job->session.live,
+        .before = request->against ? request->against->plan : NULL,
+        .only = request->only,
+        .owns_vhost = request->owns_vhost,
+        /* The dry run that found these steps has warned already. */
+        .quiet = job->options->steps && !job->options->dry_run,
+        .moves_letters = job->options->move_letters};
+    struct lq_execution execution = {.policies = NULL};
+    enum lq_status status = lq_steps_job_open(job, vhost->plan);
+    bool take = false;
 
-    run->steps.lists_all = run->wanted != NULL;
-    return lq_session_end(run, first, status);
+    /* Find what is left over, and check that no message depends on it. */
+    if (status == LQ_OK) {
+        status = choose(job, request->against, &about);
+    }
+    if (status == LQ_OK && vhost->all->entries) {
+        status = count_unwanted(job, &about);
+    }
+    if (status == LQ_OK) {
+        status = plan(job, &about);
+    }
+    if (status == LQ_OK) {
+        status = guard_policies(job);
+    }
+    document->lists_all = vhost->all->entries != NULL;
+    for (size_t i = 0; i < document->steps.items.count; ++i) {
+        document->report.queues +=
+            lq_step_at(&document->steps, i)->kind == LQ_STEP_DELETE_QUEUE;
+    }
+    status = lq_steps_job_review(job, status, &take);
+    /* Lock, and delete. */
+    if (take) {
+        status = lock(job);
+    }
+    if (take && status == LQ_OK) {
+        status = lq_steps_job_execute(job, &execution);
+    }
+    return lq_steps_job_close(job, status);
 }

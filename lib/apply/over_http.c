@@ -1,19 +1,12 @@
-#include "api/importer.h"
+#include "apply/over_http.h"
 
 #include "base/buffer.h"
-#include "render/plan.h"
 
 /* Objects in one request: it stays well within the API's size and time. */
 #define IMPORT_MAX 100
 
-static int collect(void *buffer, const char *bytes, size_t length)
-{
-    lq_buffer_add_bytes(buffer, bytes, length);
-    return 0;
-}
-
 /* Imports the declarations among the requests. The others only wait. */
-static enum lq_status import(const struct lq_importer *importer,
+static enum lq_status import(const struct lq_http_broker *api,
                              const struct lq_request *requests, size_t count)
 {
     struct lq_exchange exchanges[IMPORT_MAX];
@@ -23,7 +16,7 @@ static enum lq_status import(const struct lq_importer *importer,
         .exchanges = exchanges, .queues = queues, .bindings = bindings};
     struct lq_arena arena;
     struct lq_buffer body;
-    const struct lilyq_sink sink = {collect, &body};
+    const struct lilyq_sink sink = {lq_buffer_write, &body};
     struct lq_response response;
     enum lq_status status = LQ_OK;
 
@@ -38,12 +31,12 @@ static enum lq_status import(const struct lq_importer *importer,
     }
     lq_arena_init(&arena);
     lq_buffer_init(&body, &arena);
-    status = lq_definitions_render(&part, importer->vhost, false, NULL, &sink);
+    status = api->render(&part, api->client->vhost, &sink);
     if (lq_arena_status(&arena, status) == LQ_OK) {
-        status = lq_management_post(importer->management, "definitions",
+        status = lq_management_post(api->client->management, "definitions",
                                     lq_buffer_text(&body), &response);
         if (status == LQ_OK) {
-            status = lq_management_accept(importer->management, &response);
+            status = lq_management_accept(api->client->management, &response);
         }
     }
     status = lq_arena_status(&arena, status);
@@ -51,9 +44,8 @@ static enum lq_status import(const struct lq_importer *importer,
     return status;
 }
 
-/* An import that fails does not say what it has declared. */
-static enum lq_status run_batch(struct lq_broker *broker,
-                                const struct lq_batch *batch)
+enum lq_status lq_http_broker_run(struct lq_broker *broker,
+                                  const struct lq_batch *batch)
 {
     enum lq_status status = LQ_OK;
     size_t done = 0;
@@ -66,17 +58,11 @@ static enum lq_status run_batch(struct lq_broker *broker,
         const size_t left = batch->count - done;
         const size_t end = done + (left < IMPORT_MAX ? left : IMPORT_MAX);
 
-        status = import((const struct lq_importer *)broker,
+        status = import((const struct lq_http_broker *)broker,
                         batch->requests + done, end - done);
         for (; done < end; ++done) {
             batch->answers[done].kind = status == LQ_OK ? LQ_DONE : LQ_UNKNOWN;
         }
     }
     return status;
-}
-
-struct lq_importer lq_importer_of(struct lq_management *management,
-                                  const char *vhost)
-{
-    return (struct lq_importer){{.run = run_batch}, management, vhost};
 }

@@ -1,4 +1,4 @@
-#include "api/policy_guard.h"
+#include "apply/policy_guard.h"
 
 #include "apply/defined_policies.h"
 #include "apply/policy_loss.h"
@@ -9,6 +9,7 @@
 #include "transfer/depth.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 /* The default of collect_statistics_interval, and a stream's; with a margin. */
 #define STATISTICS_MILLIS 6000
@@ -454,4 +455,24 @@ enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
         }
     }
     return status;
+}
+
+enum lq_status lq_drop_consent_read(const char *text, struct lq_diags *diags,
+                                    struct lq_drop_consent *out)
+{
+    const char *const dash = text ? strchr(text, '-') : NULL;
+    const char *const least =
+        dash ? lq_strndup(diags->arena, text, (size_t)(dash - text)) : text;
+
+    out->given = text != NULL;
+    if (!text ||
+        (lq_parse_u64(least, &out->least) == LQ_NUMBER_OK &&
+         lq_parse_u64(dash ? dash + 1 : text, &out->most) == LQ_NUMBER_OK &&
+         out->least <= out->most)) {
+        return LQ_OK;
+    }
+    return lq_error(diags, NULL,
+                    "'--expect' must be a number of messages, or a range such "
+                    "as 0-500, not '%s'",
+                    text);
 }

@@ -1,8 +1,6 @@
-#include "api/advise.h"
+#include "diff/advise.h"
 
-#include "api/vhosts.h"
 #include "apply/policy_risk.h"
-#include "base/shell.h"
 #include "base/text.h"
 #include "compare/advice.h"
 #include "compare/compare.h"
@@ -13,10 +11,8 @@
 #include "policy/replaceable.h"
 #include "policy/transition.h"
 
-#include <string.h>
-
 struct adviser {
-    struct lilyq *run;
+    const struct lq_advice *advice;
     struct lq_arena *arena;
     const struct lq_topology *plan;
     const struct lq_diff *diff;
@@ -44,15 +40,10 @@ static struct name_list no_names(struct lq_arena *arena)
 
 static void add_name(struct name_list *list, const char *name)
 {
-    const char **const slot =
-        name && lq_map_get(&list->index, name)
-            ? NULL
-            : lq_array_push(&list->items, list->index.arena);
-
-    if (slot) {
-        *slot = name;
+    if (!name || !lq_map_get(&list->index, name)) {
+        lq_array_add(&list->items, &name, list->index.arena);
     }
-    if (slot && name) {
+    if (name) {
         (void)lq_map_keep(&list->index, name, list);
     }
 }
@@ -71,14 +62,15 @@ static bool blocks(const struct lq_finding *finding)
             !lq_finding_mender(finding));
 }
 
-static struct adviser begin(struct lilyq *run, const struct lq_diff *diff)
+static struct adviser begin(const struct lq_advice *advice,
+                            const struct lq_diff *diff)
 {
-    struct adviser it = {.run = run,
-                         .arena = &run->arena,
-                         .plan = lq_session_wanted(run),
-                         .diff = diff};
+    struct adviser it = {.advice = advice,
+                         .arena = advice->arena,
+                         .plan = advice->vhost->plan,
+                         .diff = diff,
+                         .vhost = advice->vhost->name};
 
-    it.vhost = it.plan == &run->entered ? it.plan->vhost : NULL;
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
 
@@ -116,25 +108,37 @@ static bool avoids_conflicts(const struct adviser *it, const char *const *names)
     return true;
 }
 
-/* Adds a line of LILYQ_INFO_COMMANDS. `only` may be NULL. */
-static void add_command(const struct adviser *it, const char *start,
-                        const char *const *only, const char *agreement)
+/* Appends an option, and its value unless that is NULL. */
+static void add_option(struct lq_array *arguments, const char *option,
+                       const char *value, struct lq_arena *arena)
 {
-    struct lq_buffer line;
+    lq_array_add(arguments, &option, arena);
+    if (value) {
+        lq_array_add(arguments, &value, arena);
+    }
+}
 
-    lq_buffer_init(&line, it->arena);
-    lq_buffer_add(&line, it->run->commands ? it->run->commands : "");
-    lq_buffer_add(&line, start);
+/* Adds a command with the `flags` that are not NULL. `only` may be NULL. */
+static void add_command(const struct adviser *it, struct lilyq_command command,
+                        const char *const flags[3], const char *const *only)
+{
+    struct lq_array arguments;
+
+    lq_array_init(&arguments, sizeof(const char *));
+    for (size_t i = 0; flags && i < 3; ++i) {
+        if (flags[i]) {
+            add_option(&arguments, flags[i], NULL, it->arena);
+        }
+    }
     if (it->vhost) {
-        lq_buffer_add(&line, " --vhost ");
-        lq_buffer_add(&line, lq_shell_quoted(it->arena, it->vhost));
+        add_option(&arguments, "--vhost", it->vhost, it->arena);
     }
     for (; only && *only; ++only) {
-        lq_buffer_add(&line, " --only ");
-        lq_buffer_add(&line, lq_shell_quoted(it->arena, *only));
+        add_option(&arguments, "--only", *only, it->arena);
     }
-    lq_buffer_add(&line, lq_format(it->arena, "\t%s\n", agreement));
-    it->run->commands = lq_buffer_text(&line);
+    lq_array_push(&arguments, it->arena);
+    command.arguments = arguments.items;
+    lq_array_add(it->advice->commands, &command, it->arena);
 }
 
 /* Migrate, which declares what is missing too, or else apply; false: neither.
@@ -142,10 +146,11 @@ static void add_command(const struct adviser *it, const char *start,
 static bool advise_deploy(const struct adviser *it)
 {
     const bool policies = it->menders & LILYQ_MENDS_POLICIES;
-    const char *start = policies
-                            ? "to set the policies and declare what is missing"
-                              "\tapply\t"
-                            : "to declare what is missing\tapply\t";
+    struct lilyq_command command = {
+        .purpose = policies ? "to set the policies and declare what is missing"
+                            : "to declare what is missing",
+        .name = "apply"};
+    const char *flags[3] = {NULL, policies ? "--policies" : NULL};
     struct name_list names = no_names(it->arena);
 
     for (size_t i = 0; it->blocked && i < it->diff->findings.count; ++i) {
@@ -162,13 +167,14 @@ static bool advise_deploy(const struct adviser *it)
         return false;
     }
     if (it->menders & LILYQ_MENDS_MIGRATE) {
-        start = it->by_name ? "to migrate the queues, once nobody publishes to "
-                              "them by name\tmigrate\t " LQ_PUBLISHERS_STOPPED
-                            : "to migrate the queues\tmigrate\t";
+        command.purpose =
+            it->by_name
+                ? "to migrate the queues, once nobody publishes to them by name"
+                : "to migrate the queues";
+        command.name = "migrate";
+        flags[0] = it->by_name ? LQ_PUBLISHERS_STOPPED : NULL;
     }
-    add_command(
-        it, lq_format(it->arena, "%s%s", start, policies ? " --policies" : ""),
-        names.items.items, "");
+    add_command(it, command, flags, names.items.items);
     return true;
 }
 
@@ -337,26 +343,27 @@ static const char *prune_purpose(const struct adviser *it,
                                "to delete what is left over, also %s from "
                                "exchange '%s'%s, which may be another team's",
                                lq_counted(it->arena, count, "binding"),
-                               lq_printable(it->arena, source, strlen(source)),
+                               lq_shown(it->arena, source),
                                several ? " and others" : "");
 }
 
 /* Derives prune's steps for the broker as the other commands will leave it. */
-static void advise_prune(const struct adviser *it,
-                         const struct lq_compared *compared)
+static void advise_prune(const struct adviser *it, const struct lq_live *live)
 {
+    const char **const agreement =
+        lq_alloc_array(it->arena, 5, sizeof(*agreement));
     struct lq_live deployed;
     struct lq_prune_case about = {.plan = it->plan,
                                   .live = &deployed,
-                                  .before = compared->before,
-                                  .owns_vhost = compared->owns_vhost};
+                                  .before = it->advice->before,
+                                  .owns_vhost = it->advice->owns_vhost};
     struct lq_diags unheard; /* it knows no counts, so it refuses */
     struct lq_steps steps;
     struct name_list busy;
     size_t queues = 0;
 
     lq_diags_init(&unheard, it->arena);
-    if (find_deployed(it, compared->live, &deployed) != LQ_OK ||
+    if (!agreement || find_deployed(it, live, &deployed) != LQ_OK ||
         lq_prune(&about, &unheard, &steps) == LQ_NOMEM) {
         return;
     }
@@ -370,11 +377,15 @@ static void advise_prune(const struct adviser *it,
     for (size_t i = 0; i < steps.items.count; ++i) {
         queues += lq_step_at(&steps, i)->kind == LQ_STEP_DELETE_QUEUE;
     }
+    agreement[0] = "--expect";
+    agreement[1] = lq_format(it->arena, "%zu", queues);
+    agreement[2] = "--max-steps";
+    agreement[3] = lq_format(it->arena, "%zu", steps.items.count);
     add_command(it,
-                lq_format(it->arena, "%s\tprune\t", prune_purpose(it, &steps)),
-                about.only,
-                lq_format(it->arena, " --expect %zu --max-steps %zu", queues,
-                          steps.items.count));
+                (struct lilyq_command){.purpose = prune_purpose(it, &steps),
+                                       .name = "prune",
+                                       .agreement = agreement},
+                NULL, about.only);
 }
 
 bool lq_advice_needs_figures(const struct lq_live *live,
@@ -394,112 +405,95 @@ bool lq_advice_needs_figures(const struct lq_live *live,
     return false;
 }
 
-static void add_commands(struct adviser it, const struct lq_compared *seen)
+void lq_advise_diff(const struct lq_advice *advice, struct lq_diff *diff)
 {
+    const struct lq_topology *const plan = advice->vhost->plan;
+    const struct lq_live *live = advice->live;
+    struct lq_live assumed;
+    struct adviser it;
+
+    if (diff->findings.count == 0 || (!live && !plan->entries)) {
+        return;
+    }
+    if (!live) {
+        live = &assumed;
+        if (lq_live_of(advice->before ? advice->before : plan, advice->arena,
+                       &assumed) != LQ_OK) {
+            return;
+        }
+    }
+    lq_diff_advise(plan, live, advice->arena, diff);
+    /* no command takes a vhost for which the files have nothing */
+    if (!plan->entries || (advice->vhost->name && lq_topology_is_empty(plan))) {
+        return;
+    }
+    it = begin(advice, diff);
     /* an export or an earlier file may be all that names the vhost */
-    if (!it.plan->vhost && !lq_str_equal_or_null(seen->live->vhost, "/")) {
-        it.vhost = seen->live->vhost;
+    if (!it.vhost && !plan->vhost && !lq_str_equal_or_null(live->vhost, "/")) {
+        it.vhost = live->vhost;
     }
     /* the one apply of a whole file comes last, so its prune has to wait */
-    if (it.run->records && !(it.menders & LILYQ_MENDS_MIGRATE) &&
+    if (advice->whole_file && !(it.menders & LILYQ_MENDS_MIGRATE) &&
         it.menders != LILYQ_MENDS_PRUNE) {
         return;
     }
     /* a binding that stays missing may be the successor of what is left over */
     if ((advise_deploy(&it) || !it.unbound) &&
         (it.menders & LILYQ_MENDS_PRUNE)) {
-        advise_prune(&it, seen);
+        advise_prune(&it, live);
     }
 }
 
-void lq_advise_diff(struct lilyq *run, const struct lq_compared *compared,
-                    struct lq_diff *diff)
+void lq_advise_whole_file(const struct lq_advice *advice,
+                          const struct lq_diff_document *drift)
 {
-    const struct lq_topology *const plan = lq_session_wanted(run);
-    struct lq_compared seen = *compared;
-    struct lq_live assumed;
+    const struct lq_record_finding *const records = drift->records.items;
+    struct adviser it = begin(advice, &drift->diff);
+    const char *flags[3] = {NULL};
 
-    if (diff->findings.count == 0 || (!seen.live && !plan->entries)) {
-        return;
-    }
-    if (!seen.live) {
-        seen.live = &assumed;
-        if (lq_live_of(seen.before ? seen.before : plan, &run->arena,
-                       &assumed) != LQ_OK) {
-            return;
-        }
-    }
-    lq_diff_advise(plan, seen.live, &run->arena, diff);
-    /* no command takes a vhost for which the files have nothing */
-    if (!plan->entries ||
-        (plan == &run->entered && lq_topology_is_empty(plan))) {
-        return;
-    }
-    add_commands(begin(run, diff), &seen);
-}
-
-/* Whether a record differs in a password, or else in another field. */
-static bool records_differ(const struct lilyq *run, bool in_password)
-{
-    const struct lq_record_finding *const records = run->drift.records.items;
-
-    for (size_t i = 0; i < run->drift.records.count; ++i) {
-        if (records[i].kind == LILYQ_DIFFERENT &&
-            lq_str_equal_or_null(records[i].field, "password") == in_password) {
-            return true;
-        }
-    }
-    return false;
-}
-
-void lq_advise_whole_file(struct lilyq *run)
-{
-    const struct lq_record_finding *const records = run->drift.records.items;
-    const bool update = records_differ(run, false);
-    const bool passwords = records_differ(run, true);
-    struct adviser it;
-
-    if (!run->records) {
-        return;
-    }
-    it = begin(run, &run->drift.diff);
-    if (it.blocked) {
-        return;
-    }
+    it.vhost = NULL;
     it.menders &= LILYQ_MENDS_APPLY | LILYQ_MENDS_POLICIES;
-    for (size_t i = 0; i < run->drift.records.count; ++i) {
+    for (size_t i = 0; i < drift->records.count; ++i) {
+        const bool password =
+            lq_str_equal_or_null(records[i].field, "password");
+
         it.menders |= records[i].kind == LILYQ_MISSING ? LILYQ_MENDS_APPLY : 0U;
+        if (records[i].kind == LILYQ_DIFFERENT) {
+            flags[password] = password ? "--update-passwords" : "--update";
+        }
     }
-    if (!update && !passwords) {
+    flags[2] = it.menders & LILYQ_MENDS_POLICIES ? "--policies" : NULL;
+    if (!it.blocked && !flags[0] && !flags[1]) {
         advise_deploy(&it);
-        return;
+    } else if (!it.blocked) {
+        add_command(&it,
+                    (struct lilyq_command){
+                        .purpose = flags[1]
+                                       ? "to set what differs, passwords too"
+                                       : "to set what differs",
+                        .name = "apply"},
+                    flags, NULL);
     }
-    add_command(
-        &it,
-        lq_format(it.arena, "to set what differs%s\tapply\t%s%s%s",
-                  passwords ? ", passwords too" : "", update ? " --update" : "",
-                  passwords ? " --update-passwords" : "",
-                  it.menders & LILYQ_MENDS_POLICIES ? " --policies" : ""),
-        NULL, "");
 }
 
-void lq_advise_apply(struct lilyq *run, const struct lq_live *live,
-                     bool updates_policies)
+void lq_advise_apply(const struct lq_advice *advice, bool updates_policies)
 {
-    const struct lq_topology *const plan = lq_session_wanted(run);
+    const struct lq_topology *const plan = advice->vhost->plan;
+    const struct lq_live *const live = advice->live;
     struct lq_diff diff;
     struct adviser it;
 
-    if (!plan->entries || lq_diff(plan, live, &run->arena, &diff) != LQ_OK) {
+    if (!plan->entries || lq_diff(plan, live, advice->arena, &diff) != LQ_OK) {
         return;
     }
-    lq_diff_defined_policies(plan, live, &run->arena, &diff);
-    lq_diff_advise(plan, live, &run->arena, &diff);
-    it = begin(run, &diff);
+    lq_diff_defined_policies(plan, live, advice->arena, &diff);
+    lq_diff_advise(plan, live, advice->arena, &diff);
+    it = begin(advice, &diff);
     /* any other command would be the one that was just refused */
     if ((it.menders & LILYQ_MENDS_MIGRATE) ||
-        (!run->records && (it.blocked || ((it.menders & LILYQ_MENDS_POLICIES) &&
-                                          !updates_policies)))) {
+        (!advice->whole_file &&
+         (it.blocked ||
+          ((it.menders & LILYQ_MENDS_POLICIES) && !updates_policies)))) {
         advise_deploy(&it);
     }
 }

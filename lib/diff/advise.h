@@ -1,0 +1,33 @@
+/* Finds the commands that end the drift of definitions, and will not refuse. */
+#ifndef LQ_DIFF_ADVISE_H
+#define LQ_DIFF_ADVISE_H
+
+#include "render/diff.h"
+#include "vhosts/wanted.h"
+
+/* What the advice about one virtual host depends on, and where it goes. */
+struct lq_advice {
+    const struct lq_vhost *vhost;
+    const struct lq_live *live;       /* NULL: only AMQP, or `before` */
+    const struct lq_topology *before; /* an earlier plan, or NULL */
+    bool owns_vhost;
+    bool whole_file;
+    struct lq_arena *arena;    /* notes a lack of memory */
+    struct lq_array *commands; /* struct lilyq_command, in the order to run */
+};
+
+/* Whether the advice about these findings needs counts that `live` lacks. */
+bool lq_advice_needs_figures(const struct lq_live *live,
+                             const struct lq_diff *diff, bool owns_vhost);
+
+/* Completes the advice of the findings, and with definitions adds commands. */
+void lq_advise_diff(const struct lq_advice *advice, struct lq_diff *diff);
+
+/* After the diff of a whole file, adds the one apply for all of it. */
+void lq_advise_whole_file(const struct lq_advice *advice,
+                          const struct lq_diff_document *drift);
+
+/* Adds a command after an apply, with or without policies, had conflicts. */
+void lq_advise_apply(const struct lq_advice *advice, bool updates_policies);
+
+#endif

@@ -1,0 +1,503 @@
+#include "diff/diff.h"
+
+#include "base/text.h"
+#include "compare/amqp.h"
+#include "compare/chosen.h"
+#include "compare/defined.h"
+#include "compare/neighbours.h"
+#include "compare/reported.h"
+#include "compare/unfinished.h"
+#include "diff/advise.h"
+#include "lint/lint.h"
+#include "policy/options.h"
+#include "transfer/depth.h"
+#include "vhosts/survey.h"
+
+/* The comparison of one virtual host. */
+struct vhost_diff {
+    const struct lq_diff_request *request;
+    const struct lq_vhost *vhost;
+    const struct lq_topology *whole; /* of its plan, with what is not chosen */
+    struct lq_diags *diags;
+    struct lq_live live; /* has no arena unless the source shows one */
+    struct lq_diff_document drift;
+};
+
+/* Compares with `live`, from whichever source. */
+static enum lq_status compare_live(struct vhost_diff *job)
+{
+    const struct lilyq_policy_options *const policies =
+        job->request->source->policies;
+    const struct lq_live *const live = &job->live;
+    struct lq_arena *const arena = job->diags->arena;
+    const struct lq_own_policies *own = NULL;
+    enum lq_status status = lq_own_policies_on(job->vhost->entries, live,
+                                               policies, job->diags, &own);
+
+    job->drift.lacks_policies = !policies &&
+                                lq_live_has(live, LQ_LIVE_HAS_POLICIES) &&
+                                lq_has_quorum_dlq(job->vhost->entries);
+    job->drift.source = live->source;
+    job->drift.vhost = live->vhost;
+    job->drift.version = live->version;
+    if (status == LQ_OK) {
+        status = lq_diff_all(job->whole, live, own, arena, &job->drift.diff);
+    }
+    if (status == LQ_OK && job->request->owns_vhost && !job->whole->entries) {
+        lq_diff_unplanned(job->whole, live, arena, &job->drift.diff);
+        status = lq_diff_order(job->whole, arena, &job->drift.diff);
+    }
+    return status;
+}
+
+/* Compares once more with the counts of the queues, if the findings need them.
+ */
+static enum lq_status compare_with_api(struct vhost_diff *job,
+                                       struct lq_survey *survey)
+{
+    const struct lq_topology *const plan = job->vhost->plan;
+    const struct lq_live_wants wants = {.policies = true,
+                                        .exclusive = lq_has_v2_part(plan),
+                                        .expected_queues = plan->queue_count,
+                                        .sums = lq_diff_needs_sums(plan),
+                                        .leaders_of = plan};
+    struct lq_client *const client = survey->client;
+    struct lq_live *const live = &job->live;
+    struct lq_diff *const diff = &job->drift.diff;
+    enum lq_status status = lq_survey_read(survey, plan, &wants, live);
+
+    if (status == LQ_OK) {
+        status = compare_live(job);
+    }
+    if (status != LQ_OK || !lq_survey_has_vhost(survey)) {
+        return status;
+    }
+    if (lq_diff_needs_figures(job->whole, live, diff) ||
+        lq_advice_needs_figures(live, diff, job->request->owns_vhost)) {
+        status = lq_live_fetch_counts(client, live);
+    }
+    if (status == LQ_OK && lq_live_has(live, LQ_LIVE_HAS_FIGURES)) {
+        status = lq_totals_update_live(client->management, job->diags, live);
+        status = status == LQ_OK ? compare_live(job) : status;
+    }
+    return status == LQ_OK && job->request->source->policies
+               ? lq_diff_reported(client->management, lq_v2_part(job->whole),
+                                  live, job->diags, diff)
+               : status;
+}
+
+/* What AMQP never shows is unverified: policies, and what is not planned. */
+static enum lq_status compare_over_amqp(struct vhost_diff *job,
+                                        struct lq_client *client)
+{
+    const struct lilyq_source *const source = job->request->source;
+    struct lq_arena *const arena = job->diags->arena;
+    struct lq_stages stages = {.broker = &client->amqp.broker,
+                               .diags = job->diags,
+                               .hooks = *client->hooks};
+    const struct lq_own_policies *own = NULL;
+    struct lq_live nothing;
+    enum lq_status status = lq_lazy_connect(&client->amqp);
+
+    if (status == LQ_OK) {
+        status = lq_amqp_diff(&stages, job->vhost->plan,
+                              source->passive_only ? LQ_AMQP_PASSIVE
+                                                   : LQ_AMQP_COMPARED,
+                              &job->drift.diff);
+    }
+    if (status == LQ_OK) {
+        job->drift.vhost = client->vhost;
+        job->drift.source = lq_connection_address(arena, client->amqp.used);
+        lq_probe_unfinished(lq_v2_part(job->vhost->plan), stages.broker,
+                            client->hooks, job->diags);
+        status = lq_own_policies_at(job->vhost->entries, NULL, source->policies,
+                                    job->diags, &own);
+    }
+    lq_live_init(&nothing, client->vhost, arena);
+    return status == LQ_OK ? lq_diff_complete(job->whole, &nothing, own, arena,
+                                              &job->drift.diff)
+                           : status;
+}
+
+static enum lq_status compare_with_export(struct vhost_diff *job)
+{
+    const struct lq_topology *const plan = job->vhost->plan;
+    struct lilyq_definitions export = *job->request->source->definitions;
+    const bool fits_any = plan->portable && !export.vhost;
+    enum lq_status status = LQ_OK;
+
+    if (plan->listed) {
+        return lq_wanted_check_vhost(job->request->wanted, NULL, job->diags);
+    }
+    export.vhost = export.vhost ? export.vhost : plan->vhost;
+    status = fits_any
+                 ? lq_live_from_any_export(&export, job->diags, &job->live)
+                 : lq_live_from_definitions(&export, job->diags, &job->live);
+    if (status == LQ_OK) {
+        status = compare_live(job);
+    }
+    if (status == LQ_OK) {
+        lq_diff_excuse_rounding(&job->drift.diff);
+    }
+    return status;
+}
+
+/* Without options for policies, only finds out whether those would differ. */
+static enum lq_status compare_with_plan(struct vhost_diff *job,
+                                        const struct lq_topology *before)
+{
+    static const struct lilyq_policy_options usual;
+    const struct lilyq_policy_options *const given =
+        job->request->source->policies;
+    struct lq_arena *const arena = job->diags->arena;
+    struct lq_diff *const diff = &job->drift.diff;
+    struct lq_diff unheard = {.findings.item_size = sizeof(struct lq_finding)};
+    const struct lq_own_policies *old = NULL;
+    const struct lq_own_policies *own = NULL;
+    enum lq_status status = lq_change(before, job->whole, arena, diff);
+
+    job->drift.source = job->request->earlier->name;
+    if (status == LQ_OK) {
+        status = lq_diff_order(job->whole, arena, diff);
+    }
+    if (status == LQ_OK) {
+        status = lq_own_policies_at(lq_v2_part(before), NULL,
+                                    given ? given : &usual, job->diags, &old);
+    }
+    if (status == LQ_OK) {
+        status = lq_own_policies_at(job->vhost->entries, NULL,
+                                    given ? given : &usual, job->diags, &own);
+    }
+    if (status == LQ_OK) {
+        status =
+            lq_change_own_policies(old, own, arena, given ? diff : &unheard);
+    }
+    job->drift.lacks_policies = unheard.findings.count > 0;
+    return status;
+}
+
+/* The kinds of objects that a plan declares: enum lq_live_part. */
+static unsigned parts_of(const struct lq_topology *plan)
+{
+    unsigned parts = (plan->binding_count > 0 ? LQ_LIVE_HAS_BINDINGS : 0U) |
+                     (plan->policy_count > 0 ? LQ_LIVE_HAS_POLICIES : 0U);
+
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        parts |= plan->exchanges[i].ownership != LQ_EXTERNAL
+                     ? LQ_LIVE_HAS_EXCHANGES
+                     : 0U;
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        parts |=
+            plan->queues[i].ownership != LQ_EXTERNAL ? LQ_LIVE_HAS_QUEUES : 0U;
+    }
+    return parts;
+}
+
+/* Refuses a source that shows nothing of what definitions files define. */
+static enum lq_status check_compared(const struct vhost_diff *job)
+{
+    const struct lq_diff_document *const drift = &job->drift;
+    const bool amqp = drift->kind == LILYQ_SOURCE_AMQP;
+    const unsigned shown =
+        amqp ? LQ_LIVE_HAS_EXCHANGES | LQ_LIVE_HAS_QUEUES : job->live.parts;
+
+    if (lq_has_v2_part(drift->plan) || drift->diff.counts[LILYQ_MISSING] > 0 ||
+        (parts_of(drift->plan) & shown) != 0) {
+        return LQ_OK;
+    }
+    return lq_error(
+        job->diags, NULL,
+        "%s shows no object of the kinds that the definitions "
+        "have: compare with the management API ('--management-url')",
+        amqp ? "AMQP" : drift->source);
+}
+
+/*
+ * Drops the findings about what is not chosen, and sets apart the bindings of
+ * others that comments in the input accept, as in lint.
+ */
+static void sift(struct vhost_diff *job)
+{
+    const struct lq_array *const remarks =
+        &job->request->wanted->config->remarks;
+    struct lq_arena *const arena = job->diags->arena;
+    struct lq_ignores *const ignores =
+        remarks->count > 0
+            ? lq_ignores_read(remarks->items, remarks->count, arena)
+            : NULL;
+    struct lq_diff *const diff = &job->drift.diff;
+    struct lq_finding *const findings = diff->findings.items;
+    size_t kept = 0;
+
+    if (job->vhost->plan->whole) {
+        lq_diff_keep_part(job->vhost->plan, NULL, arena, diff);
+    }
+    lq_array_init(&job->drift.accepted, sizeof(*findings));
+    for (size_t i = 0; findings && i < diff->findings.count; ++i) {
+        struct lq_finding *const at = &findings[i];
+
+        if (ignores && at->logical && lq_finding_is_foreign(at)) {
+            at->accepted =
+                lq_ignores_reason(ignores, at->logical->entry, LQ_FIELD_COUNT,
+                                  LQ_LINT_FOREIGN_BINDING);
+        }
+        if (at->accepted) {
+            lq_array_add(&job->drift.accepted, at, arena);
+        }
+        if (at->accepted ||
+            (job->request->partial_input && lq_finding_is_of_gone(at))) {
+            --diff->counts[lq_finding_kind(at->code)];
+        } else {
+            findings[kept++] = *at;
+        }
+    }
+    diff->findings.count = kept;
+}
+
+/* Compares a vhost with the source, and with `before` if that is a plan. */
+static enum lq_status compare_vhost(struct vhost_diff *job,
+                                    struct lq_survey *survey,
+                                    const struct lq_topology *before)
+{
+    const struct lq_diff_request *const request = job->request;
+    struct lq_diff_document *const drift = &job->drift;
+    enum lq_status status = LQ_OK;
+
+    drift->kind = request->source->definitions ? LILYQ_SOURCE_DEFINITIONS
+                                               : LILYQ_SOURCE_MANAGEMENT;
+    if (before) {
+        drift->kind = LILYQ_SOURCE_EARLIER;
+        return compare_with_plan(job, before);
+    }
+    if (request->live) {
+        job->live = *request->live;
+        return compare_live(job);
+    }
+    if (!survey->client) {
+        status = compare_with_export(job);
+    } else if (survey->client->management) {
+        status = compare_with_api(job, survey);
+    } else {
+        drift->kind = LILYQ_SOURCE_AMQP;
+        status = compare_over_amqp(job, survey->client);
+    }
+    if (status == LQ_OK && !request->wanted->records) {
+        status = check_compared(job);
+    }
+    return status == LQ_OK && !request->owns_vhost
+               ? lq_diff_split_neighbours(lq_v2_part(job->whole), &drift->diff,
+                                          job->diags->arena, &drift->neighbours)
+               : status;
+}
+
+static void join_findings(const struct vhost_diff *job,
+                          const struct lq_array *from, struct lq_array *to)
+{
+    to->item_size = sizeof(struct lq_finding);
+    for (size_t i = 0; i < from->count; ++i) {
+        struct lq_finding finding = ((const struct lq_finding *)from->items)[i];
+
+        finding.vhost = job->vhost->name;
+        lq_array_add(to, &finding, job->diags->arena);
+    }
+}
+
+/* Adds the drift of one of several vhosts to that of all. */
+static void join(const struct vhost_diff *job, struct lq_diff_document *all)
+{
+    const struct lq_diff_document *const one = &job->drift;
+
+    join_findings(job, &one->diff.findings, &all->diff.findings);
+    join_findings(job, &one->accepted, &all->accepted);
+    join_findings(job, &one->neighbours.findings, &all->neighbours.findings);
+    for (size_t i = 0; i < LILYQ_FINDING_COUNT; ++i) {
+        all->diff.counts[i] += one->diff.counts[i];
+    }
+    all->lacks_policies |= one->lacks_policies;
+    all->kind = one->kind;
+    all->source = one->source ? one->source : all->source;
+    all->version = one->version;
+}
+
+/* A vhost to compare, and what an earlier plan had there; else NULL. */
+struct vhost_pair {
+    struct lq_vhost now;
+    const struct lq_topology *before;
+};
+
+/* The wanted vhosts, then those that only the earlier plan has. */
+static struct lq_array list_vhosts(const struct lq_diff_request *request,
+                                   struct lq_arena *arena)
+{
+    const struct lq_wanted *const wanted = request->wanted;
+    const struct lq_topology *const before =
+        request->earlier ? request->earlier->plan : NULL;
+    const bool several =
+        before && (before->listed || wanted->first.plan->listed);
+    struct lq_topology *const nothing =
+        several ? lq_alloc(arena, sizeof(*nothing)) : NULL;
+    struct lq_array pairs = {.item_size = sizeof(struct vhost_pair)};
+    struct lq_map index = {.arena = arena};
+
+    for (const struct lq_vhost *at = &wanted->first; at; at = at->next) {
+        lq_array_add(&pairs,
+                     &(struct vhost_pair){*at, several ? nothing : before},
+                     arena);
+    }
+    if (!nothing) {
+        return pairs;
+    }
+    *nothing = lq_wanted_nothing(wanted, NULL);
+    for (size_t i = 0; i < pairs.count; ++i) {
+        struct lq_vhost *const now = &((struct vhost_pair *)pairs.items)[i].now;
+
+        now->name = now->plan->vhost ? now->plan->vhost : wanted->home_vhost;
+        (void)lq_map_keep(&index, now->name,
+                          (struct vhost_pair *)pairs.items + i);
+    }
+    for (const struct lq_topology *at = before; at; at = at->next) {
+        struct vhost_pair *const pair =
+            lq_map_get(&index, at->vhost ? at->vhost : wanted->home_vhost);
+
+        if (pair) {
+            pair->before = at;
+        }
+    }
+    for (const struct lq_topology *at = before; at; at = at->next) {
+        const char *const name = at->vhost ? at->vhost : wanted->home_vhost;
+
+        if (!lq_map_get(&index, name)) {
+            lq_array_add(&pairs,
+                         &(struct vhost_pair){lq_vhost_of(nothing, name), at},
+                         arena);
+        }
+    }
+    return pairs;
+}
+
+/* Without the whole file, lists the parameters of the files as unverified. */
+static void list_parameters(const struct lq_wanted *wanted, const char *vhost,
+                            struct lq_records_job *out)
+{
+    const struct lq_definitions_input *const files = &wanted->definitions;
+    const struct lq_records_input input = {
+        files->files, files->count, LQ_RECORDS_EARLIER,
+        files->from_vhost ? files->from_vhost : vhost};
+    struct lq_arena *const arena = out->diags->arena;
+    struct lq_records records = {.shown = 0};
+    struct lq_diags ignored;
+
+    lq_diags_init(&ignored, arena);
+    lq_array_init(&out->findings, sizeof(struct lq_record_finding));
+    lq_arena_note(arena, lq_records_read(&input, &ignored, &records));
+    for (size_t i = 0; i < records.items.count; ++i) {
+        const struct lq_record *const record = lq_record_at(&records, i);
+
+        if ((record->kind == LQ_RECORD_OPERATOR_POLICY ||
+             record->kind == LQ_RECORD_PARAMETER) &&
+            (wanted->first.plan->portable ||
+             lq_str_equal_or_null(record->vhost, input.vhost))) {
+            lq_array_add(
+                &out->findings,
+                &(struct lq_record_finding){
+                    .kind = LILYQ_UNVERIFIED,
+                    .code = "parameter-unverified",
+                    .record = record,
+                    .text = lq_format(arena,
+                                      "%s: not compared without '--whole-file'",
+                                      lq_record_label(record, arena))},
+                arena);
+            ++out->counts[LILYQ_UNVERIFIED];
+        }
+    }
+}
+
+/* Compares the records with those of the broker, or of the earlier files. */
+static enum lq_status compare_records(const struct lq_diff_request *request,
+                                      struct lq_survey *survey,
+                                      struct lq_diff_document *out)
+{
+    const struct lq_wanted *const wanted = request->wanted;
+    struct lq_records_job *const job = &survey->records;
+    enum lq_status status = LQ_OK;
+
+    if (wanted->records && request->earlier) {
+        job->wanted = wanted->records;
+        job->live = &survey->live;
+        job->owns_vhosts = false;
+        status = lq_records_read(&request->earlier->records, job->diags,
+                                 &survey->live);
+    }
+    if (status == LQ_OK && job->wanted) {
+        status = lq_records_compare(job);
+    } else if (wanted->first.plan->has_parameters && !request->earlier) {
+        list_parameters(wanted, out->vhost, job);
+    }
+    out->records = job->findings;
+    for (size_t i = 0; i < LILYQ_FINDING_COUNT; ++i) {
+        out->diff.counts[i] += job->counts[i];
+    }
+    return status;
+}
+
+enum lq_status lq_find_drift(const struct lq_diff_request *request,
+                             struct lq_diags *diags,
+                             struct lq_diff_document *out,
+                             struct lq_array *commands)
+{
+    const struct lq_wanted *const wanted = request->wanted;
+    const struct lilyq_source *const source = request->source;
+    const struct lq_array pairs = list_vhosts(request, diags->arena);
+    struct lq_survey survey = {
+        .records = {.diags = diags, .owns_vhosts = request->owns_vhost}};
+    struct lq_advice advice = {.owns_vhost = request->owns_vhost,
+                               .whole_file = wanted->records != NULL,
+                               .arena = diags->arena,
+                               .commands = commands};
+    enum lq_status status = lq_arena_status(diags->arena, LQ_OK);
+
+    *out = (struct lq_diff_document){.plan = NULL};
+    if (status == LQ_OK && source->connection && !request->live) {
+        status = lq_survey_open(&survey, wanted, source->connection,
+                                request->hooks, true, diags);
+    }
+    /* Compare each vhost, keep what the user asks about, and advise on it. */
+    for (size_t i = 0; status == LQ_OK && i < pairs.count; ++i) {
+        const struct vhost_pair *const pair =
+            (struct vhost_pair *)pairs.items + i;
+        struct vhost_diff job = {.request = request,
+                                 .vhost = &pair->now,
+                                 .whole = lq_whole(pair->now.plan),
+                                 .diags = diags,
+                                 .drift.plan = pair->now.plan};
+
+        diags->vhost = source->definitions ? NULL : pair->now.name;
+        lq_survey_enter(&survey, pair->now.name);
+        status = compare_vhost(&job, &survey, pair->before);
+        if (status == LQ_OK) {
+            sift(&job);
+            advice.vhost = job.vhost;
+            advice.live = job.live.arena ? &job.live : NULL;
+            advice.before = pair->before;
+            lq_advise_diff(&advice, &job.drift.diff);
+        }
+        if (pair->now.name) {
+            join(&job, out);
+        } else {
+            *out = job.drift;
+        }
+    }
+    diags->vhost = NULL;
+    out->plan = wanted->first.plan;
+    out->has_policies = source->policies != NULL;
+    /* Then what is outside the topologies. */
+    if (status == LQ_OK) {
+        status = compare_records(request, &survey, out);
+    }
+    if (status == LQ_OK && wanted->records) {
+        lq_advise_whole_file(&advice, out);
+    }
+    lq_client_close(survey.client);
+    return status;
+}

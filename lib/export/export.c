@@ -1,0 +1,296 @@
+#include "export/export.h"
+
+#include "apply/policy_order.h"
+#include "base/text.h"
+#include "live/cluster.h"
+#include "live/defaults.h"
+#include "live/object.h"
+#include "live/planned.h"
+#include "live/source.h"
+#include "live/system.h"
+#include "migrate/temporary.h"
+#include "records/records.h"
+#include "rehearse/scratch.h"
+#include "render/plan.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A broker while it is read. */
+struct export_job {
+    struct lq_diags *diags;
+    struct lq_arena *arena;
+    struct lq_client *client;
+    bool whole;                   /* every virtual host, and the records */
+    struct lq_records records;    /* if `whole` */
+    struct lq_topology *topology; /* the first of those that were read */
+};
+
+/* A live object, and the text that it is sorted by. */
+struct sorted_object {
+    const char *key;
+    const void *object;
+};
+
+static void keep(struct lq_array *list, const char *key, const void *object,
+                 struct lq_arena *arena)
+{
+    lq_array_add(list, &(struct sorted_object){key, object}, arena);
+}
+
+static int compare_keys(const void *left, const void *right)
+{
+    return strcmp(((const struct sorted_object *)left)->key,
+                  ((const struct sorted_object *)right)->key);
+}
+
+/* Sorts a list and returns room for as many items; without room, empties it. */
+static void *sort(struct lq_array *list, size_t size, struct lq_arena *arena)
+{
+    void *const room = lq_alloc_array(arena, list->count, size);
+
+    list->count = room ? list->count : 0;
+    if (list->count > 1) {
+        qsort(list->items, list->count, sizeof(struct sorted_object),
+              compare_keys);
+    }
+    return room;
+}
+
+static const void *object_at(const struct lq_array *list, size_t index)
+{
+    return ((const struct sorted_object *)list->items)[index].object;
+}
+
+static void take_exchanges(const struct lq_live *live, struct lq_topology *out)
+{
+    const struct lq_live_exchange *const *const all = live->exchanges.items;
+    struct lq_exchange *items = NULL;
+    struct lq_array list;
+
+    lq_array_init(&list, sizeof(struct sorted_object));
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        if (!lq_is_system_exchange(live, all[i]->name)) {
+            keep(&list, all[i]->name, all[i], live->arena);
+        }
+    }
+    out->exchanges = items = sort(&list, sizeof(*items), live->arena);
+    out->exchange_count = list.count;
+    for (size_t i = 0; i < list.count; ++i) {
+        items[i] = lq_planned_exchange_of(object_at(&list, i), live->arena);
+    }
+}
+
+static bool is_exported(const struct lq_live *live, const char *queue)
+{
+    return !lq_is_connection_queue(live, queue) &&
+           !lq_is_system_queue(live, queue) && !lq_is_temporary(queue);
+}
+
+/*
+ * A queue keeps the arguments that it was declared with, since old brokers
+ * compare an application's declaration with those. It gets its type only where
+ * declaring it anew might give another.
+ */
+static struct lq_queue queue_of(const struct lq_live *live,
+                                const struct lq_live_queue *found)
+{
+    struct lq_queue queue = lq_planned_queue_of(found, live->arena);
+
+    if (found->type &&
+        !lq_str_equal_or_null(found->type, live->default_queue_type)) {
+        lq_planned_set_type(&queue, found->type, live->arena);
+    }
+    return queue;
+}
+
+static void take_queues(const struct lq_live *live, struct lq_diags *diags,
+                        struct lq_topology *out)
+{
+    struct lq_queue *items = NULL;
+    struct lq_array list;
+
+    lq_array_init(&list, sizeof(struct sorted_object));
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        if (is_exported(live, queue->name)) {
+            keep(&list, queue->name, queue, live->arena);
+        } else if (lq_is_temporary(queue->name)) {
+            lq_warning(diags, NULL,
+                       "queue '%s' of vhost '%s' is left out: export again "
+                       "when 'lilyq migrate' has finished",
+                       queue->name, live->vhost);
+        }
+    }
+    out->queues = items = sort(&list, sizeof(*items), live->arena);
+    out->queue_count = list.count;
+    for (size_t i = 0; i < list.count; ++i) {
+        items[i] = queue_of(live, object_at(&list, i));
+    }
+}
+
+static void take_bindings(const struct lq_live *live, struct lq_topology *out)
+{
+    struct lq_binding *items = NULL;
+    struct lq_array list;
+
+    lq_array_init(&list, sizeof(struct sorted_object));
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+
+        if (!lq_is_system_binding(live, at) &&
+            (at->to_exchange || is_exported(live, at->destination))) {
+            keep(&list, lq_live_binding_id(at, live->arena), at, live->arena);
+        }
+    }
+    out->bindings = items = sort(&list, sizeof(*items), live->arena);
+    for (size_t i = 0; i < list.count; ++i) {
+        const struct lq_binding *const binding =
+            lq_planned_binding_of(object_at(&list, i), live->arena);
+
+        if (binding) {
+            items[out->binding_count++] = *binding;
+        }
+    }
+}
+
+static void take_policies(const struct lq_live *live, struct lq_topology *out)
+{
+    struct lq_policy *items = NULL;
+    struct lq_array list;
+
+    lq_array_init(&list, sizeof(struct sorted_object));
+    for (size_t i = 0; i < live->policies.count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(&live->policies, i);
+
+        if (!lq_has_prefix(policy->name, LQ_FORMER_POLICY_PREFIX)) {
+            keep(&list, policy->name, policy, live->arena);
+        }
+    }
+    out->policies = items = sort(&list, sizeof(*items), live->arena);
+    out->policy_count = list.count;
+    for (size_t i = 0; i < list.count; ++i) {
+        items[i] = lq_planned_policy_of(object_at(&list, i), live->arena);
+    }
+}
+
+/*
+ * Reads the lists: they are the same for every user, and have the true types.
+ * `record` is that of the virtual host, or NULL.
+ */
+static enum lq_status read_vhost(const struct export_job *job,
+                                 const struct lq_record *record,
+                                 struct lq_topology *out)
+{
+    static const struct lq_live_wants wants = {.policies = true, .lists = true};
+    static const struct lq_topology typed = {.default_queue_type = "classic"};
+    struct lq_client *const client = job->client;
+    const char *const home = client->vhost;
+    struct lq_live live = {0};
+    enum lq_status status = LQ_OK;
+
+    lq_client_set_vhost(client, record ? record->vhost : home);
+    status = lq_live_ask(client->management, client->vhost, &wants, job->diags,
+                         &live);
+    lq_client_set_vhost(client, home);
+    if (status == LQ_OK && !record) {
+        status = lq_live_ask_types(client->management, &typed, &live);
+    } else if (record && !lq_read_default_type(record->fields, job->arena)) {
+        /* a file with a default gives that to its queues, even "classic" */
+        live.default_queue_type = "classic";
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (!lq_live_has(&live, LQ_LIVE_HAS_POLICIES)) {
+        lq_warning(job->diags, NULL,
+                   "policies are left out: this user may not see them");
+    }
+    *out = (struct lq_topology){.vhost = live.vhost, .listed = true};
+    take_exchanges(&live, out);
+    take_queues(&live, job->diags, out);
+    take_bindings(&live, out);
+    take_policies(&live, out);
+    return lq_arena_status(job->arena, LQ_OK);
+}
+
+/* Reads the records but those that are about to be deleted. */
+static enum lq_status read_records(struct export_job *job)
+{
+    const enum lq_status status =
+        lq_records_fetch(job->client->management, job->diags, &job->records);
+    const struct lq_record **const items = job->records.items.items;
+    size_t kept = 0;
+
+    if (status == LQ_OK && job->records.shown != (1U << LQ_RECORD_KINDS) - 1) {
+        (void)lq_error(job->diags, NULL,
+                       "'--whole-file' needs a user with the tag "
+                       "'administrator'; without it, one vhost is exported");
+        return LQ_REFUSED;
+    }
+    for (size_t i = 0; i < job->records.items.count; ++i) {
+        if (!lq_has_prefix(items[i]->vhost, LQ_SCRATCH_PREFIX) &&
+            !lq_record_runs_once(items[i])) {
+            items[kept++] = items[i];
+        }
+    }
+    job->records.items.count = kept;
+    return status;
+}
+
+/* Reads the records, and the topology of each virtual host among them. */
+static enum lq_status read_whole(struct export_job *job)
+{
+    enum lq_status status = read_records(job);
+    struct lq_topology *last = NULL;
+
+    for (size_t i = 0; status == LQ_OK && i < job->records.items.count &&
+                       lq_record_at(&job->records, i)->kind == LQ_RECORD_VHOST;
+         ++i) {
+        struct lq_topology *const next =
+            last ? lq_alloc(job->arena, sizeof(*next)) : job->topology;
+
+        status = next ? read_vhost(job, lq_record_at(&job->records, i), next)
+                      : LQ_NOMEM;
+        if (last) {
+            last->next = next;
+        }
+        last = next;
+    }
+    return status;
+}
+
+/* One attempt of lq_live_persist(). */
+static enum lq_status read_broker(void *data)
+{
+    struct export_job *const job = data;
+
+    return job->whole ? read_whole(job) : read_vhost(job, NULL, job->topology);
+}
+
+enum lq_status lq_export(struct lq_client *client, bool whole,
+                         const struct lilyq_sink *sink)
+{
+    static const struct lq_topology nothing;
+    struct lq_topology topology = {.listed = true};
+    struct export_job job = {.diags = client->diags,
+                             .arena = client->diags->arena,
+                             .client = client,
+                             .whole = whole,
+                             .topology = &topology};
+    enum lq_status status = lq_live_persist(client, read_broker, &job);
+
+    if (status == LQ_OK) {
+        status =
+            lq_cluster_warn(&client->api, &nothing, topology.vhost, job.diags);
+    }
+    return status == LQ_OK
+               ? lq_whole_definitions_render(
+                     &topology,
+                     whole ? lq_records_document(&job.records, job.arena)
+                           : NULL,
+                     NULL, sink)
+               : status;
+}

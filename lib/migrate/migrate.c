@@ -1,0 +1,473 @@
+#include "migrate/migrate.h"
+
+#include "apply/defined_policies.h"
+#include "apply/policy_guard.h"
+#include "apply/policy_risk.h"
+#include "live/defaults.h"
+#include "live/source.h"
+#include "live/status.h"
+#include "migrate/check.h"
+#include "migrate/leader.h"
+#include "migrate/preflight.h"
+#include "migrate/replicas.h"
+#include "migrate/rollback.h"
+#include "policy/pcre.h"
+#include "vhosts/choose.h"
+
+struct migrate_job {
+    struct lq_steps_job *job;
+    const struct lq_migrate_request *request;
+    struct lq_migration_input input;
+    struct lq_map chosen;          /* of `input` */
+    struct lq_steps late_policies; /* of `input` */
+    struct lq_live future;         /* what is live once the policies are set */
+    struct lq_policies in_force;   /* there */
+    struct lq_migration migration;
+    struct lq_policy_job policies; /* has `policies` if there are any */
+    struct lq_cluster cluster;
+    struct lq_map amqp10; /* set of the queues that have such messages */
+};
+
+/* Finds the plan, and what the caller has chosen of it for this call alone. */
+static enum lq_status choose(struct migrate_job *own)
+{
+    const struct lq_vhost *const vhost = &own->job->wanted->first;
+    const char *const *name = own->job->options->queues;
+    struct lq_diags *const diags = own->job->diags;
+    enum lq_status status = LQ_OK;
+
+    own->input.plan = vhost->all->entries ? vhost->plan : vhost->all;
+    if (name && vhost->all->entries) {
+        return lq_choose(vhost->all, name, diags, &own->input.plan);
+    }
+    own->input.chosen = name ? &own->chosen : NULL;
+    for (; name && *name && status == LQ_OK; ++name) {
+        const struct lq_logical *logical = NULL;
+
+        status = lq_find_entry(vhost->all, *name, diags, &logical);
+        (void)lq_map_keep(&own->chosen, *name, own);
+    }
+    return status;
+}
+
+/* Reads what decides whether the new queues can be declared. */
+static enum lq_status read_limits(struct migrate_job *own)
+{
+    struct lq_session *const session = &own->job->session;
+    const enum lq_status status =
+        lq_live_ask_limits(session->management, &session->live);
+
+    own->input.limited = session->live.has_max_queues;
+    own->input.free_queues = (size_t)lq_live_queue_room(&session->live);
+    return status == LQ_OK ? lq_live_ask_types(session->management,
+                                               own->input.plan, &session->live)
+                           : status;
+}
+
+/* Compares the policies of a plan with those of `live`. */
+static enum lq_status compare_policies(struct migrate_job *own,
+                                       const struct lq_topology *plan,
+                                       const struct lq_live *live)
+{
+    const struct lq_steps_job *const job = own->job;
+    enum lq_status status = LQ_OK;
+
+    own->policies =
+        (struct lq_policy_job){.topology = job->wanted->first.entries,
+                               .diags = job->diags,
+                               .client = job->session.client};
+    status = lq_drop_consent_read(own->request->expect_dropped, job->diags,
+                                  &own->policies.consent);
+    return status == LQ_OK
+               ? lq_policy_job_compare_defined(&own->policies, plan,
+                                               own->request->policies, live)
+               : status;
+}
+
+/*
+ * Judges and orders the policies as apply does. Those that need no new route
+ * are the first steps, so that no queue is declared without them.
+ */
+static enum lq_status plan_policies(struct migrate_job *own)
+{
+    const struct lq_topology *const plan = own->input.plan;
+    const struct lq_policy_order *const order = &own->policies.order;
+    const struct lq_live *const live = &own->job->session.live;
+    struct lq_arena *const arena = live->arena;
+    struct lq_array written = {.item_size = sizeof(struct lq_policy)};
+    enum lq_status status = LQ_OK;
+
+    own->future = *live;
+    if (!own->request->policies && plan->policy_count == 0) {
+        return LQ_OK;
+    }
+    status = compare_policies(own, plan, live);
+    if (status == LQ_OK) {
+        status = lq_policy_job_plan(&own->policies, plan, live);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    lq_array_init(&own->late_policies.items, sizeof(struct lq_step));
+    for (size_t i = 0; i < order->count; ++i) {
+        const struct lq_policy *const policy = order->writes[i]->wanted;
+        const struct lq_step step = {.kind = LQ_STEP_SET_POLICY,
+                                     .name = policy->name,
+                                     .policy = policy,
+                                     .late = i >= order->early_count};
+
+        lq_array_add(&written, policy, arena);
+        lq_steps_add(step.late ? &own->late_policies
+                               : &own->job->document.steps,
+                     &step, arena);
+    }
+    own->input.late_policies = &own->late_policies;
+    own->input.policy_routes = &order->routes.exchanges;
+    own->future =
+        lq_live_with_policies(live, written.items, written.count, arena);
+    return lq_arena_status(arena, LQ_OK);
+}
+
+/* Drops the risks of the queues that are gone before the policies are set. */
+static void drop_risks_of_old_queues(const struct lq_migration *migration,
+                                     struct lq_array *risks,
+                                     struct lq_arena *arena)
+{
+    struct lq_replaced *const *const items = migration->replaced.items;
+    struct lq_policy_risk *const list = risks->items;
+    struct lq_map old;
+    size_t kept = 0;
+
+    lq_map_init(&old, arena);
+    for (size_t i = 0; i < migration->replaced.count; ++i) {
+        if (items[i]->why) {
+            (void)lq_map_keep(&old, items[i]->planned[LQ_ORIGINAL]->name, &old);
+        }
+    }
+    for (size_t i = 0; i < risks->count; ++i) {
+        if (!lq_map_get(&old, list[i].parts->queue->name)) {
+            list[kept++] = list[i];
+        }
+    }
+    risks->count = kept;
+}
+
+/*
+ * What a former plan left, which stays, but nothing that may be another plan's.
+ */
+static size_t count_extras(const struct lq_diff *extras)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < extras->findings.count; ++i) {
+        const struct lq_finding *const finding = lq_diff_at(extras, i);
+        const enum lq_finding_code code = finding->code;
+
+        count += !lq_finding_is_of_gone(finding) &&
+                 (code == LQ_QUEUE_ORPHANED || code == LQ_EXCHANGE_ORPHANED ||
+                  code == LQ_BINDING_ORPHANED || code == LQ_BINDING_LEFT ||
+                  code == LQ_BINDING_EXTRA);
+    }
+    return count;
+}
+
+/* A refusal leaves an earlier run's messages where they are. */
+static void warn_if_unfinished(const struct lq_migration *migration,
+                               bool members_online, struct lq_diags *diags)
+{
+    struct lq_replaced *const *const items = migration->replaced.items;
+    bool unfinished = false;
+    bool can_revert = false;
+
+    for (size_t i = 0; i < migration->replaced.count; ++i) {
+        if (items[i]->live[LQ_TEMPORARY]) {
+            unfinished = true;
+            can_revert |= members_online && items[i]->why;
+        }
+    }
+    if (unfinished) {
+        lq_warning(
+            diags, NULL,
+            "an earlier migration is unfinished, and messages may be in "
+            "queues named '*" LQ_TEMPORARY_SUFFIX "'%s",
+            can_revert
+                ? ": 'lilyq migrate' with the former file moves them back"
+                : "");
+    }
+}
+
+static void note_amqp10(const struct lq_flows *flows, struct lq_map *queues)
+{
+    struct lq_backlog *const *const backlogs = flows->backlogs.items;
+
+    for (size_t i = 0; i < flows->backlogs.count; ++i) {
+        if (backlogs[i]->has_amqp10) {
+            (void)lq_map_keep(queues, backlogs[i]->queue->name, backlogs[i]);
+        }
+    }
+}
+
+/* Adds an error for each reason not to migrate, and updates the counts. */
+static enum lq_status check(struct migrate_job *own)
+{
+    struct lq_steps_job *const job = own->job;
+    struct lq_diags *const diags = job->diags;
+    const size_t errors = diags->error_count;
+    struct lq_flows flows;
+    bool members_online = false;
+    enum lq_status status =
+        lq_flows_find(&own->input, &own->migration, diags->arena, &flows);
+
+    /* first, since a queue without a majority answers nothing else */
+    if (status == LQ_OK) {
+        status = lq_replicas_check(&job->session, &own->migration.steps,
+                                   &own->cluster);
+        members_online = status == LQ_OK;
+    }
+    if (status == LQ_OK) {
+        status = lq_preflight_broker(&job->session, &own->migration);
+    }
+    if (status == LQ_OK) {
+        status = lq_preflight_count(&job->session, &flows);
+    }
+    if (status == LQ_OK) {
+        lq_migration_check(&own->input, &own->migration, diags);
+    }
+    if (status == LQ_OK && diags->error_count == errors) {
+        status = lq_preflight_messages(&job->session, &flows);
+    }
+    if (status == LQ_OK) {
+        lq_capacity_check(&flows, diags);
+        note_amqp10(&flows, &own->amqp10);
+        status = lq_disk_check(&job->session, &flows, &own->cluster,
+                               &job->document.disk);
+    }
+    if (diags->error_count > errors) {
+        warn_if_unfinished(&own->migration, members_online, diags);
+    }
+    return status;
+}
+
+/* Plans once to know which queues matter, and once more with their counts. */
+static enum lq_status plan_queues(struct migrate_job *own)
+{
+    struct lq_steps_job *const job = own->job;
+    struct lq_arena *const arena = job->diags->arena;
+    enum lq_status status = lq_policies_init(&own->in_force, &own->future,
+                                             lq_pcre_matcher(arena), arena);
+
+    own->input.policies = &own->in_force;
+    if (status == LQ_OK) {
+        status = lq_migration_plan(&own->input, arena, &own->migration);
+    }
+    if (status == LQ_OK) {
+        status = check(own);
+    }
+    if (status == LQ_OK && own->migration.policies_wait) {
+        drop_risks_of_old_queues(&own->migration, &own->policies.risks, arena);
+    }
+    if (status == LQ_OK) {
+        status = lq_policy_guard(&own->policies, &job->session);
+    }
+    if (status == LQ_OK) {
+        status = lq_migration_plan(&own->input, arena, &own->migration);
+    }
+    for (size_t i = 0; i < own->migration.steps.items.count; ++i) {
+        struct lq_step step = *lq_step_at(&own->migration.steps, i);
+
+        if (status == LQ_OK) {
+            step.amqp10 = step.to && (lq_map_get(&own->amqp10, step.name) ||
+                                      lq_map_get(&own->amqp10, step.to));
+            step.fewer_replicas = lq_replicas_are_fewer(&step, &own->cluster,
+                                                        &own->in_force, arena);
+        }
+        lq_steps_add(&job->document.steps, &step, arena);
+    }
+    job->document.report.extras = count_extras(&own->migration.extras);
+    return lq_arena_status(arena, status);
+}
+
+/*
+ * The queue that was declared last, so that nothing can have moved to it yet:
+ * the temporary one while its queue still has to go, and that queue once it is
+ * right.
+ */
+static const struct lq_queue *last_declared(const struct lq_replaced *item)
+{
+    return item->planned[item->why ? LQ_TEMPORARY : LQ_ORIGINAL];
+}
+
+/* Declares once more what a broker that was killed has forgotten. */
+static enum lq_status restore(struct lq_session *session,
+                              const struct lq_migration *migration)
+{
+    struct lq_replaced *const *const items = migration->replaced.items;
+    const struct lq_queue *const *const unbound = migration->unbound.items;
+    enum lq_status status = LQ_OK;
+    bool renewed = false;
+
+    for (size_t i = 0; i < migration->replaced.count && status == LQ_OK; ++i) {
+        /* a queue that is fed by name holds messages without any binding */
+        if (items[i]->why || items[i]->routes.count > 0) {
+            status =
+                lq_leader_restore(session, last_declared(items[i]), &renewed);
+        }
+    }
+    for (size_t i = 0; i < migration->unbound.count && status == LQ_OK; ++i) {
+        status = lq_leader_restore(session, unbound[i], &renewed);
+    }
+    return status == LQ_OK && renewed ? lq_leader_settle(session) : status;
+}
+
+/* An earlier run may have ended before it saw a replacement's members. */
+static enum lq_status renew_replacements(const struct migrate_job *own)
+{
+    struct lq_replaced *const *const items = own->migration.replaced.items;
+    struct lq_arena *const arena = own->job->diags->arena;
+    struct lq_array queues;
+
+    lq_array_init(&queues, sizeof(const struct lq_queue *));
+    for (size_t i = 0; i < own->migration.replaced.count; ++i) {
+        const struct lq_queue *const queue = items[i]->planned[LQ_ORIGINAL];
+
+        if (!items[i]->why &&
+            lq_cluster_members(&own->cluster, queue->name).quorum) {
+            lq_array_add(&queues, &queue, arena);
+        }
+    }
+    return arena->failed ? LQ_NOMEM
+                         : lq_leader_renew(&own->job->session, queues.items,
+                                           queues.count);
+}
+
+/* Takes the locks, and does the checks and repairs that need to write. */
+static enum lq_status prepare(struct migrate_job *own)
+{
+    const struct lq_migration *const migration = &own->migration;
+    const struct lq_group *const groups = migration->groups.items;
+    const char *const holder = lq_steps_job_holder(own->job);
+    struct lq_session *const session = &own->job->session;
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; holder && i < migration->groups.count && status == LQ_OK;
+         ++i) {
+        status = lq_session_lock(session, groups[i].locked, holder);
+    }
+    /* a node that has lost its peers notices at this first write */
+    if (status == LQ_OK && migration->replaced.count > 0) {
+        status = lq_members_require(
+            session,
+            &(struct lq_members_check){.need = LQ_NEED_WHOLE,
+                                       .wait_millis = LQ_MEMBERS_WAIT_MILLIS});
+    }
+    if (status == LQ_OK) {
+        status = lq_preflight_transient(session, migration);
+    }
+    if (status == LQ_OK) {
+        status = restore(session, migration);
+    }
+    if (status == LQ_OK) {
+        status = renew_replacements(own);
+    }
+    /* with no early policy to set, this has the broker validate the others */
+    if (status == LQ_OK && own->policies.order.count > 0 &&
+        own->policies.order.early_count == 0) {
+        status = lq_policy_job_set(&own->policies);
+    }
+    return status;
+}
+
+/* A quorum queue that became classic has kept its policy until now. */
+static enum lq_status update_policies(struct migrate_job *own)
+{
+    static const struct lq_live_wants wants = {.policies = true};
+    const struct lq_client *const client = own->job->session.client;
+    struct lq_live live;
+    enum lq_status status = lq_live_ask(client->management, client->vhost,
+                                        &wants, client->diags, &live);
+
+    if (status == LQ_OK) {
+        status = compare_policies(own, own->job->wanted->first.entries, &live);
+    }
+    return status == LQ_OK ? lq_policy_job_set(&own->policies) : status;
+}
+
+static void roll_back(struct migrate_job *own,
+                      const struct lq_execution *execution)
+{
+    struct lq_steps_document *const document = &own->job->document;
+    struct lq_rollback rollback = {.failed = &own->job->session,
+                                   .migration = &own->migration,
+                                   .unverified = execution->unverified,
+                                   .policies = execution->policies,
+                                   .steps = &document->steps,
+                                   .done = execution->done,
+                                   .lock_holder =
+                                       lq_steps_job_holder(own->job)};
+
+    lq_roll_back(&rollback);
+    document->report.moved += rollback.moved;
+    document->report.doubled += rollback.duplicates;
+    document->rollback = rollback.complete     ? "complete"
+                         : rollback.in_service ? "in-service"
+                                               : "failed";
+}
+
+enum lq_status lq_migrate(struct lq_steps_job *job,
+                          const struct lq_migrate_request *request)
+{
+    struct lq_arena *const arena = job->diags->arena;
+    const size_t errors = job->diags->error_count;
+    struct migrate_job own = {
+        .job = job,
+        .request = request,
+        .input = {.live = &job->session.live,
+                  .no_lock = job->options->no_lock,
+                  .publishers_stopped = request->publishers_stopped},
+        .chosen.arena = arena,
+        .amqp10.arena = arena};
+    struct lq_execution execution = {.policies = NULL};
+    enum lq_status status = choose(&own);
+    bool take = false;
+
+    /* Read the broker, plan the steps, and check that they are safe. */
+    if (status == LQ_OK) {
+        status = lq_steps_job_open(job, own.input.plan);
+    }
+    if (status == LQ_OK) {
+        status = read_limits(&own);
+    }
+    if (status == LQ_OK) {
+        status = plan_policies(&own);
+    }
+    if (status == LQ_OK) {
+        status = plan_queues(&own);
+    }
+    if (status == LQ_OK && job->diags->error_count > errors) {
+        status = LQ_REFUSED;
+    }
+    status = lq_steps_job_review(job, status, &take);
+    /* Lock, and take the steps. */
+    if (take) {
+        status = prepare(&own);
+    }
+    if (!take || status != LQ_OK) {
+        return lq_steps_job_close(job, status);
+    }
+    if (!job->options->steps) {
+        request->announce(&job->document, job->session.hooks, arena);
+    }
+    execution.policies = own.policies.policies ? &own.policies : NULL;
+    status = lq_steps_job_execute(job, &execution);
+    /* Finish, or put the queues back in service. */
+    if (own.migration.replaced.count > 0 && status == LQ_OK &&
+        request->policies && lq_has_v2_part(own.input.plan)) {
+        status = update_policies(&own);
+    } else if (own.migration.replaced.count > 0 && status != LQ_OK &&
+               status != LQ_NOMEM) {
+        roll_back(&own, &execution);
+        /* LQ_INVALID would say that nothing was changed */
+        status = status == LQ_INVALID ? LQ_REFUSED : status;
+    }
+    return lq_steps_job_close(job, status);
+}

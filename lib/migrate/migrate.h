@@ -1,0 +1,24 @@
+/* The command migrate. */
+#ifndef LQ_MIGRATE_MIGRATE_H
+#define LQ_MIGRATE_MIGRATE_H
+
+#include "migrate/job.h"
+#include "policy/own_policies.h"
+
+struct lq_migrate_request {
+    const struct lq_policy_wants *policies; /* lilyq's own; NULL: none */
+    const char *expect_dropped;             /* see lq_drop_consent_read() */
+    bool publishers_stopped;
+    /* Tells the user of the risks, just before the first step. */
+    void (*announce)(const struct lq_steps_document *about,
+                     const struct lilyq_hooks *hooks, struct lq_arena *arena);
+};
+
+/*
+ * Replaces the queues that differ from the plan, and keeps their messages.
+ * Fills in the job's `document`, and returns as lilyq_migrate().
+ */
+enum lq_status lq_migrate(struct lq_steps_job *job,
+                          const struct lq_migrate_request *request) LQ_CHECK;
+
+#endif

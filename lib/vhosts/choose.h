@@ -1,0 +1,32 @@
+/* The part of a plan that '--only' chooses. */
+#ifndef LQ_VHOSTS_CHOOSE_H
+#define LQ_VHOSTS_CHOOSE_H
+
+#include "model/topology.h"
+
+/* Whether a queue, an exchange or a policy of a plan has this name. */
+bool lq_topology_has(const struct lq_topology *plan, const char *name);
+
+/* Finds an entry. LQ_OK, or LQ_INVALID with an error that names a likely one.
+ */
+enum lq_status lq_find_entry(const struct lq_topology *plan, const char *name,
+                             struct lq_diags *diags,
+                             const struct lq_logical **out) LQ_CHECK;
+
+/*
+ * The part of `all` that the names choose, which end with NULL: those entries,
+ * or with definitions files what graph/part.h finds. An unknown name chooses
+ * nothing. The part's `whole` has the objects of `all`, the chosen ones first,
+ * so that an exchange which entries share belongs to a chosen entry. NULL when
+ * out of memory.
+ */
+const struct lq_topology *lq_part_of(const struct lq_topology *all,
+                                     const char *const *names,
+                                     struct lq_arena *arena);
+
+/* The same, but an unknown name is an error. LQ_OK, LQ_INVALID or LQ_NOMEM. */
+enum lq_status lq_choose(const struct lq_topology *all,
+                         const char *const *names, struct lq_diags *diags,
+                         const struct lq_topology **out) LQ_CHECK;
+
+#endif

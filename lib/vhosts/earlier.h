@@ -1,0 +1,29 @@
+/* An earlier version of the input, as '--against' names it. */
+#ifndef LQ_VHOSTS_EARLIER_H
+#define LQ_VHOSTS_EARLIER_H
+
+#include "plan/saved.h"
+#include "vhosts/wanted.h"
+
+struct lq_earlier {
+    /* Set by the caller. */
+    const struct lq_wanted *wanted; /* the present input */
+    struct lq_diags *diags;
+    struct lq_saved_plan saved; /* only its `render` */
+    /* Set by lq_earlier_read(), in the arena of `diags`. */
+    const char *name; /* printable */
+    const struct lq_topology *plan;
+    struct lq_records_input records; /* the definitions files that it had */
+};
+
+/*
+ * Reads entries in any form, definitions files, or a plan saved as JSON. LQ_OK,
+ * LQ_INVALID, LQ_IO or LQ_NOMEM.
+ */
+enum lq_status lq_earlier_read(struct lq_earlier *earlier,
+                               const struct lilyq_earlier *source) LQ_CHECK;
+
+/* Whether a regular file is a plan saved as JSON. */
+bool lq_is_saved_plan(const char *path, struct lq_arena *arena);
+
+#endif

@@ -1,0 +1,133 @@
+#include "vhosts/survey.h"
+
+#include "live/cluster.h"
+#include "live/defaults.h"
+#include "live/object.h"
+#include "live/read.h"
+#include "live/status.h"
+
+static enum lq_status fetch_records(void *data)
+{
+    struct lq_survey *const survey = data;
+
+    return lq_records_fetch(survey->client->management, survey->client->diags,
+                            &survey->live);
+}
+
+enum lq_status lq_survey_open(struct lq_survey *survey,
+                              const struct lq_wanted *wanted,
+                              const struct lilyq_connection *connection,
+                              const struct lilyq_hooks *hooks, bool with_api,
+                              struct lq_diags *diags)
+{
+    enum lq_status status = LQ_OK;
+
+    if (wanted->records && !lq_has_management(connection)) {
+        return lq_error(diags, NULL,
+                        "'--whole-file' needs the management API: give its URL "
+                        "with '--management-url'");
+    }
+    status = with_api
+                 ? lq_client_open(connection, hooks, diags, &survey->client)
+                 : lq_client_resolve(connection, hooks, diags, &survey->client);
+    if (status != LQ_OK) {
+        return status;
+    }
+    survey->home = survey->client->vhost;
+    if (!wanted->records) {
+        return lq_wanted_check_vhost(wanted, survey->home, diags);
+    }
+    survey->records.wanted = wanted->records;
+    survey->records.live = &survey->live;
+    survey->records.diags = diags;
+    survey->records.variables = wanted->config->variables;
+    survey->records.client = survey->client;
+    survey->client->route.check_writes =
+        false; /* the vhost may not exist yet */
+    return lq_live_persist(survey->client, fetch_records, survey);
+}
+
+void lq_survey_enter(const struct lq_survey *survey, const char *vhost)
+{
+    if (survey->records.wanted) {
+        survey->client->diags->vhost = vhost;
+        lq_client_set_vhost(survey->client, vhost ? vhost : survey->home);
+    }
+}
+
+bool lq_survey_has_vhost(const struct lq_survey *survey)
+{
+    return !survey->records.wanted ||
+           lq_records_vhost(&survey->live, survey->client->vhost);
+}
+
+/* Reads what holds for every new vhost: the version, and what it permits. */
+static enum lq_status read_empty(struct lq_client *client,
+                                 const struct lq_topology *plan,
+                                 struct lq_live *out)
+{
+    struct lq_response response;
+    enum lq_status status =
+        lq_management_get(client->management, "overview", &response);
+
+    lq_live_init(out, client->vhost, client->diags->arena);
+    if (status == LQ_OK) {
+        status = lq_management_expect(client->management, &response);
+    }
+    if (status == LQ_OK) {
+        const struct lq_json_source source = {response.url, response.body,
+                                              response.length};
+
+        status =
+            lq_live_read(out, LQ_DOCUMENT_OVERVIEW, &source, client->diags);
+    }
+    if (status == LQ_OK) {
+        status = lq_live_ask_limits(client->management, out);
+    }
+    return status == LQ_OK
+               ? lq_cluster_warn(&client->api, plan, NULL, client->diags)
+               : status;
+}
+
+static enum lq_status predict_new(struct lq_survey *survey,
+                                  const struct lq_topology *plan,
+                                  struct lq_live *out)
+{
+    struct lq_client *const client = survey->client;
+    const enum lq_status status =
+        survey->empty.arena ? LQ_OK : read_empty(client, plan, &survey->empty);
+
+    lq_live_init(out, client->vhost, client->diags->arena);
+    out->source = lq_client_api_address(client);
+    out->version = survey->empty.version;
+    out->permits_transient = survey->empty.permits_transient;
+    out->permits_locator = survey->empty.permits_locator;
+    out->default_queue_type =
+        plan->default_queue_type ? plan->default_queue_type : "classic";
+    out->parts = LQ_LIVE_HAS_EXCHANGES | LQ_LIVE_HAS_RESERVED |
+                 LQ_LIVE_HAS_QUEUES | LQ_LIVE_HAS_BINDINGS |
+                 LQ_LIVE_HAS_POLICIES | LQ_LIVE_HAS_OPERATOR_POLICIES;
+    return status == LQ_OK ? lq_live_add_reserved(out) : status;
+}
+
+enum lq_status lq_survey_read(struct lq_survey *survey,
+                              const struct lq_topology *plan,
+                              const struct lq_live_wants *wants,
+                              struct lq_live *out)
+{
+    struct lq_client *const client = survey->client;
+    const bool exists = lq_survey_has_vhost(survey);
+    enum lq_status status = exists ? lq_live_fetch(client, wants, out)
+                                   : predict_new(survey, plan, out);
+
+    if (status == LQ_OK && !out->default_queue_type && survey->records.wanted) {
+        out->default_queue_type = lq_read_vhost_type(
+            lq_records_vhost(&survey->live, client->vhost)->fields, out->arena);
+    }
+    if (status == LQ_OK && exists) {
+        status =
+            lq_cluster_warn(&client->api, plan, client->vhost, client->diags);
+    }
+    return status == LQ_OK ? lq_live_ask_types(client->management, plan, out)
+                           : status;
+}

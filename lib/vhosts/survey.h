@@ -1,0 +1,45 @@
+/* Reads what a broker holds in each wanted virtual host, for apply and diff. */
+#ifndef LQ_VHOSTS_SURVEY_H
+#define LQ_VHOSTS_SURVEY_H
+
+#include "live/source.h"
+#include "vhosts/wanted.h"
+
+struct lq_survey {
+    struct lq_client *client;      /* the caller closes it */
+    const char *home;              /* the vhost that the connection names */
+    struct lq_records live;        /* of the broker, for the whole file */
+    struct lq_records_job records; /* has `wanted` only for the whole file */
+    struct lq_live empty;          /* a new vhost, once one is needed */
+};
+
+/*
+ * Opens the client; without `with_api`, for AMQP alone. For the whole file it
+ * reads the broker's records, and gives `records` all but its options.
+ * Otherwise it checks that the plan is for the connection's vhost. Returns as
+ * lq_client_open() and lq_live_persist().
+ */
+enum lq_status lq_survey_open(struct lq_survey *survey,
+                              const struct lq_wanted *wanted,
+                              const struct lilyq_connection *connection,
+                              const struct lilyq_hooks *hooks, bool with_api,
+                              struct lq_diags *diags) LQ_CHECK;
+
+/* Turns the client and its diags to one of several vhosts; NULL: back to all.
+ */
+void lq_survey_enter(const struct lq_survey *survey, const char *vhost);
+
+/* Whether the broker has the client's vhost, for all that is known. */
+bool lq_survey_has_vhost(const struct lq_survey *survey);
+
+/*
+ * Reads the client's vhost through the management API; for a vhost that the
+ * broker lacks, what it will hold once it is created. Warns of offline nodes.
+ * Returns as lq_live_fetch() and lq_cluster_warn().
+ */
+enum lq_status lq_survey_read(struct lq_survey *survey,
+                              const struct lq_topology *plan,
+                              const struct lq_live_wants *wants,
+                              struct lq_live *out) LQ_CHECK;
+
+#endif

@@ -1,0 +1,171 @@
+#include "vhosts/wanted.h"
+
+#include "base/text.h"
+#include "plan/plan.h"
+
+bool lq_topology_is_empty(const struct lq_topology *plan)
+{
+    return plan->exchange_count + plan->queue_count + plan->policy_count == 0;
+}
+
+const char *lq_wanted_file(const struct lq_wanted *wanted)
+{
+    const struct lq_array *const files = &wanted->config->definitions;
+
+    return files->count > 0
+               ? ((const struct lq_json_source *)files->items)->file
+               : NULL;
+}
+
+struct lq_topology lq_wanted_nothing(const struct lq_wanted *wanted,
+                                     const char *vhost)
+{
+    static const struct lq_topology no_entries;
+
+    return (struct lq_topology){.entries = &no_entries,
+                                .vhost = vhost,
+                                .skips_policies =
+                                    wanted->definitions.skip_policies,
+                                .listed = true};
+}
+
+struct lq_vhost lq_vhost_of(const struct lq_topology *plan, const char *name)
+{
+    return (struct lq_vhost){name, plan, lq_v2_part(plan), plan, NULL};
+}
+
+/* Appends a copy of a plan to an array, unless `names` has its vhost. */
+static void list_once(struct lq_topology plan, struct lq_map *names,
+                      struct lq_array *plans)
+{
+    if (!lq_map_get(names, plan.vhost)) {
+        (void)lq_map_keep(names, plan.vhost, plans);
+        lq_array_add(plans, &plan, names->arena);
+    }
+}
+
+/* Reads the records, and gives `*list` the vhosts that only records name. */
+static enum lq_status add_records(struct lq_wanted *wanted,
+                                  struct lq_diags *diags,
+                                  const struct lq_topology **list)
+{
+    const struct lq_records_input input = {
+        wanted->definitions.files, wanted->definitions.count, LQ_RECORDS_WANTED,
+        wanted->home_vhost};
+    const bool bare = !(*list)->next && lq_topology_is_empty(*list);
+    struct lq_records *const records = lq_alloc(diags->arena, sizeof(*records));
+    const enum lq_status status =
+        records ? lq_records_read(&input, diags, records) : LQ_NOMEM;
+    struct lq_array plans;
+    struct lq_map names;
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    lq_array_init(&plans, sizeof(struct lq_topology));
+    lq_map_init(&names, diags->arena);
+    for (const struct lq_topology *at = *list; at && !bare; at = at->next) {
+        list_once(*at, &names, &plans);
+    }
+    for (size_t i = 0; i < records->items.count; ++i) {
+        const char *const vhost = lq_record_at(records, i)->vhost;
+
+        if (vhost) {
+            list_once(lq_wanted_nothing(wanted, vhost), &names, &plans);
+        }
+    }
+    for (size_t i = 0; i < plans.count; ++i) {
+        struct lq_topology *const plan = (struct lq_topology *)plans.items + i;
+
+        plan->next = i + 1 < plans.count ? plan + 1 : NULL;
+        *list = plans.items;
+    }
+    wanted->records = records;
+    return bare && records->items.count == 0 && diags->error_count == 0
+               ? lq_error(diags,
+                          &(struct lq_place){.file = lq_wanted_file(wanted)},
+                          "defines nothing")
+               : LQ_OK;
+}
+
+/* `*plan` is NULL if entries have errors; the files are checked all the same.
+ */
+static enum lq_status add_definitions(struct lq_wanted *wanted,
+                                      struct lq_diags *diags,
+                                      const struct lq_topology **plan)
+{
+    const struct lq_definitions_input *const input = &wanted->definitions;
+    enum lq_status status = LQ_OK;
+
+    if (input->records && (input->count == 0 || input->from_vhost)) {
+        return lq_error(diags, NULL, "'--whole-file' %s",
+                        input->count ? "cannot be used with '--from-vhost'"
+                                     : "needs a definitions file");
+    }
+    if (input->count == 0) {
+        return LQ_OK;
+    }
+    status = lq_definitions_plan(input, *plan, diags, plan);
+    if (status == LQ_NOMEM) {
+        return status;
+    }
+    wanted->home_vhost = (*plan)->next ? "/" : (*plan)->vhost;
+    wanted->home_vhost = input->vhost ? input->vhost : wanted->home_vhost;
+    return input->records ? lq_worse(status, add_records(wanted, diags, plan))
+                          : status;
+}
+
+enum lq_status lq_wanted_plan(struct lq_wanted *wanted, struct lq_diags *diags)
+{
+    const struct lq_config *const config = wanted->config;
+    const struct lq_topology *plan = NULL;
+    struct lq_vhost *vhost = &wanted->first;
+    enum lq_status status = lq_plan_build(config->entries.items,
+                                          config->entries.count, diags, &plan);
+
+    wanted->definitions.files = config->definitions.items;
+    wanted->definitions.count = config->definitions.count;
+    plan = status == LQ_OK ? plan : NULL;
+    status = lq_worse(status, add_definitions(wanted, diags, &plan));
+    for (; status == LQ_OK && plan && vhost; plan = plan->next) {
+        struct lq_vhost *const next =
+            plan->next ? lq_alloc(diags->arena, sizeof(*next)) : NULL;
+
+        *vhost = lq_vhost_of(plan, plan->listed ? plan->vhost : NULL);
+        vhost->next = next;
+        vhost = next;
+    }
+    return status;
+}
+
+enum lq_status lq_wanted_check_vhost(const struct lq_wanted *wanted,
+                                     const char *vhost, struct lq_diags *diags)
+{
+    const struct lq_place place = {.file = lq_wanted_file(wanted)};
+    const struct lq_topology *const plan = wanted->first.plan;
+
+    if (plan->listed) {
+        return lq_error(diags, &place,
+                        "is planned for all its vhosts, but this needs one: "
+                        "choose it with '--vhost'");
+    }
+    vhost = vhost ? vhost : "/";
+    return plan->vhost && !lq_str_equal(plan->vhost, vhost)
+               ? lq_error(
+                     diags, &place,
+                     "is planned for vhost '%s', but the connection is to '%s'",
+                     plan->vhost, vhost)
+               : LQ_OK;
+}
+
+enum lq_status lq_wanted_need_entries(const struct lq_wanted *wanted,
+                                      const char *what, struct lq_diags *diags)
+{
+    const struct lq_place place = {.file = lq_wanted_file(wanted)};
+
+    return place.file
+               ? lq_error(diags, &place,
+                          "is a definitions file, but %s needs queue entries",
+                          what)
+               : LQ_OK;
+}
