@@ -36,8 +36,8 @@ static struct lq_map planned_bindings(const struct lq_topology *plan,
     struct lq_map planned;
 
     lq_map_init(&planned, arena);
-    for (size_t i = 0; i < lq_whole(plan)->binding_count; ++i) {
-        const struct lq_binding *const at = &lq_whole(plan)->bindings[i];
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        const struct lq_binding *const at = &plan->bindings[i];
 
         if (touches(about, at->source, at->destination, at->to_exchange)) {
             (void)lq_map_keep(&planned, lq_planned_binding_id(at, arena),
