@@ -1,6 +1,7 @@
 /* The results of a run. A new one is an enum value and a row of `getters`. */
 #include "api/session.h"
 
+#include "dlq/stock.h"
 #include "dlq/targets.h"
 
 /* One of the two is set. It returns -1 or NULL for an unknown result. */
@@ -33,37 +34,37 @@ static const char *first_error(const struct lilyq *run)
 
 static const char *remedy_options(const struct lilyq *run)
 {
-    return run->remedy.options;
+    return run->dlq.remedy.options;
 }
 
 static const char *remedy_policy(const struct lilyq *run)
 {
-    return run->remedy.policy;
+    return run->dlq.remedy.policy;
 }
 
 static const char *rescue_file(const struct lilyq *run)
 {
-    return run->remedy.rescue_file;
+    return run->dlq.remedy.rescue_file;
 }
 
 static int64_t rescue_count(const struct lilyq *run)
 {
-    return (int64_t)run->remedy.rescue_count;
+    return (int64_t)run->dlq.remedy.rescue_count;
 }
 
 static int64_t duplicate_count(const struct lilyq *run)
 {
-    return (int64_t)run->remedy.duplicates;
+    return (int64_t)run->dlq.remedy.duplicates;
 }
 
 static int64_t unscanned_count(const struct lilyq *run)
 {
-    return run->listed ? (int64_t)run->stocks.unscanned : -1;
+    return run->dlq.list ? (int64_t)run->dlq.list->unscanned : -1;
 }
 
 static int64_t incomplete_scan_count(const struct lilyq *run)
 {
-    return run->listed ? (int64_t)run->stocks.incomplete : -1;
+    return run->dlq.list ? (int64_t)run->dlq.list->incomplete : -1;
 }
 
 static int64_t neighbour_count(const struct lilyq *run)
@@ -78,12 +79,13 @@ static const char *rollback(const struct lilyq *run)
 
 static const char *destinations(const struct lilyq *run)
 {
-    return run->targets ? run->targets->summary : NULL;
+    return run->dlq.job.targets ? run->dlq.job.targets->summary : NULL;
 }
 
 static int64_t not_returned_count(const struct lilyq *run)
 {
-    return run->targets ? (int64_t)run->targets->not_returned : -1;
+    return run->dlq.job.targets ? (int64_t)run->dlq.job.targets->not_returned
+                                : -1;
 }
 
 static const char *definitions_file(const struct lilyq *run)
@@ -112,18 +114,17 @@ static const char *entry_files(const struct lilyq *run)
 
 static const char *copy(const struct lilyq *run)
 {
-    return run->dlq_result.copy;
+    return run->dlq.job.copy;
 }
 
 static int64_t done_before_count(const struct lilyq *run)
 {
-    return run->dlq_result.selection ? (int64_t)run->dlq_result.done_before
-                                     : -1;
+    return run->dlq.job.selection ? (int64_t)run->dlq.job.done_before : -1;
 }
 
 static int64_t no_consumer_count(const struct lilyq *run)
 {
-    return run->targets ? (int64_t)run->dlq_result.no_consumer : -1;
+    return run->dlq.job.targets ? (int64_t)run->dlq.job.no_consumer : -1;
 }
 
 static int64_t vhost_count(const struct lilyq *run)

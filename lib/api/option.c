@@ -165,11 +165,3 @@ int64_t lq_option_number(const struct lilyq *run, enum lilyq_option option)
 {
     return run->options ? run->options[option].number : 0;
 }
-
-struct lq_filters lq_option_filters(const struct lilyq *run)
-{
-    return (struct lq_filters){lq_option_text(run, LILYQ_OPTION_FROM_QUEUES),
-                               lq_option_text(run, LILYQ_OPTION_MESSAGE_IDS),
-                               lq_option_text(run, LILYQ_OPTION_HEADERS),
-                               lq_option_text(run, LILYQ_OPTION_DIGESTS)};
-}

@@ -2,7 +2,6 @@
 #ifndef LQ_API_OPTION_H
 #define LQ_API_OPTION_H
 
-#include "letter/select.h"
 #include "lilyq.h"
 
 #include <stdint.h>
@@ -14,8 +13,5 @@ const char *lq_option_text(const struct lilyq *run, enum lilyq_option option);
 
 /* The value of a number option; 0 if it is not set. */
 int64_t lq_option_number(const struct lilyq *run, enum lilyq_option option);
-
-/* The options that select messages. */
-struct lq_filters lq_option_filters(const struct lilyq *run);
 
 #endif

@@ -31,9 +31,7 @@ struct lilyq *lilyq_new(void)
 void lilyq_free(struct lilyq *run)
 {
     if (run) {
-        if (run->look) {
-            run->forget(run->look);
-        }
+
         lq_arena_free(&run->arena);
         free(run);
     }

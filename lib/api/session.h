@@ -3,11 +3,11 @@
 
 #include "api/option.h"
 #include "apply/topology.h"
+#include "dlq/result.h"
 #include "lint/lint.h"
 #include "policy/options.h"
 #include "rehearse/rehearse.h"
 #include "render/diff.h"
-#include "render/dlq.h"
 #include "render/steps.h"
 #include "vhosts/earlier.h"
 
@@ -44,18 +44,7 @@ struct lilyq {
     struct lq_lint_report lint;
     const struct lilyq_sink *sink; /* of lq_session_sink() */
     struct lilyq_sink guarded;
-    bool listed; /* there is a list of dead-letter queues to render */
-    struct lq_stock_list stocks;
-    struct lq_look *look; /* the last one; NULL: there are no letters */
-    void (*forget)(struct lq_look *look); /* set with `look`, so that only
-                                             programs with letters link them */
-    struct lq_run_remedy remedy;          /* of the last run on dead letters */
-    bool verified; /* there is a verdict on an audit to render */
-    struct lq_verdict verdict;
-    struct lilyq_dlq_report dlq_report; /* of the last run on dead letters;
-                                          zeroed when there was none */
-    const struct lq_targets *targets;   /* of that run; NULL: it has none */
-    struct lq_dlq_result dlq_result;    /* of that run */
+    struct lq_dlq_results dlq;
     const struct lq_policy_wants *migrate_policies; /* NULL: none */
     struct lq_steps_document steps; /* the same of migrate or prune */
     const char *imported;           /* what lilyq_import() wrote, or NULL */
@@ -105,10 +94,6 @@ const struct lilyq_sink *lq_session_sink(struct lilyq *run,
  */
 enum lq_status lq_session_vhost(const char *vhost, struct lq_diags *diags,
                                 const char **out) LQ_CHECK;
-
-/* Finds an entry, unless LILYQ_OPTION_DLQ names a queue: lq_dlq_describe(). */
-enum lq_status lq_session_dlq(struct lilyq *run, const char *entry,
-                              const struct lq_logical **out) LQ_CHECK;
 
 /*
  * Compares the plan, of which there must be one, with what is live, as

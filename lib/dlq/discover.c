@@ -1,5 +1,6 @@
 #include "dlq/discover.h"
 
+#include "graph/naming.h"
 #include "model/names.h"
 
 #include <stdio.h>
@@ -8,16 +9,6 @@
 const char *const lq_former_suffixes[] = {
     ".dlq",  "-dlq",         "_dlq",   ".dlq.v1",  ".dead", "-dead",
     "_dead", ".dead-letter", "_error", "_skipped", NULL};
-
-static void add_row(struct lq_array *rows, struct lq_arena *arena,
-                    const struct lq_stock *row)
-{
-    struct lq_stock *const slot = lq_array_push(rows, arena);
-
-    if (slot) {
-        *slot = *row;
-    }
-}
 
 /* The names that need no further row: those of the plan and of the rows. */
 static struct lq_map known_names(const struct lq_topology *plan,
@@ -43,23 +34,34 @@ static void add_former(struct lq_map *known, const char *name,
         const char *const copy = lq_strdup(known->arena, name);
 
         (void)lq_map_keep(known, copy, rows);
-        add_row(rows, known->arena,
-                &(struct lq_stock){.queue = copy, .former = true});
+        (void)lq_array_add(rows,
+                           &(struct lq_stock){.queue = copy, .former = true},
+                           known->arena);
     }
 }
 
 void lq_discover_planned(const struct lq_topology *plan,
+
                          const struct lq_array *former, struct lq_arena *arena,
                          struct lq_array *rows)
 {
     const char *const *const names = former->items;
     struct lq_map known = known_names(plan, rows, arena);
+    const struct lq_topology *const whole = lq_whole(plan);
+    struct lq_map left_out;
 
+    lq_map_init(&left_out, arena);
     for (size_t i = 0; i < plan->logical_count; ++i) {
-        add_row(rows, arena, &(struct lq_stock){.logical = &plan->logicals[i]});
+        (void)lq_array_add(
+            rows, &(struct lq_stock){.logical = &plan->logicals[i]}, arena);
+    }
+    for (size_t i = plan->logical_count; i < whole->logical_count; ++i) {
+        (void)lq_map_keep(&left_out, whole->logicals[i].entry->name, rows);
     }
     for (size_t i = 0; i < former->count; ++i) {
-        add_former(&known, names[i], rows);
+        if (!lq_name_origin(&left_out, names[i])) {
+            add_former(&known, names[i], rows);
+        }
     }
 }
 
@@ -85,16 +87,6 @@ void lq_discover_former(const struct lq_topology *plan,
     }
 }
 
-static void add_feeder(struct lq_stock *row, const struct lq_queue_node *node,
-                       struct lq_arena *arena)
-{
-    const char **const slot = lq_array_push(&row->fed_by, arena);
-
-    if (slot) {
-        *slot = node->queue->name;
-    }
-}
-
 static struct lq_count limit_of(const struct lq_queue_node *node,
                                 const char *argument)
 {
@@ -116,15 +108,15 @@ static void add_node(const struct lq_queue_node *node, struct lq_arena *arena,
     for (const struct lq_queue_edge *edge = node->in; edge;
          edge = edge->next_in) {
         if (edge->from != node && edge->from != last) {
-            add_feeder(&row, edge->from, arena);
+            (void)lq_array_add(&row.fed_by, &edge->from->queue->name, arena);
         }
         last = edge->from;
     }
     row.by_name = row.fed_by.count == 0;
     if (row.by_name && node->named_after) {
-        add_feeder(&row, node->named_after, arena);
+        (void)lq_array_add(&row.fed_by, &node->named_after->queue->name, arena);
     }
-    add_row(rows, arena, &row);
+    (void)lq_array_add(rows, &row, arena);
 }
 
 /* The temporary queue of a migration is counted with the queue it replaces. */

@@ -1,147 +1,191 @@
 #include "dlq/export.h"
 
 #include "base/text.h"
-#include "letter/line.h"
+#include "base/writer.h"
+#include "dlq/log.h"
+#include "dlq/read_audit.h"
 
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* How each line begins: with the queue of the letter. */
+/* How each line begins: with the entry of the message. */
 #define BEGINNING "{\"queue\":"
 
-static enum lq_status note(struct lq_export *file, const char *digest,
-                           struct lq_arena *arena)
+static enum lq_status refuse(const struct lq_log_lines *lines)
 {
-    size_t *const fresh = lq_alloc(arena, sizeof(*fresh));
-    void *held = NULL;
-    enum lq_status status = LQ_NOMEM;
-
-    if (fresh) {
-        status =
-            lq_map_add(&file->letters, lq_strdup(arena, digest), fresh, &held);
-    }
-    if (status == LQ_OK) {
-        ++*(size_t *)held;
-    }
-    return status;
-}
-
-static enum lq_status refuse(struct lq_diags *diags,
-                             const struct lq_place *place)
-{
-    return lq_error(diags, place,
+    return lq_error(lines->diags, &lines->place,
                     "must be an exported message: an export can only be added "
                     "to a file of exported messages");
 }
 
-/* Takes a whole line; the scratch arena has memory for it. */
-static enum lq_status take_line(struct lq_export *file,
-                                const struct lq_log_lines *lines,
-                                struct lq_arena *scratch)
-{
-    const struct lq_place place = {.file = lines->shown,
-                                   .line = (unsigned)lines->number};
-    struct lq_diags *const diags = lines->diags;
-    struct lq_diags unheard;
-    struct lq_letter_line line;
-    enum lq_status status = LQ_OK;
-
-    lq_diags_init(&unheard, scratch);
-    status = lq_line_read(
-        (struct lq_bytes){(const uint8_t *)lines->text, lines->length}, &place,
-        &unheard, &line);
-    if (status == LQ_INVALID || (status == LQ_OK && !line.has_message)) {
-        return refuse(diags, &place);
-    }
-    if (status == LQ_OK && *line.dead_letter_queue &&
-        !lq_str_equal(line.dead_letter_queue, file->dlq)) {
-        return LQ_OK;
-    }
-    return status == LQ_OK ? note(file, line.brief.digest, diags->arena)
-                           : status;
-}
-
 /* Removes a line that is incomplete. */
-static enum lq_status cut(const struct lq_export *file,
+static enum lq_status cut(const struct lq_log *log,
                           const struct lq_log_lines *lines)
 {
-    const struct lq_place place = {.file = lines->shown,
-                                   .line = (unsigned)lines->number};
     const size_t known = strlen(BEGINNING);
 
     if (strncmp(lines->text, BEGINNING,
                 lines->length < known ? lines->length : known) != 0) {
-        return refuse(lines->diags, &place);
+        return refuse(lines);
     }
-    lq_warning(lines->diags, &place, "the line is incomplete, and is removed");
-    return ftruncate(file->log.file, (off_t)(lines->end - lines->length))
-               ? lq_log_fail(&file->log, "write")
+    lq_warning(lines->diags, &lines->place,
+               "the line is incomplete, and is removed");
+    return ftruncate(log->file, (off_t)(lines->end - lines->length))
+               ? lq_log_fail(log, "write")
                : LQ_OK;
 }
 
-static enum lq_status read_letters(struct lq_export *file,
-                                   struct lq_log_lines *lines)
+/*
+ * Counts in `known` (size_t * by digest) how often the file has each message.
+ * Lines that name a dead-letter queue other than `dlq` do not count.
+ */
+static enum lq_status read_known(const struct lq_log *log, const char *path,
+                                 const char *dlq, struct lq_map *known)
 {
-    struct lq_arena scratch;
-    bool more = true;
+    struct lq_log_lines lines;
+    struct lq_letter_line line;
+    struct stat about;
     enum lq_status status = LQ_OK;
 
-    while (status == LQ_OK && more) {
-        status = lq_log_records_next(lines, &more);
-        lq_arena_init(&scratch);
-        if (status == LQ_OK && more) {
-            status = lines->whole ? take_line(file, lines, &scratch)
-                                  : cut(file, lines);
+    /* a device or a pipe may have no end */
+    if (fstat(log->file, &about) != 0 || !S_ISREG(about.st_mode)) {
+        return LQ_OK;
+    }
+    lq_log_lines_open(&lines, path, log->diags);
+    while (lq_log_records_next(&lines)) {
+        if (!lines.whole) {
+            lines.status = cut(log, &lines);
+        } else if (lq_log_parse(&lines, &line) || !line.has_message) {
+            lines.status =
+                lines.status == LQ_OK ? refuse(&lines) : lines.status;
+        } else if (!*line.dead_letter_queue ||
+                   lq_str_equal(line.dead_letter_queue, dlq)) {
+            size_t *count = lq_alloc(known->arena, sizeof(*count));
+
+            count =
+                count ? lq_map_keep(known,
+                                    lq_strdup(known->arena, line.brief.digest),
+                                    count)
+                      : NULL;
+            if (count) {
+                ++*count;
+            }
         }
-        lq_arena_free(&scratch);
     }
-    return status;
+    status = lq_log_lines_close(&lines);
+    return status == LQ_OK ? lq_log_end_line(log) : status;
 }
 
-/* Whether there is something to be read: a device or a pipe may have no end. */
-static bool is_file(const struct lq_export *file)
+/* Leaves out each message as often as it is `known`: a queue may have twins. */
+static enum lq_status write_lines(struct lq_look *look,
+                                  const struct lq_map *known,
+                                  const struct lilyq_sink *sink,
+                                  size_t *skipped)
 {
-    struct stat about;
+    const struct lq_logical *const logical = look->logical;
+    struct lq_arena *const arena = look->session.diags->arena;
+    const struct lq_arena_mark mark = lq_arena_mark(arena);
+    enum lq_status status = LQ_OK;
+    struct lq_writer writer;
 
-    return fstat(file->log.file, &about) == 0 && S_ISREG(about.st_mode);
+    lq_writer_init(&writer, sink);
+    for (size_t i = 0; i < lq_look_count(look) && status == LQ_OK; ++i) {
+        struct lq_letter letter;
+        struct lq_brief brief;
+        size_t *count = NULL;
+
+        status = lq_look_read(look, i, &letter);
+        if (status == LQ_OK) {
+            status = lq_brief_of(&letter, arena, &brief);
+        }
+        if (status != LQ_OK) {
+            break;
+        }
+        count = lq_map_get(known, brief.digest);
+        if (count && *count > 0) {
+            --*count;
+            ++*skipped;
+        } else {
+            lq_write_text(&writer,
+                          lq_line_exported(logical->entry->name,
+                                           logical->dead_letter_queue, &brief,
+                                           &letter.message, arena));
+        }
+        status = lq_arena_status(arena, LQ_OK);
+        lq_arena_release(arena, &mark);
+    }
+    lq_writer_fail(&writer, status);
+    return lq_writer_end(&writer);
 }
 
-enum lq_status lq_export_open(struct lq_export *file, const char *path,
-                              const char *dlq, struct lq_diags *diags)
+static enum lq_status begin(struct lq_look *look, const char *audit,
+                            struct lq_diags *diags)
 {
-    struct lq_log_lines lines = {.file = NULL};
-    enum lq_status status = lq_log_open(&file->log, path, LQ_LOG_ANY, diags);
+    const enum lq_status status = lq_look_check(look, true, diags);
 
-    file->dlq = dlq;
-    lq_map_init(&file->letters, diags->arena);
-    if (status != LQ_OK || !is_file(file)) {
-        return status;
+    return status == LQ_OK ? lq_read_audit_bodies(audit, look, "export")
+                           : status;
+}
+
+/* An export stands for all that it selects, unless its limit was reached. */
+static enum lq_status check_complete(const struct lq_look *look,
+                                     struct lq_diags *diags)
+{
+    if (!look->incomplete || look->browse.enough) {
+        return LQ_OK;
     }
-    status = lq_log_lines_open(&lines, path, diags);
+    (void)lq_error(diags, NULL,
+                   "the export has %s, and may be incomplete: others hold "
+                   "messages of queue '%s'; run it again when they are done",
+                   lq_counted(diags->arena, lq_look_count(look), "message"),
+                   look->queue.name);
+    return LQ_REFUSED;
+}
+
+enum lq_status lq_export_print(struct lq_look *look, const char *audit,
+                               const struct lilyq_sink *sink,
+                               struct lq_diags *diags)
+{
+    static const struct lq_map none;
+    size_t skipped = 0;
+    enum lq_status status = begin(look, audit, diags);
+
     if (status == LQ_OK) {
-        status = read_letters(file, &lines);
+        status = write_lines(look, &none, sink, &skipped);
     }
-    lq_log_lines_close(&lines);
-    return status == LQ_OK ? lq_log_end_line(&file->log) : status;
+    return status == LQ_OK ? check_complete(look, diags) : status;
 }
 
-enum lq_status lq_export_close(struct lq_export *file)
+static int write_log(void *log, const char *bytes, size_t length)
 {
-    const enum lq_status status =
-        file->log.file < 0 ? LQ_OK : lq_log_sync(&file->log);
-
-    lq_log_close(&file->log);
-    return status;
+    return lq_log_write(log, bytes, length) == LQ_OK ? 0 : -1;
 }
 
-bool lq_export_has(struct lq_export *file, const char *digest)
+enum lq_status lq_export_save(struct lq_look *look, const char *audit,
+                              const char *path, struct lq_diags *diags,
+                              struct lilyq_exported *out)
 {
-    size_t *const count = lq_map_get(&file->letters, digest);
+    struct lq_log log = {.file = -1};
+    const struct lilyq_sink sink = {write_log, &log};
+    struct lq_map known;
+    enum lq_status status = begin(look, audit, diags);
 
-    if (!count || *count == 0) {
-        return false;
+    *out = (struct lilyq_exported){0};
+    lq_map_init(&known, diags->arena);
+    if (status == LQ_OK) {
+        status = lq_log_open(&log, path, LQ_LOG_ANY, diags);
     }
-    --*count;
-    return true;
+    if (status == LQ_OK) {
+        status = read_known(&log, path, look->queue.name, &known);
+    }
+    if (status == LQ_OK) {
+        status = write_lines(look, &known, &sink, &out->known);
+    }
+    if (status == LQ_OK) {
+        out->added = lq_look_count(look) - out->known;
+        status = lq_log_sync(&log);
+    }
+    lq_log_close(&log);
+    return status == LQ_OK ? check_complete(look, diags) : status;
 }

@@ -25,6 +25,8 @@
 #define HANDLING_MILLIS 1000 /* of a letter by its consumer, each time */
 #define ASK_MILLIS 100 /* between two questions to the person who decides */
 
+static const struct lilyq_letters all_messages;
+
 const char *lq_job_shown(const struct lq_dlq_job *job, const char *name)
 {
     return lq_printable(job->session.diags->arena, name, strlen(name));
@@ -100,7 +102,7 @@ static enum lq_status choose(void *data, const struct lq_message *message,
                              enum lq_choice *out)
 {
     struct lq_dlq_job *const job = data;
-    const size_t limit = job->options.letters ? job->options.letters->limit : 0;
+    const size_t limit = job->options.letters->limit;
     struct lq_letter letter;
     enum lq_status status = LQ_OK;
     bool admitted = false;
@@ -218,59 +220,53 @@ static enum lq_status choose_again(void *data, const struct lq_message *message,
     return lq_arena_status(&job->scratch, slot ? LQ_OK : LQ_NOMEM);
 }
 
-/*
- * Notes a letter of the resumed run; false: it belongs to another, or was
- * moved.
- */
-static enum lq_status want_again(void *data, const char *digest, bool *out)
+static enum lq_status check_options(const struct lq_dlq_job *job)
 {
-    struct lq_dlq_job *const job = data;
-    size_t noted = 0;
-    size_t *slot = NULL;
+    struct lq_diags *const diags = job->session.diags;
+    const bool has_entry = lq_dlq_has_entry(job->logical);
 
-    *out = lq_resume_find(&job->resume, digest, &noted) &&
-           !lq_resume_is_moved(&job->resume, noted);
-    if (!*out) {
-        return LQ_OK;
+    if (!!job->selection + !!job->save_selection + !!job->options.resume > 1) {
+        return lq_error(
+            diags, NULL,
+            "use only one of '--save-selection', '--selection' and '--resume'");
     }
-    slot = lq_array_push(&job->noted, job->session.diags->arena);
-    if (!slot) {
-        return LQ_NOMEM;
+    if (job->save_selection && !job->options.dry_run) {
+        return lq_error(diags, NULL, "'--save-selection' needs '--dry-run'");
     }
-    *slot = noted;
-    return LQ_OK;
+    if (has_entry && job->to_queue) {
+        return lq_error(diags, NULL, "'--to-queue' needs '--dlq'");
+    }
+    if (job->verb == LQ_VERB_REPLAY && !has_entry && job->options.continues) {
+        return lq_error(diags, NULL,
+                        "'--continue' needs an entry, not '--dlq'");
+    }
+    return job->to_queue ? lq_queue_name_check(job->to_queue, diags) : LQ_OK;
 }
 
-/* Reads which letters are meant. */
+/* Reads which messages are meant. */
 static enum lq_status read_choice(struct lq_dlq_job *job)
 {
-    static const struct lilyq_letters all;
-    const struct lilyq_dlq_options *const options = &job->options;
     struct lq_diags *const diags = job->session.diags;
+    struct lq_filters saved = {0};
     enum lq_status status = LQ_OK;
 
     if (!lq_job_has_list(job)) {
-        status = lq_select_read(options->letters ? options->letters : &all,
-                                lq_unix_millis(), diags, &job->select);
-        return lq_worse(status,
-                        lq_select_add(&job->select, &job->filters, diags));
+        return lq_select_read(job->options.letters, &job->filters,
+                              lq_unix_millis(), diags, &job->select);
     }
     status = job->selection ? lq_selection_load(job)
-                            : lq_resume_open(&job->resume, options->resume,
+                            : lq_resume_open(&job->resume, job->options.resume,
                                              &job->run, diags);
-    if (status == LQ_OK) {
-        job->run.id =
-            job->selection ? job->selected.run.id : job->resume.past.run.id;
-        job->report->run = job->run.id;
+    if (status != LQ_OK) {
+        return status;
     }
-    if (status == LQ_OK && job->selection) {
-        const struct lq_filters saved = {.from_queues =
-                                             job->filters.from_queues};
-
-        status = lq_select_read(&all, 0, diags, &job->select);
-        status = lq_worse(status, lq_select_add(&job->select, &saved, diags));
-    }
-    return status;
+    job->run.id =
+        job->selection ? job->selected.run.id : job->resume.past.run.id;
+    job->report->run = job->run.id;
+    saved.from_queues = job->filters.from_queues;
+    return job->selection
+               ? lq_select_read(&all_messages, &saved, 0, diags, &job->select)
+               : LQ_OK;
 }
 
 /* Reads how a replay rewrites each message. */
@@ -362,8 +358,9 @@ static enum lq_status read_source(struct lq_dlq_job *job)
     job->browse.queue = &job->queue;
     job->browse.consumer = job->session.consumer;
     job->browse.until = LQ_NEVER; /* nothing is held */
-    status = lq_source_take(&job->source, &job->browse,
-                            lq_job_has_list(job) ? want_again : NULL, job);
+    status =
+        lq_source_take(&job->source, &job->browse,
+                       lq_job_has_list(job) ? &job->resume : NULL, &job->noted);
     for (size_t i = 0; i < job->browse.chosen.count && status == LQ_OK; ++i) {
         status = route_restored(job, i);
     }
@@ -429,7 +426,7 @@ static enum lq_status read_queue(struct lq_dlq_job *job)
         .requeues_some = !lq_preflight_takes_all(job),
         .choose = choose,
         .data = job,
-        .first = job->options.letters ? job->options.letters->limit : 0,
+        .first = job->options.letters->limit,
     };
     if (lq_job_has_list(job)) {
         job->sought = job->resume.past.letters.count -
@@ -868,17 +865,6 @@ static struct lilyq_dlq_report begin_report(const struct lq_dlq_job *job)
     };
 }
 
-static void begin(struct lq_dlq_job *job)
-{
-    lq_arena_init(&job->scratch);
-    /* a block that stays when a letter is done with */
-    (void)lq_alloc(&job->scratch, 1);
-    lq_array_init(&job->noted, sizeof(size_t));
-    job->began = lq_now_millis();
-    job->run = lq_run_new(job->verb, job->logical, job->session.diags->arena);
-    *job->report = begin_report(job);
-}
-
 /*
  * Follows the requeue, which may replace messages by copies. If that has
  * failed, the selection would list messages that may not be in the queue.
@@ -900,28 +886,40 @@ static enum lq_status save_selection(struct lq_dlq_job *job,
     return status;
 }
 
-/* Puts back what is left, and closes everything. */
-static enum lq_status end(struct lq_dlq_job *job)
+enum lq_status lq_dlq_job_run(struct lq_client *client, struct lq_dlq_job *job)
 {
-    const enum lq_status closed = lq_ledger_close(job->tasks.ledger);
-    const enum lq_status released =
-        job->browse.session ? lq_browse_requeue(&job->browse) : LQ_OK;
-    const enum lq_status saved = save_selection(job, released);
-
-    job->result->replaced = job->browse.rescue.copied;
-    lq_browse_close(&job->browse);
-    lq_session_close(&job->session);
-    lq_arena_free(&job->scratch);
-    job->report->millis = lq_now_millis() - job->began;
-    return closed == LQ_OK ? lq_worse(released, saved) : closed;
-}
-
-enum lq_status lq_dlq_job_run(struct lq_dlq_job *job)
-{
+    struct lq_diags *const diags = client->diags;
+    struct lq_dlq_result *const result = job->result;
+    const uint64_t began = lq_now_millis();
     enum lq_status status = LQ_OK;
-    enum lq_status ended = LQ_OK;
+    enum lq_status closed = LQ_OK;
+    enum lq_status released = LQ_OK;
 
-    begin(job);
+    lq_session_use(&job->session, client);
+    /* a restore reads no queue */
+    job->session.spend_delivery =
+        job->options.spend_delivery || job->verb == LQ_VERB_RESTORE;
+    if (!job->options.letters) {
+        job->options.letters = &all_messages;
+    }
+    if (job->verb != LQ_VERB_DISCARD) {
+        job->targets = lq_alloc(diags->arena, sizeof(*job->targets));
+        job->session.figures = true; /* for limits in bytes */
+    }
+    status = lq_arena_status(diags->arena, check_options(job));
+    if (status != LQ_OK) {
+        return status;
+    }
+    lq_arena_init(&job->scratch);
+    (void)lq_alloc(&job->scratch, 1); /* keeps one block between messages */
+    lq_array_init(&job->noted, sizeof(size_t));
+    job->run = lq_run_new(job->verb, job->logical, diags->arena);
+    job->report = &result->report;
+    result->report = begin_report(job);
+    result->targets = job->verb == LQ_VERB_REPLAY ? job->targets : NULL;
+    result->diags = diags;
+    result->first_diag = diags->items.count;
+
     status = look(job);
     if (status == LQ_OK) {
         status = lq_read_audit_search(&job->session, job->logical, &job->select,
@@ -931,9 +929,22 @@ enum lq_status lq_dlq_job_run(struct lq_dlq_job *job)
         status = decide(job);
     }
     if (job->session.refused > 0 &&
-        job->report->ending == LILYQ_DLQ_UNTOUCHED) {
-        job->report->ending = LILYQ_DLQ_REFUSED;
+        result->report.ending == LILYQ_DLQ_UNTOUCHED) {
+        result->report.ending = LILYQ_DLQ_REFUSED;
     }
-    ended = end(job);
-    return status == LQ_OK ? ended : status;
+
+    closed = lq_ledger_close(job->tasks.ledger);
+    released = job->browse.session ? lq_browse_requeue(&job->browse) : LQ_OK;
+    released = lq_worse(released, save_selection(job, released));
+    result->replaced = job->browse.rescue.copied;
+    lq_browse_close(&job->browse);
+    lq_session_close(&job->session);
+    lq_arena_free(&job->scratch);
+    result->report.millis = lq_now_millis() - began;
+    result->report.undated = job->select.undated;
+    result->end_diag = diags->items.count;
+    if (status != LQ_OK) {
+        return status;
+    }
+    return closed == LQ_OK ? released : closed;
 }

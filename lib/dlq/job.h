@@ -22,23 +22,24 @@ struct lq_dlq_job {
     enum lq_verb verb; /* the caller sets all up to `data` */
     const struct lq_logical *logical;
     struct lilyq_dlq_options options;
-    struct lq_session session; /* with what lq_session_open() needs */
-    struct lilyq_dlq_report *report;
-    struct lq_dlq_result *result; /* zeroed */
+    struct lq_session session;    /* with its `rescue_directory` */
+    struct lq_dlq_result *result; /* zeroed, but for the ending */
     struct lq_filters filters;
     const char *save_selection; /* the file that a dry run writes; or NULL */
     const char *selection; /* such a file, in place of the filters; or NULL */
     const char *origin_header; /* names each message's queue; or NULL */
     bool checks_name;          /* refuse a work queue that has no entry */
     bool no_copy;
-    bool allow_unroutable;      /* a second failure may reach no queue */
-    const char *to_queue;       /* in place of each message's origin; or NULL */
-    bool allow_refused;         /* the consumer does not use Lily */
-    uint64_t canary_millis;     /* 0: as long as the retries take */
-    struct lq_targets *targets; /* zeroed; NULL for a discard */
+    bool allow_unroutable;  /* a second failure may reach no queue */
+    const char *to_queue;   /* in place of each message's origin; or NULL */
+    bool allow_refused;     /* the consumer does not use Lily */
+    uint64_t canary_millis; /* 0: as long as the retries take */
+
     enum lq_status (*before_consent)(void *data); /* lets warnings be shown */
     void *data;
     /* Set by the run, unless noted. */
+    struct lilyq_dlq_report *report;    /* of `result` */
+    struct lq_targets *targets;         /* NULL for a discard */
     const struct lq_queue_graph *graph; /* without an entry; may be NULL */
     size_t lookalikes; /* left out of a resumed run: see is_lookalike() */
     struct lq_select select;
@@ -59,7 +60,6 @@ struct lq_dlq_job {
     size_t worn;           /* letters that were replayed too often */
     size_t named;          /* letters that get the same event id */
     uint64_t most_replays; /* of any chosen message */
-    uint64_t began;
 };
 
 /*
@@ -67,7 +67,8 @@ struct lq_dlq_job {
  * it went well; LQ_REFUSED when it says why not; otherwise it failed:
  * LQ_INVALID (an option), LQ_IO, LQ_LOST, LQ_NOMEM.
  */
-enum lq_status lq_dlq_job_run(struct lq_dlq_job *job) LQ_CHECK;
+enum lq_status lq_dlq_job_run(struct lq_client *client,
+                              struct lq_dlq_job *job) LQ_CHECK;
 
 /* Whether a journal or a selection lists the messages to act on. */
 static inline bool lq_job_has_list(const struct lq_dlq_job *job)

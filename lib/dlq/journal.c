@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/sha256.h"
 #include "base/text.h"
+#include "letter/digest.h"
 #include "letter/line.h"
 #include "json/dump.h"
 #include "json/parse.h"
@@ -186,14 +187,6 @@ enum lq_status lq_journal_sync(struct lq_journal *journal)
     return status == LQ_OK ? lq_log_sync(&journal->log) : status;
 }
 
-/* A journal that is being read. */
-struct journal_reading {
-    struct lq_log_lines lines;
-    struct lq_diags *diags;
-    struct lq_arena scratch; /* of one line */
-    struct lq_past *past;
-};
-
 /* The text of a member; "" when it is null, NULL when there is none. */
 static const char *text_of(const json_t *line, const char *key)
 {
@@ -213,13 +206,14 @@ static size_t count_of(const json_t *line, const char *key)
                : 0;
 }
 
-static bool take_run(struct journal_reading *reading, const json_t *line)
+static bool take_run(struct lq_past *past, const json_t *line,
+                     struct lq_arena *arena)
 {
     const char *const format = text_of(line, "format");
 
     if (!format ||
-        !lq_str_equal(format, reading->past->is_selection ? LQ_SELECTION_FORMAT
-                                                          : FORMAT) ||
+        !lq_str_equal(format,
+                      past->is_selection ? LQ_SELECTION_FORMAT : FORMAT) ||
         count_of(line, "format_version") != FORMAT_VERSION) {
         return false;
     }
@@ -229,24 +223,17 @@ static bool take_run(struct journal_reading *reading, const json_t *line)
         if (!text || (!*text && !members[i].may_be_null)) {
             return false;
         }
-        *member_of(&reading->past->run, i) =
-            *text ? lq_strdup(reading->diags->arena, text) : NULL;
+        *member_of(&past->run, i) = *text ? lq_strdup(arena, text) : NULL;
     }
-    reading->past->header =
-        lq_json_keep(json_deep_copy(line), reading->diags->arena);
+    past->header = lq_json_keep(json_deep_copy(line), arena);
     return true;
 }
 
-static bool is_digest(const char *text)
+static bool take_letter(struct lq_past *past, const json_t *line,
+                        struct lq_arena *arena)
 {
-    return strlen(text) == LQ_SHA256_TEXT - 1 &&
-           strspn(text, "0123456789abcdef") == LQ_SHA256_TEXT - 1;
-}
 
-static bool take_letter(struct journal_reading *reading, const json_t *line)
-{
-    struct lq_arena *const arena = reading->diags->arena;
-    struct lq_array *const letters = &reading->past->letters;
+    struct lq_array *const letters = &past->letters;
     const char *const event_id = text_of(line, "event_id");
     const char *const reason = text_of(line, "reason");
     const char *const digest = text_of(line, "digest");
@@ -254,7 +241,7 @@ static bool take_letter(struct journal_reading *reading, const json_t *line)
     struct lq_past_letter *letter = NULL;
 
     if (!event_id || !reason || !digest ||
-        (reading->past->is_selection && !is_digest(digest)) ||
+        (past->is_selection && !lq_is_digest(digest)) ||
         count_of(line, "letter") != letters->count + 1) {
         return false;
     }
@@ -269,19 +256,19 @@ static bool take_letter(struct journal_reading *reading, const json_t *line)
     return true;
 }
 
-static bool take_fate(struct journal_reading *reading, const json_t *line)
+static bool take_fate(struct lq_past *past, const json_t *line)
 {
     const char *const word = text_of(line, "fate");
     const size_t first = count_of(line, "first");
     const size_t last = count_of(line, "last");
-    struct lq_past_letter *const letters = reading->past->letters.items;
+    struct lq_past_letter *const letters = past->letters.items;
     size_t fate = 0;
 
     while (word && fate < FATE_COUNT && !lq_str_equal(word, words[fate])) {
         ++fate;
     }
     if (!word || fate == FATE_COUNT || first == 0 || first > last ||
-        last > reading->past->letters.count) {
+        last > past->letters.count) {
         return false;
     }
     for (size_t i = first - 1; i < last; ++i) {
@@ -297,95 +284,53 @@ static bool take_fate(struct journal_reading *reading, const json_t *line)
     return true;
 }
 
-static bool take_line(struct journal_reading *reading, const json_t *line)
+static enum lq_status reject_line(const struct lq_log_lines *lines,
+                                  const struct lq_past *past)
 {
-    if (reading->past->end == 0) {
-        return take_run(reading, line);
-    }
-    return json_object_get(line, "fate") && !reading->past->is_selection
-               ? take_fate(reading, line)
-               : take_letter(reading, line);
-}
+    const struct lq_place place = {.file = lines->place.file,
+                                   .line = (unsigned)lines->number};
+    const bool first = past->end == 0;
 
-static enum lq_status reject_line(const struct journal_reading *reading)
-{
-    const struct lq_place place = {.file = reading->lines.shown,
-                                   .line = (unsigned)reading->lines.number};
-    const bool first = reading->past->end == 0;
-
-    if (reading->past->is_selection) {
+    if (past->is_selection) {
         return lq_error(
-            reading->diags, &place,
+            lines->diags, &place,
             first ? "not a selection: '--dry-run --save-selection' writes one"
                   : "expected message %zu of the selection, with its digest",
-            reading->past->letters.count + 1);
+            past->letters.count + 1);
     }
-    return lq_error(reading->diags, NULL,
+    return lq_error(lines->diags, NULL,
                     first ? "'%s' is no journal of a run"
                           : "'%s' is damaged in line %" PRIu64,
-                    reading->lines.shown, reading->lines.number);
+                    place.file, lines->number);
 }
 
-static enum lq_status read_line(struct journal_reading *reading)
+enum lq_status lq_journal_read(const char *path, bool is_selection,
+                               struct lq_diags *diags, struct lq_past *out)
 {
-    const struct lq_arena_mark mark = lq_arena_mark(&reading->scratch);
-    const json_t *const line = lq_json_try(
-        reading->lines.text, reading->lines.length, 0, &reading->scratch);
-    enum lq_status status = lq_arena_status(&reading->scratch, LQ_OK);
-
-    if (status == LQ_OK && !take_line(reading, line)) {
-        status = reject_line(reading);
-    }
-    lq_arena_release(&reading->scratch, &mark);
-    return lq_arena_status(reading->diags->arena, status);
-}
-
-static enum lq_status read_lines(struct journal_reading *reading)
-{
-    bool more = true;
-    enum lq_status status = LQ_OK;
-
-    while (status == LQ_OK) {
-        status = lq_log_records_next(&reading->lines, &more);
-        if (status != LQ_OK || !more || !reading->lines.whole) {
-            break;
-        }
-        status = read_line(reading);
-        reading->past->end = reading->lines.end;
-    }
-    return status == LQ_OK && reading->past->end == 0 ? reject_line(reading)
-                                                      : status;
-}
-
-static enum lq_status read_file(const char *path, bool is_selection,
-                                struct lq_diags *diags, struct lq_past *out)
-{
-    struct journal_reading reading = {.diags = diags, .past = out};
+    struct lq_log_lines lines;
+    bool good = true;
     enum lq_status status = LQ_OK;
 
     *out = (struct lq_past){.is_selection = is_selection};
     lq_array_init(&out->letters, sizeof(struct lq_past_letter));
-    lq_arena_init(&reading.scratch);
-    status = lq_log_lines_open(&reading.lines, path, diags);
-    if (status == LQ_OK) {
-        status = read_lines(&reading);
+    lq_log_lines_open(&lines, path, diags);
+    while (good && lq_log_records_next(&lines) && lines.whole) {
+        const json_t *const line =
+            lq_json_try(lines.text, lines.length, 0, &lines.scratch);
+
+        if (out->end == 0) {
+            good = take_run(out, line, diags->arena);
+        } else if (json_object_get(line, "fate") && !is_selection) {
+            good = take_fate(out, line);
+        } else {
+            good = take_letter(out, line, diags->arena);
+        }
+        out->end = good ? lines.end : out->end;
     }
-    lq_log_lines_close(&reading.lines);
-    lq_arena_free(&reading.scratch);
-    return status;
-}
-
-enum lq_status lq_journal_read(const char *path, struct lq_diags *diags,
-                               struct lq_past *out)
-{
-    return read_file(path, false, diags, out);
-}
-
-enum lq_status lq_journal_read_selection(const char *path,
-                                         struct lq_diags *diags,
-                                         struct lq_past *out)
-{
-    return read_file(path, true, diags, out);
+    status = lq_log_lines_close(&lines);
+    return status == LQ_OK && (!good || out->end == 0)
+               ? reject_line(&lines, out)
+               : status;
 }
 
 enum lq_status lq_journal_resume(struct lq_journal *journal, const char *path,

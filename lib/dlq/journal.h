@@ -93,17 +93,13 @@ struct lq_past {
 };
 
 /*
- * Reads a journal, but not the messages in it. LQ_OK; LQ_INVALID, with an
- * error, when the file is no journal or is damaged; LQ_IO with an error;
- * LQ_NOMEM.
+ * Reads a journal or a saved selection, but not the messages in it. LQ_OK;
+ * LQ_INVALID, with an error, when the file is no journal or is damaged; LQ_IO
+ * with an error; LQ_NOMEM.
  */
-enum lq_status lq_journal_read(const char *path, struct lq_diags *diags,
+enum lq_status lq_journal_read(const char *path, bool is_selection,
+                               struct lq_diags *diags,
                                struct lq_past *out) LQ_CHECK;
-
-/* The same for a saved selection. */
-enum lq_status lq_journal_read_selection(const char *path,
-                                         struct lq_diags *diags,
-                                         struct lq_past *out) LQ_CHECK;
 
 static inline const struct lq_past_letter *
 lq_past_letter(const struct lq_past *past, size_t index)

@@ -71,7 +71,7 @@ enum lq_status lq_log_open(struct lq_log *log, const char *path,
 
     *log = (struct lq_log){
         .diags = diags,
-        .shown = lq_printable(diags->arena, path, strlen(path)),
+        .shown = lq_shown(diags->arena, path),
     };
     log->file =
         open(path, flags[start] | O_RDWR | O_APPEND | O_CLOEXEC, OWNER_ONLY);
@@ -143,47 +143,48 @@ enum lq_status lq_log_sync(const struct lq_log *log)
                : LQ_OK;
 }
 
-enum lq_status lq_log_lines_open(struct lq_log_lines *lines, const char *path,
-                                 struct lq_diags *diags)
+void lq_log_lines_open(struct lq_log_lines *lines, const char *path,
+                       struct lq_diags *diags)
 {
-    *lines = (struct lq_log_lines){
-        .file = fopen(path, "re"),
-        .limit = LQ_LINE_MAX_BYTES,
-        .diags = diags,
-    };
-    const int reason = errno;
-
-    lines->shown = lq_printable(diags->arena, path, strlen(path));
-    errno = reason;
-    return lines->file ? lq_arena_status(diags->arena, LQ_OK)
-                       : fail(diags, "read", lines->shown);
+    *lines = (struct lq_log_lines){.diags = diags,
+                                   .place.file = lq_shown(diags->arena, path),
+                                   .limit = LQ_LINE_MAX_BYTES};
+    lq_arena_init(&lines->scratch);
+    lines->file = fopen(path, "re");
+    lines->status = lines->file ? LQ_OK : fail(diags, "read", path);
 }
 
-void lq_log_lines_close(struct lq_log_lines *lines)
+static enum lq_status status_of(const struct lq_log_lines *lines)
+{
+    return lq_arena_status(lines->diags->arena,
+                           lq_arena_status(&lines->scratch, lines->status));
+}
+
+enum lq_status lq_log_lines_close(struct lq_log_lines *lines)
 {
     if (lines->file) {
         (void)fclose(lines->file);
     }
     free(lines->text);
-    *lines = (struct lq_log_lines){.file = NULL};
+    lq_arena_free(&lines->scratch);
+    return status_of(lines);
 }
 
 /* Makes room for a longer line, up to the limit and a NUL. */
 static enum lq_status grow(struct lq_log_lines *lines)
 {
-    const struct lq_place place = {.file = lines->shown,
-                                   .line = (unsigned)lines->number + 1};
+
     const size_t doubled = lines->room > 0 ? 2 * lines->room : BUFSIZ;
     const size_t room = doubled < lines->limit ? doubled : lines->limit + 1;
     char *text = NULL;
 
     if (lines->room > lines->limit) {
-        return lq_error(lines->diags, &place, "line must be at most %zu MiB",
-                        lines->limit >> 20);
+        return lq_error(lines->diags, &lines->place,
+                        "line must be at most %zu MiB", lines->limit >> 20);
     }
     /* only at the start: a power failure can leave zeros later in a file */
     if (lines->room > 0 && lines->number == 0 && lines->text[0] == '\0') {
-        return lq_error(lines->diags, &place,
+        return lq_error(lines->diags, &lines->place,
                         "file must be text, but begins with a NUL byte");
     }
     text = realloc(lines->text, room);
@@ -236,31 +237,21 @@ static int next_byte(struct lq_log_lines *lines)
     return byte;
 }
 
-static void end_line(struct lq_log_lines *lines, size_t length, bool whole)
-{
-    if (lines->number++ == 0) {
-        lines->end = lines->decoder.encoding.mark_bytes;
-    }
-    lines->end += length + whole;
-    lines->whole = whole;
-    lines->length =
-        length - (whole && length > 0 && lines->text[length - 1] == '\r');
-    lines->text[lines->length] = '\0';
-}
-
 /* getline() has no limit, and fgets() cannot tell a NUL from the end. */
-enum lq_status lq_log_lines_next(struct lq_log_lines *lines, bool *more)
+bool lq_log_lines_next(struct lq_log_lines *lines)
 {
     size_t length = 0;
     int byte = 0;
 
-    *more = false;
+    if (status_of(lines) != LQ_OK) {
+        return false;
+    }
+    lq_arena_free(&lines->scratch);
+    lines->place.line = (unsigned)lines->number + 1;
     for (;; lines->text[length++] = (char)byte) {
-        const enum lq_status status =
-            length < lines->room ? LQ_OK : grow(lines);
-
-        if (status != LQ_OK) {
-            return status;
+        lines->status = length < lines->room ? LQ_OK : grow(lines);
+        if (lines->status != LQ_OK) {
+            return false;
         }
         byte = next_byte(lines);
         if (byte == EOF || byte == '\n') {
@@ -268,13 +259,21 @@ enum lq_status lq_log_lines_next(struct lq_log_lines *lines, bool *more)
         }
     }
     if (ferror(lines->file)) {
-        return fail(lines->diags, "read", lines->shown);
+        lines->status = fail(lines->diags, "read", lines->place.file);
+        return false;
     }
-    *more = length > 0 || byte == '\n';
-    if (*more) {
-        end_line(lines, length, byte == '\n');
+    if (length == 0 && byte == EOF) {
+        return false;
     }
-    return LQ_OK;
+    if (lines->number++ == 0) {
+        lines->end = lines->decoder.encoding.mark_bytes;
+    }
+    lines->whole = byte == '\n';
+    lines->end += length + lines->whole;
+    lines->length = length - (lines->whole && length > 0 &&
+                              lines->text[length - 1] == '\r');
+    lines->text[lines->length] = '\0';
+    return true;
 }
 
 /* Turns a byte order mark into white space, so that offsets stay valid. */
@@ -282,30 +281,41 @@ static bool is_blank(struct lq_log_lines *lines)
 {
     static const char mark[] = "\xef\xbb\xbf";
 
-    if (strncmp(lines->text, mark, strlen(mark)) == 0) {
+    if (lq_has_prefix(lines->text, mark)) {
         memset(lines->text, ' ', strlen(mark));
     }
     return strspn(lines->text, " \t\r") == lines->length;
 }
 
-enum lq_status lq_log_records_next(struct lq_log_lines *lines, bool *more)
+bool lq_log_records_next(struct lq_log_lines *lines)
 {
-    struct lq_arena scratch;
-    const json_t *value = NULL;
-    enum lq_status status = LQ_OK;
-
     do {
-        status = lq_log_lines_next(lines, more);
-    } while (status == LQ_OK && *more && is_blank(lines));
-    if (status != LQ_OK || !*more || lines->whole) {
-        return status;
+        if (!lq_log_lines_next(lines)) {
+            return false;
+        }
+    } while (is_blank(lines));
+    if (!lines->whole) {
+        const json_t *const value =
+            lq_json_try(lines->text, lines->length,
+                        LQ_JSON_EXACT | LQ_JSON_BINARY, &lines->scratch);
+
+        lines->whole = json_is_object(value);
     }
-    lq_arena_init(&scratch);
-    value = lq_json_try(lines->text, lines->length,
-                        LQ_JSON_EXACT | LQ_JSON_BINARY, &scratch);
-    lines->whole = json_is_object(value);
-    lq_arena_free(&scratch);
-    return lq_arena_status(&scratch, LQ_OK);
+    return !lines->scratch.failed;
+}
+
+const char *lq_log_parse(struct lq_log_lines *lines, struct lq_letter_line *out)
+{
+    const struct lq_bytes text = {(const uint8_t *)lines->text, lines->length};
+    struct lq_diags own;
+
+    lq_diags_init(&own, &lines->scratch);
+    if (lq_line_read(text, NULL, &own, out) == LQ_NOMEM) {
+        lines->status = LQ_NOMEM;
+        *out = (struct lq_letter_line){.queue = "", .dead_letter_queue = ""};
+        return NULL;
+    }
+    return own.items.count > 0 ? lq_diags_at(&own, 0)->text : NULL;
 }
 
 enum lq_status lq_log_end_line(const struct lq_log *log)

@@ -4,6 +4,7 @@
 
 #include "base/diag.h"
 #include "base/encoding.h"
+#include "letter/line.h"
 #include "json/parse.h"
 
 #include <stdbool.h>
@@ -53,12 +54,17 @@ enum lq_status lq_log_fail(const struct lq_log *log, const char *what);
 #define LQ_LINE_MAX_BYTES LQ_JSON_MAX_BYTES
 #define LQ_AUDIT_LINE_MAX_BYTES ((size_t)16 * 1024 * 1024)
 
-/* A file of lines that is read from its beginning, in any encoding. */
+/*
+ * A file of lines that is read from its beginning, in any encoding. It stops at
+ * the first failure, which the caller may set too.
+ */
 struct lq_log_lines {
     FILE *file;
-    const char *shown;
     struct lq_diags *diags;
-    char *text; /* the line, without its end, and a NUL */
+    enum lq_status status;
+    struct lq_place place;   /* of the line */
+    struct lq_arena scratch; /* freed with each line */
+    char *text;              /* the line, without its end, and a NUL */
     size_t length;
     size_t room;
     size_t limit;    /* bytes of a line; may be lowered after opening */
@@ -70,25 +76,31 @@ struct lq_log_lines {
     size_t decoded_count;
 };
 
-/* LQ_OK, LQ_IO with an error, or LQ_NOMEM. Close it in any case. */
-enum lq_status lq_log_lines_open(struct lq_log_lines *lines, const char *path,
-                                 struct lq_diags *diags) LQ_CHECK;
-
-void lq_log_lines_close(struct lq_log_lines *lines);
+/* Close it in any case. */
+void lq_log_lines_open(struct lq_log_lines *lines, const char *path,
+                       struct lq_diags *diags);
 
 /*
- * Reads the next line; `*more` is false at the end. The same returns, and
- * LQ_INVALID with an error for a line over the limit.
+ * Returns the first failure: LQ_NOMEM; with an error, LQ_IO, or LQ_INVALID for
+ * a line over the limit; or the caller's. Else LQ_OK.
  */
-enum lq_status lq_log_lines_next(struct lq_log_lines *lines,
-                                 bool *more) LQ_CHECK;
+enum lq_status lq_log_lines_close(struct lq_log_lines *lines) LQ_CHECK;
+
+/* Reads the next line; false at the end, or after a failure. */
+bool lq_log_lines_next(struct lq_log_lines *lines);
 
 /*
  * The same for a file of JSON objects that people may have edited: skips blank
  * lines and a byte order mark, and a complete object is `whole` without an end.
  */
-enum lq_status lq_log_records_next(struct lq_log_lines *lines,
-                                   bool *more) LQ_CHECK;
+bool lq_log_records_next(struct lq_log_lines *lines);
+
+/*
+ * Reads the line as lq_line_read() does, into `scratch`. Returns what is wrong
+ * with it, or NULL. When out of memory, `out` has no message and no queue.
+ */
+const char *lq_log_parse(struct lq_log_lines *lines,
+                         struct lq_letter_line *out);
 
 /* Ends the file's last line, unless it has an end. As lq_log_write(). */
 enum lq_status lq_log_end_line(const struct lq_log *log) LQ_CHECK;

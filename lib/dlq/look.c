@@ -1,7 +1,9 @@
 #include "dlq/look.h"
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "dlq/queue.h"
+#include "dlq/read_audit.h"
 #include "dlq/reading.h"
 #include "dlq/work_queue.h"
 #include "letter/replay.h"
@@ -187,7 +189,7 @@ static enum lq_status look_at_first(struct lq_look *look, bool busy)
 
     if (status == LQ_OK && look->browse.rescue.at_tail && !look->scans &&
         look->examined == lq_look_count(look)) {
-        lq_look_close(look);
+        lq_browse_close(&look->browse);
         look->select = unused;
         status = look_into(look, busy);
     }
@@ -214,32 +216,106 @@ enum lq_status lq_look_at(struct lq_look *look)
     return status;
 }
 
-enum lq_status lq_look_run(struct lq_look *look)
+static void close_browse(void *browse)
 {
-    enum lq_status status = lq_session_open(&look->session);
+    lq_browse_close(browse);
+}
+
+/* Connects, checks the queue, and reads it unless `check` is "only". */
+static enum lq_status visit(struct lq_look *look, const char *check)
+{
+    struct lq_session *const session = &look->session;
+    const bool checks_only = check && lq_str_equal(check, "only");
+    enum lq_status status = lq_session_open(session);
 
     if (status == LQ_OK) {
-        status = lq_dlq_check_migration(&look->session, look->logical);
+        status = lq_dlq_check_migration(session, look->logical);
     }
     if (status == LQ_OK && !lq_dlq_has_entry(look->logical)) {
-        status = lq_routing_open(&look->session);
-        look->graph = look->session.graph;
+        status = lq_routing_open(session);
+        look->graph = session->graph;
+        if (status == LQ_OK && check) {
+            status = lq_work_queue_refuse(session, look->graph,
+                                          look->logical->dead_letter_queue,
+                                          checks_only);
+        }
     }
-    if (status == LQ_OK && look->checks_name) {
-        status = lq_work_queue_refuse(&look->session, look->graph,
-                                      look->logical->dead_letter_queue,
-                                      look->checks_only);
-    }
-    if (status == LQ_OK && !look->checks_only) {
+    if (status == LQ_OK && !checks_only) {
         status = lq_look_at(look);
     }
-    lq_session_close(&look->session);
+    lq_session_close(session);
     return status;
 }
 
-void lq_look_close(struct lq_look *look)
+enum lq_status lq_dlq_look(struct lq_client *client,
+                           const struct lq_look_job *job,
+                           struct lq_dlq_results *results,
+                           struct lilyq_look *out)
 {
-    lq_browse_close(&look->browse);
+    struct lq_arena *const arena = client->diags->arena;
+    struct lq_look *const look = lq_alloc(arena, sizeof(*look));
+    enum lq_status status = LQ_OK;
+
+    if (!look || !lq_arena_defer(arena, close_browse, &look->browse)) {
+        return LQ_NOMEM;
+    }
+    look->logical = job->logical;
+    look->origin_header = job->origin_header;
+    look->limit = job->options->letters.limit;
+    look->bodiless = job->options->without_bodies;
+    look->session.rescue_directory = job->rescue_directory;
+    look->session.spend_delivery = job->options->spend_delivery;
+    lq_session_use(&look->session, client);
+    status = lq_select_read(&job->options->letters, &job->filters,
+                            lq_unix_millis(), client->diags, &look->select);
+    if (status != LQ_OK) {
+        return status;
+    }
+    status = visit(look, job->check);
+    results->remedy = lq_session_remedy(&look->session);
+    *out = (struct lilyq_look){
+        .source = look->session.address ? look->session.address : "",
+        .vhost = lq_shown(arena, client->vhost),
+        .dead_letter_queue = lq_shown(arena, look->logical->dead_letter_queue),
+        .ready = look->queue.stats.ready,
+        .looked = look->browse.looked,
+        .chosen = lq_look_count(look),
+        .refused = look->refused,
+        .undated = look->select.undated,
+        .deleted = look->browse.rescue.deleted,
+        .declined = look->session.refused > 0,
+    };
+    if (status == LQ_OK) {
+        status = lq_read_audit_search(&look->session, look->logical,
+                                      &look->select, job->audit);
+    }
+    if (status == LQ_OK) {
+        results->look = look;
+    } else {
+        lq_browse_close(&look->browse);
+    }
+    return status;
+}
+
+void lq_look_forget(struct lq_dlq_results *results)
+{
+    if (results->look) {
+        lq_browse_close(&results->look->browse);
+    }
+    results->look = NULL;
+    results->remedy = (struct lq_run_remedy){0};
+}
+
+enum lq_status lq_look_check(const struct lq_look *look, bool bodies,
+                             struct lq_diags *diags)
+{
+    if (!look) {
+        return lq_error(diags, NULL, "no messages were read");
+    }
+    return bodies && look->bodiless
+               ? lq_error(diags, NULL,
+                          "the bodies of the messages were not kept")
+               : LQ_OK;
 }
 
 enum lq_status lq_look_read(struct lq_look *look, size_t index,

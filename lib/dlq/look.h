@@ -2,6 +2,7 @@
 #ifndef LQ_DLQ_LOOK_H
 #define LQ_DLQ_LOOK_H
 
+#include "dlq/result.h"
 #include "dlq/routing.h"
 #include "letter/admission.h"
 #include "letter/letter.h"
@@ -16,8 +17,6 @@ struct lq_look {
     struct lq_select select;
     const char *origin_header; /* for lq_origin_use_header() */
 
-    bool checks_name;        /* refuse a work queue */
-    bool checks_only;        /* and then read nothing */
     bool bodiless;           /* keep no bodies, but their lengths */
     bool scans;              /* a look that is repeated, and may be left out */
     struct lq_count unacked; /* of a classic queue, if the caller knows them */
@@ -33,22 +32,41 @@ struct lq_look {
     size_t refused;          /* chosen ones that would be refused again */
 };
 
-/*
- * Connects, chooses letters from the first one on, puts all of them back and
- * hangs up; what was chosen can still be read. The status of lq_session_open(),
- * lq_dlq_open() or lq_browse_collect(). The caller ends with lq_look_close() in
- * any case.
- */
-enum lq_status lq_look_run(struct lq_look *look) LQ_CHECK;
+/* What 'dlq show' and 'dlq export' ask for. */
+struct lq_look_job {
+    const struct lq_logical *logical;
+    const struct lilyq_look_options *options;
+    struct lq_filters filters;
+    const char *origin_header;
+    const char *check; /* LILYQ_OPTION_CHECK_DLQ */
+    const char *audit; /* records a search of the bodies; may be NULL */
+    const char *rescue_directory;
+};
 
 /*
- * The same at a session that is open, and stays so. It has the lock of the
- * queue then, if nobody else has.
+ * Connects, chooses messages from the first one on, puts all of them back and
+ * disconnects. Sets the `remedy` of the results and, with LQ_OK, their `look`,
+ * which the arena closes. The status of lq_select_read(), lq_session_open(),
+ * lq_dlq_open(), lq_browse_collect() or lq_read_audit_search().
+ */
+enum lq_status lq_dlq_look(struct lq_client *client,
+                           const struct lq_look_job *job,
+                           struct lq_dlq_results *results,
+                           struct lilyq_look *out) LQ_CHECK;
+
+/* Closes the `look` of the results, if any, and clears it and the `remedy`. */
+void lq_look_forget(struct lq_dlq_results *results);
+
+/* LQ_INVALID, with an error, if `look` is NULL or lacks `bodies` that are
+ * needed. */
+enum lq_status lq_look_check(const struct lq_look *look, bool bodies,
+                             struct lq_diags *diags) LQ_CHECK;
+
+/*
+ * Chooses messages at a session that is open, and stays so. It has the lock of
+ * the queue then, if nobody else has. The caller ends with lq_browse_close().
  */
 enum lq_status lq_look_at(struct lq_look *look) LQ_CHECK;
-
-/* Forgets the letters. */
-void lq_look_close(struct lq_look *look);
 
 static inline size_t lq_look_count(const struct lq_look *look)
 {

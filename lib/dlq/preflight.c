@@ -383,7 +383,7 @@ static enum lq_status verdict(const struct lq_dlq_job *job)
 static enum lq_status refuse_unreturned(struct lq_dlq_job *job)
 {
     const struct lq_target_queue *const left = job->targets->first;
-    const size_t limit = job->options.letters ? job->options.letters->limit : 0;
+    const size_t limit = job->options.letters->limit;
     struct lq_target_queue likely = {
         .node = lq_routing_guess(job->graph, job->queue.name),
         .messages =
@@ -451,10 +451,9 @@ enum lq_status lq_preflight(struct lq_dlq_job *job)
 /* How many messages will match; 0 if only reading them shows that. */
 static size_t predict_count(const struct lq_dlq_job *job)
 {
-    static const struct lilyq_letters all;
+
     static const struct lq_filters none;
-    const struct lilyq_letters *const asked =
-        job->options.letters ? job->options.letters : &all;
+    const struct lilyq_letters *const asked = job->options.letters;
     const size_t ready = (size_t)job->queue.stats.ready;
 
     if (lq_job_has_list(job) || job->options.skip_refused || asked->event_ids ||

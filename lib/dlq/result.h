@@ -1,8 +1,11 @@
-/* Results of a run on dead letters that struct lilyq_dlq_report lacks. */
+/* What the commands on dead letters leave behind, to be rendered or asked for.
+ */
 #ifndef LQ_DLQ_RESULT_H
 #define LQ_DLQ_RESULT_H
 
 #include "base/diag.h"
+#include "dlq/verify.h"
+#include "transfer/session.h"
 
 #include <stddef.h>
 
@@ -12,8 +15,14 @@ struct lq_reason_count {
     size_t messages;
 };
 
-/* Texts are printable. */
+struct lq_look;
+struct lq_stock_list;
+struct lq_targets;
+
+/* Of a replay, discard or restore. Texts are printable. */
 struct lq_dlq_result {
+    struct lilyq_dlq_report report;   /* its `run` is NULL if none began */
+    const struct lq_targets *targets; /* of a replay; else NULL */
     const char *copy;        /* the file with a replay's messages; or NULL */
     const char *selection;   /* the file that was saved or given; or NULL */
     size_t selected;         /* messages in that file */
@@ -26,6 +35,15 @@ struct lq_dlq_result {
     const struct lq_diags *diags;
     size_t first_diag;
     size_t end_diag;
+};
+
+/* The last result of each command, in the arena. Zeroed at first. */
+struct lq_dlq_results {
+    const struct lq_stock_list *list; /* or NULL */
+    struct lq_look *look;             /* or NULL */
+    struct lq_dlq_result job;
+    struct lq_verdict verdict;
+    struct lq_run_remedy remedy; /* of the last command that read a queue */
 };
 
 #endif

@@ -127,7 +127,7 @@ enum lq_status lq_resume_index(struct lq_resume *resume, struct lq_arena *arena)
 enum lq_status lq_resume_open(struct lq_resume *resume, const char *path,
                               const struct lq_run *run, struct lq_diags *diags)
 {
-    enum lq_status status = lq_journal_read(path, diags, &resume->past);
+    enum lq_status status = lq_journal_read(path, false, diags, &resume->past);
 
     if (status == LQ_OK) {
         status = lq_resume_check_run(&resume->past, run, path, diags);

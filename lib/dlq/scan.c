@@ -157,7 +157,7 @@ static enum lq_status read_queue(struct lq_look *look, struct lq_array *errors,
             session->graph = NULL;
         }
     }
-    lq_look_close(look);
+    lq_browse_close(&look->browse);
     return status == LQ_OK ? lq_session_unlock(session) : status;
 }
 

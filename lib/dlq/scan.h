@@ -26,7 +26,7 @@ struct lq_stock_list;
  * Gives each row that has messages its `scan`. Of `look`, the caller sets the
  * limit, and what lq_session_open() needs; the session is closed again. A queue
  * that is refused, or whose read fails, does not stop the others; with
- * `partial`, a refusal is only a warning. The status of lq_look_run()
+ * `partial`, a refusal is only a warning. The status of lq_look_at()
  * otherwise.
  */
 enum lq_status lq_scan_all(struct lq_look *look, struct lq_stock_list *list,

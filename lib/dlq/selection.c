@@ -157,10 +157,9 @@ static bool is_replaceable(const char *path)
     }
     lq_arena_init(&scratch);
     lq_diags_init(&ignored, &scratch);
-    is_selection =
-        S_ISREG(file.st_mode) &&
-        (file.st_size == 0 ||
-         lq_journal_read_selection(path, &ignored, &earlier) == LQ_OK);
+    is_selection = S_ISREG(file.st_mode) &&
+                   (file.st_size == 0 ||
+                    lq_journal_read(path, true, &ignored, &earlier) == LQ_OK);
     lq_arena_free(&scratch);
     return is_selection;
 }
@@ -297,8 +296,8 @@ enum lq_status lq_selection_load(struct lq_dlq_job *job)
 {
     const struct lq_place place = {.file = lq_job_shown(job, job->selection),
                                    .line = 1};
-    enum lq_status status = lq_journal_read_selection(
-        job->selection, job->session.diags, &job->selected);
+    enum lq_status status = lq_journal_read(job->selection, true,
+                                            job->session.diags, &job->selected);
 
     if (status != LQ_OK) {
         return status;

@@ -15,50 +15,19 @@
 /* How lilyq begins a journal; also identifies a damaged header. */
 #define JOURNAL "{\"format\":\"" JOURNAL_FORMAT "\""
 
-/* A file of letters that is being read. */
+/* A file of messages that is being read. */
 struct source_reading {
     const struct lq_source *source;
     struct lq_browse *browse;
-    enum lq_status (*wants)(void *data, const char *digest, bool *out);
-    void *data;
+    struct lq_resume *resume; /* with the next, as for lq_source_take() */
+    struct lq_array *noted;
     struct lq_log_lines lines;
-    struct lq_arena scratch; /* of one line */
-    size_t letters;          /* so far */
+    size_t letters; /* so far */
     /* For the copy of a replay. */
     struct lq_resume listed; /* the journal's messages, by digest */
     size_t uncopied;  /* replayed messages that it has not shown so far */
     unsigned damaged; /* its first line that cannot be read; or 0 */
 };
-
-/* Finds the entry or the queue that a line of an export names. */
-static enum lq_status find_entry(const struct lq_log_lines *lines,
-                                 struct lq_source *source)
-{
-    const struct lq_bytes text = {(const uint8_t *)lines->text, lines->length};
-    struct lq_arena *const arena = lines->diags->arena;
-    struct lq_arena scratch;
-    struct lq_diags unheard;
-    struct lq_letter_line line;
-    enum lq_status status = LQ_OK;
-
-    lq_arena_init(&scratch);
-    lq_diags_init(&unheard, &scratch);
-    status = lq_line_read(text, NULL, &unheard, &line);
-    if (status == LQ_INVALID && lines->whole && unheard.items.count > 0) {
-        const struct lq_place place = {.file = lines->shown,
-                                       .line = (unsigned)lines->number};
-
-        lq_error(lines->diags, &place, "%s", lq_diags_at(&unheard, 0)->text);
-    } else if (status == LQ_INVALID) {
-        status = LQ_OK; /* an incomplete line is reported when it is skipped */
-    } else if (status == LQ_OK && *line.queue) {
-        source->queue = lq_strdup(arena, line.queue);
-    } else if (status == LQ_OK && *line.dead_letter_queue) {
-        source->dlq = lq_strdup(arena, line.dead_letter_queue);
-    }
-    lq_arena_free(&scratch);
-    return lq_arena_status(arena, status);
-}
 
 /* Whether a line is the header of a journal, in any order of its members. */
 static bool is_journal_header(const struct lq_log_lines *lines)
@@ -68,76 +37,101 @@ static bool is_journal_header(const struct lq_log_lines *lines)
             ? lq_json_try(lines->text, lines->length, 0, lines->diags->arena)
             : NULL;
 
-    return lq_str_equal(lq_json_get_text(header, "format", ""), JOURNAL_FORMAT);
+    return lq_has_prefix(lines->text, JOURNAL) ||
+           lq_str_equal(lq_json_get_text(header, "format", ""), JOURNAL_FORMAT);
 }
 
-static enum lq_status look_at_first_line(struct lq_source *source,
-                                         struct lq_diags *diags)
+/* Tells a journal from an export, and finds the entry or queue of an export. */
+static enum lq_status read_first_line(struct lq_source *source,
+                                      struct lq_diags *diags)
 {
     struct lq_log_lines lines;
-    bool more = false;
-    enum lq_status status = lq_log_lines_open(&lines, source->path, diags);
+    struct lq_letter_line line;
+    const char *fault = NULL;
 
+    lq_log_lines_open(&lines, source->path, diags);
     /* a second reading would miss what the first has buffered */
-    if (status == LQ_OK && fseek(lines.file, 0, SEEK_SET) != 0) {
-        status = lq_error(diags, NULL,
-                          "'%s' must be a file, not a pipe: it is read twice",
-                          lines.shown);
+    if (lines.file && fseek(lines.file, 0, SEEK_SET) != 0) {
+        lines.status = lq_error(
+            diags, NULL, "'%s' must be a file, not a pipe: it is read twice",
+            source->path);
     }
-    if (status == LQ_OK) {
-        status = lq_log_records_next(&lines, &more);
+    if (!lq_log_records_next(&lines)) {
+        return lq_log_lines_close(&lines);
     }
-    source->is_journal =
-        more && (strncmp(lines.text, JOURNAL, strlen(JOURNAL)) == 0 ||
-                 is_journal_header(&lines));
-    if (status == LQ_OK && more && !source->is_journal) {
-        status = find_entry(&lines, source);
+    source->is_journal = is_journal_header(&lines);
+    /* an incomplete line is reported when it is skipped */
+    if (!source->is_journal && lines.whole) {
+        fault = lq_log_parse(&lines, &line);
+        if (fault) {
+            lines.status = lq_error(diags, &lines.place, "%s", fault);
+        } else if (*line.queue) {
+            source->queue = lq_strdup(diags->arena, line.queue);
+        } else if (*line.dead_letter_queue) {
+            source->dlq = lq_strdup(diags->arena, line.dead_letter_queue);
+        }
     }
-    lq_log_lines_close(&lines);
-    return status;
+    return lq_log_lines_close(&lines);
 }
 
-static enum lq_status find_copy(struct lq_source *source,
-                                struct lq_diags *diags)
+static enum lq_status read_journal(struct lq_source *source,
+                                   struct lq_diags *diags)
 {
-    struct lq_arena *const arena = diags->arena;
+    const struct lq_run *const run = &source->past.run;
+    const enum lq_status status =
+        lq_journal_read(source->path, false, diags, &source->past);
 
-    source->copy = lq_copy_path(source->path, &source->past.run, arena);
+    source->queue = run->queue;
+    source->dlq = run->queue ? NULL : run->dead_letter_queue;
+    if (status != LQ_OK || lq_str_equal(run->verb, "discard")) {
+        return status;
+    }
+    if (!lq_str_equal(run->verb, "replay")) {
+        return lq_error(diags, NULL,
+                        "'%s' is the journal of a %s, which deleted nothing",
+                        source->path, run->verb);
+    }
+    source->copy = lq_copy_path(source->path, run, diags->arena);
     return access(source->copy, F_OK) == 0
                ? LQ_OK
                : lq_error(
                      diags, NULL,
                      "'%s' is the journal of a replay, and its copy '%s' is "
                      "not there",
-                     lq_printable(arena, source->path, strlen(source->path)),
-                     lq_printable(arena, source->copy, strlen(source->copy)));
+                     source->path, source->copy);
 }
 
 enum lq_status lq_source_open(struct lq_source *source, const char *path,
-                              struct lq_diags *diags)
+                              bool has_plan, const char **dlq,
+                              const char **entry, struct lq_diags *diags)
 {
     enum lq_status status = LQ_OK;
 
-    source->path = path;
-    source->queue = NULL;
-    source->dlq = NULL;
-    source->copy = NULL;
-    status = look_at_first_line(source, diags);
-    if (status != LQ_OK || !source->is_journal) {
+    *source = (struct lq_source){.path = path};
+    status = read_first_line(source, diags);
+    if (status == LQ_OK && source->is_journal) {
+        status = read_journal(source, diags);
+    }
+    if (status != LQ_OK || *dlq || *entry) {
+        source->queue = NULL;
+        source->dlq = NULL;
         return status;
     }
-    status = lq_journal_read(path, diags, &source->past);
-    source->queue = source->past.run.queue;
-    source->dlq = source->queue ? NULL : source->past.run.dead_letter_queue;
-    if (status == LQ_OK && lq_str_equal(source->past.run.verb, "replay")) {
-        return find_copy(source, diags);
+    *dlq = source->dlq;
+    *entry = source->queue;
+    if (*entry && !has_plan) {
+        return lq_error(
+            diags, NULL,
+            "the messages belong to entry '%s': name its entry file, or a "
+            "queue with '--dlq'",
+            *entry);
     }
-    return status == LQ_OK && !lq_str_equal(source->past.run.verb, "discard")
-               ? lq_error(diags, NULL,
-                          "'%s' is the journal of a %s, which deleted nothing",
-                          lq_printable(diags->arena, path, strlen(path)),
-                          source->past.run.verb)
-               : status;
+    return *dlq || *entry
+               ? LQ_OK
+               : lq_error(diags, NULL,
+                          "'%s' does not say where its messages belong: name "
+                          "the entry with '--queue', or the queue with '--dlq'",
+                          path);
 }
 
 /* Whether the letter may no longer be in its queue. */
@@ -171,116 +165,67 @@ static enum lq_status keep(struct source_reading *reading,
                            const struct lq_letter_line *line)
 {
     struct lq_browse *const browse = reading->browse;
+    struct lq_arena *const arena = browse->session->diags->arena;
     struct lq_held *held = NULL;
     char computed[LQ_SHA256_TEXT];
     const char *const digest =
         *line->brief.digest ? line->brief.digest : computed;
-    enum lq_status status =
-        digest == computed
-            ? lq_digest(&line->message, &reading->scratch, computed)
-            : LQ_OK;
-    bool wanted = status == LQ_OK && is_next_gone(reading, digest);
+    size_t noted = 0;
 
-    if (wanted && reading->wants) {
-        status = reading->wants(reading->data, digest, &wanted);
+    if (digest == computed &&
+        lq_digest(&line->message, &reading->lines.scratch, computed) != LQ_OK) {
+        return LQ_NOMEM;
     }
-    if (status != LQ_OK || !wanted) {
-        return status;
+    if (!is_next_gone(reading, digest)) {
+        return LQ_OK;
     }
-    held = lq_array_push(&browse->chosen, browse->session->diags->arena);
+    if (reading->resume) {
+        if (!lq_resume_find(reading->resume, digest, &noted) ||
+            lq_resume_is_moved(reading->resume, noted)) {
+            return LQ_OK;
+        }
+        (void)lq_array_add(reading->noted, &noted, arena);
+    }
+    held = lq_array_push(&browse->chosen, arena);
     return held ? lq_spill_add(&browse->spill, &line->message, &held->at)
                 : LQ_NOMEM;
 }
 
-/* The letters of a journal are all of one entry, which it names once. */
-static bool is_stray(const struct source_reading *reading,
-                     const struct lq_letter_line *line)
-{
-    const struct lq_source *const source = reading->source;
-
-    return !source->is_journal && source->queue &&
-           !lq_str_equal(line->queue, source->queue);
-}
-
-/* Reads a line; what is wrong with it goes where all errors go. */
 static enum lq_status take_line(struct source_reading *reading)
 {
-    struct lq_diags *const diags = reading->browse->session->diags;
-    const struct lq_place place = {.file = reading->lines.shown,
-                                   .line = (unsigned)reading->lines.number};
-    const struct lq_bytes text = {(const uint8_t *)reading->lines.text,
-                                  reading->lines.length};
-    struct lq_diags own;
-    struct lq_letter_line line;
-    enum lq_status status = LQ_OK;
-
-    lq_diags_init(&own, &reading->scratch);
-    status = lq_line_read(text, &place, &own, &line);
-    if (status == LQ_INVALID && reading->source->copy) {
-        /* a killed run leaves half a line, which the next one writes again */
-        reading->damaged = reading->damaged ? reading->damaged : place.line;
-        line.has_message = false;
-        status = LQ_OK;
-    } else if (status == LQ_INVALID && own.items.count > 0) {
-        status = lq_error(diags, &place, "%s", lq_diags_at(&own, 0)->text);
-    }
-    if (status == LQ_OK && line.has_message && is_stray(reading, &line)) {
-        status = lq_error(diags, &place,
-                          "the message is not of the same entry as the first: "
-                          "name the entry for all of them with '--queue'");
-    } else if (status == LQ_OK && line.has_message && reading->source->dlq &&
-               !reading->source->is_journal &&
-               !lq_str_equal(line.dead_letter_queue, reading->source->dlq)) {
-        status = lq_error(diags, &place,
-                          "the message is not from the same queue as the "
-                          "first: name the queue for all of them with '--dlq'");
-    } else if (status == LQ_OK && line.has_message) {
-        status = keep(reading, &line);
-    }
-    lq_arena_free(&reading->scratch);
-    return status;
-}
-
-/* Letters may go to another virtual host, but nobody should do that unawares.
- */
-static void check_vhost(const struct lq_source *source,
-                        const struct lq_session *session)
-{
-    struct lq_arena *const arena = session->diags->arena;
-    const char *const from = source->is_journal ? source->past.run.vhost : NULL;
-    const char *const to = session->connection.vhost;
-
-    if (from && !lq_str_equal(from, to)) {
-        lq_warning(session->diags, NULL,
-                   "'%s' has messages of vhost '%s', which go to vhost '%s'",
-                   lq_printable(arena, source->path, strlen(source->path)),
-                   lq_printable(arena, from, strlen(from)),
-                   lq_printable(arena, to, strlen(to)));
-    }
-}
-
-static enum lq_status open_lines(struct source_reading *reading,
-                                 struct lq_diags *diags)
-{
     const struct lq_source *const source = reading->source;
-    const enum lq_status status = lq_log_lines_open(
-        &reading->lines, source->copy ? source->copy : source->path, diags);
+    struct lq_log_lines *const lines = &reading->lines;
+    struct lq_letter_line line;
+    const char *fault = lq_log_parse(lines, &line);
 
-    if (status != LQ_OK || !source->copy) {
-        return status;
+    if (fault && source->copy) {
+        /* a killed run leaves half a line, which the next one writes again */
+        reading->damaged =
+            reading->damaged ? reading->damaged : lines->place.line;
+        return LQ_OK;
     }
-    for (size_t i = 0; i < source->past.letters.count; ++i) {
-        reading->uncopied += is_gone(source, i);
+    if (!fault && !line.has_message) {
+        return lines->status;
     }
-    /* with none `recorded`, identical messages are found in their order */
-    reading->listed.past = source->past;
-    return lq_resume_index(&reading->listed, diags->arena);
+    /* a journal names the entry or queue of its messages once */
+    if (!fault && !source->is_journal) {
+        if (source->queue && !lq_str_equal(line.queue, source->queue)) {
+            fault = "the message is not of the same entry as the first: "
+                    "name the entry for all of them with '--queue'";
+        } else if (source->dlq &&
+                   !lq_str_equal(line.dead_letter_queue, source->dlq)) {
+            fault = "the message is not from the same queue as the "
+                    "first: name the queue for all of them with '--dlq'";
+        }
+    }
+    return fault ? lq_error(lines->diags, &lines->place, "%s", fault)
+                 : keep(reading, &line);
 }
 
 static enum lq_status check_copy(const struct source_reading *reading,
                                  struct lq_diags *diags)
 {
-    const struct lq_place place = {.file = reading->lines.shown,
+    const struct lq_place place = {.file = reading->lines.place.file,
                                    .line = reading->damaged};
     const char *const lacking =
         lq_counted(diags->arena, reading->uncopied, "replayed message");
@@ -319,42 +264,49 @@ static void warn_of_doubts(const struct lq_source *source,
     }
 }
 
-enum lq_status lq_source_take(
-    const struct lq_source *source, struct lq_browse *browse,
-    enum lq_status (*wants)(void *data, const char *digest, bool *out),
-    void *data)
+enum lq_status lq_source_take(const struct lq_source *source,
+                              struct lq_browse *browse,
+                              struct lq_resume *resume, struct lq_array *noted)
 {
+    struct lq_diags *const diags = browse->session->diags;
+    const char *const vhost = browse->session->connection.vhost;
     struct source_reading reading = {
-        .source = source, .browse = browse, .wants = wants, .data = data};
+        .source = source, .browse = browse, .resume = resume, .noted = noted};
+    struct lq_log_lines *const lines = &reading.lines;
     enum lq_status status = LQ_OK;
-    bool more = true;
 
-    check_vhost(source, browse->session);
+    if (source->is_journal && !lq_str_equal(source->past.run.vhost, vhost)) {
+        lq_warning(diags, NULL,
+                   "'%s' has messages of vhost '%s', which go to vhost '%s'",
+                   source->path, source->past.run.vhost, vhost);
+    }
     lq_array_init(&browse->chosen, sizeof(struct lq_held));
-    browse->spill.diags = browse->session->diags;
-    lq_arena_init(&reading.scratch);
-    status = open_lines(&reading, browse->session->diags);
-    while (status == LQ_OK && more) {
-        status = lq_log_records_next(&reading.lines, &more);
+    browse->spill.diags = diags;
+    if (source->copy) {
+        for (size_t i = 0; i < source->past.letters.count; ++i) {
+            reading.uncopied += is_gone(source, i);
+        }
+        /* with none `recorded`, identical messages are found in their order */
+        reading.listed.past = source->past;
+        lq_arena_note(diags->arena,
+                      lq_resume_index(&reading.listed, diags->arena));
+    }
+    lq_log_lines_open(lines, source->copy ? source->copy : source->path, diags);
+    while (lq_log_records_next(lines)) {
         /* a run may have died within the last line */
-        if (status == LQ_OK && more && reading.lines.whole) {
-            status = take_line(&reading);
-        } else if (status == LQ_OK && more && !source->is_journal) {
-            const struct lq_place place = {.file = reading.lines.shown,
-                                           .line =
-                                               (unsigned)reading.lines.number};
-
-            lq_warning(browse->session->diags, &place,
+        if (lines->whole) {
+            lines->status = take_line(&reading);
+        } else if (!source->is_journal) {
+            lq_warning(diags, &lines->place,
                        "the line is incomplete, and is left out");
         }
     }
+    status = lq_log_lines_close(lines);
     if (status == LQ_OK && source->copy) {
-        status = check_copy(&reading, browse->session->diags);
+        status = check_copy(&reading, diags);
     } else if (status == LQ_OK && source->is_journal) {
-        warn_of_doubts(source, browse->session->diags);
+        warn_of_doubts(source, diags);
     }
-    lq_log_lines_close(&reading.lines);
-    lq_arena_free(&reading.scratch);
     return status;
 }
 
@@ -366,7 +318,7 @@ void lq_source_settle(const struct lq_source *source, struct lq_diags *diags)
 
     lq_diags_init(&ignored, diags->arena);
     /* read again: the replay may have gone on until this run got the lock */
-    if (lq_journal_read(source->path, &ignored, &past) != LQ_OK ||
+    if (lq_journal_read(source->path, false, &ignored, &past) != LQ_OK ||
         lq_journal_resume(&journal, source->path, &past, &ignored) != LQ_OK ||
         lq_journal_note(&journal, LQ_FATE_SETTLED, 0, journal.letters) !=
             LQ_OK ||
@@ -375,7 +327,7 @@ void lq_source_settle(const struct lq_source *source, struct lq_diags *diags)
             diags, NULL,
             "cannot write '%s': do not resume that replay, which would remove "
             "the restored messages",
-            lq_printable(diags->arena, source->path, strlen(source->path)));
+            source->path);
     }
     lq_journal_close(&journal);
 }

@@ -2,7 +2,7 @@
 #ifndef LQ_DLQ_SOURCE_H
 #define LQ_DLQ_SOURCE_H
 
-#include "dlq/journal.h"
+#include "dlq/resume.h"
 #include "transfer/browse.h"
 
 #include <stdbool.h>
@@ -17,22 +17,25 @@ struct lq_source {
 };
 
 /*
- * Finds out what the file is, and whose letters it has. LQ_OK; LQ_INVALID when
- * it has no letters to give back, with an error; LQ_IO with an error; LQ_NOMEM.
+ * Finds out what the file is. Unless `*dlq` or `*entry` names where its
+ * messages go, sets one of them to what the file says; an entry needs
+ * `has_plan`. LQ_OK; LQ_INVALID or LQ_IO, with an error; or LQ_NOMEM.
  */
 enum lq_status lq_source_open(struct lq_source *source, const char *path,
+                              bool has_plan, const char **dlq,
+                              const char **entry,
                               struct lq_diags *diags) LQ_CHECK;
 
 /*
- * Takes the letters that are to be given back as if they were held: of a
- * journal, those that were deleted or may have been. `wants` is asked about
- * each by its digest; NULL: all. LQ_OK, LQ_INVALID (a line is damaged), LQ_IO
- * or LQ_NOMEM.
+ * Takes the messages that are to be given back as if they were held: of a
+ * journal, those that were deleted or may have been. With `resume`, takes only
+ * those that it lists and has not moved, and adds their numbers to `noted`
+ * (size_t). LQ_OK, LQ_INVALID (a line is damaged), LQ_IO or LQ_NOMEM.
  */
-enum lq_status lq_source_take(
-    const struct lq_source *source, struct lq_browse *browse,
-    enum lq_status (*wants)(void *data, const char *digest, bool *out),
-    void *data) LQ_CHECK;
+enum lq_status lq_source_take(const struct lq_source *source,
+                              struct lq_browse *browse,
+                              struct lq_resume *resume,
+                              struct lq_array *noted) LQ_CHECK;
 
 /*
  * Notes in a replay's journal that its messages are being restored, so that

@@ -18,68 +18,38 @@
 
 /* A reading of the management API under way. */
 struct reading {
-    struct lq_management *management;
-    struct lq_diags *diags;
-    const char *vhost; /* percent-encoded */
+    struct lq_client *client;
+    const struct lq_topology *plan; /* or NULL */
+    struct lq_array *rows;          /* struct lq_stock */
     const char
         *filter; /* a regex that all their names match, percent-encoded */
-    struct lq_map rows; /* struct lq_stock by the name of its queue */
 };
-
-/*
- * A queue with statistics that reports no limit is on a broker from before such
- * reports, which saves asking for the version.
- */
-static void take_limit(const json_t *queue, struct lq_stock *out)
-{
-    const struct lq_queue_facts facts = {
-        .broker = lq_behaviour_range(LQ_DOES_TESTED).since,
-        .target = LQ_TARGET_QUORUM,
-        .report = queue};
-    const struct lq_setting limit = lq_setting_of(&facts, "x-delivery-limit");
-
-    out->limit_known = limit.known && out->bytes.known;
-    out->delivery_limit = limit.number;
-}
-
-static void take_queue(const struct reading *reading, const json_t *queue)
-{
-    struct lq_stock *const row =
-        lq_map_get(&reading->rows, lq_json_get_text(queue, "name", ""));
-
-    if (!row) {
-        return;
-    }
-    row->missing = false;
-    row->type = lq_json_get_text(queue, "type", NULL);
-    row->bytes = lq_count_in(queue, "message_bytes");
-    row->consumers = lq_count_in(queue, "consumers");
-    take_limit(queue, row);
-}
 
 /* Reads the queues on a page; `*pages` becomes how many pages there are. */
 static enum lq_status read_page(const struct reading *reading,
                                 const char *query, uint64_t number,
                                 uint64_t *pages, const json_t **items)
 {
+    struct lq_client *const client = reading->client;
     const char *const path = lq_format(
-        reading->diags->arena,
+        client->diags->arena,
         "queues/%s?page=%" PRIu64 "&page_size=%d&use_regex=true&name=%s&%s",
-        reading->vhost, number, PAGE_SIZE, reading->filter, query);
+        lq_url_encode(client->diags->arena, client->vhost), number, PAGE_SIZE,
+        reading->filter, query);
     struct lq_response response;
-    struct lq_json_check check = {.diags = reading->diags};
+    struct lq_json_check check = {.diags = client->diags};
 
     enum lq_status status =
-        lq_management_get(reading->management, path, &response);
+        lq_management_get(client->management, path, &response);
 
     if (status == LQ_OK) {
-        status = lq_management_expect(reading->management, &response);
+        status = lq_management_expect(client->management, &response);
     }
     if (status != LQ_OK) {
         return status;
     }
     check.file = response.url;
-    check.status = lq_response_json(&response, reading->diags, &check.document);
+    check.status = lq_response_json(&response, client->diags, &check.document);
     *items = lq_check_typed(&check, check.document, "items", JSON_ARRAY);
     (void)lq_check_expect(
         &check,
@@ -89,20 +59,46 @@ static enum lq_status read_page(const struct reading *reading,
     return status == LQ_INVALID ? LQ_REFUSED : status;
 }
 
-static enum lq_status read_statistics(const struct reading *reading)
+static void take_statistics(const json_t *queue, struct lq_stock *row)
+{
+    /* A queue with statistics that reports no limit is on a broker from before
+       such reports, which saves asking for the version. */
+    const struct lq_queue_facts facts = {
+        .broker = lq_behaviour_range(LQ_DOES_TESTED).since,
+        .target = LQ_TARGET_QUORUM,
+        .report = queue};
+    const struct lq_setting limit = lq_setting_of(&facts, "x-delivery-limit");
+
+    row->missing = false;
+    row->type = lq_json_get_text(queue, "type", NULL);
+    row->bytes = lq_count_in(queue, "message_bytes");
+    row->consumers = lq_count_in(queue, "consumers");
+    row->limit_known = limit.known && row->bytes.known;
+    row->delivery_limit = limit.number;
+}
+
+/* `rows` has each struct lq_stock by the name of its queue. */
+static enum lq_status read_statistics(const struct reading *reading,
+                                      const struct lq_map *rows)
 {
     static const char query[] =
         "columns=name,type,arguments,effective_policy_definition,delivery_"
         "limit,message_bytes,consumers";
     enum lq_status status = LQ_OK;
-    uint64_t pages = reading->rows.count > 0;
+    uint64_t pages = rows->count > 0;
 
     for (uint64_t page = 1; page <= pages && status == LQ_OK; ++page) {
         const json_t *items = NULL;
 
         status = read_page(reading, query, page, &pages, &items);
         for (size_t i = 0; status == LQ_OK && i < json_array_size(items); ++i) {
-            take_queue(reading, json_array_get(items, i));
+            const json_t *const queue = json_array_get(items, i);
+            struct lq_stock *const row =
+                lq_map_get(rows, lq_json_get_text(queue, "name", ""));
+
+            if (row) {
+                take_statistics(queue, row);
+            }
         }
     }
     return status;
@@ -111,10 +107,11 @@ static enum lq_status read_statistics(const struct reading *reading)
 /* For each page the broker asks every queue, so two pages cost more than all.
  */
 static enum lq_status read_totals(const struct reading *reading,
-                                  const char *vhost, size_t count,
                                   struct lq_map *out)
 {
-    if (count <= PAGE_SIZE && *reading->filter) {
+    struct lq_client *const client = reading->client;
+
+    if (reading->rows->count <= PAGE_SIZE && *reading->filter) {
         const json_t *items = NULL;
         uint64_t pages = 0;
         const enum lq_status status =
@@ -122,12 +119,13 @@ static enum lq_status read_totals(const struct reading *reading,
                       &pages, &items);
 
         if (status != LQ_OK || pages <= 1) {
-            lq_map_init(out, reading->diags->arena);
+            lq_map_init(out, client->diags->arena);
             lq_totals_add(out, items);
             return status;
         }
     }
-    return lq_totals_read(reading->management, vhost, reading->diags, out);
+    return lq_totals_read(client->management, client->vhost, client->diags,
+                          out);
 }
 
 /*
@@ -193,44 +191,46 @@ static void warn_of_migration(const struct lq_topology *plan,
     lq_warn_temporary(first, count, diags);
 }
 
-static void index_rows(struct reading *reading, const struct lq_map *totals,
-                       const struct lq_array *rows)
+/* One attempt of lq_stock_manage(). */
+static enum lq_status read_rows(void *data)
 {
-    lq_map_init(&reading->rows, reading->diags->arena);
-    for (size_t i = 0; i < rows->count; ++i) {
-        struct lq_stock *const row = (struct lq_stock *)rows->items + i;
-
-        row->missing = !lq_totals_of(totals, lq_stock_queue(row)).listed;
-
-        (void)lq_map_keep(&reading->rows, lq_stock_queue(row), row);
-    }
-}
-
-enum lq_status lq_stock_manage(struct lq_management *management,
-                               const char *vhost,
-                               const struct lq_topology *plan,
-                               struct lq_diags *diags, struct lq_array *rows)
-{
-    struct reading reading = {.management = management,
-                              .diags = diags,
-                              .vhost = lq_url_encode(diags->arena, vhost),
-                              .filter = filter_for(rows, diags->arena)};
+    struct reading *const reading = data;
+    struct lq_diags *const diags = reading->client->diags;
+    struct lq_stock *rows = NULL;
     struct lq_map totals;
-    enum lq_status status = read_totals(&reading, vhost, rows->count, &totals);
+    struct lq_map by_name;
+    enum lq_status status = read_totals(reading, &totals);
 
     if (status != LQ_OK) {
         return status;
     }
-    if (plan) {
-        lq_discover_former(plan, &totals, rows);
-        warn_of_migration(plan, &totals, diags);
+    if (reading->plan) {
+        lq_discover_former(reading->plan, &totals, reading->rows);
+        warn_of_migration(reading->plan, &totals, diags);
     }
-    index_rows(&reading, &totals, rows);
-    status = read_statistics(&reading);
-    for (size_t i = 0; i < rows->count; ++i) {
-        take_totals(&totals, (struct lq_stock *)rows->items + i);
+    rows = reading->rows->items;
+    lq_map_init(&by_name, diags->arena);
+    for (size_t i = 0; i < reading->rows->count; ++i) {
+        rows[i].missing =
+            !lq_totals_of(&totals, lq_stock_queue(&rows[i])).listed;
+        (void)lq_map_keep(&by_name, lq_stock_queue(&rows[i]), &rows[i]);
+    }
+    status = read_statistics(reading, &by_name);
+    for (size_t i = 0; i < reading->rows->count; ++i) {
+        take_totals(&totals, &rows[i]);
     }
     return lq_arena_status(diags->arena, status);
+}
+
+enum lq_status lq_stock_manage(struct lq_client *client,
+                               const struct lq_topology *plan,
+                               struct lq_array *rows)
+{
+    struct reading reading = {client, plan, rows,
+                              filter_for(rows, client->diags->arena)};
+
+    return lq_persist(&client->route, client->hooks, client->diags, read_rows,
+                      &reading);
 }
 
 static void take_answer(const struct lq_answer *answer, struct lq_stock *out)

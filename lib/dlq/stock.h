@@ -3,7 +3,7 @@
 #define LQ_DLQ_STOCK_H
 
 #include "broker/broker.h"
-#include "broker/http/management.h"
+#include "broker/client.h"
 #include "dlq/scan.h"
 #include "model/topology.h"
 
@@ -39,7 +39,7 @@ struct lq_stock_list {
     int64_t now_millis; /* since 1970; ages are counted up to it */
     const char *source; /* printable */
     const char *vhost;
-    size_t columns; /* the width that the table may have; 0: any */
+
     /* Set by lq_scan_all(). */
     size_t unscanned;       /* rows whose scan has a `refusal` */
     size_t incomplete;      /* rows whose scan is `incomplete` */
@@ -54,13 +54,11 @@ static inline const char *lq_stock_queue(const struct lq_stock *row)
 /*
  * Fills `rows` (struct lq_stock) from the management API. With a plan, which
  * may be NULL, adds those of lq_discover_former(). Bytes and consumers are as
- * old as the statistics. LQ_OK, or as lq_management_get() and
+ * old as the statistics. LQ_OK, or as lq_persist() with lq_management_get() and
  * lq_management_expect(); LQ_REFUSED for an answer of another shape.
  */
-enum lq_status lq_stock_manage(struct lq_management *management,
-                               const char *vhost,
+enum lq_status lq_stock_manage(struct lq_client *client,
                                const struct lq_topology *plan,
-                               struct lq_diags *diags,
                                struct lq_array *rows) LQ_CHECK;
 
 /*

@@ -1,7 +1,9 @@
 #include "dlq/verify.h"
 
+#include "base/sha256.h"
 #include "base/text.h"
 #include "dlq/log.h"
+#include "letter/digest.h"
 
 #include <string.h>
 
@@ -21,8 +23,7 @@ static const char hash_begin[] = ",\"previous\":\"";
 struct audit_reading {
     struct lq_log_lines lines;
     struct lq_verdict *verdict;
-    struct lq_arena *arena;
-    const char *known;
+
     bool is_audit;                       /* a line of it is one of an audit */
     char hashes[MEMORY][LQ_SHA256_TEXT]; /* of the lines before, in a ring */
 };
@@ -52,22 +53,20 @@ static const char *previous_of(const struct lq_log_lines *lines)
                : NULL;
 }
 
-static struct lq_flaw *last_flaw(const struct lq_verdict *verdict)
+static const struct lq_flaw *last_flaw(const struct lq_verdict *verdict)
 {
-    return verdict->flaws.count > 0 ? (struct lq_flaw *)verdict->flaws.items +
-                                          verdict->flaws.count - 1
-                                    : NULL;
+    return verdict->flaws.count > 0
+               ? lq_flaw_at(verdict, verdict->flaws.count - 1)
+               : NULL;
 }
 
 static void add_flaw(struct audit_reading *reading, enum lq_flaw_kind kind,
                      uint64_t first, uint64_t last)
 {
-    struct lq_flaw *const flaw =
-        lq_array_push(&reading->verdict->flaws, reading->arena);
+    const struct lq_flaw flaw = {kind, first, last, reading->lines.number};
 
-    if (flaw) {
-        *flaw = (struct lq_flaw){kind, first, last, reading->lines.number};
-    }
+    (void)lq_array_add(&reading->verdict->flaws, &flaw,
+                       reading->lines.diags->arena);
 }
 
 static bool is_hash(const char *digits, const char *hash)
@@ -134,79 +133,58 @@ static void check_line(struct audit_reading *reading)
     }
 }
 
-static void take_line(struct audit_reading *reading)
-{
-    const struct lq_bytes line = {(const uint8_t *)reading->lines.text,
-                                  reading->lines.length};
-    char *const hash = reading->hashes[reading->lines.number % MEMORY];
-
-    check_line(reading);
-    lq_sha256(&line, 1, hash);
-    if (reading->known && lq_str_equal(hash, reading->known)) {
-        reading->verdict->known_line = reading->lines.number;
-    }
-}
-
-static enum lq_status read_lines(struct audit_reading *reading)
-{
-    struct lq_verdict *const verdict = reading->verdict;
-    bool more = true;
-    enum lq_status status = LQ_OK;
-
-    reading->lines.limit = LQ_AUDIT_LINE_MAX_BYTES;
-    while (status == LQ_OK && verdict->flaws.count <= FLAWS_MAX &&
-           !reading->arena->failed) {
-        status = lq_log_lines_next(&reading->lines, &more);
-        if (status != LQ_OK || !more) {
-            break;
-        }
-        take_line(reading);
-    }
-    verdict->lines = reading->lines.number;
-    memcpy(verdict->last, hash_of(reading, verdict->lines), LQ_SHA256_TEXT);
-    return lq_arena_status(reading->arena, status);
-}
-
-static size_t count_breaks(const struct lq_verdict *verdict)
-{
-    const struct lq_flaw *const flaws = verdict->flaws.items;
-    size_t count = 0;
-
-    for (size_t i = 0; i < verdict->flaws.count; ++i) {
-        count += flaws[i].kind != LQ_FLAW_TORN;
-    }
-    return count;
-}
-
 enum lq_status lq_verify(const char *path, const char *known,
                          struct lq_diags *diags, struct lq_verdict *out)
 {
     struct audit_reading *const reading =
         lq_alloc(diags->arena, sizeof(*reading));
-    enum lq_status status = LQ_NOMEM;
+    struct lq_log_lines *lines = NULL;
+    struct lilyq_dlq_audit audit = {0};
+    enum lq_status status = LQ_OK;
 
-    *out = (struct lq_verdict){.lines = 0};
-    lq_array_init(&out->flaws, sizeof(struct lq_flaw));
+    *out = (struct lq_verdict){0};
+    if (known && !lq_is_digest(known)) {
+        return lq_error(diags, NULL,
+                        "a hash must be 64 hexadecimal digits in lower case, "
+                        "not '%s'",
+                        known);
+    }
     if (!reading) {
         return LQ_NOMEM;
     }
+    lq_array_init(&out->flaws, sizeof(struct lq_flaw));
     reading->verdict = out;
-    reading->arena = diags->arena;
-    reading->known = known;
-    status = lq_log_lines_open(&reading->lines, path, diags);
-    out->shown = reading->lines.shown;
-    if (status == LQ_OK) {
-        status = read_lines(reading);
+    lines = &reading->lines;
+    lq_log_lines_open(lines, path, diags);
+    lines->limit = LQ_AUDIT_LINE_MAX_BYTES;
+    while (out->flaws.count <= FLAWS_MAX && lq_log_lines_next(lines)) {
+        const struct lq_bytes line = {(const uint8_t *)lines->text,
+                                      lines->length};
+        char *const hash = reading->hashes[lines->number % MEMORY];
+
+        check_line(reading);
+        lq_sha256(&line, 1, hash);
+        audit.last_hash = hash;
+        if (known && lq_str_equal(hash, known)) {
+            audit.known_line = lines->number;
+        }
     }
-    lq_log_lines_close(&reading->lines);
-    if (status == LQ_OK && out->lines > 0 && !reading->is_audit) {
-        return lq_error(diags, NULL, "'%s' is not an audit of lilyq",
-                        out->shown);
+    audit.file = lines->place.file;
+    audit.lines = lines->number;
+    status = lq_log_lines_close(lines);
+    if (status != LQ_OK) {
+        return status;
     }
-    if (status == LQ_OK && out->flaws.count > FLAWS_MAX) {
+    if (audit.lines > 0 && !reading->is_audit) {
+        return lq_error(diags, NULL, "'%s' is not an audit of lilyq", path);
+    }
+    if (out->flaws.count > FLAWS_MAX) {
         return lq_error(diags, NULL, "'%s' has more than %zu damaged lines",
-                        out->shown, FLAWS_MAX);
+                        path, FLAWS_MAX);
     }
-    out->breaks = count_breaks(out);
-    return status;
+    for (size_t i = 0; i < out->flaws.count; ++i) {
+        audit.breaks += lq_flaw_at(out, i)->kind != LQ_FLAW_TORN;
+    }
+    out->audit = audit;
+    return LQ_OK;
 }

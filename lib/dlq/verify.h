@@ -3,7 +3,7 @@
 #define LQ_DLQ_VERIFY_H
 
 #include "base/diag.h"
-#include "base/sha256.h"
+#include "lilyq.h"
 
 #include <stdint.h>
 
@@ -24,19 +24,22 @@ struct lq_flaw {
 };
 
 struct lq_verdict {
-    const char *shown; /* the file, printable */
-    uint64_t lines;
-    struct lq_array flaws;     /* struct lq_flaw, in the order of lines */
-    size_t breaks;             /* of the flaws: all but torn lines */
-    char last[LQ_SHA256_TEXT]; /* hash of the last line; "": there is none */
-    uint64_t known_line;       /* which has the known hash; 0: none */
+    struct lilyq_dlq_audit audit; /* zeroed unless the file was verified */
+    struct lq_array flaws;        /* struct lq_flaw, in the order of lines */
 };
+
+static inline const struct lq_flaw *lq_flaw_at(const struct lq_verdict *verdict,
+                                               size_t index)
+{
+    return (const struct lq_flaw *)verdict->flaws.items + index;
+}
 
 /*
  * Reads an audit. `known` is the hash of a line that must be in it; NULL: none.
  * Every line vouches for the one before it, so that nothing vouches for the
  * last one but a hash that somebody kept. LQ_OK whatever is found; LQ_INVALID
- * when the file is no audit, LQ_IO, both with an error; or LQ_NOMEM.
+ * when `known` is no hash or the file is no audit, LQ_IO, both with an error;
+ * or LQ_NOMEM.
  */
 enum lq_status lq_verify(const char *path, const char *known,
                          struct lq_diags *diags,

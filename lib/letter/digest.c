@@ -145,3 +145,9 @@ enum lq_status lq_digest(const struct lq_message *letter,
     lq_arena_release(arena, &mark);
     return lq_arena_status(arena, LQ_OK);
 }
+
+bool lq_is_digest(const char *text)
+{
+    return strlen(text) == LQ_SHA256_TEXT - 1 &&
+           strspn(text, "0123456789abcdef") == LQ_SHA256_TEXT - 1;
+}

@@ -21,4 +21,7 @@ enum lq_status lq_digest(const struct lq_message *letter,
                          struct lq_arena *arena,
                          char out[LQ_SHA256_TEXT]) LQ_CHECK;
 
+/* Whether a text is a SHA-256 as lq_sha256() writes it. */
+bool lq_is_digest(const char *text);
+
 #endif

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "letter/digest.h"
 #include "letter/line_kind.h"
+#include "json/dump.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -251,4 +252,22 @@ json_t *lq_line_message(const struct lq_message *message)
 {
     return lq_json_with(lq_line_envelope(message), "body",
                         pack_text(message->body));
+}
+
+const char *lq_line_exported(const char *entry, const char *dlq,
+                             const struct lq_brief *brief,
+                             const struct lq_message *message,
+                             struct lq_arena *arena)
+{
+    json_t *line = json_pack("{s:o}", "queue", lq_json_string(entry));
+    struct lq_buffer text;
+
+    if (!*entry) {
+        line = lq_json_with(line, "dead_letter_queue", lq_json_string(dlq));
+    }
+    line = lq_line_with_brief(line, brief);
+    lq_buffer_init(&text, arena);
+    lq_json_dump_line(&text,
+                      lq_json_with(line, "message", lq_line_message(message)));
+    return lq_buffer_text(&text);
 }

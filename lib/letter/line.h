@@ -41,6 +41,15 @@ json_t *lq_line_message(const struct lq_message *message);
 /* The same without the body. */
 json_t *lq_line_envelope(const struct lq_message *message);
 
+/*
+ * Returns the line of an export, with its newline; "" when out of memory. It
+ * names the `entry`, or if that is "" the dead-letter queue.
+ */
+const char *lq_line_exported(const char *entry, const char *dlq,
+                             const struct lq_brief *brief,
+                             const struct lq_message *message,
+                             struct lq_arena *arena);
+
 /* What a line says. */
 struct lq_letter_line {
     const char *queue;             /* the entry; "": not known */

@@ -19,19 +19,13 @@ struct condition_reading {
     bool prose; /* a comma before a space separates nothing */
 };
 
-static const char *shown(const struct condition_reading *reading,
-                         const char *text)
-{
-    return lq_printable(reading->diags->arena, text, strlen(text));
-}
-
 static void refuse(struct condition_reading *reading, const char *what,
                    const char *wanted, const char *text)
 {
     reading->status =
         lq_worse(reading->status,
                  lq_error(reading->diags, NULL, "%s must be %s, not '%s'", what,
-                          wanted, shown(reading, text)));
+                          wanted, text));
 }
 
 static size_t word_length(const char *text, bool prose)
@@ -161,6 +155,7 @@ static void read_match(struct condition_reading *reading, const char *text,
 }
 
 enum lq_status lq_select_read(const struct lilyq_letters *asked,
+                              const struct lq_filters *filters,
                               int64_t now_millis, struct lq_diags *diags,
                               struct lq_select *out)
 {
@@ -182,22 +177,12 @@ enum lq_status lq_select_read(const struct lilyq_letters *asked,
     out->has_after = read_time(&reading, "the time after which messages failed",
                                asked->after, &out->after_millis);
     read_match(&reading, asked->match, out);
-    return lq_arena_status(diags->arena, reading.status);
-}
-
-enum lq_status lq_select_add(struct lq_select *select,
-                             const struct lq_filters *filters,
-                             struct lq_diags *diags)
-{
-    struct condition_reading reading = {
-        diags, 0,
-        lq_header_filter_read(filters->headers, diags, &select->headers),
-        false};
-
-    read_digests(&reading, filters->digests, &select->digests);
-    read_set(&reading, "queues", filters->from_queues, &select->from_queues);
-    read_set(&reading, "message ids", filters->message_ids,
-             &select->message_ids);
+    reading.status =
+        lq_worse(reading.status,
+                 lq_header_filter_read(filters->headers, diags, &out->headers));
+    read_digests(&reading, filters->digests, &out->digests);
+    read_set(&reading, "queues", filters->from_queues, &out->from_queues);
+    read_set(&reading, "message ids", filters->message_ids, &out->message_ids);
     return lq_arena_status(diags->arena, reading.status);
 }
 

@@ -41,16 +41,6 @@ struct lq_select {
     size_t undated; /* letters so far that only lack an age */
 };
 
-/*
- * Reads the conditions into the arena of `diags`; `now_millis`, since 1970, is
- * what times ago are counted from. The texts of `asked` must live as long as
- * `out`. LQ_OK; LQ_INVALID, with an error for each text that is not what it
- * must be; or LQ_NOMEM.
- */
-enum lq_status lq_select_read(const struct lilyq_letters *asked,
-                              int64_t now_millis, struct lq_diags *diags,
-                              struct lq_select *out) LQ_CHECK;
-
 /* The conditions that are options of the run; NULL: not given. */
 struct lq_filters {
     const char *from_queues; /* separated by commas, like the next */
@@ -59,10 +49,16 @@ struct lq_filters {
     const char *digests; /* separated by commas */
 };
 
-/* Adds conditions to those of lq_select_read(), and returns as that does. */
-enum lq_status lq_select_add(struct lq_select *select,
-                             const struct lq_filters *filters,
-                             struct lq_diags *diags) LQ_CHECK;
+/*
+ * Reads the conditions into the arena of `diags`; `now_millis`, since 1970, is
+ * what times ago are counted from. Their texts must live as long as
+ * `out`. LQ_OK; LQ_INVALID, with an error for each text that is not what it
+ * must be; or LQ_NOMEM.
+ */
+enum lq_status lq_select_read(const struct lilyq_letters *asked,
+                              const struct lq_filters *filters,
+                              int64_t now_millis, struct lq_diags *diags,
+                              struct lq_select *out) LQ_CHECK;
 
 /*
  * Whether a letter meets all conditions. A missing value meets no condition,

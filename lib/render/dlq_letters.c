@@ -296,9 +296,9 @@ static struct lq_grid grid_for(const struct lq_look *look,
     return lq_grid_of(own, COLUMNS);
 }
 
-enum lq_status lq_letters_text_render(const struct lq_letters *letters,
-                                      struct lq_arena *arena,
-                                      const struct lilyq_sink *sink)
+static enum lq_status write_table(const struct lq_letters *letters,
+                                  struct lq_arena *arena,
+                                  const struct lilyq_sink *sink)
 {
     const struct lq_arena_mark mark = lq_arena_mark(arena);
     struct lq_column own[COLUMNS];
@@ -462,9 +462,9 @@ void lq_letters_json_begin(struct lq_json *json, const char *format,
     lq_json_bool(json, "incomplete", look->incomplete);
 }
 
-enum lq_status lq_letters_json_render(const struct lq_letters *letters,
-                                      struct lq_arena *arena,
-                                      const struct lilyq_sink *sink)
+static enum lq_status write_json(const struct lq_letters *letters,
+                                 struct lq_arena *arena,
+                                 const struct lilyq_sink *sink)
 {
     const struct lq_arena_mark mark = lq_arena_mark(arena);
     enum lq_status status = LQ_OK;
@@ -496,66 +496,20 @@ enum lq_status lq_letters_json_render(const struct lq_letters *letters,
     return lq_json_end(&json);
 }
 
-/* The lines of letters under way. */
-struct letter_lines {
-    struct lq_writer writer;
-    struct lq_arena *arena;
-    const struct lq_logical *logical;
-    struct lq_export *known;
-    size_t skipped;
-};
-
-static enum lq_status write_line(struct letter_lines *lines,
-                                 const struct lq_letter *letter)
+enum lq_status lq_letters_render(const struct lq_letters *letters,
+                                 enum lilyq_letters_format format,
+                                 const struct lilyq_sink *sink)
 {
-    struct lq_brief brief;
-    struct lq_buffer buffer;
-    json_t *line = NULL;
-    const enum lq_status status = lq_brief_of(letter, lines->arena, &brief);
+    struct lq_diags *const diags = letters->look->session.diags;
+    const bool as_json = format == LILYQ_LETTERS_JSON;
 
-    if (status != LQ_OK) {
-        return status;
+    if (!as_json && format != LILYQ_LETTERS_TEXT) {
+        return lq_error(diags, NULL, "no format of messages has number %d",
+                        (int)format);
     }
-    if (lines->known && lq_export_has(lines->known, brief.digest)) {
-        ++lines->skipped;
-        return LQ_OK;
+    if (letters->group_by) {
+        return lq_groups_render(letters, as_json, diags->arena, sink);
     }
-    lq_buffer_init(&buffer, lines->arena);
-    line = json_pack("{s:o}", "queue",
-                     lq_json_string(lines->logical->entry->name));
-    if (!lq_dlq_has_entry(lines->logical)) {
-        line = lq_json_with(line, "dead_letter_queue",
-                            lq_json_string(lines->logical->dead_letter_queue));
-    }
-    line = lq_line_with_brief(line, &brief);
-    line = lq_json_with(line, "message", lq_line_message(&letter->message));
-    lq_json_dump_line(&buffer, line);
-    lq_write_bytes(&lines->writer, lq_buffer_text(&buffer), buffer.length);
-    return lq_arena_status(lines->arena, LQ_OK);
-}
-
-enum lq_status lq_letters_lines_render(const struct lq_letters *letters,
-                                       struct lq_export *known, size_t *skipped,
-                                       const struct lilyq_sink *sink)
-{
-    struct lq_arena *const arena = letters->look->session.diags->arena;
-    const struct lq_arena_mark mark = lq_arena_mark(arena);
-    struct letter_lines lines = {
-        .arena = arena, .logical = letters->look->logical, .known = known};
-    enum lq_status status = LQ_OK;
-
-    lq_writer_init(&lines.writer, sink);
-    for (size_t i = 0; i < lq_look_count(letters->look) && status == LQ_OK;
-         ++i) {
-        struct lq_letter letter;
-
-        status = lq_look_read(letters->look, i, &letter);
-        if (status == LQ_OK) {
-            status = write_line(&lines, &letter);
-        }
-        lq_arena_release(arena, &mark);
-    }
-    lq_writer_fail(&lines.writer, status);
-    *skipped = lines.skipped;
-    return lq_writer_end(&lines.writer);
+    return as_json ? write_json(letters, diags->arena, sink)
+                   : write_table(letters, diags->arena, sink);
 }

@@ -251,9 +251,9 @@ static void write_below(struct lq_writer *writer, size_t first,
     }
 }
 
-enum lq_status lq_stock_text_render(const struct lq_stock_list *list,
-                                    struct lq_arena *arena,
-                                    const struct lilyq_sink *sink)
+static enum lq_status write_table(const struct lq_stock_list *list,
+                                  size_t width, struct lq_arena *arena,
+                                  const struct lilyq_sink *sink)
 {
     const char *(*const cells)[COLUMNS] =
         lq_alloc_array(arena, list->count + 1, sizeof(*cells));
@@ -268,12 +268,12 @@ enum lq_status lq_stock_text_render(const struct lq_stock_list *list,
         fill_row(arena, list, &list->rows[i], cells[i]);
         lq_grid_measure(&grid, cells[i]);
     }
-    hidden = fit_columns(&grid, list->columns);
+    hidden = fit_columns(&grid, width);
     lq_writer_init(&writer, sink);
     lq_grid_begin(&grid, &writer);
     for (size_t i = 0; i < list->count; ++i) {
         lq_grid_write(&grid, &writer, cells[i]);
-        write_below(&writer, hidden, cells[i], list->columns);
+        write_below(&writer, hidden, cells[i], width);
     }
     return lq_writer_end(&writer);
 }
@@ -371,8 +371,8 @@ static void write_row(struct lq_json *json, const struct lq_stock *row)
     lq_json_object_end(json);
 }
 
-enum lq_status lq_stock_json_render(const struct lq_stock_list *list,
-                                    const struct lilyq_sink *sink)
+static enum lq_status write_json(const struct lq_stock_list *list,
+                                 const struct lilyq_sink *sink)
 {
     struct lq_json json;
 
@@ -477,8 +477,8 @@ static void write_sample(struct lq_writer *writer, const char *name,
     lq_write_text(writer, "\n");
 }
 
-enum lq_status lq_stock_prometheus_render(const struct lq_stock_list *list,
-                                          const struct lilyq_sink *sink)
+static enum lq_status write_metrics(const struct lq_stock_list *list,
+                                    const struct lilyq_sink *sink)
 {
     struct lq_writer writer;
 
@@ -502,4 +502,21 @@ enum lq_status lq_stock_prometheus_render(const struct lq_stock_list *list,
         }
     }
     return lq_writer_end(&writer);
+}
+
+enum lq_status lq_stock_render(const struct lq_stock_list *list,
+                               enum lilyq_dlq_list_format format, size_t width,
+                               struct lq_diags *diags,
+                               const struct lilyq_sink *sink)
+{
+    switch (format) {
+    case LILYQ_DLQ_LIST_TEXT:
+        return write_table(list, width, diags->arena, sink);
+    case LILYQ_DLQ_LIST_JSON:
+        return write_json(list, sink);
+    case LILYQ_DLQ_LIST_PROMETHEUS:
+        return write_metrics(list, sink);
+    }
+    return lq_error(diags, NULL, "no format of a list has number %d",
+                    (int)format);
 }

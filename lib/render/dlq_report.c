@@ -147,11 +147,11 @@ static void write_problems(struct lq_json *json, const char *key,
     lq_json_array_end(json);
 }
 
-enum lq_status lq_dlq_report_render(const struct lilyq_dlq_report *report,
-                                    const struct lq_dlq_result *result,
-                                    const struct lq_targets *targets,
+enum lq_status lq_dlq_report_render(const struct lq_dlq_result *result,
                                     const struct lilyq_sink *sink)
 {
+    const struct lilyq_dlq_report *const report = &result->report;
+    const struct lq_targets *const targets = result->targets;
     struct lq_json json;
 
     lq_json_begin(&json, sink);

@@ -12,57 +12,50 @@ static const struct {
     [LQ_FLAW_TORN] = {"torn", "it is cut short: the run died while writing it"},
 };
 
-static const struct lq_flaw *flaw_at(const struct lq_verdict *verdict,
-                                     size_t index)
-{
-    return (const struct lq_flaw *)verdict->flaws.items + index;
-}
-
-static void write_flaw(struct lq_writer *writer,
-                       const struct lq_verdict *verdict,
-                       const struct lq_flaw *flaw)
-{
-    lq_write_texts(writer, verdict->shown, ":", NULL);
-    lq_write_number(writer, flaw->first);
-    if (flaw->last > flaw->first) {
-        lq_write_text(writer, "-");
-        lq_write_number(writer, flaw->last);
-    }
-    lq_write_texts(writer, ": ", kinds[flaw->kind].text, "\n", NULL);
-}
-
-enum lq_status lq_verdict_text_render(const struct lq_verdict *verdict,
-                                      const struct lilyq_sink *sink)
+static enum lq_status write_text(const struct lq_verdict *verdict,
+                                 const struct lilyq_sink *sink)
 {
     struct lq_writer writer;
 
     lq_writer_init(&writer, sink);
     for (size_t i = 0; i < verdict->flaws.count; ++i) {
-        write_flaw(&writer, verdict, flaw_at(verdict, i));
+        const struct lq_flaw *const flaw = lq_flaw_at(verdict, i);
+
+        lq_write_texts(&writer, verdict->audit.file, ":", NULL);
+        lq_write_number(&writer, flaw->first);
+        if (flaw->last > flaw->first) {
+            lq_write_text(&writer, "-");
+            lq_write_number(&writer, flaw->last);
+        }
+        lq_write_texts(&writer, ": ", kinds[flaw->kind].text, "\n", NULL);
     }
-    if (verdict->lines > 0) {
-        lq_write_texts(&writer, "hash of the last line: ", verdict->last, "\n",
-                       NULL);
+    if (verdict->audit.last_hash) {
+        lq_write_texts(&writer,
+                       "hash of the last line: ", verdict->audit.last_hash,
+                       "\n", NULL);
     }
     return lq_writer_end(&writer);
 }
 
-enum lq_status lq_verdict_json_render(const struct lq_verdict *verdict,
-                                      const struct lilyq_sink *sink)
+enum lq_status lq_verdict_render(const struct lq_verdict *verdict,
+                                 enum lilyq_dlq_verify_format format,
+                                 const struct lilyq_sink *sink)
 {
     struct lq_json json;
 
+    if (format == LILYQ_DLQ_VERIFY_TEXT) {
+        return write_text(verdict, sink);
+    }
     lq_json_begin(&json, sink);
     lq_json_text(&json, "format", "lilyq-dlq-verify");
     lq_json_integer(&json, "format_version", 1);
-    lq_json_text(&json, "file", verdict->shown);
-    lq_json_count(&json, "lines", verdict->lines);
-    lq_json_text_or_null(&json, "last_hash",
-                         verdict->lines > 0 ? verdict->last : NULL);
-    lq_json_count_or_null(&json, "known_line", verdict->known_line);
+    lq_json_text(&json, "file", verdict->audit.file);
+    lq_json_count(&json, "lines", verdict->audit.lines);
+    lq_json_text_or_null(&json, "last_hash", verdict->audit.last_hash);
+    lq_json_count_or_null(&json, "known_line", verdict->audit.known_line);
     lq_json_lines_begin(&json, "flaws");
     for (size_t i = 0; i < verdict->flaws.count; ++i) {
-        const struct lq_flaw *const flaw = flaw_at(verdict, i);
+        const struct lq_flaw *const flaw = lq_flaw_at(verdict, i);
 
         lq_json_object_begin(&json, NULL);
         lq_json_text(&json, "kind", kinds[flaw->kind].word);

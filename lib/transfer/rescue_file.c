@@ -39,22 +39,17 @@ static bool write_line(const struct lq_rescue_file *file,
                        const struct lq_message *message,
                        struct lq_arena *scratch)
 {
-    struct lq_buffer text;
+
     struct lq_letter letter;
     struct lq_brief brief;
-    json_t *line = NULL;
+    const char *line = NULL;
 
     lq_letter_read(message, "", &letter);
     if (lq_brief_of(&letter, scratch, &brief) != LQ_OK) {
         return false;
     }
-    line = json_pack("{s:s,s:o}", "queue", "", "dead_letter_queue",
-                     lq_json_string(file->queue));
-    lq_buffer_init(&text, scratch);
-    lq_json_dump_line(&text, lq_json_with(lq_line_with_brief(line, &brief),
-                                          "message", lq_line_message(message)));
-    return !scratch->failed &&
-           fputs(lq_buffer_text(&text), file->stream) != EOF &&
+    line = lq_line_exported("", file->queue, &brief, message, scratch);
+    return !scratch->failed && fputs(line, file->stream) != EOF &&
            fflush(file->stream) == 0;
 }
 

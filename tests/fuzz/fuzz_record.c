@@ -22,7 +22,7 @@ static void read_journal(const char *path, size_t size, struct lq_arena *arena)
     enum lq_status status = LQ_OK;
 
     lq_diags_init(&diags, arena);
-    status = lq_journal_read(path, &diags, &past);
+    status = lq_journal_read(path, false, &diags, &past);
     expect(status == LQ_OK || status == LQ_INVALID);
     expect((status == LQ_OK) == (diags.error_count == 0));
     if (status == LQ_OK) {
@@ -51,10 +51,10 @@ static void read_audit(const char *path, struct lq_arena *arena)
         return;
     }
     flaws = verdict.flaws.items;
-    expect(verdict.breaks <= verdict.flaws.count);
+    expect(verdict.audit.breaks <= verdict.flaws.count);
     for (size_t i = 0; i < verdict.flaws.count; ++i) {
         expect(flaws[i].first >= last && flaws[i].last >= flaws[i].first &&
-               flaws[i].last <= verdict.lines);
+               flaws[i].last <= verdict.audit.lines);
         last = flaws[i].first;
     }
 }

@@ -140,7 +140,8 @@ static void tells_what_became_of_each_letter(void **state)
     note(fixture, LQ_FATE_RETURNED, 2, 1);
     close_ledger(fixture);
     assert_int_equal(
-        lq_journal_read(fixture->files.journal, &fixture->diags, &past), LQ_OK);
+        lq_journal_read(fixture->files.journal, false, &fixture->diags, &past),
+        LQ_OK);
     assert_int_equal(past.letters.count, 5);
     assert_string_equal(past.run.id, run.id);
     assert_string_equal(past.run.verb, "replay");
@@ -269,8 +270,8 @@ static void runs_that_are_killed_leave_an_audit_that_is_sound(void **state)
     assert_int_equal(
         lq_verify(fixture->files.audit, NULL, &fixture->diags, &verdict),
         LQ_OK);
-    assert_int_equal(verdict.breaks, 0);
-    assert_true(verdict.lines > 8);
+    assert_int_equal(verdict.audit.breaks, 0);
+    assert_true(verdict.audit.lines > 8);
 }
 
 static void a_journal_goes_on_behind_what_is_whole(void **state)
@@ -283,7 +284,8 @@ static void a_journal_goes_on_behind_what_is_whole(void **state)
     close_ledger(fixture);
     add_to_file(fixture->files.journal, "{\"fate\":\"confirmed\",\"fir");
     assert_int_equal(
-        lq_journal_read(fixture->files.journal, &fixture->diags, &past), LQ_OK);
+        lq_journal_read(fixture->files.journal, false, &fixture->diags, &past),
+        LQ_OK);
     assert_int_equal(lq_ledger_resume(&past, &fixture->files, &fixture->diags,
                                       &fixture->ledger),
                      LQ_OK);
@@ -291,7 +293,8 @@ static void a_journal_goes_on_behind_what_is_whole(void **state)
     note(fixture, LQ_FATE_LEFT, 1, 1);
     close_ledger(fixture);
     assert_int_equal(
-        lq_journal_read(fixture->files.journal, &fixture->diags, &past), LQ_OK);
+        lq_journal_read(fixture->files.journal, false, &fixture->diags, &past),
+        LQ_OK);
     assert_int_equal(lq_past_letter(&past, 0)->fate, LQ_FATE_INTENDED);
     assert_int_equal(lq_past_letter(&past, 1)->fate, LQ_FATE_LEFT);
 }
@@ -302,17 +305,14 @@ static void a_whole_letter_can_be_had_back(void **state)
     struct fixture *const fixture = *state;
     struct lq_log_lines lines;
     struct lq_letter_line line;
-    bool more = true;
 
     fixture->files.whole = true;
     open_ledger(fixture, 1);
     close_ledger(fixture);
-    assert_int_equal(
-        lq_log_lines_open(&lines, fixture->files.journal, &fixture->diags),
-        LQ_OK);
-    assert_int_equal(lq_log_lines_next(&lines, &more), LQ_OK);
-    assert_int_equal(lq_log_lines_next(&lines, &more), LQ_OK);
-    assert_true(more && lines.whole);
+    lq_log_lines_open(&lines, fixture->files.journal, &fixture->diags);
+    assert_true(lq_log_lines_next(&lines));
+    assert_true(lq_log_lines_next(&lines));
+    assert_true(lines.whole);
     assert_int_equal(
         lq_line_read((struct lq_bytes){(uint8_t *)lines.text, lines.length},
                      &nowhere, &fixture->diags, &line),
@@ -320,9 +320,8 @@ static void a_whole_letter_can_be_had_back(void **state)
     assert_true(line.has_message);
     assert_bytes(line.message.body, "secret body");
     assert_true(lq_bytes_equal(line.message.properties, bytes_of(&wire)));
-    assert_int_equal(lq_log_lines_next(&lines, &more), LQ_OK);
-    assert_false(more);
-    lq_log_lines_close(&lines);
+    assert_false(lq_log_lines_next(&lines));
+    assert_int_equal(lq_log_lines_close(&lines), LQ_OK);
 }
 
 /* Checks the last error: a path in quotes, and what is around it. */
@@ -392,7 +391,8 @@ the_journal_keeps_outcomes_that_the_audit_has_no_room_for(void **state)
     assert_int_equal(lq_ledger_close(fixture->ledger), LQ_IO);
     fixture->ledger = NULL;
     assert_int_equal(
-        lq_journal_read(fixture->files.journal, &fixture->diags, &past), LQ_OK);
+        lq_journal_read(fixture->files.journal, false, &fixture->diags, &past),
+        LQ_OK);
     assert_int_equal(lq_past_letter(&past, 1)->fate, LQ_FATE_CONFIRMED);
     assert_true(lq_past_letter(&past, 1)->unaudited);
     assert_int_equal(lq_past_letter(&past, 2)->fate, LQ_FATE_WAITING);
@@ -429,7 +429,8 @@ static void a_full_disk_stops_the_run_and_leaves_no_half_line(void **state)
                      noted);
     assert_chain(fixture, fixture->files.audit);
     assert_int_equal(
-        lq_journal_read(fixture->files.journal, &fixture->diags, &past), LQ_OK);
+        lq_journal_read(fixture->files.journal, false, &fixture->diags, &past),
+        LQ_OK);
 }
 
 static void reads_no_journal_that_is_none(void **state)
@@ -441,9 +442,9 @@ static void reads_no_journal_that_is_none(void **state)
 
     for (size_t i = 0; i < COUNT(texts); ++i) {
         add_to_file(fixture->files.journal, texts[i]);
-        assert_int_equal(
-            lq_journal_read(fixture->files.journal, &fixture->diags, &past),
-            LQ_INVALID);
+        assert_int_equal(lq_journal_read(fixture->files.journal, false,
+                                         &fixture->diags, &past),
+                         LQ_INVALID);
         says(fixture, "", fixture->files.journal, " is no journal of a run");
         assert_int_equal(unlink(fixture->files.journal), 0);
     }
@@ -452,7 +453,7 @@ static void reads_no_journal_that_is_none(void **state)
     add_to_file(fixture->files.journal,
                 "{\"fate\":\"left\",\"first\":2,\"last\":2}\n");
     assert_int_equal(
-        lq_journal_read(fixture->files.journal, &fixture->diags, &past),
+        lq_journal_read(fixture->files.journal, false, &fixture->diags, &past),
         LQ_INVALID);
     says(fixture, "", fixture->files.journal, " is damaged in line 3");
 }

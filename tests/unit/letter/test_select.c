@@ -5,6 +5,8 @@
 #define OTHER "11111111-1111-4111-8111-111111111111"
 #define NOW INT64_C(1700000000000)
 
+static const struct lq_filters no_filters;
+
 struct fixture {
     struct lq_arena arena;
     struct lq_diags diags;
@@ -22,8 +24,9 @@ static bool takes(struct fixture *fixture, const struct lilyq_letters *asked,
     bool taken = false;
 
     lq_letter_read(&message, "orders", &letter);
-    assert_int_equal(lq_select_read(asked, NOW, &fixture->diags, &select),
-                     LQ_OK);
+    assert_int_equal(
+        lq_select_read(asked, &no_filters, NOW, &fixture->diags, &select),
+        LQ_OK);
     taken = lq_select_takes(&select, &letter, &fixture->arena);
     fixture->undated = select.undated;
     return taken;
@@ -258,9 +261,9 @@ static void says_what_a_text_must_be(void **state)
     for (size_t i = 0; i < COUNT(cases); ++i) {
         struct lq_select select;
 
-        assert_int_equal(
-            lq_select_read(&cases[i].asked, NOW, &fixture->diags, &select),
-            LQ_INVALID);
+        assert_int_equal(lq_select_read(&cases[i].asked, &no_filters, NOW,
+                                        &fixture->diags, &select),
+                         LQ_INVALID);
         assert_int_equal(fixture->diags.items.count, i + 1);
         assert_string_equal(lq_diags_at(&fixture->diags, i)->text,
                             cases[i].text);
@@ -285,9 +288,9 @@ static void a_lack_of_memory_takes_no_letter(void **state)
         lq_arena_init(&fixture->arena);
         lq_diags_init(&fixture->diags, &fixture->arena);
         fixture->arena.limit = limit;
-        taken =
-            lq_select_read(&asked, NOW, &fixture->diags, &select) == LQ_OK &&
-            lq_select_takes(&select, &letter, &fixture->arena);
+        taken = lq_select_read(&asked, &no_filters, NOW, &fixture->diags,
+                               &select) == LQ_OK &&
+                lq_select_takes(&select, &letter, &fixture->arena);
         assert_int_equal(taken, !fixture->arena.failed);
     }
     assert_in_range(limit, 5, 100);

@@ -28,9 +28,9 @@ static void a_table_leaves_out_what_no_queue_shows(void **state)
     struct lq_stock rows[2];
     const struct lq_stock_list list = list_of(fixture, rows);
 
-    assert_int_equal(
-        lq_stock_text_render(&list, &fixture->arena, &fixture->sheet.sink),
-        LQ_OK);
+    assert_int_equal(lq_stock_render(&list, LILYQ_DLQ_LIST_TEXT, 0,
+                                     &fixture->diags, &fixture->sheet.sink),
+                     LQ_OK);
     assert_string_equal(
         fixture->sheet.text,
         "QUEUE  TYPE     READY    %  CONSUMERS  NOTE\n"
@@ -45,10 +45,9 @@ static void a_table_fits_its_width(void **state)
     struct lq_stock rows[2];
     struct lq_stock_list list = list_of(fixture, rows);
 
-    list.columns = 36;
-    assert_int_equal(
-        lq_stock_text_render(&list, &fixture->arena, &fixture->sheet.sink),
-        LQ_OK);
+    assert_int_equal(lq_stock_render(&list, LILYQ_DLQ_LIST_TEXT, 36,
+                                     &fixture->diags, &fixture->sheet.sink),
+                     LQ_OK);
     assert_string_equal(fixture->sheet.text,
                         "QUEUE  TYPE     READY    %\n"
                         "a\"\\    classic      5  100\n"
@@ -66,7 +65,8 @@ static void labels_are_escaped_as_prometheus_reads_them(void **state)
     struct lq_stock_list list = list_of(fixture, rows);
 
     list.count = 1;
-    assert_int_equal(lq_stock_prometheus_render(&list, &fixture->sheet.sink),
+    assert_int_equal(lq_stock_render(&list, LILYQ_DLQ_LIST_PROMETHEUS, 0,
+                                     &fixture->diags, &fixture->sheet.sink),
                      LQ_OK);
     assert_non_null(
         strstr(fixture->sheet.text,
@@ -83,9 +83,15 @@ static void a_sink_that_refuses_ends_each_form(void **state)
     const struct lilyq_sink *const sink = &fixture->sheet.sink;
 
     fixture->sheet.limit = 0;
-    assert_int_equal(lq_stock_text_render(&list, &fixture->arena, sink), LQ_IO);
-    assert_int_equal(lq_stock_json_render(&list, sink), LQ_IO);
-    assert_int_equal(lq_stock_prometheus_render(&list, sink), LQ_IO);
+    assert_int_equal(
+        lq_stock_render(&list, LILYQ_DLQ_LIST_TEXT, 0, &fixture->diags, sink),
+        LQ_IO);
+    assert_int_equal(
+        lq_stock_render(&list, LILYQ_DLQ_LIST_JSON, 0, &fixture->diags, sink),
+        LQ_IO);
+    assert_int_equal(lq_stock_render(&list, LILYQ_DLQ_LIST_PROMETHEUS, 0,
+                                     &fixture->diags, sink),
+                     LQ_IO);
 }
 
 static void a_table_needs_memory(void **state)
@@ -95,9 +101,9 @@ static void a_table_needs_memory(void **state)
     const struct lq_stock_list list = list_of(fixture, rows);
 
     limit_memory(&fixture->arena, 0);
-    assert_int_equal(
-        lq_stock_text_render(&list, &fixture->arena, &fixture->sheet.sink),
-        LQ_NOMEM);
+    assert_int_equal(lq_stock_render(&list, LILYQ_DLQ_LIST_TEXT, 0,
+                                     &fixture->diags, &fixture->sheet.sink),
+                     LQ_NOMEM);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

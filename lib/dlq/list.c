@@ -1,0 +1,155 @@
+#include "dlq/list.h"
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "broker/check.h"
+#include "compare/unfinished.h"
+#include "dlq/discover.h"
+#include "live/source.h"
+#include "policy/pcre.h"
+
+/* Adds a row for each dead-letter queue of the virtual host. */
+static enum lq_status discover(struct lq_client *client, struct lq_array *rows)
+{
+    static const struct lq_live_wants wants = {.policies = true};
+    struct lq_arena *const arena = client->diags->arena;
+    struct lq_live live;
+    struct lq_queue_graph graph;
+    enum lq_status status =
+        client->management
+            ? lq_live_fetch(client, &wants, &live)
+            : lq_error(client->diags, NULL,
+                       "AMQP cannot list queues: give the URL of the "
+                       "management API with '--management-url'");
+
+    if (status == LQ_OK) {
+        status =
+            lq_queue_graph_build(&live, lq_pcre_matcher(arena), arena, &graph);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (!lq_live_has(&live, LQ_LIVE_HAS_POLICIES)) {
+        lq_warning(client->diags, NULL,
+                   "%s shows this user no policies: the list may be incomplete",
+                   live.source);
+    }
+    lq_discover_all(&graph, rows);
+    return LQ_OK;
+}
+
+/* Fills the rows from the management API, or else over AMQP. */
+static enum lq_status count(struct lq_client *client,
+                            const struct lq_topology *plan,
+                            struct lq_array *rows, const char **source)
+{
+    struct lq_stages stages = {.diags = client->diags, .hooks = *client->hooks};
+    enum lq_status status = LQ_OK;
+
+    if (client->management) {
+        status = lq_stock_manage(client, plan, rows);
+        *source = lq_client_api_address(client);
+        return status == LQ_OK ? lq_check_broker(client) : status;
+    }
+    status = lq_lazy_connect(&client->amqp);
+    if (status == LQ_OK) {
+        *source =
+            lq_connection_address(client->diags->arena, client->amqp.used);
+        stages.broker = client->amqp.inner;
+        status = lq_stock_ask(&stages, rows->items, rows->count);
+    }
+    if (status == LQ_OK) {
+        lq_probe_unfinished(plan, stages.broker, client->hooks, client->diags);
+    }
+    lq_lazy_close(&client->amqp);
+    return status;
+}
+
+static void sum_up(const struct lq_stock_list *list,
+                   struct lilyq_dlq_stock *out)
+{
+    out->queues = list->count;
+    out->source = list->source;
+    for (size_t i = 0; i < list->count; ++i) {
+        const struct lq_stock *const row = &list->rows[i];
+        const int64_t age = row->scan && row->scan->source != LQ_AGE_UNKNOWN
+                                ? lq_unix_millis() - row->scan->oldest_millis
+                                : 0;
+
+        out->missing += row->missing;
+        out->uncounted += !row->missing && !row->ready.known;
+        out->letters += row->total;
+        out->most = row->total > out->most ? row->total : out->most;
+        out->scanned += row->scan ? row->scan->looked : 0;
+        if (age > 0 && (uint64_t)age > out->oldest_millis) {
+            out->oldest_millis = (uint64_t)age;
+        }
+    }
+}
+
+enum lq_status lq_dlq_list(struct lq_client *client,
+                           const struct lq_list_job *job,
+                           struct lq_dlq_results *results,
+                           struct lilyq_dlq_stock *out)
+{
+    struct lq_arena *const arena = client->diags->arena;
+    struct lq_stock_list *const list = lq_alloc(arena, sizeof(*list));
+    struct lq_array rows;
+    enum lq_status status = LQ_OK;
+
+    if (!list) {
+        return LQ_NOMEM;
+    }
+    list->vhost = client->vhost;
+    list->now_millis = lq_unix_millis();
+    lq_array_init(&rows, sizeof(struct lq_stock));
+    if (job->all_queues) {
+        status = discover(client, &rows);
+    } else if (job->plan) {
+        lq_discover_planned(job->plan, job->former, arena, &rows);
+    } else {
+        status = lq_error(client->diags, NULL, "there is no plan to list");
+    }
+    status = lq_arena_status(arena, status);
+    if (status == LQ_OK) {
+        status = count(client, job->all_queues ? NULL : job->plan, &rows,
+                       &list->source);
+    }
+
+    /* a queue without an entry is not missed once it has been deleted */
+    list->rows = rows.items;
+    for (size_t i = 0; i < rows.count; ++i) {
+        if (list->rows[i].logical || !list->rows[i].missing) {
+            list->rows[list->count++] = list->rows[i];
+        }
+    }
+    if (status == LQ_OK && job->options && job->options->scan > 0) {
+        struct lq_look look = {
+            .session.rescue_directory = job->rescue_directory,
+            .session.spend_delivery = job->options->spend_delivery,
+            .limit = job->options->scan};
+
+        lq_session_use(&look.session, client);
+        status = lq_scan_all(&look, list, job->partial);
+        results->remedy = lq_session_remedy(&look.session);
+        out->declined = status != LQ_OK && look.session.refused > 0;
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+
+    results->list = list;
+    sum_up(list, out);
+    out->vhost = lq_shown(arena, list->vhost);
+    out->ready_only = !client->management;
+    if (job->partial || list->unscanned + list->incomplete == 0) {
+        return LQ_OK;
+    }
+    if (list->incomplete > 0) {
+        (void)lq_error(
+            client->diags, NULL, "the scan could not see all messages of %s",
+            lq_counted(arena, list->incomplete, "dead-letter queue"));
+    }
+    out->declined = list->unscanned > 0;
+    return LQ_REFUSED;
+}
