@@ -109,11 +109,11 @@ static void check_locator(struct lq_job *job, size_t index,
     }
 }
 
-/* The queues of entries are all refused for one reason, which is told once. */
+/* The queues of a group are all refused for one reason, which is told once. */
 static void check_queues(struct lq_job *job, struct lq_version broker)
 {
     struct lq_arena *const arena = job->stages.diags->arena;
-    bool told = false;
+    const char *told = NULL; /* the group of the last error */
 
     for (size_t i = 0; i < job->plan->queue_count; ++i) {
         const struct lq_queue *const queue = &job->plan->queues[i];
@@ -129,10 +129,10 @@ static void check_queues(struct lq_job *job, struct lq_version broker)
         if (text) {
             refuse(job, i, text);
         }
-        if (text && (!queue->logical || !told)) {
+        if (text && !lq_str_equal_or_null(told, queue->group)) {
             lq_error(job->stages.diags, queue->place, "queue '%s': %s",
                      queue->name, text);
-            told = told || queue->logical;
+            told = queue->group;
         }
         if (lq_has_violation(&violations, LQ_DEPRECATED_LOCATOR)) {
             check_locator(job, i, broker);

@@ -13,11 +13,6 @@
 /* How many bindings a text names before it only counts. */
 #define MOST_NAMED 10
 
-static const char *shown(const char *text, struct lq_arena *arena)
-{
-    return lq_shown(arena, text);
-}
-
 static bool touches(const struct lq_finding *about, const char *source,
                     const char *destination, bool to_exchange)
 {
@@ -65,9 +60,10 @@ const char *lq_lost_bindings_text(const struct lq_topology *plan,
             ++count <= MOST_NAMED) {
             text = lq_format(
                 arena, "%s%s exchange '%s' to %s '%s' with key '%s'", text,
-                count > 1 ? "," : "", shown(at->source, arena),
+                count > 1 ? "," : "", lq_shown(arena, at->source),
                 at->to_exchange ? "exchange" : "queue",
-                shown(at->destination, arena), shown(at->routing_key, arena));
+                lq_shown(arena, at->destination),
+                lq_shown(arena, at->routing_key));
         }
     }
     return count == 0

@@ -29,11 +29,6 @@ struct run {
     struct lq_amqp_diff *out;
 };
 
-static bool is_managed(enum lq_ownership ownership)
-{
-    return ownership == LQ_FRAMEWORK_MANAGED;
-}
-
 static bool is_check(const struct seen *seen)
 {
     return seen->request.kind == LQ_CHECK_EXCHANGE ||
@@ -67,13 +62,13 @@ static enum lq_status prepare(struct run *run)
         run->seen[i] = (struct seen){
             .request = {LQ_CHECK_EXCHANGE, {.exchange = &plan->exchanges[i]}},
             .meaning.kind = LQ_MEANS_NOTHING,
-            .managed = is_managed(plan->exchanges[i].ownership)};
+            .managed = plan->exchanges[i].ownership != LQ_EXTERNAL};
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
         run->seen[exchanges + i] = (struct seen){
             .request = {LQ_CHECK_QUEUE, {.queue = &plan->queues[i]}},
             .meaning.kind = LQ_MEANS_NOTHING,
-            .managed = is_managed(plan->queues[i].ownership)};
+            .managed = plan->queues[i].ownership != LQ_EXTERNAL};
     }
     return lq_stages_reserve(run->stages, run->count);
 }
@@ -82,16 +77,6 @@ static void ask(struct run *run, struct seen *seen)
 {
     seen->asked = true;
     lq_stages_add(run->stages, seen->request, &seen->answer);
-}
-
-/* Notes what an answer means. */
-static void note(struct seen *seen, struct lq_arena *arena)
-{
-    seen->meaning = lq_meaning_of(&seen->request, &seen->answer, arena);
-    if (is_check(seen) && seen->meaning.kind != LQ_MEANS_NOTHING) {
-        seen->there = seen->meaning.kind != LQ_MEANS_GONE &&
-                      seen->meaning.kind != LQ_MEANS_REFUSED;
-    }
 }
 
 /* Sends what was added, and notes what the answers mean. */
@@ -103,10 +88,15 @@ static enum lq_status hear(struct run *run)
     for (size_t i = 0; status != LQ_NOMEM && i < run->count; ++i) {
         struct seen *const seen = &run->seen[i];
 
-        if (seen->asked) {
-            note(seen, arena);
+        if (!seen->asked) {
+            continue;
         }
         seen->asked = false;
+        seen->meaning = lq_meaning_of(&seen->request, &seen->answer, arena);
+        if (is_check(seen) && seen->meaning.kind != LQ_MEANS_NOTHING) {
+            seen->there = seen->meaning.kind != LQ_MEANS_GONE &&
+                          seen->meaning.kind != LQ_MEANS_REFUSED;
+        }
     }
     return lq_arena_status(arena, status);
 }
@@ -248,58 +238,9 @@ static enum lq_status ask_all(struct run *run)
     return status == LQ_OK ? confirm(run) : status;
 }
 
-static bool is_property(const char *field)
-{
-    static const char *const properties[] = {"type", "durable", "auto_delete",
-                                             "internal", "exclusive"};
-
-    for (size_t i = 0; i < sizeof(properties) / sizeof(*properties); ++i) {
-        if (lq_str_equal(field, properties[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static enum lq_finding_code missing_code(bool exchange, bool managed)
-{
-    if (exchange) {
-        return managed ? LQ_EXCHANGE_MISSING : LQ_EXTERNAL_EXCHANGE_MISSING;
-    }
-    return managed ? LQ_QUEUE_MISSING : LQ_EXTERNAL_QUEUE_MISSING;
-}
-
-static enum lq_finding_code different_code(bool exchange, const char *field)
-{
-    if (exchange) {
-        return is_property(field) ? LQ_EXCHANGE_PROPERTY_DIFFERENT
-                                  : LQ_EXCHANGE_ARGUMENT_DIFFERENT;
-    }
-    return is_property(field) ? LQ_QUEUE_PROPERTY_DIFFERENT
-                              : LQ_QUEUE_ARGUMENT_DIFFERENT;
-}
-
-static struct lq_finding about(const struct seen *seen)
-{
-    return lq_is_about_exchange(&seen->request)
-               ? lq_about_exchange(seen->request.of.exchange)
-               : lq_about_queue(seen->request.of.queue);
-}
-
 static void add(const struct run *run, const struct lq_finding *finding)
 {
     lq_diff_add(&run->out->diff, finding, run->stages->diags->arena);
-}
-
-static void add_missing(struct run *run, struct seen *seen,
-                        struct lq_finding *finding)
-{
-    const bool exchange = finding->resource == LQ_EXCHANGE;
-
-    finding->code = missing_code(exchange, seen->managed);
-    (void)lq_map_keep(exchange ? &run->missing_exchanges : &run->missing_queues,
-                      finding->name, seen);
-    add(run, finding);
 }
 
 /* What is external only needs to exist. */
@@ -343,21 +284,38 @@ static void add_uncompared(const struct run *run, const struct seen *seen,
 static void add_finding(struct run *run, struct seen *seen)
 {
     const struct lq_meaning *const meaning = &seen->meaning;
-    struct lq_finding finding = about(seen);
+    struct lq_finding finding = lq_about_request(&seen->request);
+    const bool exchange = finding.resource == LQ_EXCHANGE;
 
     switch (meaning->kind) {
     case LQ_MEANS_NOTHING:
         add_open(run, seen, &finding);
         return;
     case LQ_MEANS_GONE:
-        add_missing(run, seen, &finding);
+        if (exchange) {
+            finding.code = seen->managed ? LQ_EXCHANGE_MISSING
+                                         : LQ_EXTERNAL_EXCHANGE_MISSING;
+        } else {
+            finding.code =
+                seen->managed ? LQ_QUEUE_MISSING : LQ_EXTERNAL_QUEUE_MISSING;
+        }
+        (void)lq_map_keep(exchange ? &run->missing_exchanges
+                                   : &run->missing_queues,
+                          finding.name, seen);
+        add(run, &finding);
         return;
     case LQ_MEANS_DIFFERENT:
         if (!seen->managed) {
             return; /* it exists, and nothing more is asked */
         }
-        finding.code =
-            different_code(finding.resource == LQ_EXCHANGE, meaning->field);
+        if (lq_is_listed("type, durable, auto_delete, internal, exclusive",
+                         meaning->field)) {
+            finding.code = exchange ? LQ_EXCHANGE_PROPERTY_DIFFERENT
+                                    : LQ_QUEUE_PROPERTY_DIFFERENT;
+        } else {
+            finding.code = exchange ? LQ_EXCHANGE_ARGUMENT_DIFFERENT
+                                    : LQ_QUEUE_ARGUMENT_DIFFERENT;
+        }
         finding.field = meaning->field;
         finding.planned = meaning->planned;
         finding.actual = meaning->actual;
@@ -380,35 +338,22 @@ static void add_finding(struct run *run, struct seen *seen)
     }
 }
 
-/*
- * What the user must be allowed to do: who may not even look at something may
- * not compare it either, which takes more.
- */
-static enum lq_request_kind needed(const struct run *run,
-                                   const struct seen *seen)
-{
-    if (seen->meaning.kind != LQ_MEANS_REFUSED || !seen->managed ||
-        run->scope != LQ_AMQP_COMPARED) {
-        return seen->request.kind;
-    }
-    return lq_is_about_exchange(&seen->request) ? LQ_COMPARE_EXCHANGE
-                                                : LQ_COMPARE_QUEUE;
-}
-
 static void add_denial(const struct run *run, const struct seen *seen)
 {
     const enum lq_meaning_kind kind = seen->meaning.kind;
-    const bool counts = kind == LQ_MEANS_REFUSED ||
-                        (kind == LQ_MEANS_GONE && !seen->managed) ||
-                        (kind == LQ_MEANS_DIFFERENT && seen->managed);
-    struct lq_denial *const denial =
-        counts ? lq_array_push(&run->out->denials, run->stages->diags->arena)
-               : NULL;
+    struct lq_denial denial = {seen->request, seen->answer,
+                               kind == LQ_MEANS_REFUSED};
 
-    if (denial) {
-        *denial = (struct lq_denial){seen->request, seen->answer,
-                                     kind == LQ_MEANS_REFUSED};
-        denial->request.kind = needed(run, seen);
+    /* who may not even look at something may not compare it, which takes more
+     */
+    if (denial.refused && seen->managed && run->scope == LQ_AMQP_COMPARED) {
+        denial.request.kind = lq_is_about_exchange(&seen->request)
+                                  ? LQ_COMPARE_EXCHANGE
+                                  : LQ_COMPARE_QUEUE;
+    }
+    if (denial.refused ||
+        kind == (seen->managed ? LQ_MEANS_DIFFERENT : LQ_MEANS_GONE)) {
+        lq_array_add(&run->out->denials, &denial, run->stages->diags->arena);
     }
 }
 
@@ -423,26 +368,10 @@ static void add_binding(const struct run *run, const struct lq_binding *binding)
     struct lq_finding finding = lq_about_binding(binding);
 
     finding.code = !missing ? LQ_BINDING_NOT_SEEN
-                   : is_managed(binding->ownership)
+                   : binding->ownership != LQ_EXTERNAL
                        ? LQ_BINDING_MISSING
                        : LQ_EXTERNAL_BINDING_MISSING;
     add(run, &finding);
-}
-
-static void add_all(struct run *run)
-{
-    const struct lq_topology *const plan = run->plan;
-    struct lq_arena *const arena = run->stages->diags->arena;
-
-    lq_map_init(&run->missing_exchanges, arena);
-    lq_map_init(&run->missing_queues, arena);
-    for (size_t i = 0; i < run->count; ++i) {
-        add_finding(run, &run->seen[i]);
-        add_denial(run, &run->seen[i]);
-    }
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        add_binding(run, &plan->bindings[i]);
-    }
 }
 
 enum lq_status lq_amqp_compare(struct lq_stages *stages,
@@ -455,36 +384,22 @@ enum lq_status lq_amqp_compare(struct lq_stages *stages,
     enum lq_status status = prepare(&run);
 
     *out = (struct lq_amqp_diff){.diff = {.counts = {0}}};
-    lq_array_init(&out->diff.findings, sizeof(struct lq_finding));
     lq_array_init(&out->denials, sizeof(struct lq_denial));
     if (status == LQ_OK) {
         status = ask_all(&run);
     }
     if (status != LQ_NOMEM) {
-        add_all(&run);
+        lq_map_init(&run.missing_exchanges, stages->diags->arena);
+        lq_map_init(&run.missing_queues, stages->diags->arena);
+        for (size_t i = 0; i < run.count; ++i) {
+            add_finding(&run, &run.seen[i]);
+            add_denial(&run, &run.seen[i]);
+        }
+        for (size_t i = 0; i < plan->binding_count; ++i) {
+            add_binding(&run, &plan->bindings[i]);
+        }
     }
     return lq_arena_status(stages->diags->arena, status);
-}
-
-/* Reports everything that was refused. */
-static enum lq_status report_refusals(const struct lq_amqp_diff *found,
-                                      struct lq_diags *diags)
-{
-    const struct lq_denial *const denials = found->denials.items;
-    enum lq_status status = LQ_OK;
-
-    for (size_t i = 0; i < found->denials.count; ++i) {
-        const char *text = NULL;
-
-        if (!denials[i].refused) {
-            continue;
-        }
-        text = lq_reason_text(&denials[i].request, &denials[i].answer,
-                              diags->arena);
-        (void)lq_error(diags, NULL, "%s", text);
-        status = LQ_REFUSED;
-    }
-    return status;
 }
 
 enum lq_status lq_amqp_diff(struct lq_stages *stages,
@@ -498,13 +413,23 @@ enum lq_status lq_amqp_diff(struct lq_stages *stages,
 
     stages->total = scope == LQ_AMQP_COMPARED ? 2 * resources : resources;
     *out = (struct lq_diff){.counts = {0}};
-    lq_array_init(&out->findings, sizeof(struct lq_finding));
     status = lq_amqp_compare(stages, plan, scope, &found);
-    if (status == LQ_OK && hooks->progress) {
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (hooks->progress) {
         hooks->progress(hooks->data, stages->total, stages->total);
     }
-    if (status == LQ_OK) {
-        status = report_refusals(&found, stages->diags);
+    for (size_t i = 0; i < found.denials.count; ++i) {
+        const struct lq_denial *const at =
+            (const struct lq_denial *)found.denials.items + i;
+
+        if (at->refused) {
+            (void)lq_error(stages->diags, NULL, "%s",
+                           lq_reason_text(&at->request, &at->answer,
+                                          stages->diags->arena));
+            status = LQ_REFUSED;
+        }
     }
     if (status == LQ_OK) {
         *out = found.diff;

@@ -191,11 +191,6 @@ static bool is_check(const struct lq_request *request)
            request->kind == LQ_CHECK_EXCHANGE;
 }
 
-static bool says(const struct lq_answer *answer, const char *words)
-{
-    return answer->text && strstr(answer->text, words);
-}
-
 enum lq_reason lq_reason_of(const struct lq_request *request,
                             const struct lq_answer *answer)
 {
@@ -204,72 +199,46 @@ enum lq_reason lq_reason_of(const struct lq_request *request,
         return LQ_REASON_MISSING;
     }
     if (answer->code == LOCKED ||
-        (answer->code == PRECONDITION && says(answer, "inequivalent arg"))) {
+        (answer->code == PRECONDITION && answer->text &&
+         strstr(answer->text, "inequivalent arg"))) {
         return LQ_REASON_CONFLICT;
     }
     return LQ_REASON_REFUSED;
 }
 
-static const char *truth(bool value)
+struct lq_finding lq_about_request(const struct lq_request *request)
 {
-    return value ? "true" : "false";
+    return lq_is_about_exchange(request)
+               ? lq_about_exchange(request->of.exchange)
+               : lq_about_queue(request->of.queue);
 }
 
-static struct lq_side side_of(const char *value, const char *type)
+struct lq_side_value lq_planned_side(const struct lq_request *request,
+                                     const char *field, struct lq_arena *arena)
 {
-    return (struct lq_side){.known = true, .value = value, .type = type};
-}
-
-/* `argument` may be NULL: not set. */
-static struct lq_side argument_side(const struct lq_argument *argument,
-                                    struct lq_arena *arena)
-{
-    const struct lq_side_value value =
-        argument ? lq_planned_value(argument, arena) : lq_no_value;
-
-    return side_of(value.text, value.type);
-}
-
-static struct lq_side exchange_side(const struct lq_exchange *exchange,
-                                    const char *field, struct lq_arena *arena)
-{
-    if (lq_str_equal(field, "type")) {
-        return side_of(lq_exchange_type(exchange), "string");
-    }
-    if (lq_str_equal(field, "durable")) {
-        return side_of(truth(!exchange->transient), "boolean");
-    }
-    if (lq_str_equal(field, "auto_delete")) {
-        return side_of(truth(exchange->auto_delete), "boolean");
-    }
-    if (lq_str_equal(field, "internal")) {
-        return side_of(truth(exchange->internal), "boolean");
-    }
-    return argument_side(
-        lq_argument_find(exchange->arguments, exchange->argument_count, field),
-        arena);
-}
-
-struct lq_side lq_planned_side(const struct lq_request *request,
-                               const char *field, struct lq_arena *arena)
-{
+    const struct lq_exchange *const exchange =
+        lq_is_about_exchange(request) ? request->of.exchange : NULL;
     const struct lq_queue *const queue = request->of.queue;
+    const struct lq_argument *argument = NULL;
 
-    if (lq_is_about_exchange(request)) {
-        return exchange_side(request->of.exchange, field, arena);
-    }
     if (lq_str_equal(field, "durable")) {
-        return side_of(truth(queue->durable), "boolean");
+        return lq_truth_value(exchange ? !exchange->transient : queue->durable);
     }
     if (lq_str_equal(field, "auto_delete")) {
-        return side_of(truth(queue->auto_delete), "boolean");
+        return lq_truth_value(exchange ? exchange->auto_delete
+                                       : queue->auto_delete);
     }
-    if (lq_str_equal(field, "exclusive")) {
-        return side_of(truth(false), "boolean");
+    if (lq_str_equal(field, exchange ? "internal" : "exclusive")) {
+        return lq_truth_value(exchange && exchange->internal);
     }
-    return argument_side(
-        lq_argument_find(queue->arguments, queue->argument_count, field),
-        arena);
+    if (exchange && lq_str_equal(field, "type")) {
+        return lq_text_value(lq_exchange_type(exchange));
+    }
+    argument = exchange ? lq_argument_find(exchange->arguments,
+                                           exchange->argument_count, field)
+                        : lq_argument_find(queue->arguments,
+                                           queue->argument_count, field);
+    return argument ? lq_planned_value(argument, arena) : lq_no_value;
 }
 
 /* Whether the broker would have created it, had it not been for the barrier. */
@@ -317,17 +286,11 @@ static const char *type_of(const char *name)
     return NULL;
 }
 
-static bool is_whole_number(const char *text)
+const char *lq_suggested_type(const char *text)
 {
     const char *const digits = text + (*text == '-');
 
-    return *digits && strspn(digits, "0123456789") == strlen(digits);
-}
-
-/* The type that a value most likely has, by its text. */
-static const char *suggested_type(const char *text)
-{
-    if (is_whole_number(text)) {
+    if (*digits && strspn(digits, "0123456789") == strlen(digits)) {
         return "integer";
     }
     return lq_str_equal(text, "true") || lq_str_equal(text, "false") ? "boolean"
@@ -335,7 +298,7 @@ static const char *suggested_type(const char *text)
 }
 
 static struct lq_side_value actual_value(const struct lq_side *there,
-                                         const struct lq_side *planned)
+                                         const char *planned_type)
 {
     const char *type = type_of(there->type);
 
@@ -343,65 +306,50 @@ static struct lq_side_value actual_value(const struct lq_side *there,
         return (struct lq_side_value){"?", "unknown"};
     }
     if (!there->value) {
-        return (struct lq_side_value){NULL, NULL};
+        return lq_no_value;
     }
     if (!type) {
         /* a string may read like a number, where a string is planned */
-        type = planned->type && lq_str_equal(planned->type, "string")
+        type = lq_str_equal_or_null(planned_type, "string")
                    ? "string"
-                   : suggested_type(there->value);
+                   : lq_suggested_type(there->value);
     }
     return (struct lq_side_value){there->value, type};
 }
 
-static void differ(struct lq_meaning *out, const char *field,
-                   struct lq_side_value planned, struct lq_side_value actual)
+static struct lq_meaning
+meaning_of_difference(const struct lq_request *request,
+                      const struct lq_difference *difference,
+                      struct lq_arena *arena)
 {
-    *out = (struct lq_meaning){LQ_MEANS_DIFFERENT, field, planned, actual};
-}
-
-/* All else is equal: only an alternate exchange can differ. */
-static void read_alternate(const struct lq_side *there,
-                           const struct lq_side *planned,
-                           struct lq_meaning *out)
-{
-    if (!there->known) {
-        out->kind = LQ_MEANS_UNCLEAR;
-        out->field = LQ_EXCHANGE_BARRIER;
-    } else if (there->value && planned->value
-                   ? lq_str_equal(there->value, planned->value)
-                   : there->value == planned->value) {
-        out->kind = LQ_MEANS_EQUAL;
-    } else {
-        differ(out, LQ_EXCHANGE_BARRIER,
-               (struct lq_side_value){planned->value, planned->type},
-               there->value ? lq_text_value(there->value) : lq_no_value);
-    }
-}
-
-static void read_difference(const struct lq_request *request,
-                            const struct lq_difference *difference,
-                            struct lq_arena *arena, struct lq_meaning *out)
-{
+    const struct lq_side *const there = &difference->there;
     const bool stream = lq_str_equal(difference->field, LQ_QUEUE_BARRIER);
     const char *const field = stream ? "x-queue-type" : difference->field;
-    const struct lq_side planned = lq_planned_side(request, field, arena);
+    const struct lq_side_value planned = lq_planned_side(request, field, arena);
+    struct lq_meaning out = {LQ_MEANS_DIFFERENT, field, planned,
+                             actual_value(there, planned.type)};
 
     if (lq_is_about_exchange(request) &&
         lq_str_equal(field, LQ_EXCHANGE_BARRIER)) {
-        read_alternate(&difference->there, &planned, out);
-        return;
+        /* all else is equal: only an alternate exchange can differ */
+        if (!there->known) {
+            return (struct lq_meaning){.kind = LQ_MEANS_UNCLEAR,
+                                       .field = field};
+        }
+        if (lq_str_equal_or_null(there->value, planned.text)) {
+            return (struct lq_meaning){.kind = LQ_MEANS_EQUAL};
+        }
+        out.actual = there->value ? lq_text_value(there->value) : lq_no_value;
+    } else if (stream && !planned.text) {
+        /* the broker compares the type first: stream is its default */
+        return (struct lq_meaning){.kind = request->of.queue->argument_count > 0
+                                               ? LQ_MEANS_UNCLEAR
+                                               : LQ_MEANS_EQUAL,
+                                   .field = "arguments"};
+    } else if (stream) {
+        out.actual = lq_text_value("stream");
     }
-    /* the broker compares the type first: stream is its default */
-    if (stream && !planned.value) {
-        out->kind = request->of.queue->argument_count > 0 ? LQ_MEANS_UNCLEAR
-                                                          : LQ_MEANS_EQUAL;
-        out->field = "arguments";
-        return;
-    }
-    differ(out, field, (struct lq_side_value){planned.value, planned.type},
-           stream ? (struct lq_side_value){"stream", "string"}
-                  : actual_value(&difference->there, &planned));
+    return out;
 }
 
 struct lq_meaning lq_meaning_of(const struct lq_request *request,
@@ -419,15 +367,12 @@ struct lq_meaning lq_meaning_of(const struct lq_request *request,
                lq_reason_of(request, answer) == LQ_REASON_MISSING) {
         out.kind = LQ_MEANS_GONE;
     } else if (answer->code == LOCKED) {
-        differ(&out, "exclusive", (struct lq_side_value){"false", "boolean"},
-               (struct lq_side_value){"true", "boolean"});
+        out = (struct lq_meaning){LQ_MEANS_DIFFERENT, "exclusive",
+                                  lq_truth_value(false), lq_truth_value(true)};
     } else if (answer->code == PRECONDITION && answer->text &&
-               lq_difference_parse(answer->text,
-                                   lq_is_about_exchange(request)
-                                       ? request->of.exchange->name
-                                       : request->of.queue->name,
+               lq_difference_parse(answer->text, lq_about_request(request).name,
                                    arena, &difference) == LQ_OK) {
-        read_difference(request, &difference, arena, &out);
+        out = meaning_of_difference(request, &difference, arena);
     }
     return out;
 }

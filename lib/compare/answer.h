@@ -60,9 +60,15 @@ enum lq_reason {
 enum lq_reason lq_reason_of(const struct lq_request *request,
                             const struct lq_answer *answer);
 
+/* A finding about the exchange or queue of a request, without a code yet. */
+struct lq_finding lq_about_request(const struct lq_request *request);
+
 /* The plan's value of a field of the exchange or queue of a request. */
-struct lq_side lq_planned_side(const struct lq_request *request,
-                               const char *field, struct lq_arena *arena);
+struct lq_side_value lq_planned_side(const struct lq_request *request,
+                                     const char *field, struct lq_arena *arena);
+
+/* "integer", "boolean" or "string": the type that a value's text suggests. */
+const char *lq_suggested_type(const char *text);
 
 enum lq_meaning_kind {
     LQ_MEANS_NOTHING,   /* not sent, or not answered */

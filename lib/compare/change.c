@@ -6,52 +6,16 @@
 #include "compare/weights.h"
 #include "live/planned.h"
 
-#include <string.h>
-
 /* Two plans while they are compared. */
 struct change {
     const struct lq_topology *before;
     const struct lq_topology *after;
-    struct lq_live old;          /* a broker that is as `before` says */
-    struct lq_live new;          /* the same of `after` */
     struct lq_map old_exchanges; /* struct lq_exchange by name */
     struct lq_map old_queues;    /* struct lq_queue by name */
     struct lq_map new_logicals;  /* struct lq_logical by name */
     struct lq_arena *arena;
     struct lq_diff *diff;
 };
-
-/* Maps hold no pointers to const. */
-static void note(struct lq_map *map, const char *name, const void *item)
-{
-    void *value = NULL;
-
-    memcpy(&value, &item, sizeof(value));
-    (void)lq_map_keep(map, name, value);
-}
-
-static enum lq_status prepare(struct change *change)
-{
-    const struct lq_topology *const before = change->before;
-    const struct lq_topology *const after = change->after;
-
-    lq_map_init(&change->old_exchanges, change->arena);
-    lq_map_init(&change->old_queues, change->arena);
-    lq_map_init(&change->new_logicals, change->arena);
-    for (size_t i = 0; i < before->exchange_count; ++i) {
-        note(&change->old_exchanges, before->exchanges[i].name,
-             &before->exchanges[i]);
-    }
-    for (size_t i = 0; i < before->queue_count; ++i) {
-        note(&change->old_queues, before->queues[i].name, &before->queues[i]);
-    }
-    for (size_t i = 0; i < after->logical_count; ++i) {
-        note(&change->new_logicals, after->logicals[i].entry->name,
-             &after->logicals[i]);
-    }
-    return lq_worse(lq_live_of(before, change->arena, &change->old),
-                    lq_live_of(after, change->arena, &change->new));
-}
 
 static void add(const struct change *change, struct lq_finding finding,
                 enum lq_finding_code code)
@@ -89,55 +53,36 @@ static enum lq_finding_code code_of(enum lq_finding_code code)
     return code;
 }
 
-/* Whether what a finding is about was external in the plan before. */
-static bool was_external(const struct change *change,
-                         const struct lq_finding *finding)
-{
-    const struct lq_exchange *exchange = NULL;
-    const struct lq_queue *queue = NULL;
-
-    switch (finding->resource) {
-    case LQ_EXCHANGE:
-        exchange = lq_map_get(&change->old_exchanges, finding->name);
-        return exchange && exchange->ownership == LQ_EXTERNAL;
-    case LQ_QUEUE:
-        queue = lq_map_get(&change->old_queues, finding->name);
-        return queue && queue->ownership == LQ_EXTERNAL;
-    case LQ_BINDING:
-    case LQ_POLICY:
-    case LQ_VHOST:
-        break;
-    }
-    return false;
-}
-
-static enum lq_status add_differences(const struct change *change)
+/* Adds how the plan after differs from `old`, a broker that is as planned
+ * before. */
+static void add_differences(const struct change *change,
+                            const struct lq_live *old)
 {
     struct lq_diff found;
-    enum lq_status status =
-        lq_diff(change->after, &change->old, change->arena, &found);
 
-    lq_diff_defined_policies(change->after, &change->old, change->arena,
-                             &found);
-    for (size_t i = 0; i < found.findings.count && status == LQ_OK; ++i) {
-        const struct lq_finding *const finding = lq_diff_at(&found, i);
+    lq_arena_note(change->arena,
+                  lq_diff(change->after, old, change->arena, &found));
+    lq_diff_defined_policies(change->after, old, change->arena, &found);
+    for (size_t i = 0; i < found.findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(&found, i);
+        const struct lq_exchange *const exchange =
+            at->resource == LQ_EXCHANGE
+                ? lq_map_get(&change->old_exchanges, at->name)
+                : NULL;
+        const struct lq_queue *const queue =
+            at->resource == LQ_QUEUE ? lq_map_get(&change->old_queues, at->name)
+                                     : NULL;
 
-        /* an entry's exchange can only differ from what it finds on the broker
-         */
-        const bool as_found = finding->code == LQ_EXCHANGE_PROPERTY_DIFFERENT &&
-                              LQ_FROM_ENTRY(finding);
-
-        if (!was_external(change, finding)) {
-            add(change, *finding,
-                as_found ? finding->code : code_of(finding->code));
+        if ((exchange && exchange->ownership == LQ_EXTERNAL) ||
+            (queue && queue->ownership == LQ_EXTERNAL)) {
+            continue;
         }
+        /* an entry's exchange can only differ from what it finds there */
+        add(change, *at,
+            at->logical && at->code == LQ_EXCHANGE_PROPERTY_DIFFERENT
+                ? at->code
+                : code_of(at->code));
     }
-    return status;
-}
-
-static const char *owner_word(enum lq_ownership ownership)
-{
-    return ownership == LQ_EXTERNAL ? "external" : "framework_managed";
 }
 
 static void add_owner(const struct change *change, struct lq_finding about,
@@ -147,49 +92,35 @@ static void add_owner(const struct change *change, struct lq_finding about,
         return;
     }
     about.field = "topology_ownership";
-    about.planned = (struct lq_side_value){owner_word(after), "string"};
-    about.actual = (struct lq_side_value){owner_word(before), "string"};
+    about.planned = lq_text_value(lq_ownership_word(after));
+    about.actual = lq_text_value(lq_ownership_word(before));
     add(change, about,
         after == LQ_EXTERNAL ? LQ_OWNER_LEAVES : LQ_OWNER_ENTERS);
 }
 
-static void compare_exchange_owner(const struct change *change,
-                                   const struct lq_exchange *after)
-{
-    const struct lq_exchange *const before =
-        lq_map_get(&change->old_exchanges, after->name);
-    const struct lq_finding about = lq_about_exchange(after);
-
-    if (before) {
-        add_owner(change, about, before->ownership, after->ownership);
-    }
-}
-
-/* The main queue stands for all queues of its entry. */
-static void compare_queue_owner(const struct change *change,
-                                const struct lq_queue *after)
-{
-    const struct lq_queue *const before =
-        lq_map_get(&change->old_queues, after->name);
-    const struct lq_finding about = lq_about_queue(after);
-
-    if (!before || (after->role != LQ_ROLE_MAIN && LQ_FROM_ENTRY(before) &&
-                    lq_str_equal(before->logical->entry->name,
-                                 after->logical->entry->name))) {
-        return;
-    }
-    add_owner(change, about, before->ownership, after->ownership);
-}
-
 static void compare_owners(const struct change *change)
 {
-    const struct lq_topology *const after = change->after;
+    for (size_t i = 0; i < change->after->exchange_count; ++i) {
+        const struct lq_exchange *const after = &change->after->exchanges[i];
+        const struct lq_exchange *const before =
+            lq_map_get(&change->old_exchanges, after->name);
 
-    for (size_t i = 0; i < after->exchange_count; ++i) {
-        compare_exchange_owner(change, &after->exchanges[i]);
+        if (before) {
+            add_owner(change, lq_about_exchange(after), before->ownership,
+                      after->ownership);
+        }
     }
-    for (size_t i = 0; i < after->queue_count; ++i) {
-        compare_queue_owner(change, &after->queues[i]);
+    for (size_t i = 0; i < change->after->queue_count; ++i) {
+        const struct lq_queue *const after = &change->after->queues[i];
+        const struct lq_queue *const before =
+            lq_map_get(&change->old_queues, after->name);
+
+        /* the main queue stands for all queues of its group */
+        if (before && (after->role == LQ_ROLE_MAIN ||
+                       !lq_str_equal(before->group, after->group))) {
+            add_owner(change, lq_about_queue(after), before->ownership,
+                      after->ownership);
+        }
     }
 }
 
@@ -209,57 +140,44 @@ static void leave(const struct change *change, struct lq_finding about,
     add(change, about, code);
 }
 
-static void leave_exchange(const struct change *change,
-                           const struct lq_exchange *before)
-{
-    if (!lq_live_exchange(&change->new, before->name)) {
-        leave(change, lq_about_exchange(before),
-              before->ownership == LQ_EXTERNAL ? LQ_EXTERNAL_EXCHANGE_DROPPED
-                                               : LQ_EXCHANGE_ORPHANED);
-    }
-}
-
-static void leave_queue(const struct change *change,
-                        const struct lq_queue *before)
-{
-    if (!lq_live_queue(&change->new, before->name)) {
-        leave(change, lq_about_queue(before),
-              before->ownership == LQ_EXTERNAL ? LQ_EXTERNAL_QUEUE_DROPPED
-                                               : LQ_QUEUE_ORPHANED);
-    }
-}
-
-static void leave_binding(const struct change *change,
-                          struct lq_binding_index *kept,
-                          const struct lq_binding *before)
-{
-    const bool keeps_queue =
-        before->to_exchange ||
-        lq_live_queue(&change->new, before->destination) != NULL;
-
-    if (lq_binding_index_has(kept, before) != LQ_LIVE_YES) {
-        leave(change, lq_about_binding(before),
-              before->ownership == LQ_EXTERNAL ? LQ_EXTERNAL_BINDING_DROPPED
-              : keeps_queue                    ? LQ_BINDING_LEFT
-                                               : LQ_BINDING_ORPHANED);
-    }
-}
-
-static void leave_behind(const struct change *change)
+/* Adds what `new`, a broker that is as planned after, lacks of the plan before.
+ */
+static void leave_behind(const struct change *change, const struct lq_live *new)
 {
     const struct lq_topology *const before = change->before;
-    const struct lq_map policies = lq_policy_index(&change->new, change->arena);
-    struct lq_binding_index kept = {.live = &change->new,
-                                    .ids.arena = change->arena};
+    const struct lq_map policies = lq_policy_index(new, change->arena);
+    struct lq_binding_index kept = {.live = new, .ids.arena = change->arena};
 
     for (size_t i = 0; i < before->exchange_count; ++i) {
-        leave_exchange(change, &before->exchanges[i]);
+        const struct lq_exchange *const at = &before->exchanges[i];
+
+        if (!lq_live_exchange(new, at->name)) {
+            leave(change, lq_about_exchange(at),
+                  at->ownership == LQ_EXTERNAL ? LQ_EXTERNAL_EXCHANGE_DROPPED
+                                               : LQ_EXCHANGE_ORPHANED);
+        }
     }
     for (size_t i = 0; i < before->queue_count; ++i) {
-        leave_queue(change, &before->queues[i]);
+        const struct lq_queue *const at = &before->queues[i];
+
+        if (!lq_live_queue(new, at->name)) {
+            leave(change, lq_about_queue(at),
+                  at->ownership == LQ_EXTERNAL ? LQ_EXTERNAL_QUEUE_DROPPED
+                                               : LQ_QUEUE_ORPHANED);
+        }
     }
     for (size_t i = 0; i < before->binding_count; ++i) {
-        leave_binding(change, &kept, &before->bindings[i]);
+        const struct lq_binding *const at = &before->bindings[i];
+        const enum lq_finding_code code =
+            at->to_exchange || lq_live_queue(new, at->destination)
+                ? LQ_BINDING_LEFT
+                : LQ_BINDING_ORPHANED;
+
+        if (lq_binding_index_has(&kept, at) != LQ_LIVE_YES) {
+            leave(change, lq_about_binding(at),
+                  at->ownership == LQ_EXTERNAL ? LQ_EXTERNAL_BINDING_DROPPED
+                                               : code);
+        }
     }
     for (size_t i = 0; i < before->policy_count; ++i) {
         const struct lq_finding about = {.resource = LQ_POLICY,
@@ -277,15 +195,32 @@ enum lq_status lq_change(const struct lq_topology *before,
 {
     struct change change = {
         .before = before, .after = after, .arena = arena, .diff = out};
-    enum lq_status status = prepare(&change);
+    struct lq_live old;
+    struct lq_live new;
 
     *out = (struct lq_diff){.counts = {0}};
-    lq_array_init(&out->findings, sizeof(struct lq_finding));
-    if (status == LQ_OK) {
-        compare_owners(&change);
-        status = add_differences(&change);
-        leave_behind(&change);
-        lq_diff_mark_reweighted(after, &change.old, arena, out);
+    if (lq_live_of(before, arena, &old) != LQ_OK ||
+        lq_live_of(after, arena, &new) != LQ_OK) {
+        return LQ_NOMEM;
     }
-    return status;
+    lq_map_init(&change.old_exchanges, arena);
+    lq_map_init(&change.old_queues, arena);
+    lq_map_init(&change.new_logicals, arena);
+    for (size_t i = 0; i < before->exchange_count; ++i) {
+        (void)lq_map_keep(&change.old_exchanges, before->exchanges[i].name,
+                          &before->exchanges[i]);
+    }
+    for (size_t i = 0; i < before->queue_count; ++i) {
+        (void)lq_map_keep(&change.old_queues, before->queues[i].name,
+                          &before->queues[i]);
+    }
+    for (size_t i = 0; i < after->logical_count; ++i) {
+        (void)lq_map_keep(&change.new_logicals, after->logicals[i].entry->name,
+                          &after->logicals[i]);
+    }
+    compare_owners(&change);
+    add_differences(&change, &old);
+    leave_behind(&change, &new);
+    lq_diff_mark_reweighted(after, &old, arena, out);
+    return lq_arena_status(arena, LQ_OK);
 }

@@ -25,144 +25,87 @@ static void compare_text(const struct lq_differ *differ,
                          enum lq_finding_code code, const char *field,
                          const char *planned, const char *actual)
 {
-    const struct lq_side_value wanted = lq_text_value(planned);
-    const struct lq_side_value found = lq_text_value(actual);
-
-    if (!actual) {
-        lq_differ_add_field(differ, LQ_PROPERTY_NOT_SEEN, field, &wanted,
-                            &lq_no_value);
-        return;
-    }
-    if (!lq_str_equal(planned, actual)) {
-        lq_differ_add_field(differ, code, field, &wanted, &found);
+    if (!lq_str_equal_or_null(planned, actual)) {
+        lq_differ_add_field(differ, actual ? code : LQ_PROPERTY_NOT_SEEN, field,
+                            lq_text_value(planned),
+                            actual ? lq_text_value(actual) : lq_no_value);
     }
 }
 
+/*
+ * The import of a file that leaves a flag out does not store it. That stands
+ * for the default, but not to the consumers of an entry, which declare it.
+ */
 static void compare_flag(const struct lq_differ *differ,
                          enum lq_finding_code code, const char *field,
                          bool planned, enum lq_live_flag actual)
 {
-    const struct lq_side_value wanted = lq_truth_value(planned);
-    const struct lq_side_value found = lq_truth_value(actual == LQ_LIVE_YES);
-
-    /* the import of a file that leaves a flag out does not store it */
-    if (actual == LQ_LIVE_UNKNOWN && !LQ_FROM_ENTRY(&differ->about) &&
-        planned == lq_str_equal(field, "durable")) {
-        return;
-    }
-    if (actual == LQ_LIVE_UNKNOWN) {
-        lq_differ_add_field(differ, LQ_PROPERTY_NOT_SEEN, field, &wanted,
-                            &lq_no_value);
-        return;
-    }
-    if (planned != (actual == LQ_LIVE_YES)) {
-        lq_differ_add_field(differ, code, field, &wanted, &found);
+    if (actual == (planned ? LQ_LIVE_NO : LQ_LIVE_YES)) {
+        lq_differ_add_field(differ, code, field, lq_truth_value(planned),
+                            lq_truth_value(!planned));
+    } else if (actual == LQ_LIVE_UNKNOWN &&
+               (differ->about.logical ||
+                planned != lq_str_equal(field, "durable"))) {
+        lq_differ_add_field(differ, LQ_PROPERTY_NOT_SEEN, field,
+                            lq_truth_value(planned), lq_no_value);
     }
 }
 
-/* The arguments of an exchange or queue. */
-struct table_pair {
-    const struct lq_argument *planned;
-    size_t count;
-    const struct lq_live_arguments *actual;
-    enum lq_finding_code different;
-    const struct lq_live_queue *queue; /* that has `actual`, or NULL */
-    bool builtin_exchange; /* or else one has it whose type is no plugin's */
-};
-
-static bool is_queue_type(const struct table_pair *pair, const char *key)
-{
-    return pair->queue && lq_str_equal(key, "x-queue-type");
-}
-
-static void compare_argument(const struct lq_differ *differ,
-                             const struct table_pair *pair,
-                             const struct lq_argument *planned)
-{
-    const struct lq_live_argument *const value =
-        lq_live_argument(pair->actual, planned->key);
-
-    if (!value && is_queue_type(pair, planned->key)) {
-        /* it still has a type */
-        compare_text(differ, pair->different, planned->key, planned->text,
-                     pair->queue->type);
-    } else if (!value || !lq_is_same_value(planned, value)) {
-        const struct lq_side_value wanted =
-            lq_planned_value(planned, differ->arena);
-        const struct lq_side_value found =
-            value ? lq_actual_value(value) : lq_no_value;
-
-        lq_differ_add_field(differ, pair->different, planned->key, &wanted,
-                            &found);
-    }
-}
-
-/* Whether the broker adds an argument to a declaration that lacks it. */
+/* Whether the broker adds an argument to a queue that is declared without. */
 static bool is_filled_in(const struct lq_live *live,
-                         const struct table_pair *pair,
                          const struct lq_live_argument *argument)
 {
-    return is_queue_type(pair, argument->key) &&
+    return lq_str_equal(argument->key, "x-queue-type") &&
            (lq_str_equal(argument->text, "classic") ||
-            (live->default_queue_type &&
-             lq_str_equal(argument->text, live->default_queue_type)));
+            lq_str_equal_or_null(argument->text, live->default_queue_type));
 }
 
-/* A further argument that the broker does not compare is in nobody's way. */
-static enum lq_finding_code extra_code(const struct lq_differ *differ,
-                                       const struct table_pair *pair,
-                                       const char *key)
-{
-    if (pair->queue) {
-        return lq_is_compared(differ->live, pair->queue, key)
-                   ? pair->different
-                   : LQ_QUEUE_ARGUMENT_EXTRA;
-    }
-    /* a plugin may route by any argument */
-    return pair->builtin_exchange && !lq_is_compared_exchange(key)
-               ? LQ_EXCHANGE_ARGUMENT_EXTRA
-               : pair->different;
-}
-
+/*
+ * Compares the arguments of `queue`, or else of an exchange. One whose type is
+ * `of_plugin` may route by any argument.
+ */
 static void compare_table(const struct lq_differ *differ,
-                          const struct table_pair *pair)
+                          const struct lq_argument *planned, size_t count,
+                          const struct lq_live_arguments *actual,
+                          const struct lq_live_queue *queue, bool of_plugin)
 {
-    if (!pair->actual->known) {
+    const enum lq_finding_code different =
+        queue ? LQ_QUEUE_ARGUMENT_DIFFERENT : LQ_EXCHANGE_ARGUMENT_DIFFERENT;
+    const enum lq_finding_code extra =
+        queue ? LQ_QUEUE_ARGUMENT_EXTRA : LQ_EXCHANGE_ARGUMENT_EXTRA;
+
+    if (!actual->known) {
         lq_differ_add_field(differ, LQ_PROPERTY_NOT_SEEN, "arguments",
-                            &lq_no_value, &lq_no_value);
+                            lq_no_value, lq_no_value);
         return;
     }
-    for (size_t i = 0; i < pair->count; ++i) {
-        compare_argument(differ, pair, &pair->planned[i]);
-    }
-    for (size_t i = 0; i < pair->actual->count; ++i) {
-        const struct lq_live_argument *const argument = &pair->actual->items[i];
+    for (const struct lq_argument *at = planned;
+         count > 0 && at < planned + count; ++at) {
+        const struct lq_live_argument *const value =
+            lq_live_argument(actual, at->key);
 
-        if (!lq_argument_find(pair->planned, pair->count, argument->key) &&
-            !is_filled_in(differ->live, pair, argument)) {
-            lq_differ_add_extra(differ, extra_code(differ, pair, argument->key),
-                                argument);
+        if (!value && queue && lq_str_equal(at->key, "x-queue-type")) {
+            /* it still has a type */
+            compare_text(differ, different, at->key, at->text, queue->type);
+        } else if (!value || !lq_is_same_value(at, value)) {
+            lq_differ_add_field(differ, different, at->key,
+                                lq_planned_value(at, differ->arena),
+                                value ? lq_actual_value(value) : lq_no_value);
         }
     }
-}
+    for (size_t i = 0; i < actual->count; ++i) {
+        const struct lq_live_argument *const at = &actual->items[i];
 
-static void compare_queue(const struct lq_differ *differ,
-                          const struct lq_queue *planned,
-                          const struct lq_live_queue *actual)
-{
-    const enum lq_finding_code code = LQ_QUEUE_PROPERTY_DIFFERENT;
-    const struct table_pair pair = {planned->arguments,
-                                    planned->argument_count,
-                                    &actual->arguments,
-                                    LQ_QUEUE_ARGUMENT_DIFFERENT,
-                                    actual,
-                                    false};
+        if (!lq_argument_find(planned, count, at->key) &&
+            !(queue && is_filled_in(differ->live, at))) {
+            /* one that the broker does not compare is in nobody's way */
+            const bool compared =
+                queue ? lq_is_compared(differ->live, queue, at->key)
+                      : of_plugin || lq_is_compared_exchange(at->key);
 
-    compare_flag(differ, code, "durable", planned->durable, actual->durable);
-    compare_flag(differ, code, "auto_delete", planned->auto_delete,
-                 actual->auto_delete);
-    compare_flag(differ, code, "exclusive", false, actual->exclusive);
-    compare_table(differ, &pair);
+            lq_differ_add_extra(differ, compared ? different : extra, at);
+        }
+    }
 }
 
 static void check_queue(struct lq_differ *differ, const struct lq_queue *queue)
@@ -178,7 +121,14 @@ static void check_queue(struct lq_differ *differ, const struct lq_queue *queue)
         lq_differ_add(differ,
                       external ? LQ_EXTERNAL_QUEUE_MISSING : LQ_QUEUE_MISSING);
     } else if (!external) {
-        compare_queue(differ, queue, actual);
+        const enum lq_finding_code code = LQ_QUEUE_PROPERTY_DIFFERENT;
+
+        compare_flag(differ, code, "durable", queue->durable, actual->durable);
+        compare_flag(differ, code, "auto_delete", queue->auto_delete,
+                     actual->auto_delete);
+        compare_flag(differ, code, "exclusive", false, actual->exclusive);
+        compare_table(differ, queue->arguments, queue->argument_count,
+                      &actual->arguments, actual, false);
     }
 }
 
@@ -194,63 +144,45 @@ static bool omits_internal(const struct lq_live *live)
                            LQ_DOES_EXPORT_OMITS_INTERNAL));
 }
 
-static void compare_exchange(const struct lq_differ *differ,
-                             const struct lq_exchange *planned,
-                             const struct lq_live_exchange *actual)
-{
-    const enum lq_finding_code code = LQ_EXCHANGE_PROPERTY_DIFFERENT;
-    const struct table_pair pair = {
-        planned->arguments,
-        planned->argument_count,
-        &actual->arguments,
-        LQ_EXCHANGE_ARGUMENT_DIFFERENT,
-        NULL,
-        lq_is_builtin_exchange_type(lq_exchange_type(planned))};
-    const bool implied =
-        actual->internal == LQ_LIVE_UNKNOWN && omits_internal(differ->live);
-
-    compare_text(differ, code, "type", lq_exchange_type(planned), actual->type);
-    compare_flag(differ, code, "durable", !planned->transient, actual->durable);
-    compare_flag(differ, code, "auto_delete", planned->auto_delete,
-                 actual->auto_delete);
-    compare_flag(differ, code, "internal", planned->internal,
-                 implied ? LQ_LIVE_NO : actual->internal);
-    compare_table(differ, &pair);
-}
-
-static bool is_exchange_shown(const struct lq_live *live, const char *name)
-{
-    return lq_live_has(live, lq_name_is_reserved(name) ? LQ_LIVE_HAS_RESERVED
-                                                       : LQ_LIVE_HAS_EXCHANGES);
-}
-
-/* Whether an exchange exists though it is not listed: it has bindings. */
-static bool is_left_out(const struct lq_live *live, const char *name)
-{
-    return omits_internal(live) && lq_live_is_source(live, name);
-}
-
 static void check_exchange(struct lq_differ *differ,
                            const struct lq_exchange *exchange)
 {
+    const enum lq_finding_code code = LQ_EXCHANGE_PROPERTY_DIFFERENT;
+    const struct lq_live *const live = differ->live;
     const struct lq_live_exchange *const actual =
-        lq_live_exchange(differ->live, exchange->name);
+        lq_live_exchange(live, exchange->name);
+    const char *const type = lq_exchange_type(exchange);
     const bool external = exchange->ownership == LQ_EXTERNAL;
 
     differ->about = lq_about_exchange(exchange);
+    if (actual && external) {
+        return;
+    }
     if (actual) {
-        if (!external) {
-            compare_exchange(differ, exchange, actual);
-        }
-    } else if (!is_exchange_shown(differ->live, exchange->name) ||
-               (exchange->internal && omits_internal(differ->live))) {
+        compare_text(differ, code, "type", type, actual->type);
+        compare_flag(differ, code, "durable", !exchange->transient,
+                     actual->durable);
+        compare_flag(differ, code, "auto_delete", exchange->auto_delete,
+                     actual->auto_delete);
+        compare_flag(differ, code, "internal", exchange->internal,
+                     actual->internal == LQ_LIVE_UNKNOWN && omits_internal(live)
+                         ? LQ_LIVE_NO
+                         : actual->internal);
+        compare_table(differ, exchange->arguments, exchange->argument_count,
+                      &actual->arguments, NULL,
+                      !lq_is_builtin_exchange_type(type));
+    } else if (!lq_live_has(live, lq_name_is_reserved(exchange->name)
+                                      ? LQ_LIVE_HAS_RESERVED
+                                      : LQ_LIVE_HAS_EXCHANGES) ||
+               (exchange->internal && omits_internal(live))) {
         lq_differ_add(differ, LQ_EXCHANGE_NOT_SEEN);
-    } else if (!is_left_out(differ->live, exchange->name)) {
+    } else if (!omits_internal(live) ||
+               !lq_live_is_source(live, exchange->name)) {
         lq_differ_add(differ, external ? LQ_EXTERNAL_EXCHANGE_MISSING
                                        : LQ_EXCHANGE_MISSING);
     } else if (!external) {
-        compare_flag(differ, LQ_EXCHANGE_PROPERTY_DIFFERENT, "internal", false,
-                     LQ_LIVE_YES);
+        /* it has bindings, so it exists and was left out */
+        compare_flag(differ, code, "internal", false, LQ_LIVE_YES);
     }
 }
 
@@ -264,18 +196,13 @@ static void check_binding(struct lq_differ *differ,
             : LQ_LIVE_UNKNOWN;
 
     differ->about = lq_about_binding(binding);
-    switch (bound) {
-    case LQ_LIVE_YES:
-        return;
-    case LQ_LIVE_UNKNOWN:
+    if (bound == LQ_LIVE_UNKNOWN) {
         lq_differ_add(differ, LQ_BINDING_NOT_SEEN);
-        return;
-    case LQ_LIVE_NO:
-        break;
+    } else if (bound == LQ_LIVE_NO) {
+        lq_differ_add(differ, binding->ownership == LQ_EXTERNAL
+                                  ? LQ_EXTERNAL_BINDING_MISSING
+                                  : LQ_BINDING_MISSING);
     }
-    lq_differ_add(differ, binding->ownership == LQ_EXTERNAL
-                              ? LQ_EXTERNAL_BINDING_MISSING
-                              : LQ_BINDING_MISSING);
 }
 
 enum lq_status lq_diff(const struct lq_topology *plan,
@@ -286,7 +213,6 @@ enum lq_status lq_diff(const struct lq_topology *plan,
     struct lq_binding_index index = {.live = live, .ids.arena = arena};
 
     *out = (struct lq_diff){.counts = {0}};
-    lq_array_init(&out->findings, sizeof(struct lq_finding));
     for (size_t i = 0; i < plan->exchange_count; ++i) {
         check_exchange(&differ, &plan->exchanges[i]);
     }
@@ -349,12 +275,10 @@ void lq_diff_excuse_rounding(struct lq_diff *diff)
 
 static int64_t planned_bound(const struct lq_queue *queue)
 {
-    for (size_t i = 0; i < queue->argument_count; ++i) {
-        if (lq_str_equal(queue->arguments[i].key, BOUND)) {
-            return queue->arguments[i].number;
-        }
-    }
-    return 0;
+    const struct lq_argument *const bound =
+        lq_argument_find(queue->arguments, queue->argument_count, BOUND);
+
+    return bound ? bound->number : 0;
 }
 
 /* The bound that the arguments on the broker set; 0: none. */
@@ -378,45 +302,6 @@ static bool is_near(uint64_t messages, int64_t bound)
 
     return messages >=
            hundredths * NEAR_PERCENT + (rest * NEAR_PERCENT + 99) / 100;
-}
-
-static void note_bound(const struct lq_queue *planned,
-                       const struct lq_live_queue *actual,
-                       struct lq_arena *arena, struct lq_diff *diff,
-                       struct lq_finding *about)
-{
-    const int64_t bound = actual_bound(planned, actual);
-
-    if (bound <= 0 || !is_near(actual->messages, bound)) {
-        return;
-    }
-    about->code = LQ_QUEUE_NEAR_BOUND;
-    about->field = BOUND;
-    about->planned = (struct lq_side_value){
-        lq_format(arena, "%" PRId64, planned_bound(planned)), "integer"};
-    about->actual =
-        (struct lq_side_value){lq_format(arena, "%" PRId64, bound), "integer"};
-    lq_diff_add(diff, about, arena);
-}
-
-static void note_queue(const struct lq_queue *planned,
-                       const struct lq_live_queue *actual,
-                       struct lq_arena *arena, struct lq_diff *diff)
-{
-    struct lq_finding about = {.code = LQ_BUCKET_CONSUMED,
-                               .resource = LQ_QUEUE,
-                               .name = planned->name,
-                               .logical = planned->logical,
-                               .role = planned->role,
-                               .place = planned->place,
-                               .counted = true,
-                               .messages = actual->messages,
-                               .consumers = actual->consumers};
-
-    if (planned->role == LQ_ROLE_RETRY && actual->consumers > 0) {
-        lq_diff_add(diff, &about, arena);
-    }
-    note_bound(planned, actual, arena, diff, &about);
 }
 
 /* Whether a queue may deserve a note, as far as is known. */
@@ -470,6 +355,13 @@ bool lq_diff_needs_figures(const struct lq_topology *plan,
     return false;
 }
 
+static struct lq_side_value integer_value(int64_t number,
+                                          struct lq_arena *arena)
+{
+    return (struct lq_side_value){lq_format(arena, "%" PRId64, number),
+                                  "integer"};
+}
+
 void lq_diff_notes(const struct lq_topology *plan, const struct lq_live *live,
                    struct lq_arena *arena, struct lq_diff *diff)
 {
@@ -479,15 +371,25 @@ void lq_diff_notes(const struct lq_topology *plan, const struct lq_live *live,
         const struct lq_queue *const planned = &plan->queues[i];
         const struct lq_live_queue *const actual =
             lq_live_queue(live, planned->name);
+        const int64_t bound = actual ? actual_bound(planned, actual) : 0;
+        struct lq_differ differ = {live, arena, diff, lq_about_queue(planned)};
 
         if (actual && actual->leaderless) {
-            struct lq_finding about = lq_about_queue(planned);
-
-            about.code = LQ_QUEUE_LEADERLESS;
-            lq_diff_add(diff, &about, arena);
+            lq_differ_add(&differ, LQ_QUEUE_LEADERLESS);
         } else if (actual && actual->counted &&
                    planned->ownership != LQ_EXTERNAL) {
-            note_queue(planned, actual, arena, diff);
+            differ.about.counted = true;
+            differ.about.messages = actual->messages;
+            differ.about.consumers = actual->consumers;
+            if (planned->role == LQ_ROLE_RETRY && actual->consumers > 0) {
+                lq_differ_add(&differ, LQ_BUCKET_CONSUMED);
+            }
+            if (bound > 0 && is_near(actual->messages, bound)) {
+                lq_differ_add_field(
+                    &differ, LQ_QUEUE_NEAR_BOUND, BOUND,
+                    integer_value(planned_bound(planned), arena),
+                    integer_value(bound, arena));
+            }
         }
     }
 }

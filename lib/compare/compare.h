@@ -125,7 +125,8 @@ enum lq_status lq_diff_unexpected(const struct lq_topology *plan,
 
 /*
  * Adds each key that a policy or operator policy puts in force against the
- * plan, for all that is planned and managed, whether it exists yet or not:
+ * plan, for all that is planned and managed, whether it exists yet or not,
+ * and with the planned type:
  *
  * - max-length, max-length-bytes, message-ttl below the plan, or where the plan
  *   has none;
@@ -147,13 +148,14 @@ enum lq_status lq_diff_unexpected(const struct lq_topology *plan,
  *
  * Keys that only harden or place a queue do not count: dead-letter-strategy, a
  * greater delivery-limit, delayed-retry-…, and those of replicas, leaders,
- * memory and files. Nor does a message-ttl or delivery-limit of a DLQ by a
- * policy whose name begins with "lilyq-". An unknown key (a plugin's) is
- * `unverified`; so are a policy that may be in force, and one of equal priority
- * with another definition: each once, for the first resource it was found for.
- * If `live` does not show policies, or operator policies, that is one finding
- * each, and those it shows are compared. Without policies it takes no time,
- * else time linear in the plan, for each policy. LQ_OK or LQ_NOMEM.
+ * memory and files. Nor does a message-ttl or delivery-limit by a policy whose
+ * name begins with "lilyq-", of a queue that does not dead-letter. An unknown
+ * key (a plugin's) is `unverified`; so are a policy that may be in force, and
+ * one of equal priority with another definition: each once, for the first
+ * resource it was found for. If `live` does not show policies, or operator
+ * policies, that is one finding each, and those it shows are compared. Without
+ * policies it takes no time, else time linear in the plan, for each policy.
+ * LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
                                 const struct lq_live *live,
@@ -161,7 +163,7 @@ enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
                                 struct lq_arena *arena,
                                 struct lq_diff *diff) LQ_CHECK;
 
-/* What it means that a queue or exchange is shadowed. A constant. */
+/* What it means that an entry's queue or exchange is shadowed. A constant. */
 const char *lq_shadow_effect(const struct lq_finding *finding);
 
 /* The same with what to do about it. A constant. */

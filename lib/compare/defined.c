@@ -11,10 +11,11 @@
 
 /* An object that is planned, or has a finding already. */
 struct known_object {
-    const struct lq_place *place; /* where a file names it, or NULL */
+    const struct lq_place *place; /* where a definitions file has it, or NULL */
     bool planned;
     bool managed;  /* planned, and not external */
-    bool leftover; /* the checks of v2 found it, and say what to do */
+    bool leftover; /* not planned: the checks of v2 found it, and say what to do
+                    */
 };
 
 /* A finding with its name or lq_planned_binding_id(), to sort by. */
@@ -45,22 +46,19 @@ void lq_diff_defined_policies(const struct lq_topology *plan,
     }
 }
 
+/* Notes a planned object. One of an entry is left to the checks of v2. */
 static void note(struct undefined_search *search, enum lq_resource resource,
-                 const char *id, struct known_object object)
+                 const char *id, const struct lq_logical *logical,
+                 const struct lq_place *place, enum lq_ownership ownership)
 {
     struct known_object *const known = lq_alloc(search->arena, sizeof(*known));
 
     if (known) {
-        *known = object;
+        known->planned = true;
+        known->place = logical ? NULL : place;
+        known->managed = ownership != LQ_EXTERNAL;
         (void)lq_map_keep(&search->known[resource], id, known);
     }
-}
-
-static struct known_object planned(const struct lq_place *place,
-                                   enum lq_ownership owner)
-{
-    return (struct known_object){
-        .place = place, .planned = true, .managed = owner != LQ_EXTERNAL};
 }
 
 static void note_planned(struct undefined_search *search)
@@ -68,22 +66,21 @@ static void note_planned(struct undefined_search *search)
     const struct lq_topology *const plan = search->plan;
 
     for (size_t i = 0; i < plan->exchange_count; ++i) {
-        note(search, LQ_EXCHANGE, plan->exchanges[i].name,
-             planned(plan->exchanges[i].logical ? NULL
-                                                : plan->exchanges[i].place,
-                     plan->exchanges[i].ownership));
+        const struct lq_exchange *const at = &plan->exchanges[i];
+
+        note(search, LQ_EXCHANGE, at->name, at->logical, at->place,
+             at->ownership);
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        const struct lq_queue *const queue = &plan->queues[i];
+        const struct lq_queue *const at = &plan->queues[i];
 
-        note(search, LQ_QUEUE, queue->name,
-             planned(queue->logical ? NULL : queue->place, queue->ownership));
+        note(search, LQ_QUEUE, at->name, at->logical, at->place, at->ownership);
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
-        note(search, LQ_BINDING,
-             lq_planned_binding_id(&plan->bindings[i], search->arena),
-             planned(plan->bindings[i].logical ? NULL : plan->bindings[i].place,
-                     LQ_FRAMEWORK_MANAGED));
+        const struct lq_binding *const at = &plan->bindings[i];
+
+        note(search, LQ_BINDING, lq_planned_binding_id(at, search->arena),
+             at->logical, at->place, LQ_FRAMEWORK_MANAGED);
     }
 }
 
@@ -108,38 +105,33 @@ static const struct lq_place *place_of(const struct undefined_search *search,
     return known->managed ? known->place : NULL;
 }
 
-/* Whether an unexpected object is none of the files' concern; notes it then. */
-static bool is_left_to_entries(struct undefined_search *search,
-                               const struct lq_finding *finding)
-{
-    const struct lq_binding *const binding = finding->binding;
-    const char *const id =
-        binding ? lq_planned_binding_id(binding, search->arena) : finding->name;
-
-    if (place_of(search, finding->resource, id) ||
-        (finding->resource == LQ_EXCHANGE &&
-         find(search, LQ_EXCHANGE, id)->place) ||
-        (binding && !binding->to_exchange &&
-         place_of(search, LQ_QUEUE, binding->destination))) {
-        return false;
-    }
-    note(search, finding->resource, id,
-         (struct known_object){.leftover = true});
-    return true;
-}
-
+/* Drops what is unexpected to v2, but the files' concern; notes the rest. */
 static void drop_defined(struct undefined_search *search, struct lq_diff *diff)
 {
+    static const struct known_object leftover = {.leftover = true};
     struct lq_finding *const findings = diff->findings.items;
     size_t kept = 0;
 
     for (size_t i = 0; i < diff->findings.count; ++i) {
-        if (lq_finding_kind(findings[i].code) != LILYQ_UNEXPECTED ||
-            is_left_to_entries(search, &findings[i])) {
-            findings[kept++] = findings[i];
+        const struct lq_finding *const at = &findings[i];
+
+        if (lq_finding_kind(at->code) == LILYQ_UNEXPECTED) {
+            const char *const id =
+                at->binding ? lq_planned_binding_id(at->binding, search->arena)
+                            : at->name;
+
+            if (place_of(search, at->resource, id) ||
+                (at->resource == LQ_EXCHANGE &&
+                 find(search, LQ_EXCHANGE, id)->place) ||
+                (at->binding && !at->to_exchange &&
+                 place_of(search, LQ_QUEUE, at->name))) {
+                --diff->counts[LILYQ_UNEXPECTED];
+                continue;
+            }
+            (void)lq_map_keep(&search->known[at->resource], id, &leftover);
         }
+        findings[kept++] = *at;
     }
-    diff->counts[LILYQ_UNEXPECTED] -= diff->findings.count - kept;
     diff->findings.count = kept;
 }
 
@@ -266,22 +258,6 @@ static void check_objects(struct undefined_search *search)
     }
 }
 
-/* The policies of entries are compared with '--policies', or not at all. */
-static void check_policies(struct undefined_search *search)
-{
-    const struct lq_array *const policies = &search->live->policies;
-
-    for (size_t i = 0; i < policies->count; ++i) {
-        const char *const name = lq_live_policy_at(policies, i)->name;
-
-        if (!lq_has_v2_part(search->plan) ||
-            strncmp(name, LQ_OWN_POLICY_PREFIX, strlen(LQ_OWN_POLICY_PREFIX)) !=
-                0) {
-            add(search, LQ_POLICY, name);
-        }
-    }
-}
-
 static int compare_ids(const void *left, const void *right)
 {
     const struct keyed_finding *const a = left;
@@ -291,33 +267,21 @@ static int compare_ids(const void *left, const void *right)
     return order ? order : strcmp(a->id, b->id);
 }
 
-/* A broker lists its objects in no particular order. */
-static void add_sorted(const struct undefined_search *search,
-                       struct lq_diff *diff)
-{
-    struct keyed_finding *const items = search->found.items;
-
-    if (search->found.count > 1) {
-        qsort(items, search->found.count, sizeof(*items), compare_ids);
-    }
-    for (size_t i = 0; i < search->found.count; ++i) {
-        lq_diff_add(diff, &items[i].finding, search->arena);
-    }
-}
-
 static void search_all(struct undefined_search *search, bool policies_only,
                        struct lq_diff *diff)
 {
     const struct lq_topology *const plan = search->plan;
+    const struct lq_array *const policies = &search->live->policies;
     struct lq_arena *const arena = search->arena;
+    struct keyed_finding *found = NULL;
 
     lq_array_init(&search->found, sizeof(struct keyed_finding));
     for (size_t i = 0; i <= LQ_VHOST; ++i) {
         lq_map_init(&search->known[i], arena);
     }
     for (size_t i = 0; i < plan->policy_count; ++i) {
-        note(search, LQ_POLICY, plan->policies[i].name,
-             planned(plan->policies[i].place, LQ_FRAMEWORK_MANAGED));
+        note(search, LQ_POLICY, plan->policies[i].name, NULL,
+             plan->policies[i].place, LQ_FRAMEWORK_MANAGED);
     }
     if (!policies_only) {
         note_planned(search);
@@ -326,10 +290,23 @@ static void search_all(struct undefined_search *search, bool policies_only,
     if (!policies_only) {
         check_objects(search);
     }
-    if (!plan->skips_policies) {
-        check_policies(search);
+    for (size_t i = 0; !plan->skips_policies && i < policies->count; ++i) {
+        const char *const name = lq_live_policy_at(policies, i)->name;
+
+        /* those of entries are compared with '--policies', or not at all */
+        if (!lq_has_v2_part(plan) ||
+            !lq_has_prefix(name, LQ_OWN_POLICY_PREFIX)) {
+            add(search, LQ_POLICY, name);
+        }
     }
-    add_sorted(search, diff);
+    /* a broker lists its objects in no particular order */
+    found = search->found.items;
+    if (search->found.count > 1) {
+        qsort(found, search->found.count, sizeof(*found), compare_ids);
+    }
+    for (size_t i = 0; i < search->found.count; ++i) {
+        lq_diff_add(diff, &found[i].finding, arena);
+    }
 }
 
 void lq_diff_undefined(const struct lq_topology *plan,
@@ -382,10 +359,10 @@ void lq_diff_default_type(const struct lq_topology *plan,
         return;
     }
     if (found.text && !lq_str_equal(wanted.text, found.text)) {
-        lq_differ_add_field(&differ, LQ_DEFAULT_TYPE_DIFFERENT, field, &wanted,
-                            &found);
+        lq_differ_add_field(&differ, LQ_DEFAULT_TYPE_DIFFERENT, field, wanted,
+                            found);
     } else if (!found.text && depends_on_default(plan)) {
-        lq_differ_add_field(&differ, LQ_PROPERTY_NOT_SEEN, field, &wanted,
-                            &lq_no_value);
+        lq_differ_add_field(&differ, LQ_PROPERTY_NOT_SEEN, field, wanted,
+                            lq_no_value);
     }
 }

@@ -164,9 +164,10 @@ static const char *advise_on_orphan(const struct lq_finding *finding)
     if (finding->code == LQ_QUEUE_ORPHANED) {
         return advice_of_orphaned_queue(finding->role);
     }
-    return finding->logical ? advice_of_orphaned_exchange(finding->role)
-                            : "add the file that has this exchange, or prune "
-                              "it with its queues";
+    return lq_finding_is_of_gone(finding)
+               ? "add the file that has this exchange, or prune it with its "
+                 "queues"
+               : advice_of_orphaned_exchange(finding->role);
 }
 
 #define UNDEFINED                                                              \
@@ -192,6 +193,10 @@ static const char *advise_on_orphan(const struct lq_finding *finding)
     "apply deletes nothing: once it is no longer in use, run 'lilyq prune "    \
     "--against FILE' with the file that had it"
 
+#define NOT_AS_DEFINED                                                         \
+    "what is in force is not what the file says: exclude it from that "        \
+    "policy, or add the policy to the file"
+
 /* For objects of a definitions file, where it differs from that for entries. */
 static const char *const defined_advice[LQ_FINDING_CODE_COUNT] = {
     [LQ_EXCHANGE_PROPERTY_DIFFERENT] = FIXED_EXCHANGE,
@@ -201,6 +206,8 @@ static const char *const defined_advice[LQ_FINDING_CODE_COUNT] = {
     [LQ_QUEUE_NEAR_BOUND] =
         "a full queue rejects publishes or drops its oldest "
         "messages: check the consumers",
+    [LQ_EXCHANGE_SHADOWED] = NOT_AS_DEFINED,
+    [LQ_QUEUE_SHADOWED] = NOT_AS_DEFINED,
     [LQ_EXCHANGE_ORPHANED] = LEFT,
     [LQ_QUEUE_ORPHANED] = LEFT,
     [LQ_QUEUE_STAND_IN] = "it may hold messages: run 'lilyq migrate' again",
@@ -490,6 +497,16 @@ struct lq_finding lq_about_binding(const struct lq_binding *binding)
                                .place = binding->place};
 }
 
+enum lq_finding_code lq_shared_code(enum lq_role role)
+{
+    static const enum lq_finding_code codes[] = {
+        [LQ_ROLE_MAIN] = LQ_MAIN_KEY_SHARED,
+        [LQ_ROLE_RETRY] = LQ_RETRY_SHARED,
+        [LQ_ROLE_DEAD_LETTER] = LQ_DEAD_LETTERS_SHARED};
+
+    return codes[role];
+}
+
 const char *lq_finding_code(enum lq_finding_code code)
 {
     return rows[code].code;
@@ -615,10 +632,8 @@ const struct lq_finding *lq_diff_at(const struct lq_diff *diff, size_t index)
 void lq_diff_add(struct lq_diff *diff, const struct lq_finding *finding,
                  struct lq_arena *arena)
 {
-    struct lq_finding *const place = lq_array_push(&diff->findings, arena);
-
-    if (place) {
-        *place = *finding;
+    diff->findings.item_size = sizeof(*finding);
+    if (lq_array_add(&diff->findings, finding, arena)) {
         ++diff->counts[lq_finding_kind(finding->code)];
     }
 }
@@ -626,24 +641,21 @@ void lq_diff_add(struct lq_diff *diff, const struct lq_finding *finding,
 /* Adds a finding about the resource as a whole. */
 void lq_differ_add(const struct lq_differ *differ, enum lq_finding_code code)
 {
-    struct lq_finding finding = differ->about;
-
-    finding.code = code;
-    lq_diff_add(differ->diff, &finding, differ->arena);
+    lq_differ_add_field(differ, code, NULL, lq_no_value, lq_no_value);
 }
 
 /* Adds a finding about a field of the resource. */
 void lq_differ_add_field(const struct lq_differ *differ,
                          enum lq_finding_code code, const char *field,
-                         const struct lq_side_value *planned,
-                         const struct lq_side_value *actual)
+                         struct lq_side_value planned,
+                         struct lq_side_value actual)
 {
     struct lq_finding finding = differ->about;
 
     finding.code = code;
     finding.field = field;
-    finding.planned = *planned;
-    finding.actual = *actual;
+    finding.planned = planned;
+    finding.actual = actual;
     lq_diff_add(differ->diff, &finding, differ->arena);
 }
 
@@ -682,7 +694,6 @@ void lq_differ_add_extra(const struct lq_differ *differ,
                          enum lq_finding_code code,
                          const struct lq_live_argument *argument)
 {
-    const struct lq_side_value found = lq_actual_value(argument);
-
-    lq_differ_add_field(differ, code, argument->key, &lq_no_value, &found);
+    lq_differ_add_field(differ, code, argument->key, lq_no_value,
+                        lq_actual_value(argument));
 }

@@ -177,6 +177,9 @@ struct lq_finding lq_about_exchange(const struct lq_exchange *exchange);
 struct lq_finding lq_about_queue(const struct lq_queue *queue);
 struct lq_finding lq_about_binding(const struct lq_binding *binding);
 
+/* The code of a binding that gets the messages for queues of a role. */
+enum lq_finding_code lq_shared_code(enum lq_role role);
+
 /* "queue-missing", ...: for programs to rely on. */
 const char *lq_finding_code(enum lq_finding_code code);
 
@@ -205,7 +208,7 @@ bool lq_finding_in_place(enum lq_finding_code code);
 /* What to do about it, in one sentence without a full stop; printable. */
 const char *lq_finding_advice(const struct lq_finding *finding);
 
-/* Every difference, in the order of the plan. */
+/* Every difference, in the order of the plan. All zero is an empty diff. */
 struct lq_diff {
     struct lq_array findings;           /* struct lq_finding */
     size_t counts[LILYQ_FINDING_COUNT]; /* by enum lilyq_finding */
@@ -240,8 +243,8 @@ void lq_differ_add(const struct lq_differ *differ, enum lq_finding_code code);
 /* The same about a field of the resource. */
 void lq_differ_add_field(const struct lq_differ *differ,
                          enum lq_finding_code code, const char *field,
-                         const struct lq_side_value *planned,
-                         const struct lq_side_value *actual);
+                         struct lq_side_value planned,
+                         struct lq_side_value actual);
 
 /* The same about an argument that exists, but is not planned. */
 void lq_differ_add_extra(const struct lq_differ *differ,

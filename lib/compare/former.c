@@ -31,39 +31,11 @@ static struct part take_apart(const struct lq_formers *formers,
     return part;
 }
 
-static bool is_text(const char *text, const char *wanted)
-{
-    return text && lq_str_equal(text, wanted);
-}
-
-/* Whether a name is another one with a suffix. */
-static bool is_derived(const char *name, const char *root, const char *suffix)
-{
-    size_t length = 0;
-
-    return root && lq_name_ends(name, suffix, &length) &&
-           strlen(root) == length && memcmp(name, root, length) == 0;
-}
-
 /* v2 binds without arguments, and never to the default exchange. */
 static bool may_be_ours(const struct lq_live_binding *binding)
 {
     return !binding->to_exchange && *binding->source != '\0' &&
            binding->arguments.known && binding->arguments.count == 0;
-}
-
-/* Whether a binding leads to a bucket as its name and target have it. */
-static bool is_retry(const struct lq_formers *formers,
-                     const struct lq_live_binding *binding, const char *entry)
-{
-    const struct lq_live_queue *const bucket =
-        lq_live_queue(formers->live, binding->destination);
-
-    return lq_name_is_bucket_key(binding->routing_key, binding->destination,
-                                 strlen(entry)) &&
-           is_derived(binding->source,
-                      lq_live_text(bucket, "x-dead-letter-exchange"),
-                      LQ_RETRY_EXCHANGE_SUFFIX);
 }
 
 /* Whether the main queue of that name dead-letters by a binding. */
@@ -73,26 +45,11 @@ static bool is_target(const struct lq_formers *formers, const char *entry,
     const struct lq_live_queue *const queue =
         lq_live_queue(formers->live, entry);
 
-    return is_text(lq_live_text(queue, "x-dead-letter-exchange"),
-                   binding->source) &&
-           is_text(lq_live_text(queue, "x-dead-letter-routing-key"),
-                   binding->routing_key);
-}
-
-/*
- * Whether a binding to a DLQ is the one that an entry has by default. One from
- * a main exchange of that name may be anybody's.
- */
-static bool is_default(const struct lq_formers *formers,
-                       const struct lq_live_binding *binding, const char *entry)
-{
-    size_t length = 0;
-
-    return lq_name_ends(binding->source, LQ_DEAD_LETTER_EXCHANGE_SUFFIX,
-                        &length) &&
-           lq_str_equal(binding->routing_key, entry) &&
-           !lq_own_is(lq_own_exchange(formers->own, binding->source),
-                      LQ_OWN_MAIN);
+    return lq_str_equal_or_null(lq_live_text(queue, "x-dead-letter-exchange"),
+                                binding->source) &&
+           lq_str_equal_or_null(
+               lq_live_text(queue, "x-dead-letter-routing-key"),
+               binding->routing_key);
 }
 
 static bool has_root(const struct lq_former *former, const char *exchange)
@@ -107,35 +64,15 @@ static bool has_root(const struct lq_former *former, const char *exchange)
     return false;
 }
 
-/* Whether a binding to a queue of that entry's name is the entry's own. */
-static bool leads_to_main(const struct lq_former *former,
-                          const struct lq_live_binding *binding)
+/* What the name of an exchange is derived from by a suffix, or NULL. */
+static const char *root_of(const struct lq_formers *formers,
+                           const char *exchange, const char *suffix)
 {
-    if (former->logical) {
-        return has_root(former, binding->source) ||
-               lq_str_equal(former->logical->entry->exchange_name,
-                            binding->source);
-    }
-    return former->has_main; /* every binding goes with the queue */
-}
-
-/*
- * Whether a bucket gets its messages from an exchange that the entry once had,
- * going by that of its dead letters. The bucket itself may have changed since.
- */
-static bool is_former_retry(const struct lq_formers *formers,
-                            const struct lq_live_binding *binding,
-                            const char *entry)
-{
-    const struct lq_former *const former = lq_map_get(&formers->entries, entry);
     size_t length = 0;
 
-    return former &&
-           lq_name_is_bucket_key(binding->routing_key, binding->destination,
-                                 strlen(entry)) &&
-           lq_name_ends(binding->source, LQ_RETRY_EXCHANGE_SUFFIX, &length) &&
-           has_root(former,
-                    lq_strndup(formers->arena, binding->source, length));
+    return lq_name_ends(exchange, suffix, &length)
+               ? lq_strndup(formers->arena, exchange, length)
+               : NULL;
 }
 
 /* Whether v2 binds this bucket or DLQ of an entry so. */
@@ -143,29 +80,49 @@ static bool is_of_v2(const struct lq_formers *formers,
                      const struct lq_live_binding *binding,
                      const struct part *part)
 {
-    return part->role == LQ_ROLE_RETRY
-               ? is_retry(formers, binding, part->entry) ||
-                     is_former_retry(formers, binding, part->entry)
-               : is_default(formers, binding, part->entry) ||
-                     is_target(formers, part->entry, binding);
+    const struct lq_former *former = NULL;
+    const char *root = NULL;
+    size_t length = 0;
+
+    if (part->role != LQ_ROLE_RETRY) {
+        /* the default binding may be anybody's if it is from a main exchange */
+        return (lq_name_ends(binding->source, LQ_DEAD_LETTER_EXCHANGE_SUFFIX,
+                             &length) &&
+                lq_str_equal(binding->routing_key, part->entry) &&
+                !lq_own_is(lq_own_exchange(formers->own, binding->source),
+                           LQ_OWN_MAIN)) ||
+               is_target(formers, part->entry, binding);
+    }
+    root = root_of(formers, binding->source, LQ_RETRY_EXCHANGE_SUFFIX);
+    if (!root ||
+        !lq_name_is_bucket_key(binding->routing_key, binding->destination,
+                               strlen(part->entry))) {
+        return false;
+    }
+    /*
+     * The bucket returns to the exchange that its source is named after. Or it
+     * has changed since, and the entry's other exchanges show that name.
+     */
+    former = lq_map_get(&formers->entries, part->entry);
+    return lq_str_equal_or_null(
+               root,
+               lq_live_text(lq_live_queue(formers->live, binding->destination),
+                            "x-dead-letter-exchange")) ||
+           (former && has_root(former, root));
 }
 
-/* The entry of that name, new or not; NULL when out of memory. */
+/* The entry of that name, which is gone if it is new; NULL when out of memory.
+ */
 static struct lq_former *take_entry(struct lq_formers *formers,
-                                    const char *name,
-                                    const struct lq_logical *logical)
+                                    const char *name)
 {
     struct lq_former *former = lq_map_get(&formers->entries, name);
 
-    if (former) {
-        return former;
-    }
-    former = lq_alloc(formers->arena, sizeof(*former));
-    if (former) {
+    if (!former && (former = lq_alloc(formers->arena, sizeof(*former)))) {
         former->name = name;
-        former->logical = logical;
+        former->is_gone = true;
         lq_array_init(&former->roots, sizeof(const char *));
-        former = lq_map_keep(&formers->entries, name, former);
+        (void)lq_map_keep(&formers->entries, name, former);
     }
     return former;
 }
@@ -176,72 +133,31 @@ static const struct lq_logical *nearer(const struct lq_logical *a,
     return !a || (b && b < a) ? b : a;
 }
 
-static bool is_direct(const struct lq_formers *formers, const char *name)
-{
-    const struct lq_live_exchange *const exchange =
-        lq_live_exchange(formers->live, name);
-
-    return exchange && is_text(exchange->type, "direct") &&
-           !lq_name_is_reserved(name);
-}
-
-/* An exchange that is not the plan's, new or not; NULL when out of memory. */
-static struct lq_former_exchange *
-take_exchange(struct lq_formers *formers, const char *name, enum lq_role role)
-{
-    struct lq_former_exchange *item =
-        lq_map_get(&formers->exchange_index, name);
-    void **place = NULL;
-
-    if (item) {
-        return item;
-    }
-    item = lq_alloc(formers->arena, sizeof(*item));
-    place = item ? lq_array_push(&formers->exchanges, formers->arena) : NULL;
-    if (!place) {
-        return NULL;
-    }
-    *place = item;
-    item->name = name;
-    item->role = role;
-    return lq_map_keep(&formers->exchange_index, name, item);
-}
-
 /* Notes the exchange that a binding of an entry comes from. */
 static void note_exchange(struct lq_formers *formers, struct lq_former *former,
                           const char *name, enum lq_role role)
 {
     const struct lq_own_exchange *const own =
         lq_own_exchange(formers->own, name);
+    const struct lq_live_exchange *live = NULL;
     struct lq_former_exchange *item = NULL;
 
-    former->near = nearer(former->near, own ? own->logical : NULL);
-    if (!lq_own_has_exchange(formers->own, name) && is_direct(formers, name)) {
-        item = take_exchange(formers, name, role);
+    if (own && former->is_gone) {
+        former->near = nearer(former->near, own->logical);
     }
-    if (item) {
-        item->near = nearer(item->near,
-                            former->logical ? former->logical : former->near);
-    }
-}
-
-/* Notes what the name of an exchange is derived from. */
-static void note_root(struct lq_formers *formers, struct lq_former *former,
-                      const char *exchange, const char *suffix)
-{
-    const char **place = NULL;
-    const char *root = NULL;
-    size_t length = 0;
-
-    if (!lq_name_ends(exchange, suffix, &length)) {
+    if (lq_own_has_exchange(formers->own, name) || lq_name_is_reserved(name)) {
         return;
     }
-    root = lq_strndup(formers->arena, exchange, length);
-    if (!has_root(former, root)) {
-        place = lq_array_push(&former->roots, formers->arena);
+    live = lq_live_exchange(formers->live, name);
+    item = lq_map_get(&formers->exchange_index, name);
+    if (!item && live && lq_str_equal_or_null(live->type, "direct") &&
+        (item = lq_alloc(formers->arena, sizeof(*item)))) {
+        *item = (struct lq_former_exchange){.name = name, .role = role};
+        lq_array_add(&formers->exchanges, &item, formers->arena);
+        (void)lq_map_keep(&formers->exchange_index, name, item);
     }
-    if (place) {
-        *place = root;
+    if (item) {
+        item->near = nearer(item->near, former->near);
     }
 }
 
@@ -268,10 +184,13 @@ static bool returns(const struct lq_formers *formers, const char *bucket,
 /* Learns from a binding to a bucket or DLQ that v2 has. */
 static void learn(struct lq_formers *formers,
                   const struct lq_live_binding *binding,
-                  const struct part *part, const struct lq_logical *logical)
+                  const struct part *part)
 {
     const bool retry = part->role == LQ_ROLE_RETRY;
-    struct lq_former *const former = take_entry(formers, part->entry, logical);
+    struct lq_former *const former = take_entry(formers, part->entry);
+    const char *const root = root_of(formers, binding->source,
+                                     retry ? LQ_RETRY_EXCHANGE_SUFFIX
+                                           : LQ_DEAD_LETTER_EXCHANGE_SUFFIX);
 
     if (!former) {
         return;
@@ -281,9 +200,9 @@ static void learn(struct lq_formers *formers,
         (retry ? returns(formers, binding->destination, part->entry)
                : is_target(formers, part->entry, binding));
     note_exchange(formers, former, binding->source, part->role);
-    note_root(formers, former, binding->source,
-              retry ? LQ_RETRY_EXCHANGE_SUFFIX
-                    : LQ_DEAD_LETTER_EXCHANGE_SUFFIX);
+    if (root && !has_root(former, root)) {
+        lq_array_add(&former->roots, &root, formers->arena);
+    }
 }
 
 static void learn_from_queue(struct lq_formers *formers, const char *queue)
@@ -300,35 +219,8 @@ static void learn_from_queue(struct lq_formers *formers, const char *queue)
              lq_live_bindings_to(formers->live, queue);
          at; at = at->next) {
         if (may_be_ours(at) && is_of_v2(formers, at, &part)) {
-            learn(formers, at, &part, logical);
+            learn(formers, at, &part);
         }
-    }
-}
-
-/* Notes the exchange of a binding that some entry has or had. */
-static void note_binding(struct lq_formers *formers,
-                         const struct lq_live_binding *binding)
-{
-    enum lq_role role = LQ_ROLE_MAIN;
-    const struct lq_former *const found =
-        lq_formers_binding(formers, binding, &role);
-
-    if (found) {
-        note_exchange(formers, lq_map_get(&formers->entries, found->name),
-                      binding->source, role);
-    }
-}
-
-/* Notes which of the exchanges have bindings of others too. */
-static void note_stranger(struct lq_formers *formers,
-                          const struct lq_live_binding *binding)
-{
-    struct lq_former_exchange *const source =
-        lq_map_get(&formers->exchange_index, binding->source);
-    enum lq_role role = LQ_ROLE_MAIN;
-
-    if (source && !lq_formers_binding(formers, binding, &role)) {
-        source->is_shared = true;
     }
 }
 
@@ -336,25 +228,45 @@ void lq_formers_init(struct lq_formers *formers, const struct lq_own *own,
                      const struct lq_live *live, struct lq_arena *arena)
 {
     const struct lq_topology *const plan = own->plan;
+    enum lq_role role = LQ_ROLE_MAIN;
 
     *formers = (struct lq_formers){.own = own, .live = live, .arena = arena};
     lq_map_init(&formers->entries, arena);
     lq_map_init(&formers->exchange_index, arena);
     lq_array_init(&formers->exchanges, sizeof(void *));
     for (size_t i = 0; i < plan->logical_count; ++i) {
-        if (lq_owner(&plan->logicals[i]) != LQ_EXTERNAL) {
-            (void)take_entry(formers, plan->logicals[i].entry->name,
-                             &plan->logicals[i]);
+        const struct lq_logical *const logical = &plan->logicals[i];
+        struct lq_former *const former =
+            lq_owner(logical) == LQ_EXTERNAL
+                ? NULL
+                : take_entry(formers, logical->entry->name);
+
+        if (former) {
+            former->is_gone = false;
+            former->near = logical;
         }
     }
     for (size_t i = 0; i < live->queues.count; ++i) {
         learn_from_queue(formers, lq_live_queue_at(live, i)->name);
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {
-        note_binding(formers, lq_live_binding_at(live, i));
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+        const struct lq_former *const found =
+            lq_formers_binding(formers, at, &role);
+
+        if (found) {
+            note_exchange(formers, lq_map_get(&formers->entries, found->name),
+                          at->source, role);
+        }
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {
-        note_stranger(formers, lq_live_binding_at(live, i));
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+        struct lq_former_exchange *const source =
+            lq_map_get(&formers->exchange_index, at->source);
+
+        if (source && !lq_formers_binding(formers, at, &role)) {
+            source->is_shared = true;
+        }
     }
 }
 
@@ -371,7 +283,7 @@ const struct lq_former *lq_formers_queue(const struct lq_formers *formers,
                      : lq_map_get(&formers->entries, part.entry);
     }
     *role = part.role;
-    return former && !former->logical ? former : NULL;
+    return former && former->is_gone ? former : NULL;
 }
 
 const struct lq_former *
@@ -392,9 +304,16 @@ lq_formers_binding(const struct lq_formers *formers,
         former = lq_map_get(&formers->entries, part.entry);
     }
     *role = part.role;
-    if (former) {
-        own = part.role == LQ_ROLE_MAIN ? leads_to_main(former, binding)
-                                        : is_of_v2(formers, binding, &part);
+    if (!former) {
+        return NULL;
+    }
+    if (part.role != LQ_ROLE_MAIN) {
+        own = is_of_v2(formers, binding, &part);
+    } else if (former->is_gone) {
+        own = former->has_main; /* every binding goes with the queue */
+    } else {
+        own = has_root(former, binding->source) ||
+              lq_str_equal(former->near->entry->exchange_name, binding->source);
     }
     return own ? former : NULL;
 }

@@ -12,10 +12,10 @@
  */
 struct lq_former {
     const char *name;
-    const struct lq_logical *logical; /* the plan's entry of that name; NULL: it
-                                         is gone */
-    const struct lq_logical *near;    /* the first that shares an exchange with
-                                         it, or NULL */
+    bool is_gone; /* the plan has no entry of that name */
+    /* That entry; if gone, the first that shares an exchange with it, or NULL.
+     */
+    const struct lq_logical *near;
     bool has_main; /* the queue of that name is its main queue */
     struct lq_array
         roots; /* const char *: what its exchanges are named after */
@@ -25,7 +25,7 @@ struct lq_former {
 struct lq_former_exchange {
     const char *name;
     enum lq_role role;
-    const struct lq_logical *near; /* as above */
+    const struct lq_logical *near; /* as in struct lq_former */
     bool is_shared;                /* something else is bound to it as well */
 };
 

@@ -18,16 +18,12 @@ static bool binds_other_entry(const struct lq_finding *finding)
 static void classify_binding(const struct lq_own *own,
                              struct lq_finding *finding, struct lq_map *sources)
 {
-    static const enum lq_finding_code shared[] = {
-        [LQ_ROLE_MAIN] = LQ_MAIN_KEY_SHARED,
-        [LQ_ROLE_RETRY] = LQ_RETRY_SHARED,
-        [LQ_ROLE_DEAD_LETTER] = LQ_DEAD_LETTERS_SHARED};
     const struct lq_binding *const binding = finding->binding;
     const struct lq_binding *const planned =
         lq_own_binding_of(own, binding->source, binding->routing_key);
 
     if (planned) {
-        finding->code = shared[planned->role];
+        finding->code = lq_shared_code(planned->role);
         finding->role = planned->role;
         finding->logical = planned->logical;
     } else {
@@ -40,7 +36,8 @@ static bool is_neighbours(const struct lq_finding *finding,
                           const struct lq_map *sources)
 {
     if (finding->code == LQ_EXCHANGE_ORPHANED) {
-        return !finding->logical || lq_map_get(sources, finding->name);
+        return lq_finding_is_of_gone(finding) ||
+               lq_map_get(sources, finding->name);
     }
     return finding->code == LQ_QUEUE_OF_GONE_ENTRY ||
            finding->code == LQ_BINDING_OF_GONE_ENTRY ||
@@ -58,7 +55,6 @@ enum lq_status lq_diff_split_neighbours(const struct lq_topology *plan,
     size_t kept = 0;
 
     *out = (struct lq_diff){.counts = {0}};
-    lq_array_init(&out->findings, sizeof(struct lq_finding));
     if (diff->counts[LILYQ_UNEXPECTED] == 0) {
         return LQ_OK;
     }

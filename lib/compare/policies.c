@@ -60,7 +60,7 @@ static void add_differences(const struct policy_checker *checker,
         }
         if (items[i].part != LQ_POLICY_PATTERN || !any_pattern) {
             lq_differ_add_field(&checker->differ, code_of(checker, &items[i]),
-                                items[i].field, &planned, &there);
+                                items[i].field, planned, there);
         }
     }
 }
@@ -157,7 +157,7 @@ static void check_missing(const struct policy_checker *checker,
         return;
     }
     lq_differ_add_field(&checker->differ, LQ_OWN_POLICY_NOT_SEEN, key->key,
-                        &wanted, &lq_no_value);
+                        wanted, lq_no_value);
 }
 
 static void check_policy(struct policy_checker *checker, size_t index)
@@ -177,39 +177,6 @@ static void check_policy(struct policy_checker *checker, size_t index)
     }
 }
 
-/* What is in force instead of ours, or may be. */
-static void check_meeting(struct policy_checker *checker,
-                          const struct lq_meeting *met)
-{
-    switch (met->kind) {
-    case LQ_POLICY_RIVAL:
-        add_meeting(checker, met, LQ_OWN_POLICY_SHADOWED);
-        return;
-    case LQ_POLICY_MAYBE:
-        add_meeting(checker, met, LQ_OWN_POLICY_NOT_SEEN);
-        return;
-    case LQ_POLICY_STRANGER:
-    case LQ_POLICY_LEFTOVER:
-    case LQ_POLICY_DISPLACED:
-        break;
-    }
-}
-
-static void check_former(struct policy_checker *checker,
-                         const struct lq_live_policy *policy)
-{
-    const struct lq_judge *const judge = &checker->judge;
-
-    if (lq_policy_is_own(&judge->future, policy) ||
-        !lq_own_policies_had(judge->own, policy->name)) {
-        return;
-    }
-    begin(checker, policy->name);
-    checker->differ.about.serves_others =
-        lq_policy_serves_others(judge, policy);
-    lq_differ_add(&checker->differ, LQ_OWN_POLICY_ORPHANED);
-}
-
 static int compare_names(const void *left, const void *right)
 {
     const struct lq_finding *const a = left;
@@ -218,44 +185,42 @@ static int compare_names(const void *left, const void *right)
     return strcmp(a->name, b->name);
 }
 
-/* Policies that are no longer planned; a broker has them in no order. */
-static void check_formers(struct policy_checker *checker)
+static void check_all(struct policy_checker *checker)
 {
-    const struct lq_array *const policies = &checker->judge.live->policies;
+    const struct lq_judge *const judge = &checker->judge;
+    const struct lq_meeting *const meetings = judge->meetings.items;
     const struct lq_array *const findings = &checker->differ.diff->findings;
-    const size_t first = findings->count;
+    size_t first = 0;
 
-    for (size_t i = 0; i < policies->count; ++i) {
-        check_former(checker, lq_live_policy_at(policies, i));
+    for (size_t i = 0; i < judge->own->count; ++i) {
+        check_policy(checker, i);
+    }
+    /* what is in force instead of ours, or may be */
+    for (size_t i = 0; i < judge->meetings.count; ++i) {
+        if (meetings[i].kind == LQ_POLICY_RIVAL) {
+            add_meeting(checker, &meetings[i], LQ_OWN_POLICY_SHADOWED);
+        } else if (meetings[i].kind == LQ_POLICY_MAYBE) {
+            add_meeting(checker, &meetings[i], LQ_OWN_POLICY_NOT_SEEN);
+        }
+    }
+    /* what is no longer planned; a broker lists policies in no order */
+    first = findings->count;
+    for (size_t i = 0; i < judge->live->policies.count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(&judge->live->policies, i);
+
+        if (!lq_policy_is_own(&judge->future, policy) &&
+            lq_own_policies_had(judge->own, policy->name)) {
+            begin(checker, policy->name);
+            checker->differ.about.serves_others =
+                lq_policy_serves_others(judge, policy);
+            lq_differ_add(&checker->differ, LQ_OWN_POLICY_ORPHANED);
+        }
     }
     if (findings->count > first) {
         qsort((struct lq_finding *)findings->items + first,
               findings->count - first, sizeof(struct lq_finding),
               compare_names);
-    }
-}
-
-static void check_all(struct policy_checker *checker)
-{
-    const struct lq_judge *const judge = &checker->judge;
-    const struct lq_meeting *const meetings = judge->meetings.items;
-
-    for (size_t i = 0; i < judge->own->count; ++i) {
-        check_policy(checker, i);
-    }
-    for (size_t i = 0; i < judge->meetings.count; ++i) {
-        check_meeting(checker, &meetings[i]);
-    }
-    check_formers(checker);
-}
-
-/* Adds for each that nothing is known about it. */
-static void add_unseen(struct policy_checker *checker,
-                       const struct lq_own_policies *own)
-{
-    for (size_t i = 0; i < own->count; ++i) {
-        begin(checker, own->list[i].name);
-        lq_differ_add(&checker->differ, LQ_OWN_POLICY_NOT_SEEN);
     }
 }
 
@@ -272,7 +237,10 @@ enum lq_status lq_diff_own_policies(const struct lq_policy_case *about,
     enum lq_status status = LQ_OK;
 
     if (!lq_live_has(about->live, LQ_LIVE_HAS_POLICIES)) {
-        add_unseen(&checker, about->own);
+        for (size_t i = 0; i < about->own->count; ++i) {
+            begin(&checker, about->own->list[i].name);
+            lq_differ_add(&checker.differ, LQ_OWN_POLICY_NOT_SEEN);
+        }
         return LQ_OK;
     }
     lq_diags_init(&diags, arena);

@@ -78,7 +78,7 @@ static bool differs(struct report_check *check, const struct lq_queue *planned,
 
         check->differ.about = lq_about_queue(planned);
         lq_differ_add_field(&check->differ, LQ_POLICY_NOT_IN_FORCE,
-                            "delivery-limit", &wanted, &found);
+                            "delivery-limit", wanted, found);
     }
     return true;
 }

@@ -7,23 +7,16 @@
 
 #include <string.h>
 
-static bool is_always(const struct lq_queue_facts *facts,
-                      const struct lq_setting *value)
-{
-    (void)facts;
-    (void)value;
-    return true;
-}
-
-/* Whether `lilyq policies` made it; it makes no operator policies. */
+/*
+ * Whether `lilyq policies` made it for a queue like a DLQ, which has no
+ * dead-letter exchange among its arguments. It makes no operator policies.
+ */
 static bool is_own(const struct lq_queue_facts *facts,
                    const struct lq_setting *value)
 {
-    return (facts->planned->role == LQ_ROLE_DEAD_LETTER ||
-            !facts->planned->logical) &&
-           value->source == LQ_SET_BY_POLICY &&
-           strncmp(value->policy->name, LQ_OWN_POLICY_PREFIX,
-                   strlen(LQ_OWN_POLICY_PREFIX)) == 0;
+    return value->source == LQ_SET_BY_POLICY &&
+           lq_has_prefix(value->policy->name, LQ_OWN_POLICY_PREFIX) &&
+           !lq_argument_of_key(facts->planned, "dead-letter-exchange");
 }
 
 static bool is_foreign(const struct lq_queue_facts *facts,
@@ -64,53 +57,40 @@ static bool is_too_short_for_work(const struct lq_queue_facts *facts,
 {
     const struct lq_queue *const queue = facts->planned;
 
-    return queue->logical && queue->role == LQ_ROLE_MAIN &&
+    return queue->max_work_millis > 0 &&
            value->value->type == LQ_LIVE_INTEGER &&
            (value->value->number < 0 ||
-            (uint64_t)value->value->number <
-                queue->logical->entry->delivery_execution_timeout_millis);
+            (uint64_t)value->value->number < queue->max_work_millis);
 }
 
-static bool removes_always(const struct lq_queue_facts *facts)
-{
-    (void)facts;
-    return true;
-}
-
-/* A DLQ has no target for messages that come back too often. */
-static bool removes_dead_letters(const struct lq_queue_facts *facts)
-{
-    return facts->planned->role == LQ_ROLE_DEAD_LETTER;
-}
-
-/* A full queue that does not refuse messages drops those that it holds. */
-static bool drops_head(const struct lq_queue_facts *facts)
-{
-    return lq_limits_of(facts).drops_head;
-}
+/* When the broker deletes a queue, or messages that the plan keeps. */
+enum removal {
+    NEVER,
+    ALWAYS,
+    IF_DROPS_HEAD, /* a full queue that refuses nothing drops what it holds */
+    IN_DLQ         /* which has no target for what comes back too often */
+};
 
 /* A key that matters to a plan. */
 struct key {
     const char *name;
-    /* whether a value that a policy puts in force counts as shadowed */
+    /* whether a value that a policy puts in force counts; NULL: any does */
     bool (*shadows)(const struct lq_queue_facts *facts,
                     const struct lq_setting *value);
-    /* whether the broker then deletes the queue, or messages that the plan
-       keeps; NULL: never */
-    bool (*removes)(const struct lq_queue_facts *facts);
+    enum removal removes;
 };
 
 static const struct key keys[] = {
-    {"message-ttl", is_foreign, removes_always},
-    {"expires", is_always, removes_always},
-    {"max-length", is_always, drops_head},
-    {"max-length-bytes", is_always, drops_head},
-    {"max-age", is_always, removes_always},
-    {"overflow", is_other_overflow, removes_always},
-    {"dead-letter-exchange", is_always, NULL},
-    {"dead-letter-routing-key", is_key_in_use, NULL},
-    {"delivery-limit", is_stricter_limit, removes_dead_letters},
-    {"consumer-timeout", is_too_short_for_work, NULL},
+    {"message-ttl", is_foreign, ALWAYS},
+    {"expires", NULL, ALWAYS},
+    {"max-length", NULL, IF_DROPS_HEAD},
+    {"max-length-bytes", NULL, IF_DROPS_HEAD},
+    {"max-age", NULL, ALWAYS},
+    {"overflow", is_other_overflow, ALWAYS},
+    {"dead-letter-exchange", NULL, NEVER},
+    {"dead-letter-routing-key", is_key_in_use, NEVER},
+    {"delivery-limit", is_stricter_limit, IN_DLQ},
+    {"consumer-timeout", is_too_short_for_work, NEVER},
 };
 
 #define KEY_COUNT (sizeof(keys) / sizeof(keys[0]))
@@ -265,14 +245,8 @@ static const struct effect_words *words_of(const struct lq_finding *finding)
 {
     static const struct effect_words other =
         WORDS("the value in force is not as planned", KEEP_OFF);
-    static const struct effect_words defined =
-        WORDS("what is in force is not what the file says",
-              "exclude it from that policy, or add the policy to the file");
     const struct effect_words *found = &other;
 
-    if (!LQ_FROM_ENTRY(finding)) {
-        return &defined;
-    }
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); ++i) {
         if (finding->field && lq_str_equal(rows[i].key, finding->field) &&
             (finding->removes || !rows[i].removes)) {
@@ -301,29 +275,28 @@ struct said {
 /* A plan while it is checked; the finding is about the resource at hand. */
 struct shadow {
     struct lq_differ differ;
+    const struct lq_topology *plan;
     struct lq_policies policies;
     struct lq_array said; /* struct said */
-    /* What the definitions files expect on their own objects. */
-    struct lq_policies defined;
+    struct lq_policies defined; /* those that the plan has */
     struct lq_map defined_names;
+    const struct lq_topology *input; /* lq_input_of() the resource */
 };
 
-/* Whether the object at hand and a policy both come from definitions files. */
+/* Whether the input of the resource at hand has a policy too. */
 static bool is_defined(const struct shadow *shadow,
                        const struct lq_live_policy *policy, bool by_operator)
 {
-    const struct lq_array *const listed =
-        &shadow->defined.live->operator_policies;
+    const struct lq_topology *const input = shadow->input;
 
-    if (!policy || shadow->differ.about.logical) {
-        return false;
-    }
-    for (size_t i = 0; by_operator && i < listed->count; ++i) {
-        if (lq_str_equal(lq_live_policy_at(listed, i)->name, policy->name)) {
+    for (size_t i = 0;
+         policy && by_operator && i < input->operator_policy_count; ++i) {
+        if (lq_str_equal(input->operator_policies[i].name, policy->name)) {
             return true;
         }
     }
-    return !by_operator && lq_map_get(&shadow->defined_names, policy->name);
+    return policy && !by_operator && input->policy_count > 0 &&
+           lq_map_get(&shadow->defined_names, policy->name);
 }
 
 /* Whether there is a policy, and this was not yet said of it. */
@@ -331,32 +304,18 @@ static bool is_news(struct shadow *shadow, const struct lq_live_policy *policy,
                     enum lq_finding_code code)
 {
     const struct said *const items = shadow->said.items;
-    struct said *place = NULL;
 
     for (size_t i = 0; i < shadow->said.count; ++i) {
         if (items[i].policy == policy && items[i].code == code) {
             return false;
         }
     }
-    place = policy ? lq_array_push(&shadow->said, shadow->differ.arena) : NULL;
-    if (place) {
-        *place = (struct said){policy, code};
+    if (policy) {
+        lq_array_add(&shadow->said, &(struct said){policy, code},
+                     shadow->differ.arena);
         shadow->differ.about.policy = policy;
     }
-    return place != NULL;
-}
-
-static void add_unknown_keys(struct shadow *shadow,
-                             const struct lq_live_policy *policy)
-{
-    for (size_t i = 0; i < policy->definition.count; ++i) {
-        const struct lq_live_argument *const item =
-            &policy->definition.items[i];
-
-        if (!is_known(item->key)) {
-            lq_differ_add_extra(&shadow->differ, LQ_POLICY_KEY_NOT_KNOWN, item);
-        }
-    }
+    return policy != NULL;
 }
 
 /* What is not certain about the policy in force. */
@@ -376,49 +335,60 @@ static void add_doubts(struct shadow *shadow, const struct lq_winner *winner,
         lq_differ_add(&shadow->differ, LQ_POLICY_TIED);
     }
     if (!expected && is_news(shadow, winner->policy, LQ_POLICY_KEY_NOT_KNOWN)) {
-        add_unknown_keys(shadow, winner->policy);
+        const struct lq_live_arguments *const definition =
+            &winner->policy->definition;
+
+        for (size_t i = 0; i < definition->count; ++i) {
+            if (!is_known(definition->items[i].key)) {
+                lq_differ_add_extra(&shadow->differ, LQ_POLICY_KEY_NOT_KNOWN,
+                                    &definition->items[i]);
+            }
+        }
     }
 }
 
-/* What is in force for the resource at hand; adds what is not certain. */
-static void find_in_force(struct shadow *shadow, enum lq_target target,
-                          struct lq_in_force *out)
+/*
+ * Begins the check of a resource. Completes `actual` with the policies in
+ * force, and `expected` with those of its input; adds what is not certain.
+ * False if there is nothing to compare.
+ */
+static bool find_in_force(struct shadow *shadow, struct lq_finding about,
+                          struct lq_queue_facts *actual,
+                          struct lq_queue_facts *expected)
 {
-    lq_arena_note(shadow->differ.arena,
-                  lq_policies_find(&shadow->policies, target,
-                                   shadow->differ.about.name, out));
-    add_doubts(shadow, &out->policy, false);
-    add_doubts(shadow, &out->operator_policy, true);
+    struct lq_arena *const arena = shadow->differ.arena;
+    struct lq_in_force *const found = &actual->in_force;
+
+    shadow->differ.about = about;
+    shadow->input = lq_input_of(shadow->plan, about.logical);
+    /* without its policies, nothing says what an input's objects should have */
+    if (shadow->input->skips_policies) {
+        return false;
+    }
+    *expected = *actual;
+    lq_arena_note(arena, lq_policies_find(&shadow->policies, actual->target,
+                                          about.name, found));
+    add_doubts(shadow, &found->policy, false);
+    add_doubts(shadow, &found->operator_policy, true);
+    if (!found->policy.policy && !found->operator_policy.policy) {
+        return false;
+    }
+    if (shadow->input->policy_count + shadow->input->operator_policy_count >
+        0) {
+        lq_arena_note(arena, lq_policies_find(&shadow->defined, actual->target,
+                                              about.name, &expected->in_force));
+    }
+    return true;
 }
 
 static void add(struct shadow *shadow, enum lq_finding_code code,
-                const char *key, const struct lq_side_value *wanted,
-                const struct lq_setting *value)
+                const char *key, struct lq_side_value wanted,
+                struct lq_side_value found, const struct lq_setting *value)
 {
-    struct lq_side_value found = lq_actual_value(value->value);
-
-    if (shadow->differ.about.logical &&
-        lq_str_equal(found.text, "reject-publish-dlx")) {
-        found = lq_text_value("drop-head");
-    }
     shadow->differ.about.policy = value->policy;
     shadow->differ.about.by_operator =
         value->source == LQ_SET_BY_OPERATOR_POLICY;
-    lq_differ_add_field(&shadow->differ, code, key, wanted, &found);
-}
-
-/* The facts of the object at hand under the policies that are meant for it. */
-static struct lq_queue_facts expected_facts(const struct shadow *shadow,
-                                            struct lq_queue_facts facts)
-{
-    facts.in_force = (struct lq_in_force){0};
-    if (!shadow->differ.about.logical) {
-        lq_arena_note(shadow->differ.arena,
-                      lq_policies_find(&shadow->defined, facts.target,
-                                       shadow->differ.about.name,
-                                       &facts.in_force));
-    }
-    return facts;
+    lq_differ_add_field(&shadow->differ, code, key, wanted, found);
 }
 
 /*
@@ -444,12 +414,12 @@ static void check_key(struct shadow *shadow, const struct key *key,
         lq_argument_of_key(actual->planned, key->name);
     const struct lq_setting value = lq_setting_of(actual, key->name);
     const struct lq_setting meant = lq_setting_of(expected, key->name);
-    const bool stated = !shadow->differ.about.logical &&
-                        (meant.policy || (argument && !value.text));
+    const bool stated = meant.policy || (argument && !value.text);
     struct lq_side_value wanted = lq_no_value;
+    struct lq_side_value found;
 
     if (!is_changed(shadow, &value, &meant) ||
-        !(stated || key->shadows(actual, &value))) {
+        !(stated || !key->shadows || key->shadows(actual, &value))) {
         return;
     }
     if (meant.policy) {
@@ -457,30 +427,36 @@ static void check_key(struct shadow *shadow, const struct key *key,
     } else if (argument) {
         wanted = lq_planned_value(argument, shadow->differ.arena);
     }
-    shadow->differ.about.removes = key->removes && key->removes(actual);
-    add(shadow, LQ_QUEUE_SHADOWED, key->name, &wanted, &value);
+    found = lq_actual_value(value.value);
+    /* a quorum queue does not know that value */
+    if (actual->target == LQ_TARGET_QUORUM &&
+        lq_str_equal_or_null(wanted.text, "reject-publish") &&
+        lq_str_equal(found.text, "reject-publish-dlx")) {
+        found.text = "drop-head";
+    }
+    shadow->differ.about.removes =
+        key->removes == ALWAYS ||
+        (key->removes == IF_DROPS_HEAD && lq_limits_of(actual).drops_head) ||
+        (key->removes == IN_DLQ &&
+         actual->planned->role == LQ_ROLE_DEAD_LETTER);
+    add(shadow, LQ_QUEUE_SHADOWED, key->name, wanted, found, &value);
 }
 
 static void check_queue(struct shadow *shadow, const struct lq_queue *queue)
 {
     const struct lq_live *const live = shadow->policies.live;
-    struct lq_queue_facts actual = {
-        .broker = lq_version_of(live->version),
-        .planned = queue,
-        .target = queue->logical
-                      ? lq_target_of(queue->logical->entry->queue_type)
-                      : lq_target_on(live, queue)};
+    const char *const type = lq_queue_type_name(queue);
+    struct lq_queue_facts actual = {.broker = lq_version_of(live->version),
+                                    .planned = queue,
+                                    .target = type ? lq_target_of_type(type)
+                                                   : lq_target_on(live, queue)};
     struct lq_queue_facts expected;
 
-    shadow->differ.about = lq_about_queue(queue);
-    find_in_force(shadow, actual.target, &actual.in_force);
-    if (!actual.in_force.policy.policy &&
-        !actual.in_force.operator_policy.policy) {
-        return;
-    }
-    expected = expected_facts(shadow, actual);
-    for (size_t i = 0; i < KEY_COUNT; ++i) {
-        check_key(shadow, &keys[i], &actual, &expected);
+    if (queue->ownership != LQ_EXTERNAL &&
+        find_in_force(shadow, lq_about_queue(queue), &actual, &expected)) {
+        for (size_t i = 0; i < KEY_COUNT; ++i) {
+            check_key(shadow, &keys[i], &actual, &expected);
+        }
     }
 }
 
@@ -490,41 +466,20 @@ static void check_exchange(struct shadow *shadow,
     static const char key[] = "alternate-exchange";
     const struct lq_live_arguments arguments = lq_live_table_of(
         exchange->arguments, exchange->argument_count, shadow->differ.arena);
-    struct lq_queue_facts facts = {.target = LQ_TARGET_EXCHANGE,
-                                   .arguments = &arguments};
-    struct lq_setting value;
-    struct lq_setting meant;
+    struct lq_queue_facts actual = {.target = LQ_TARGET_EXCHANGE,
+                                    .arguments = &arguments};
+    struct lq_queue_facts expected;
 
-    shadow->differ.about = lq_about_exchange(exchange);
-    find_in_force(shadow, LQ_TARGET_EXCHANGE, &facts.in_force);
-    value = lq_setting_of(&facts, key);
-    facts = expected_facts(shadow, facts);
-    meant = lq_setting_of(&facts, key);
-    if (is_changed(shadow, &value, &meant)) {
-        const struct lq_side_value wanted =
-            meant.value ? lq_actual_value(meant.value) : lq_no_value;
+    if (exchange->ownership != LQ_EXTERNAL &&
+        find_in_force(shadow, lq_about_exchange(exchange), &actual,
+                      &expected)) {
+        const struct lq_setting value = lq_setting_of(&actual, key);
+        const struct lq_setting meant = lq_setting_of(&expected, key);
 
-        add(shadow, LQ_EXCHANGE_SHADOWED, key, &wanted, &value);
-    }
-}
-
-/* Without the files' policies, nothing says what their objects should have. */
-static void check_all(struct shadow *shadow, const struct lq_topology *plan)
-{
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        const struct lq_exchange *const exchange = &plan->exchanges[i];
-
-        if (exchange->ownership != LQ_EXTERNAL &&
-            (exchange->logical || !plan->skips_policies)) {
-            check_exchange(shadow, exchange);
-        }
-    }
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        const struct lq_queue *const queue = &plan->queues[i];
-
-        if (queue->ownership != LQ_EXTERNAL &&
-            (queue->logical || !plan->skips_policies)) {
-            check_queue(shadow, queue);
+        if (is_changed(shadow, &value, &meant)) {
+            add(shadow, LQ_EXCHANGE_SHADOWED, key,
+                meant.value ? lq_actual_value(meant.value) : lq_no_value,
+                lq_actual_value(value.value), &value);
         }
     }
 }
@@ -586,7 +541,7 @@ enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
                                 struct lq_arena *arena, struct lq_diff *diff)
 {
     struct shadow shadow = {
-        .differ = {.live = live, .arena = arena, .diff = diff}};
+        .differ = {.live = live, .arena = arena, .diff = diff}, .plan = plan};
     const struct lq_live defined = lq_live_as_defined(live, plan, arena);
 
     lq_array_init(&shadow.said, sizeof(struct said));
@@ -602,8 +557,13 @@ enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
                   lq_policies_init(&shadow.policies, live, matcher, arena));
     lq_arena_note(arena,
                   lq_policies_init(&shadow.defined, &defined, matcher, arena));
+    for (size_t i = 0; i < plan->exchange_count && !arena->failed; ++i) {
+        check_exchange(&shadow, &plan->exchanges[i]);
+    }
+    for (size_t i = 0; i < plan->queue_count && !arena->failed; ++i) {
+        check_queue(&shadow, &plan->queues[i]);
+    }
     if (!arena->failed) {
-        check_all(&shadow, plan);
         add_outranked(shadow.differ, plan, matcher);
     }
     return lq_arena_status(arena, LQ_OK);

@@ -9,6 +9,9 @@
 /* Separates the parts of an id. No UTF-8 text contains it. */
 #define SEPARATOR "\xff"
 
+/* So many bindings of a queue are searched faster than they are indexed. */
+#define FEW_BINDINGS 16
+
 static enum lq_live_type type_of_json(const char *text)
 {
     switch (*text) {
@@ -351,10 +354,13 @@ enum lq_live_flag lq_binding_index_has(struct lq_binding_index *index,
 {
     struct lq_live_binding *const *const items = index->live->bindings.items;
     struct lq_arena *const arena = index->ids.arena;
-    const struct lq_live_binding *found = NULL;
+    const struct lq_live_binding *found =
+        lq_live_bindings_to(index->live, planned->destination);
 
-    /* the queue of an entry has one binding to look for */
-    if (LQ_FROM_ENTRY(planned)) {
+    for (int i = 0; found && i < FEW_BINDINGS; ++i) {
+        found = found->next;
+    }
+    if (!found && !planned->to_exchange && planned->argument_count == 0) {
         return lq_live_is_bound(index->live, planned);
     }
     if (index->ids.count == 0 && !arena->failed) {

@@ -9,15 +9,19 @@
 struct lq_queue lq_entry_queue(const struct lq_logical *logical,
                                enum lq_role role, const char *name)
 {
-    return (struct lq_queue){.name = name,
-                             .role = role,
-                             .logical = logical,
-                             .place = &logical->entry->place,
-                             .group = logical->entry->name,
-                             .locked = logical->dead_letter_queue,
-                             .ownership = lq_owner(logical),
-                             .max_message_bytes =
-                                 logical->entry->max_message_size_bytes};
+    return (struct lq_queue){
+        .name = name,
+        .role = role,
+        .logical = logical,
+        .place = &logical->entry->place,
+        .group = logical->entry->name,
+        .locked = logical->dead_letter_queue,
+        .ownership = lq_owner(logical),
+        .max_message_bytes = logical->entry->max_message_size_bytes,
+        .max_work_millis =
+            role == LQ_ROLE_MAIN
+                ? logical->entry->delivery_execution_timeout_millis
+                : 0};
 }
 
 struct lq_binding lq_entry_binding(const struct lq_queue *queue,

@@ -77,6 +77,7 @@ struct lq_queue {
     const char *locked; /* the queue whose lock stands for the whole group */
     enum lq_ownership ownership;
     uint64_t max_message_bytes; /* of one that it may get; 0: unknown */
+    uint64_t max_work_millis;   /* of a consumer on one message; 0: unknown */
     bool default_typed; /* x-queue-type is the default of the file's vhost */
 };
 
@@ -208,6 +209,17 @@ static inline const struct lq_topology *
 lq_v2_part(const struct lq_topology *topology)
 {
     return topology->entries ? topology->entries : topology;
+}
+
+/*
+ * The part of a plan whose policies are meant for an object with that
+ * `logical`. Entries state all that is to be in force, so their part has no
+ * policies.
+ */
+static inline const struct lq_topology *
+lq_input_of(const struct lq_topology *plan, const struct lq_logical *logical)
+{
+    return logical ? lq_v2_part(plan) : plan;
 }
 
 /* False if all of a topology comes from definitions files. */

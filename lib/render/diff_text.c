@@ -500,7 +500,6 @@ static struct lq_diff without_amqp_limits(const struct lq_diff *diff,
 {
     struct lq_diff rest = {.counts = {0}};
 
-    lq_array_init(&rest.findings, sizeof(struct lq_finding));
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
 

@@ -91,6 +91,20 @@ is "$(jq -c '[.findings[].advice | contains("delete every binding")]' <<<"$out")
 run "$lilyq" plan light.json heavy.json
 like "$status $err" '^0 .*keeps one weight for a destination' 'two weights are a warning'
 
+# with_policy NAME APPLY-TO DEFINITION: a jq filter that adds a policy for all names
+with_policy() {
+    echo ".policies += [{name: \"$1\", pattern: \".*\", \"apply-to\": \"$2\", priority: 0, definition: $3}]"
+}
+
+jq '.queues[0].arguments."x-queue-type" = "quorum"' d.json >quorum.json
+holds "$(with_policy theirs quorum_queues '{expires: 9}')" d.json
+has "$(verdict quorum.json)" queue-shadowed 'policies are judged for the planned type of a queue'
+jq '.queues[0].arguments."x-dead-letter-exchange" = "in"' d.json >main.json
+holds "$(with_policy lilyq-dlq queues '{"message-ttl": 9}')" d.json
+is "$(verdict d.json)" 0 "lilyq's own retention is expected where nothing is dead-lettered"
+holds "$(with_policy lilyq-dlq queues '{"message-ttl": 9}')" main.json
+is "$(verdict main.json)" '3 queue-shadowed' 'but not on a queue with a dead-letter exchange'
+
 printf '[defaults]\nqueue_type = quorum\n' >prod.ini
 run "$lilyq" plan lilyq.ini prod.ini
 like "$status $err" '^0 prod.ini:1: warning: .defaults. has no effect' 'so is a file of defaults alone'

@@ -76,11 +76,13 @@ static const struct lq_argument arguments[] = {
     {.key = "x-max-priority", .type = LQ_INT32, .number = 5},
 };
 
+static const struct lq_logical logical;
 static const struct lq_queue queue = {.name = "q",
+                                      .logical = &logical,
                                       .durable = true,
                                       .arguments = arguments,
                                       .argument_count = COUNT(arguments)};
-static const struct lq_exchange exchange = {.name = "x"};
+static const struct lq_exchange exchange = {.name = "x", .logical = &logical};
 static const struct lq_binding binding = {
     .source = "x", .destination = "q", .routing_key = "a.b"};
 
