@@ -147,7 +147,7 @@ enum lq_match lq_policy_applies(const struct lq_live *live,
 
 struct lq_ready_policy {
     const struct lq_live_policy *policy;
-    size_t place;  /* among those of the broker */
+    size_t index;  /* among those of the broker */
     void *pattern; /* the matcher's; NULL: it cannot be matched */
     enum lq_match applies[LQ_TARGET_COUNT];
 };
@@ -160,7 +160,7 @@ static int compare(const void *left, const void *right)
     if (a->policy->priority != b->policy->priority) {
         return a->policy->priority > b->policy->priority ? -1 : 1;
     }
-    return a->place < b->place ? -1 : a->place > b->place;
+    return a->index < b->index ? -1 : a->index > b->index;
 }
 
 static enum lq_status make_ready(const struct lq_policies *all,
@@ -180,7 +180,7 @@ static enum lq_status make_ready(const struct lq_policies *all,
         struct lq_ready_policy *const item = &out->items[out->count++];
 
         item->policy = lq_live_policy_at(policies, i);
-        item->place = i;
+        item->index = i;
         for (int target = 0; target < LQ_TARGET_COUNT; ++target) {
             item->applies[target] = lq_policy_applies(all->live, item->policy,
                                                       (enum lq_target)target);
@@ -268,25 +268,6 @@ static enum lq_status match(const struct lq_policies *all,
     return status;
 }
 
-/* The first policy that matches, or may. */
-static const struct lq_live_policy *first_of(const struct lq_winner *winner)
-{
-    return winner->policy ? winner->policy : winner->doubtful;
-}
-
-/* Takes another policy that matches, or may. */
-static void take(struct lq_winner *winner, const struct lq_live_policy *policy,
-                 enum lq_match found)
-{
-    if (first_of(winner)) {
-        winner->rival = policy;
-    } else if (found == LQ_MATCH_UNKNOWN) {
-        winner->doubtful = policy;
-    } else {
-        winner->policy = policy;
-    }
-}
-
 static enum lq_status find(const struct lq_policies *all,
                            const struct lq_ready_policies *policies,
                            enum lq_target target, const char *name,
@@ -302,7 +283,8 @@ static enum lq_status find(const struct lq_policies *all,
     for (size_t i = 0; i < count && !out->rival && status == LQ_OK; ++i) {
         const struct lq_ready_policy *const item =
             &policies->items[candidates[i]];
-        const struct lq_live_policy *const first = first_of(out);
+        const struct lq_live_policy *const first =
+            out->policy ? out->policy : out->doubtful;
         enum lq_match found = LQ_MATCH_NO;
 
         if (first && item->policy->priority < first->priority) {
@@ -313,8 +295,12 @@ static enum lq_status find(const struct lq_policies *all,
             continue; /* no rival, whether it matches or not */
         }
         status = match(all, item, target, name, &found);
-        if (found != LQ_MATCH_NO) {
-            take(out, item->policy, found);
+        if (found != LQ_MATCH_NO && first) {
+            out->rival = item->policy;
+        } else if (found == LQ_MATCH_UNKNOWN) {
+            out->doubtful = item->policy;
+        } else if (found == LQ_MATCH_YES) {
+            out->policy = item->policy;
         }
     }
     return status;

@@ -1,16 +1,13 @@
 #include "policy/meeting.h"
 
-#include "base/buffer.h"
 #include "base/text.h"
 #include "live/planned.h"
-
-#include <string.h>
 
 void lq_meet(struct lq_array *meetings, const struct lq_meeting *met,
              struct lq_arena *arena)
 {
     struct lq_meeting *const items = meetings->items;
-    struct lq_meeting *slot = NULL;
+    struct lq_meeting first = *met;
 
     for (size_t i = 0; i < meetings->count; ++i) {
         if (items[i].other == met->other && items[i].own == met->own &&
@@ -20,16 +17,8 @@ void lq_meet(struct lq_array *meetings, const struct lq_meeting *met,
             return;
         }
     }
-    slot = lq_array_push(meetings, arena);
-    if (slot) {
-        *slot = *met;
-        slot->count = 1;
-    }
-}
-
-static const char *printable(const char *text, struct lq_arena *arena)
-{
-    return lq_printable(arena, text, strlen(text));
+    first.count = 1;
+    lq_array_add(meetings, &first, arena);
 }
 
 const char *lq_meeting_objects(const struct lq_meeting *met,
@@ -37,7 +26,7 @@ const char *lq_meeting_objects(const struct lq_meeting *met,
 {
     const char *const first =
         lq_format(arena, "%s '%s'", met->of_exchanges ? "exchange" : "queue",
-                  printable(met->queue, arena));
+                  lq_shown(arena, met->queue));
 
     return met->count == 1
                ? first
@@ -45,34 +34,23 @@ const char *lq_meeting_objects(const struct lq_meeting *met,
                            lq_counted(arena, met->count - 1, "other"));
 }
 
-/* The keys of a policy as "a, b". */
-static const char *keys_of(const struct lq_live_policy *policy,
-                           struct lq_arena *arena)
-{
-    struct lq_buffer buffer;
-
-    lq_buffer_init(&buffer, arena);
-    for (size_t i = 0; i < policy->definition.count; ++i) {
-        lq_buffer_add(&buffer, i > 0 ? ", " : "");
-        lq_buffer_add(&buffer,
-                      printable(policy->definition.items[i].key, arena));
-    }
-    return lq_buffer_text(&buffer);
-}
-
 void lq_warn_displaced(const struct lq_policy *wanted,
                        const struct lq_meeting *met, struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
+    const char *keys = "";
 
-    lq_warning(
-        diags, wanted->place,
-        "policy '%s' %s '%s' for %s, where these keys of the "
-        "latter are %sno longer in force: %s",
-        wanted->name, met->kind == LQ_POLICY_MAYBE ? "may replace" : "replaces",
-        printable(met->other->name, arena), lq_meeting_objects(met, arena),
-        met->kind == LQ_POLICY_MAYBE ? "then " : "",
-        keys_of(met->other, arena));
+    for (size_t i = 0; i < met->other->definition.count; ++i) {
+        keys = lq_format(arena, "%s%s%s", keys, i > 0 ? ", " : "",
+                         met->other->definition.items[i].key);
+    }
+    lq_warning(diags, wanted->place,
+               "policy '%s' %s '%s' for %s, where these keys of the "
+               "latter are %sno longer in force: %s",
+               wanted->name,
+               met->kind == LQ_POLICY_MAYBE ? "may replace" : "replaces",
+               met->other->name, lq_meeting_objects(met, arena),
+               met->kind == LQ_POLICY_MAYBE ? "then " : "", keys);
 }
 
 bool lq_policy_is_same(const struct lq_live_policy *a,
@@ -80,6 +58,15 @@ bool lq_policy_is_same(const struct lq_live_policy *a,
 {
     return a->definition.known && b->definition.known &&
            lq_live_arguments_equal(&a->definition, &b->definition);
+}
+
+bool lq_policy_changes(const struct lq_queue_facts *before,
+                       const struct lq_queue_facts *after)
+{
+    const struct lq_live_policy *const now = before->in_force.policy.policy;
+    const struct lq_live_policy *const then = after->in_force.policy.policy;
+
+    return now && then ? !lq_policy_is_same(now, then) : now != then;
 }
 
 static bool is_in_the_way(const struct lq_live_policy *other,
@@ -140,7 +127,6 @@ struct lq_live lq_live_as_defined(const struct lq_live *live,
 
 struct rival_search {
     struct lq_arena *arena;
-    const struct lq_topology *plan;
     struct lq_policies defined;
     struct lq_policies others;
     struct lq_array meetings;
@@ -174,47 +160,17 @@ static void check_object(struct rival_search *search, enum lq_target target,
     lq_meet(&search->meetings, &met, search->arena);
 }
 
-static void check_objects(struct rival_search *search)
-{
-    const struct lq_topology *const plan = search->plan;
-
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        const struct lq_queue *const queue = &plan->queues[i];
-
-        if (!queue->logical && lq_queue_owner(queue) != LQ_EXTERNAL) {
-            check_object(search, lq_target_on(search->others.live, queue),
-                         queue->name);
-        }
-    }
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        const struct lq_exchange *const exchange = &plan->exchanges[i];
-
-        if (!exchange->logical && exchange->ownership != LQ_EXTERNAL) {
-            check_object(search, LQ_TARGET_EXCHANGE, exchange->name);
-        }
-    }
-}
-
 struct lq_array lq_meetings_outranked(const struct lq_topology *plan,
                                       const struct lq_live *live,
                                       const struct lq_matcher *matcher,
                                       struct lq_arena *arena)
 {
-    struct lq_live_policy *const *const present = live->policies.items;
     const struct lq_live defined = lq_live_as_defined(live, plan, arena);
     const struct lq_map names = lq_policy_index(&defined, arena);
-    struct lq_live others = *live;
-    struct rival_search search = {.arena = arena, .plan = plan};
+    const struct lq_live others = lq_live_without_policies(live, &names, arena);
+    struct rival_search search = {.arena = arena};
 
     lq_array_init(&search.meetings, sizeof(struct lq_meeting));
-    lq_array_init(&others.policies, sizeof(struct lq_live_policy *));
-    others.arena = arena;
-    for (size_t i = 0; i < live->policies.count; ++i) {
-        if (!lq_map_get(&names, present[i]->name)) {
-            lq_arena_note(arena, lq_live_add_policy(&others, &others.policies,
-                                                    present[i]));
-        }
-    }
     if (plan->policy_count == 0 || others.policies.count == 0) {
         return search.meetings;
     }
@@ -222,8 +178,19 @@ struct lq_array lq_meetings_outranked(const struct lq_topology *plan,
                   lq_policies_init(&search.defined, &defined, matcher, arena));
     lq_arena_note(arena,
                   lq_policies_init(&search.others, &others, matcher, arena));
-    if (!arena->failed) {
-        check_objects(&search);
+    for (size_t i = 0; i < plan->queue_count && !arena->failed; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+
+        if (!queue->logical && queue->ownership != LQ_EXTERNAL) {
+            check_object(&search, lq_target_on(live, queue), queue->name);
+        }
+    }
+    for (size_t i = 0; i < plan->exchange_count && !arena->failed; ++i) {
+        const struct lq_exchange *const exchange = &plan->exchanges[i];
+
+        if (!exchange->logical && exchange->ownership != LQ_EXTERNAL) {
+            check_object(&search, LQ_TARGET_EXCHANGE, exchange->name);
+        }
     }
     return search.meetings;
 }

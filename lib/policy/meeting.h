@@ -46,6 +46,10 @@ const struct lq_live_policy *lq_rival_of(const struct lq_winner *others,
 bool lq_policy_is_same(const struct lq_live_policy *a,
                        const struct lq_live_policy *b);
 
+/* Whether another policy, or none, is in force; operator policies aside. */
+bool lq_policy_changes(const struct lq_queue_facts *before,
+                       const struct lq_queue_facts *after);
+
 /* What a planned queue is, or will be, to a policy of that broker. */
 enum lq_target lq_target_on(const struct lq_live *live,
                             const struct lq_queue *queue);

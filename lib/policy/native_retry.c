@@ -28,17 +28,6 @@ uint64_t lq_native_wait(const struct lq_logical *logical)
     return total;
 }
 
-static enum lq_status check_broker(struct lq_version broker,
-                                   struct lq_diags *diags)
-{
-    if (!lq_broker_may(broker, LQ_DOES_DELAYED_RETRY)) {
-        return lq_error(diags, NULL,
-                        "native retry needs RabbitMQ 4.3 or later, not %u.%u",
-                        broker.major, broker.minor);
-    }
-    return LQ_OK;
-}
-
 static struct lq_argument text_key(const char *key, const char *text)
 {
     return (struct lq_argument){.key = key, .type = LQ_LONGSTR, .text = text};
@@ -81,83 +70,55 @@ static void find_keys(struct lq_native_retry *retry, struct lq_arena *arena)
     }
 }
 
-static void find_names(struct lq_native_retry *retry,
-                       const struct lq_policy_wants *wants,
-                       struct lq_arena *arena)
-{
-    const char *const name = retry->logical->entry->name;
-    const char *names[1] = {lq_format(arena, "%s" LQ_NATIVE_SUFFIX, name)};
-
-    retry->queue = names[0];
-    retry->policy.kind = LQ_POLICY_NATIVE_RETRY;
-    retry->policy.apply_to = "queues";
-    retry->policy.priority = wants->priority;
-    retry->policy.name =
-        lq_format(arena, LQ_OWN_POLICY_PREFIX "%s%snative-%s",
-                  wants->name ? wants->name : "", wants->name ? "-" : "", name);
-    retry->policy.pattern =
-        lq_pattern_of(names, 1, LQ_PATTERN_PLAIN, arena).text;
-}
-
-/* Adds one, unless a queue of the plan has its name. */
-static enum lq_status add(const struct lq_native_retry *retry,
-                          const struct lq_map *queues, struct lq_diags *diags,
-                          struct lq_array *list)
-{
-    struct lq_native_retry *slot = NULL;
-
-    if (lq_map_get(queues, retry->queue)) {
-        return lq_entry_error(diags, retry->logical->entry, LQ_NAME,
-                              "native retry needs the name '%s', which a v2 "
-                              "queue has",
-                              retry->queue);
-    }
-    slot = lq_array_push(list, diags->arena);
-    if (slot) {
-        *slot = *retry;
-    }
-    return LQ_OK;
-}
-
-static enum lq_status add_all(const struct lq_topology *topology,
-                              const struct lq_policy_wants *wants,
-                              struct lq_diags *diags, struct lq_array *list)
-{
-    struct lq_map queues;
-    enum lq_status status = LQ_OK;
-
-    lq_map_init(&queues, diags->arena);
-    for (size_t i = 0; i < topology->queue_count; ++i) {
-        (void)lq_map_keep(&queues, topology->queues[i].name, &queues);
-    }
-    for (size_t i = 0; i < topology->logical_count && status == LQ_OK; ++i) {
-        struct lq_native_retry retry = {.logical = &topology->logicals[i]};
-
-        if (lq_owner(retry.logical) == LQ_FRAMEWORK_MANAGED &&
-            retry.logical->attempt_count > 0) {
-            find_names(&retry, wants, diags->arena);
-            find_keys(&retry, diags->arena);
-            status = add(&retry, &queues, diags, list);
-        }
-    }
-    return lq_arena_status(diags->arena, status);
-}
-
 enum lq_status lq_native_retries_build(const struct lq_topology *topology,
                                        const struct lq_policy_wants *wants,
                                        struct lq_diags *diags,
                                        struct lq_native_retries *out)
 {
-    struct lq_array list;
-    enum lq_status status = check_broker(wants->broker, diags);
+    struct lq_arena *const arena = diags->arena;
+    struct lq_array list = {.item_size = sizeof(struct lq_native_retry)};
+    struct lq_map queues = {.arena = arena};
+    enum lq_status status =
+        lq_broker_may(wants->broker, LQ_DOES_DELAYED_RETRY)
+            ? lq_policy_name_check(wants->name, diags)
+            : lq_error(diags, NULL,
+                       "native retry needs RabbitMQ 4.3 or later, not %u.%u",
+                       wants->broker.major, wants->broker.minor);
 
-    lq_array_init(&list, sizeof(struct lq_native_retry));
-    if (status == LQ_OK) {
-        status = lq_policy_name_check(wants->name, diags);
+    for (size_t i = 0; i < topology->queue_count; ++i) {
+        (void)lq_map_keep(&queues, topology->queues[i].name, &queues);
     }
-    if (status == LQ_OK) {
-        status = add_all(topology, wants, diags, &list);
+    for (size_t i = 0; i < topology->logical_count && status == LQ_OK; ++i) {
+        const struct lq_entry *const entry = topology->logicals[i].entry;
+        struct lq_native_retry retry = {
+            .logical = &topology->logicals[i],
+            .queue = lq_format(arena, "%s" LQ_NATIVE_SUFFIX, entry->name)};
+
+        if (entry->topology_ownership != LQ_FRAMEWORK_MANAGED ||
+            retry.logical->attempt_count == 0) {
+            continue;
+        }
+        if (lq_map_get(&queues, retry.queue)) {
+            status =
+                lq_entry_error(diags, entry, LQ_NAME,
+                               "native retry needs the name '%s', which a v2 "
+                               "queue has",
+                               retry.queue);
+            break;
+        }
+        retry.policy = (struct lq_policy){
+            .name = lq_format(arena, LQ_OWN_POLICY_PREFIX "%s%snative-%s",
+                              wants->name ? wants->name : "",
+                              wants->name ? "-" : "", entry->name),
+            .pattern = lq_pattern_of((const char *[]){retry.queue}, 1,
+                                     LQ_PATTERN_PLAIN, arena)
+                           .text,
+            .apply_to = "queues",
+            .priority = wants->priority,
+            .kind = LQ_POLICY_NATIVE_RETRY};
+        find_keys(&retry, arena);
+        lq_array_add(&list, &retry, arena);
     }
     *out = (struct lq_native_retries){list.items, list.count};
-    return status;
+    return lq_arena_status(arena, status);
 }

@@ -8,58 +8,24 @@
 
 #define NAME_MAX_BYTES 100
 
-/* The kinds of policies that entries may have. */
-static const enum lq_policy_kind kinds[] = {
-    LQ_POLICY_AT_LEAST_ONCE, LQ_POLICY_DLQ, LQ_POLICY_DLQ_CLASSIC};
-
-#define KIND_COUNT (sizeof(kinds) / sizeof(kinds[0]))
-
-/* The word of one of these kinds. */
-static const char *word_of(enum lq_policy_kind kind)
-{
-    switch (kind) {
-    case LQ_POLICY_AT_LEAST_ONCE:
-        return "at-least-once";
-    case LQ_POLICY_DLQ:
-        return "dlq";
-    case LQ_POLICY_DLQ_CLASSIC:
-    case LQ_POLICY_NATIVE_RETRY:
-    case LQ_POLICY_DEFINED:
-        break;
-    }
-    return "dlq-classic";
-}
-
-/* Whether a name keeps these policies apart from all others. */
-static bool is_name(const char *name)
-{
-    const size_t length = strlen(name);
-
-    if (length == 0 || length > NAME_MAX_BYTES) {
-        return false;
-    }
-    for (const char *at = name; *at; ++at) {
-        if (!strchr("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                    "0123456789._-",
-                    *at)) {
-            return false;
-        }
-    }
-    return true;
-}
+/* The kinds of policies that entries may have, by their word in a name. */
+static const char *const words[] = {[LQ_POLICY_AT_LEAST_ONCE] = "at-least-once",
+                                    [LQ_POLICY_DLQ] = "dlq",
+                                    [LQ_POLICY_DLQ_CLASSIC] = "dlq-classic"};
 
 enum lq_status lq_policy_name_check(const char *name, struct lq_diags *diags)
 {
-    const char *const shown =
-        name ? lq_printable(diags->arena, name, strlen(name)) : "";
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyz"
+                                  "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
 
-    if (!name || is_name(name)) {
+    if (!name || (*name && strlen(name) <= NAME_MAX_BYTES &&
+                  !name[strspn(name, allowed)])) {
         return LQ_OK;
     }
     return lq_error(diags, NULL,
                     "the name of policies must be 1 to %d letters, "
                     "digits, '.', '_' and '-', not '%s'",
-                    NAME_MAX_BYTES, shown);
+                    NAME_MAX_BYTES, name);
 }
 
 const char *lq_policy_name(struct lq_arena *arena, const char *name,
@@ -67,7 +33,7 @@ const char *lq_policy_name(struct lq_arena *arena, const char *name,
 {
     const char *const base =
         lq_format(arena, LQ_OWN_POLICY_PREFIX "%s%s%s", name ? name : "",
-                  name ? "-" : "", word_of(kind));
+                  name ? "-" : "", words[kind]);
 
     return index > 0 ? lq_format(arena, "%s-%zu", base, index + 1) : base;
 }
@@ -84,9 +50,7 @@ struct lq_version lq_own_policy_version(const char *known)
 /* The rest of a text that begins with `start`, or NULL. */
 static const char *after(const char *start, const char *text)
 {
-    const size_t length = strlen(start);
-
-    return text && strncmp(text, start, length) == 0 ? text + length : NULL;
+    return lq_has_prefix(text, start) ? text + strlen(start) : NULL;
 }
 
 bool lq_own_policies_had(const struct lq_own_policies *policies,
@@ -95,10 +59,11 @@ bool lq_own_policies_had(const struct lq_own_policies *policies,
     const char *rest = after(LQ_OWN_POLICY_PREFIX, name);
 
     if (policies->name) {
-        rest = after("-", rest ? after(policies->name, rest) : NULL);
+        rest = after("-", after(policies->name, rest));
     }
-    for (size_t i = 0; rest && i < KIND_COUNT; ++i) {
-        const char *const number = after(word_of(kinds[i]), rest);
+    for (size_t kind = LQ_POLICY_AT_LEAST_ONCE; kind <= LQ_POLICY_DLQ_CLASSIC;
+         ++kind) {
+        const char *const number = after(words[kind], rest);
 
         if (number &&
             (!*number || (*number == '-' && number[1] &&
@@ -107,25 +72,6 @@ bool lq_own_policies_had(const struct lq_own_policies *policies,
         }
     }
     return false;
-}
-
-/*
- * A pattern of the first `count` queues, in a scratch arena, since it takes
- * much memory.
- */
-static struct lq_pattern try_pattern(const struct lq_queue *const *queues,
-                                     size_t count, struct lq_arena *scratch)
-{
-    const char **const names =
-        lq_alloc_array(scratch, count, sizeof(const char *));
-
-    if (!names) {
-        return (struct lq_pattern){.text = ""};
-    }
-    for (size_t i = 0; i < count; ++i) {
-        names[i] = queues[i]->name;
-    }
-    return lq_pattern_of(names, count, LQ_PATTERN_PLAIN, scratch);
 }
 
 /*
@@ -138,10 +84,17 @@ static const char *fit(const struct lq_queue *const *queues, size_t count,
 {
     const char *text = NULL;
     struct lq_arena scratch;
-    struct lq_pattern pattern;
+    struct lq_pattern pattern = {.text = ""};
+    const char **names = NULL;
 
-    lq_arena_init(&scratch);
-    pattern = try_pattern(queues, count, &scratch);
+    lq_arena_init(&scratch); /* a pattern takes much memory to make */
+    names = lq_alloc_array(&scratch, count, sizeof(*names));
+    for (size_t i = 0; names && i < count; ++i) {
+        names[i] = queues[i]->name;
+    }
+    if (names) {
+        pattern = lq_pattern_of(names, count, LQ_PATTERN_PLAIN, &scratch);
+    }
     if (pattern.length <= LQ_PATTERN_MAX_LENGTH) {
         text = lq_strndup(arena, pattern.text, pattern.length);
     }
@@ -178,40 +131,18 @@ static void fit_policy(const struct lq_queue *const *queues, size_t count,
     }
 }
 
-struct policy_builder {
-    const struct lq_policy_wants *wants;
-    struct lq_arena *arena;
-    struct lq_array policies; /* struct lq_policy */
-};
-
-/* The queues of one kind, and the keys that their policies have. */
-struct queue_group {
-    enum lq_policy_kind kind;
-    struct lq_array keys;   /* struct lq_argument */
-    struct lq_array queues; /* const struct lq_queue * */
-};
-
 /* Whether a queue is for policies of this kind. */
 static bool is_of(const struct lq_queue *queue, enum lq_policy_kind kind)
 {
-    const bool quorum = queue->logical->entry->queue_type == LQ_QUORUM;
-    const bool is_dlq = queue->role == LQ_ROLE_DEAD_LETTER;
+    const bool quorum = lq_queue_is_quorum(queue);
 
-    if (lq_owner(queue->logical) != LQ_FRAMEWORK_MANAGED) {
+    if (queue->ownership != LQ_FRAMEWORK_MANAGED) {
         return false;
     }
-    switch (kind) {
-    case LQ_POLICY_AT_LEAST_ONCE:
-        return quorum && !is_dlq;
-    case LQ_POLICY_DLQ:
-        return quorum && is_dlq;
-    case LQ_POLICY_DLQ_CLASSIC:
-        return !quorum && is_dlq;
-    case LQ_POLICY_NATIVE_RETRY:
-    case LQ_POLICY_DEFINED:
-        break;
+    if (queue->role == LQ_ROLE_DEAD_LETTER) {
+        return kind == (quorum ? LQ_POLICY_DLQ : LQ_POLICY_DLQ_CLASSIC);
     }
-    return false;
+    return quorum && kind == LQ_POLICY_AT_LEAST_ONCE;
 }
 
 bool lq_has_quorum_dlq(const struct lq_topology *topology)
@@ -222,16 +153,6 @@ bool lq_has_quorum_dlq(const struct lq_topology *topology)
         }
     }
     return false;
-}
-
-static void add_key(struct queue_group *list, struct lq_argument key,
-                    struct lq_arena *arena)
-{
-    struct lq_argument *const slot = lq_array_push(&list->keys, arena);
-
-    if (slot) {
-        *slot = key;
-    }
 }
 
 /*
@@ -250,46 +171,36 @@ static int64_t limit_of(const struct lq_policy_wants *wants)
                : -1;
 }
 
-static void find_keys(struct queue_group *list,
-                      const struct lq_policy_wants *wants,
-                      struct lq_arena *arena)
+/* The keys of the policies of a kind, as struct lq_argument. */
+static struct lq_array keys_of(enum lq_policy_kind kind,
+                               const struct lq_policy_wants *wants,
+                               struct lq_arena *arena)
 {
-    lq_array_init(&list->keys, sizeof(struct lq_argument));
-    if (list->kind == LQ_POLICY_AT_LEAST_ONCE) {
+    struct lq_array keys = {.item_size = sizeof(struct lq_argument)};
+
+    if (kind == LQ_POLICY_AT_LEAST_ONCE) {
         /* each queue has the overflow that this needs as an argument */
-        add_key(list,
-                (struct lq_argument){.key = "dead-letter-strategy",
-                                     .type = LQ_LONGSTR,
-                                     .text = "at-least-once"},
-                arena);
-        return;
+        lq_array_add(&keys,
+                     &(struct lq_argument){"dead-letter-strategy", LQ_LONGSTR,
+                                           "at-least-once", 0},
+                     arena);
+        return keys;
     }
-    if (list->kind == LQ_POLICY_DLQ &&
+    if (kind == LQ_POLICY_DLQ &&
         lq_broker_does(wants->broker, LQ_DOES_NEGATIVE_LIMIT_IS_NONE)) {
-        add_key(list,
-                (struct lq_argument){.key = "delivery-limit",
-                                     .type = LQ_INT64,
-                                     .number = limit_of(wants)},
-                arena);
+        lq_array_add(&keys,
+                     &(struct lq_argument){"delivery-limit", LQ_INT64, NULL,
+                                           limit_of(wants)},
+                     arena);
     }
     if (wants->dlq_retention_millis > 0) {
-        add_key(list,
-                (struct lq_argument){.key = "message-ttl",
-                                     .type = LQ_INT64,
-                                     .number =
-                                         (int64_t)wants->dlq_retention_millis},
-                arena);
+        lq_array_add(
+            &keys,
+            &(struct lq_argument){"message-ttl", LQ_INT64, NULL,
+                                  (int64_t)wants->dlq_retention_millis},
+            arena);
     }
-}
-
-static void add_queue(struct queue_group *list, const struct lq_queue *queue,
-                      struct lq_arena *arena)
-{
-    const struct lq_queue **const slot = lq_array_push(&list->queues, arena);
-
-    if (slot) {
-        *slot = queue;
-    }
+    return keys;
 }
 
 /* Whether a DLQ that is planned as classic is still a quorum queue. */
@@ -304,57 +215,30 @@ static bool is_retained(const struct lq_policy_wants *wants,
     return false;
 }
 
-static void find_queues(struct queue_group *list,
-                        const struct lq_topology *topology,
-                        const struct lq_policy_wants *wants,
-                        struct lq_arena *arena)
+/* The queues for the policies of a kind, as const struct lq_queue *. */
+static struct lq_array queues_of(enum lq_policy_kind kind,
+                                 const struct lq_topology *topology,
+                                 const struct lq_policy_wants *wants,
+                                 struct lq_arena *arena)
 {
-    const bool classic = list->kind == LQ_POLICY_DLQ_CLASSIC;
+    const bool classic = kind == LQ_POLICY_DLQ_CLASSIC;
+    struct lq_array queues = {.item_size = sizeof(const struct lq_queue *)};
 
-    lq_array_init(&list->queues, sizeof(const struct lq_queue *));
     for (size_t i = 0; i < topology->queue_count; ++i) {
         const struct lq_queue *const queue = &topology->queues[i];
 
-        if (is_of(queue, list->kind) &&
-            !(classic && is_retained(wants, queue))) {
-            add_queue(list, queue, arena);
+        if (is_of(queue, kind) && !(classic && is_retained(wants, queue))) {
+            lq_array_add(&queues, &queue, arena);
         }
     }
     for (size_t i = 0; i < wants->retained_count && !classic; ++i) {
         const struct lq_queue *const queue = &wants->retained[i];
 
-        if ((queue->role == LQ_ROLE_DEAD_LETTER) ==
-            (list->kind == LQ_POLICY_DLQ)) {
-            add_queue(list, queue, arena);
+        if ((queue->role == LQ_ROLE_DEAD_LETTER) == (kind == LQ_POLICY_DLQ)) {
+            lq_array_add(&queues, &queue, arena);
         }
     }
-}
-
-static void add_policies(struct policy_builder *builder,
-                         const struct queue_group *list)
-{
-    const struct lq_queue *const *const queues = list->queues.items;
-    const size_t count = list->queues.count;
-    size_t done = 0;
-
-    for (size_t index = 0; done < count && !builder->arena->failed; ++index) {
-        struct lq_policy *const policy =
-            lq_array_push(&builder->policies, builder->arena);
-
-        if (!policy) {
-            return;
-        }
-        fit_policy(queues + done, count - done, builder->arena, policy);
-        policy->kind = list->kind;
-        policy->name = lq_policy_name(builder->arena, builder->wants->name,
-                                      list->kind, index);
-        policy->apply_to = "queues";
-        policy->priority = builder->wants->priority;
-        policy->keys = list->keys.items;
-        policy->key_count = list->keys.count;
-        policy->queues = queues + done;
-        done += policy->queue_count;
-    }
+    return queues;
 }
 
 enum lq_status lq_own_policies_build(const struct lq_topology *topology,
@@ -362,22 +246,35 @@ enum lq_status lq_own_policies_build(const struct lq_topology *topology,
                                      struct lq_diags *diags,
                                      struct lq_own_policies *out)
 {
-    struct policy_builder builder = {.wants = wants, .arena = diags->arena};
+    struct lq_arena *const arena = diags->arena;
     const enum lq_status status = lq_policy_name_check(wants->name, diags);
+    struct lq_array policies = {.item_size = sizeof(struct lq_policy)};
 
-    lq_array_init(&builder.policies, sizeof(struct lq_policy));
-    for (unsigned kind = 0; kind < KIND_COUNT && status == LQ_OK; ++kind) {
-        struct queue_group list = {.kind = kinds[kind]};
+    for (enum lq_policy_kind kind = LQ_POLICY_AT_LEAST_ONCE;
+         kind <= LQ_POLICY_DLQ_CLASSIC && status == LQ_OK; ++kind) {
+        const struct lq_array keys = keys_of(kind, wants, arena);
+        const struct lq_array queues = queues_of(kind, topology, wants, arena);
+        size_t done = 0;
 
-        find_keys(&list, wants, diags->arena);
-        if (list.keys.count > 0) {
-            find_queues(&list, topology, wants, diags->arena);
-            add_policies(&builder, &list);
+        for (size_t index = 0;
+             keys.count > 0 && done < queues.count && !arena->failed; ++index) {
+            struct lq_policy policy = {
+                .name = lq_policy_name(arena, wants->name, kind, index),
+                .apply_to = "queues",
+                .priority = wants->priority,
+                .keys = keys.items,
+                .key_count = keys.count,
+                .kind = kind,
+                .queues = (const struct lq_queue *const *)queues.items + done};
+
+            fit_policy(policy.queues, queues.count - done, arena, &policy);
+            lq_array_add(&policies, &policy, arena);
+            done += policy.queue_count;
         }
     }
-    *out = (struct lq_own_policies){wants->name, builder.policies.items,
-                                    builder.policies.count};
-    return lq_arena_status(diags->arena, status);
+    *out =
+        (struct lq_own_policies){wants->name, policies.items, policies.count};
+    return lq_arena_status(arena, status);
 }
 
 void lq_json_own_policy(struct lq_json *json, const struct lq_policy *policy)
@@ -392,17 +289,11 @@ void lq_json_own_policy(struct lq_json *json, const struct lq_policy *policy)
     lq_json_object_end(json);
 }
 
-static int keep(void *data, const char *bytes, size_t length)
-{
-    lq_buffer_add_bytes(data, bytes, length);
-    return 0;
-}
-
 const char *lq_policy_body(const struct lq_policy *policy,
                            struct lq_arena *arena)
 {
     struct lq_buffer buffer;
-    const struct lilyq_sink sink = {keep, &buffer};
+    const struct lilyq_sink sink = {lq_buffer_write, &buffer};
     struct lq_json json;
 
     lq_buffer_init(&buffer, arena);

@@ -31,7 +31,7 @@ static bool is_unlisted(const struct lq_own *names, const char *name,
     if (planned) {
         out->role = planned->role;
         out->logical = planned->logical;
-        return lq_owner(planned->logical) == LQ_FRAMEWORK_MANAGED;
+        return planned->ownership == LQ_FRAMEWORK_MANAGED;
     }
     return lq_name_is_bucket(name, &length, &delay) &&
            lq_own_entry(names, name, length, &out->logical) == LQ_OWN_ENTRY;
@@ -62,54 +62,38 @@ static int compare_names(const void *left, const void *right)
     return strcmp(a->name, b->name);
 }
 
-/* Fills `wants->retained`, sorted by name: a broker lists in any order. */
-static void find_retained(const struct lq_own *names,
-                          const struct lq_policies *policies,
-                          struct lq_policy_wants *wants)
-{
-    const struct lq_live *const live = policies->live;
-    struct lq_array found;
-
-    lq_array_init(&found, sizeof(struct lq_queue));
-    for (size_t i = 0; i < live->queues.count; ++i) {
-        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
-        struct lq_queue retained;
-        struct lq_queue *slot = NULL;
-
-        if (queue->type && lq_str_equal(queue->type, "quorum") &&
-            is_unlisted(names, queue->name, &retained) &&
-            has_own_policy(policies, wants, queue->name, names->arena)) {
-            slot = lq_array_push(&found, names->arena);
-        }
-        if (slot) {
-            *slot = retained;
-        }
-    }
-    if (found.count > 1) {
-        qsort(found.items, found.count, sizeof(struct lq_queue), compare_names);
-    }
-    wants->retained = found.items;
-    wants->retained_count = found.count;
-}
-
 enum lq_status lq_own_policies_for(const struct lq_topology *plan,
                                    const struct lq_policy_wants *wants,
                                    const struct lq_live *live,
                                    struct lq_diags *diags,
                                    struct lq_own_policies *out)
 {
+    struct lq_arena *const arena = diags->arena;
+    struct lq_array found = {.item_size = sizeof(struct lq_queue)};
     struct lq_policy_wants all = *wants;
     struct lq_policies policies;
     struct lq_own names;
-    enum lq_status status = lq_policies_init(
-        &policies, live, lq_pcre_matcher(diags->arena), diags->arena);
 
-    if (status == LQ_OK) {
-        status = lq_own_init(&names, plan, diags->arena);
+    if (lq_policies_init(&policies, live, lq_pcre_matcher(arena), arena) !=
+            LQ_OK ||
+        lq_own_init(&names, plan, arena) != LQ_OK) {
+        return LQ_NOMEM;
     }
-    if (status == LQ_OK) {
-        find_retained(&names, &policies, &all);
-        status = lq_own_policies_build(plan, &all, diags, out);
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+        struct lq_queue retained;
+
+        if (lq_str_equal_or_null(queue->type, "quorum") &&
+            is_unlisted(&names, queue->name, &retained) &&
+            has_own_policy(&policies, wants, queue->name, arena)) {
+            lq_array_add(&found, &retained, arena);
+        }
     }
-    return status;
+    /* a broker lists in any order */
+    if (found.count > 1) {
+        qsort(found.items, found.count, found.item_size, compare_names);
+    }
+    all.retained = found.items;
+    all.retained_count = found.count;
+    return lq_own_policies_build(plan, &all, diags, out);
 }

@@ -29,19 +29,15 @@ static struct lq_queue_facts with_policies(struct lq_queue_facts facts,
     return facts;
 }
 
-static bool is(const char *text, const char *word)
-{
-    return text && lq_str_equal(text, word);
-}
-
 struct lq_queue_facts lq_facts_of_live(const struct lq_live_queue *queue,
                                        const struct lq_policies *policies,
                                        struct lq_arena *arena)
 {
-    const struct lq_queue_facts facts = {.target = is(queue->type, "quorum")
-                                                       ? LQ_TARGET_QUORUM
-                                                       : LQ_TARGET_CLASSIC,
-                                         .arguments = &queue->arguments};
+    const struct lq_queue_facts facts = {
+        .target = lq_str_equal_or_null(queue->type, "quorum")
+                      ? LQ_TARGET_QUORUM
+                      : LQ_TARGET_CLASSIC,
+        .arguments = &queue->arguments};
 
     return with_policies(facts, queue->name, policies, arena);
 }
@@ -108,7 +104,8 @@ struct lq_queue_facts lq_facts_of_planned(const struct lq_queue *queue,
 {
     struct lq_queue_facts facts = {.planned = queue};
 
-    facts.target = is(from_arguments(&facts, "x-queue-type").text, "quorum")
+    facts.target = lq_str_equal_or_null(
+                       from_arguments(&facts, "x-queue-type").text, "quorum")
                        ? LQ_TARGET_QUORUM
                        : LQ_TARGET_CLASSIC;
     return with_policies(facts, queue->name, policies, arena);
@@ -156,7 +153,7 @@ static struct lq_setting from_policies(const struct lq_queue_facts *facts,
         by_operator.text ? by_operator : choose(policy, by_operator);
 
     if (!facts->policies_known) {
-        out = reported.text && !is(out.text, reported.text)
+        out = reported.text && !lq_str_equal_or_null(out.text, reported.text)
                   ? reported
                   : choose(out, reported);
     }
@@ -211,10 +208,10 @@ struct lq_setting lq_setting_of(const struct lq_queue_facts *facts,
         return policy.source == LQ_SET_BY_NOTHING ? choose(own, policy)
                                                   : policy;
     }
-    if (is(key, "delivery-limit")) {
+    if (lq_str_equal_or_null(key, "delivery-limit")) {
         return quorum ? delivery_limit(facts, own, policy) : ignored;
     }
-    if (is(key, "consumer-timeout")) {
+    if (lq_str_equal_or_null(key, "consumer-timeout")) {
         const bool applies = lq_broker_may(
             facts->broker, quorum ? LQ_DOES_QUORUM_CONSUMER_TIMEOUT
                                   : LQ_DOES_CLASSIC_CONSUMER_TIMEOUT);
@@ -222,8 +219,9 @@ struct lq_setting lq_setting_of(const struct lq_queue_facts *facts,
         return or_default(applies ? choose(own, policy) : ignored,
                           facts->broker, LQ_DEFAULT_OF_CONSUMER_TIMEOUT);
     }
-    return quorum && is(key, "overflow") ? choose(policy, own)
-                                         : choose(own, policy);
+    return quorum && lq_str_equal_or_null(key, "overflow")
+               ? choose(policy, own)
+               : choose(own, policy);
 }
 
 static uint64_t limit_of(const struct lq_queue_facts *facts,
@@ -240,8 +238,9 @@ struct lq_queue_limits lq_limits_of(const struct lq_queue_facts *facts)
     const struct lq_setting overflow = lq_setting_of(facts, "x-overflow");
     const char *const retry = lq_setting_of(facts, "x-delayed-retry-type").text;
     const char *const age = lq_setting_of(facts, "x-max-age").text;
-    const bool rejects = is(overflow.text, "reject-publish") ||
-                         (!quorum && is(overflow.text, "reject-publish-dlx"));
+    const bool rejects =
+        lq_str_equal_or_null(overflow.text, "reject-publish") ||
+        (!quorum && lq_str_equal_or_null(overflow.text, "reject-publish-dlx"));
     struct lq_queue_facts listed = *facts;
     struct lq_queue_limits out = {
         .known = overflow.known,
@@ -250,12 +249,15 @@ struct lq_queue_limits lq_limits_of(const struct lq_queue_facts *facts)
         .stream = facts->target == LQ_TARGET_STREAM,
         .age_seconds = age ? lq_max_age_seconds(age) : LQ_UNLIMITED,
         .drops_head = !rejects,
-        .at_least_once = quorum && rejects &&
-                         is(lq_setting_of(facts, "x-dead-letter-strategy").text,
-                            "at-least-once"),
+        .at_least_once =
+            quorum && rejects &&
+            lq_str_equal_or_null(
+                lq_setting_of(facts, "x-dead-letter-strategy").text,
+                "at-least-once"),
         .delays_requeues =
             lq_broker_may(facts->broker, LQ_DOES_DELAYED_RETRY) &&
-            (is(retry, "all") || is(retry, "returned")),
+            (lq_str_equal_or_null(retry, "all") ||
+             lq_str_equal_or_null(retry, "returned")),
         .messages = limit_of(facts, "x-max-length"),
         .bytes = limit_of(facts, "x-max-length-bytes"),
         .ttl_millis = limit_of(facts, "x-message-ttl"),

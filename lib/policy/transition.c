@@ -4,13 +4,37 @@
 
 #include <math.h>
 
+/* Adds the policies of `from` that are not among `names`. */
+static void add_policies(struct lq_live *to, const struct lq_live *from,
+                         const struct lq_map *names)
+{
+    struct lq_live_policy *const *const items = from->policies.items;
+
+    for (size_t i = 0; i < from->policies.count; ++i) {
+        if (!lq_map_get(names, items[i]->name)) {
+            lq_array_add(&to->policies, &items[i], to->arena);
+        }
+    }
+}
+
+struct lq_live lq_live_without_policies(const struct lq_live *live,
+                                        const struct lq_map *names,
+                                        struct lq_arena *arena)
+{
+    struct lq_live out = *live;
+
+    out.arena = arena;
+    lq_array_init(&out.policies, sizeof(struct lq_live_policy *));
+    add_policies(&out, live, names);
+    return out;
+}
+
 struct lq_live lq_live_with_policies(const struct lq_live *live,
                                      const struct lq_policy *list, size_t count,
                                      struct lq_arena *arena)
 {
     const struct lq_topology policies = {.policies = list,
                                          .policy_count = count};
-    struct lq_live_policy *const *const items = live->policies.items;
     struct lq_live defined;
     struct lq_live future = *live;
     struct lq_map names;
@@ -19,13 +43,19 @@ struct lq_live lq_live_with_policies(const struct lq_live *live,
     names = lq_policy_index(&defined, arena);
     future.arena = arena;
     future.policies = defined.policies;
-    for (size_t i = 0; i < live->policies.count; ++i) {
-        if (!lq_map_get(&names, items[i]->name)) {
-            lq_arena_note(
-                arena, lq_live_add_policy(&future, &future.policies, items[i]));
-        }
-    }
+    add_policies(&future, live, &names);
     return future;
+}
+
+void lq_live_init_like(struct lq_live *live, const struct lq_live *model,
+                       struct lq_arena *arena)
+{
+    lq_live_init(live, model->vhost, arena);
+    live->version = model->version;
+    live->default_queue_type = model->default_queue_type;
+    live->parts = model->parts;
+    live->policies = model->policies;
+    live->operator_policies = model->operator_policies;
 }
 
 void lq_live_add_missing(struct lq_live *to, const struct lq_live *from)
@@ -91,12 +121,7 @@ static void find_after(struct lq_transition *transition,
     for (size_t i = 0; i < transition->write_count; ++i) {
         list[i] = *transition->writes[i].wanted;
     }
-    lq_live_init(&all, before->vhost, arena);
-    all.version = before->version;
-    all.default_queue_type = before->default_queue_type;
-    all.parts = before->parts;
-    all.policies = before->policies;
-    all.operator_policies = before->operator_policies;
+    lq_live_init_like(&all, before, arena);
     lq_live_add_missing(&all, before);
     lq_live_add_missing(&all, &planned);
     all = written_side(transition, &all);
@@ -126,14 +151,12 @@ static void compile(struct candidate_search *search,
 {
     const struct lq_matcher *const matcher = search->transition->matcher;
     struct lq_arena *const arena = search->transition->arena;
-    struct compiled_policy *const slot =
-        item.policy ? lq_array_push(&search->compiled, arena) : NULL;
 
-    if (slot) {
-        *slot = item;
+    if (item.policy) {
         lq_arena_note(arena,
                       matcher->compile(matcher->context, item.policy->pattern,
-                                       &slot->pattern));
+                                       &item.pattern));
+        lq_array_add(&search->compiled, &item, arena);
     }
 }
 
@@ -170,17 +193,6 @@ static void compile_all(struct candidate_search *search)
     }
 }
 
-static void add_candidate(struct candidate_search *search,
-                          struct lq_candidate candidate)
-{
-    struct lq_candidate *const slot =
-        lq_array_push(&search->found, search->transition->arena);
-
-    if (slot) {
-        *slot = candidate;
-    }
-}
-
 /* Adds the policies from `first` up to `end` that may match an object. */
 static void match(struct candidate_search *search,
                   const struct lq_affected *object, size_t first, size_t end)
@@ -203,21 +215,12 @@ static void match(struct candidate_search *search,
                                         object->facts.target);
         }
         if (applies != LQ_MATCH_NO) {
-            add_candidate(
-                search, (struct lq_candidate){
-                            items[i].policy, items[i].write, items[i].is_new,
-                            applies == LQ_MATCH_YES && found == LQ_MATCH_YES});
+            lq_array_add(&search->found,
+                         &(struct lq_candidate){
+                             items[i].policy, items[i].write, items[i].is_new,
+                             applies == LQ_MATCH_YES && found == LQ_MATCH_YES},
+                         search->transition->arena);
         }
-    }
-}
-
-static void add_to(struct lq_array *objects, struct lq_affected *object,
-                   struct lq_arena *arena)
-{
-    struct lq_affected **const slot = lq_array_push(objects, arena);
-
-    if (slot) {
-        *slot = object;
     }
 }
 
@@ -234,12 +237,10 @@ static void keep(struct candidate_search *search, struct lq_affected object)
     *kept = object;
     kept->candidates = found;
     kept->candidate_count = search->found.count;
-    add_to(&transition->objects, kept, transition->arena);
+    lq_array_add(&transition->objects, &kept, transition->arena);
     for (size_t i = 0; found[i].write; ++i) {
         if (i == 0 || found[i].write != found[i - 1].write) {
-            add_to(&transition->writes[found[i].write - transition->writes]
-                        .objects,
-                   kept, transition->arena);
+            lq_array_add(&found[i].write->objects, &kept, transition->arena);
         }
     }
 }
@@ -262,7 +263,8 @@ static void check_object(struct candidate_search *search, const char *name,
         return;
     }
     match(search, &object, search->written_count, search->compiled.count);
-    add_candidate(search, (struct lq_candidate){.certain = true});
+    lq_array_add(&search->found, &(struct lq_candidate){.certain = true},
+                 search->transition->arena);
     lq_arena_note(search->transition->arena,
                   lq_policies_find(&search->present, target, name,
                                    &object.facts.in_force));

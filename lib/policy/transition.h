@@ -23,7 +23,7 @@ struct lq_policy_write {
 /* A policy that matches an object, or may. */
 struct lq_candidate {
     const struct lq_live_policy *policy; /* NULL: the absence of any */
-    const struct lq_policy_write *write; /* that adds or replaces it, or NULL */
+    struct lq_policy_write *write;       /* that adds or replaces it, or NULL */
     bool is_new;                         /* `write` adds it */
     bool certain;                        /* it matches beyond doubt */
 };
@@ -80,6 +80,15 @@ struct lq_queue_facts lq_facts_under(const struct lq_affected *object,
 struct lq_live lq_live_with_policies(const struct lq_live *live,
                                      const struct lq_policy *list, size_t count,
                                      struct lq_arena *arena);
+
+/* The same without the policies whose names are in a set. */
+struct lq_live lq_live_without_policies(const struct lq_live *live,
+                                        const struct lq_map *names,
+                                        struct lq_arena *arena);
+
+/* An empty virtual host with the version, defaults and policies of `model`. */
+void lq_live_init_like(struct lq_live *live, const struct lq_live *model,
+                       struct lq_arena *arena);
 
 /*
  * Adds the exchanges and queues that `to` lacks, and all bindings: one that
