@@ -5,29 +5,21 @@
 #include "model/own.h"
 #include "policy/pcre.h"
 
-/* Allocates an item and adds a pointer to it; NULL: out of memory. */
-static void *add(struct lq_array *array, size_t size, struct lq_arena *arena)
+static void add_leftover(struct lq_leftovers *left, struct lq_map *index,
+                         struct lq_leftover item)
 {
-    void *const item = lq_alloc(arena, size);
-    void **const place = item ? lq_array_push(array, arena) : NULL;
+    struct lq_leftover *const kept = lq_alloc(left->arena, sizeof(*kept));
+    struct lq_leftover *const first =
+        kept ? lq_map_keep(index, item.step.name, kept) : NULL;
 
-    if (!place) {
-        return NULL;
+    if (first) {
+        *kept = item;
+        lq_array_add(&left->all, &kept, left->arena);
     }
-    *place = item;
-    return item;
-}
-
-static struct lq_left_binding *way_at(const struct lq_leftovers *left,
-                                      size_t index)
-{
-    return ((struct lq_left_binding *const *)left->bindings.items)[index];
-}
-
-static struct lq_left_exchange *source_at(const struct lq_leftovers *left,
-                                          size_t index)
-{
-    return ((struct lq_left_exchange *const *)left->exchanges.items)[index];
+    if (first && first != kept) {
+        kept->next = first->next;
+        first->next = kept;
+    }
 }
 
 static const char *reason_of(const struct lq_finding *finding)
@@ -48,35 +40,40 @@ static void take_queue(struct lq_leftovers *left,
     const struct lq_live_queue *const live =
         lq_live_queue(left->live, finding->name);
     const bool gone = lq_finding_is_of_gone(finding);
-    struct lq_left_queue *leaver = NULL;
+    const struct lq_logical *const logical = gone ? NULL : finding->logical;
 
     if (!live) {
         return;
     }
-    leaver = add(&left->queues, sizeof(*leaver), left->arena);
-    if (leaver) {
-        *leaver = (struct lq_left_queue){
-            .name = live->name,
-            .live = live,
-            .logical = gone ? NULL : finding->logical,
-            .role = finding->role,
+    add_leftover(
+        left, &left->queues,
+        (struct lq_leftover){
+            .step = {.kind = LQ_STEP_DELETE_QUEUE,
+                     .name = live->name,
+                     .logical = logical,
+                     .role = finding->role,
+                     .type = !live->type || lq_str_equal(live->type, "classic")
+                                 ? LQ_CLASSIC
+                                 : LQ_QUORUM,
+                     .why = reason_of(finding)},
             .phase = gone || finding->role != LQ_ROLE_RETRY ? LQ_LEFT_FAMILIES
                                                             : LQ_LEFT_BUCKETS,
-            .why = reason_of(finding)};
-        (void)lq_map_keep(&left->queue_index, leaver->name, leaver);
-    }
+            .queue = live,
+            .successor = !gone && finding->role == LQ_ROLE_DEAD_LETTER
+                             ? logical->dead_letter_queue
+                             : NULL});
 }
 
 bool lq_left_is_chosen(const struct lq_leftovers *left,
                        const struct lq_logical *logical)
 {
-    for (const char *const *name = left->only; logical && name && *name;
+    for (const char *const *name = left->about->only; logical && name && *name;
          ++name) {
         if (lq_str_equal(*name, logical->entry->name)) {
             return true;
         }
     }
-    return !left->only;
+    return !left->about->only;
 }
 
 static bool has_text(const struct lq_live_arguments *arguments, const char *key,
@@ -129,7 +126,7 @@ const char *lq_left_dead_letter_source(const struct lq_leftovers *left,
     for (; edge; edge = edge->next_in) {
         const char *const source = edge->from->queue->name;
 
-        if (edge->from != target && !lq_map_get(&left->queue_index, source) &&
+        if (edge->from != target && !lq_map_get(&left->queues, source) &&
             may_pass(left->live, edge, binding)) {
             return source;
         }
@@ -137,17 +134,12 @@ const char *lq_left_dead_letter_source(const struct lq_leftovers *left,
     return NULL;
 }
 
-static bool leads_to_leftover(const struct lq_leftovers *left,
-                              const struct lq_live_binding *binding)
-{
-    return !binding->to_exchange &&
-           lq_map_get(&left->queue_index, binding->destination);
-}
-
 static bool binding_stays(const struct lq_leftovers *left,
                           const struct lq_live_binding *binding)
 {
-    return !leads_to_leftover(left, binding) && !lq_left_goes(left, binding);
+    return binding->to_exchange ||
+           (!lq_map_get(&left->queues, binding->destination) &&
+            !lq_left_goes(left, binding));
 }
 
 /* Whether the exchange and key of a binding still lead somewhere without it. */
@@ -168,45 +160,22 @@ static bool has_other_destination(const struct lq_leftovers *left,
     return false;
 }
 
-static void add_binding(struct lq_leftovers *left,
-                        const struct lq_binding *binding, const char *why)
-{
-    struct lq_left_binding *const item =
-        add(&left->bindings, sizeof(*item), left->arena);
-    struct lq_left_binding *first = NULL;
-
-    if (!item) {
-        return;
-    }
-    *item = (struct lq_left_binding){.binding = binding, .why = why};
-    first = lq_map_keep(&left->binding_index, binding->destination, item);
-    if (first && first != item) {
-        item->next = first->next;
-        first->next = item;
-    }
-}
-
-static void keep_binding(struct lq_leftovers *left,
-                         const struct lq_binding *binding,
-                         const char *needed_by)
-{
-    struct lq_kept_binding *const item =
-        lq_array_push(&left->kept, left->arena);
-
-    if (item) {
-        *item = (struct lq_kept_binding){binding, needed_by};
-    }
-}
-
 static void add_unless_needed(struct lq_leftovers *left,
                               const struct lq_binding *binding, const char *why)
 {
     const char *const source = lq_left_dead_letter_source(left, binding);
 
     if (source && !has_other_destination(left, binding)) {
-        keep_binding(left, binding, source);
+        lq_array_add(&left->kept, &(struct lq_kept_binding){binding, source},
+                     left->arena);
     } else {
-        add_binding(left, binding, why);
+        add_leftover(left, &left->bindings,
+                     (struct lq_leftover){.step = {.kind = LQ_STEP_UNBIND,
+                                                   .name = binding->destination,
+                                                   .binding = binding,
+                                                   .logical = binding->logical,
+                                                   .role = binding->role,
+                                                   .why = why}});
     }
 }
 
@@ -219,8 +188,9 @@ static void take_binding(struct lq_leftovers *left,
         return;
     }
     /* Anybody may bind a main queue, so its keys say nothing of their owner. */
-    if (!left->before && binding->role == LQ_ROLE_MAIN) {
-        keep_binding(left, binding, NULL);
+    if (!left->about->before && binding->role == LQ_ROLE_MAIN) {
+        lq_array_add(&left->kept, &(struct lq_kept_binding){binding, NULL},
+                     left->arena);
         return;
     }
     add_unless_needed(left, binding, reason_of(finding));
@@ -252,7 +222,7 @@ static bool is_referenced(const struct lq_leftovers *left, const char *exchange)
         const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
 
         if (has_text(&queue->arguments, "x-dead-letter-exchange", exchange) &&
-            !lq_map_get(&left->queue_index, queue->name)) {
+            !lq_map_get(&left->queues, queue->name)) {
             return true;
         }
     }
@@ -282,8 +252,8 @@ static void take_v1_bindings(struct lq_leftovers *left, const char *exchange)
     for (size_t i = 0; i < left->live->bindings.count; ++i) {
         const struct lq_live_binding *const at =
             lq_live_binding_at(left->live, i);
-        const struct lq_left_queue *const queue =
-            lq_map_get(&left->queue_index, at->destination);
+        const struct lq_leftover *const queue =
+            lq_map_get(&left->queues, at->destination);
         struct lq_binding *binding = NULL;
 
         if (queue && !at->to_exchange && lq_str_equal(at->source, exchange)) {
@@ -293,9 +263,9 @@ static void take_v1_bindings(struct lq_leftovers *left, const char *exchange)
             *binding = (struct lq_binding){.source = at->source,
                                            .destination = at->destination,
                                            .routing_key = at->routing_key,
-                                           .role = queue->role,
-                                           .logical = queue->logical};
-            add_unless_needed(left, binding, queue->why);
+                                           .role = queue->step.role,
+                                           .logical = queue->step.logical};
+            add_unless_needed(left, binding, queue->step.why);
         }
     }
 }
@@ -303,8 +273,6 @@ static void take_v1_bindings(struct lq_leftovers *left, const char *exchange)
 static void take_exchange(struct lq_leftovers *left,
                           const struct lq_finding *finding)
 {
-    struct lq_left_exchange *source = NULL;
-
     if (!lq_live_exchange(left->live, finding->name)) {
         return;
     }
@@ -315,13 +283,14 @@ static void take_exchange(struct lq_leftovers *left,
         }
         return;
     }
-    source = add(&left->exchanges, sizeof(*source), left->arena);
-    if (source) {
-        *source = (struct lq_left_exchange){.name = finding->name,
-                                            .role = finding->role,
-                                            .logical = finding->logical};
-        (void)lq_map_keep(&left->exchange_index, source->name, source);
-    }
+    add_leftover(left, &left->exchanges,
+                 (struct lq_leftover){.step = {.kind = LQ_STEP_DELETE_EXCHANGE,
+                                               .name = finding->name,
+                                               .logical = finding->logical,
+                                               .role = finding->role},
+                                      .phase = finding->role == LQ_ROLE_RETRY
+                                                   ? LQ_LEFT_BUCKETS
+                                                   : LQ_LEFT_WAYS});
 }
 
 /* The entry of the earlier plan that had what a finding is about, or NULL. */
@@ -348,10 +317,10 @@ static bool may_go(const struct lq_leftovers *left,
                    const struct lq_own *earlier,
                    const struct lq_finding *finding)
 {
-    if (!left->before && lq_finding_is_of_gone(finding)) {
+    if (!left->about->before && lq_finding_is_of_gone(finding)) {
         return false;
     }
-    return lq_left_is_chosen(left, left->before
+    return lq_left_is_chosen(left, left->about->before
                                        ? earlier_entry(earlier, finding)
                                        : finding->logical) ||
            (finding->resource == LQ_EXCHANGE &&
@@ -382,109 +351,77 @@ static void take(struct lq_leftovers *left, const struct lq_own *earlier,
     }
 }
 
-/* When a binding goes. */
-static enum lq_left_phase phase_of(const struct lq_leftovers *left,
-                                   const struct lq_left_binding *way)
+/* Finds when a binding goes, and keeps its exchange until then. */
+static void place_binding(const struct lq_leftovers *left,
+                          struct lq_leftover *item)
 {
-    const struct lq_left_queue *const leaver =
-        lq_map_get(&left->queue_index, way->binding->destination);
-    const struct lq_left_exchange *const source =
-        lq_map_get(&left->exchange_index, way->binding->source);
+    const struct lq_leftover *const queue =
+        lq_map_get(&left->queues, item->step.name);
+    struct lq_leftover *const source =
+        lq_map_get(&left->exchanges, item->step.binding->source);
 
-    if (!leaver) {
-        return source && source->role == LQ_ROLE_RETRY ? LQ_LEFT_BUCKETS
-                                                       : LQ_LEFT_WAYS;
+    if (!queue) {
+        item->phase = source && source->step.role == LQ_ROLE_RETRY
+                          ? LQ_LEFT_BUCKETS
+                          : LQ_LEFT_WAYS;
+    } else {
+        item->phase = queue->successor || queue->step.role == LQ_ROLE_MAIN
+                          ? LQ_LEFT_WAYS
+                          : queue->phase;
     }
-    if (leaver->phase == LQ_LEFT_BUCKETS) {
-        return LQ_LEFT_BUCKETS;
+    if (source && item->phase > source->phase) {
+        source->phase = item->phase;
     }
-    return leaver->logical || leaver->role == LQ_ROLE_MAIN ? LQ_LEFT_WAYS
-                                                           : LQ_LEFT_FAMILIES;
-}
-
-static void place_ways(struct lq_leftovers *left)
-{
-    for (size_t i = 0; i < left->exchanges.count; ++i) {
-        struct lq_left_exchange *const source = source_at(left, i);
-
-        source->phase =
-            source->role == LQ_ROLE_RETRY ? LQ_LEFT_BUCKETS : LQ_LEFT_WAYS;
-    }
-    for (size_t i = 0; i < left->bindings.count; ++i) {
-        struct lq_left_binding *const way = way_at(left, i);
-        struct lq_left_exchange *const source =
-            lq_map_get(&left->exchange_index, way->binding->source);
-
-        way->phase = phase_of(left, way);
-        if (source && way->phase > source->phase) {
-            source->phase = way->phase;
-        }
-    }
-}
-
-bool lq_left_is_unbound(const struct lq_leftovers *left,
-                        const struct lq_left_binding *way)
-{
-    const struct lq_left_exchange *const source =
-        lq_map_get(&left->exchange_index, way->binding->source);
-
-    return way->phase != LQ_LEFT_FAMILIES &&
-           (!source || source->phase != way->phase);
 }
 
 bool lq_left_goes(const struct lq_leftovers *left,
                   const struct lq_live_binding *binding)
 {
-    const struct lq_left_queue *const queue =
-        lq_map_get(&left->queue_index, binding->destination);
+    const struct lq_leftover *const queue =
+        lq_map_get(&left->queues, binding->destination);
     const bool ends = !binding->to_exchange && queue &&
-                      queue->role != LQ_ROLE_MAIN &&
-                      lq_map_get(&left->exchange_index, binding->source);
-    const struct lq_left_binding *way =
+                      queue->step.role != LQ_ROLE_MAIN &&
+                      lq_map_get(&left->exchanges, binding->source);
+    const struct lq_leftover *way =
         binding->to_exchange
             ? NULL
-            : lq_map_get(&left->binding_index, binding->destination);
+            : lq_map_get(&left->bindings, binding->destination);
 
-    while (way &&
-           (!lq_str_equal(way->binding->source, binding->source) ||
-            !lq_str_equal(way->binding->routing_key, binding->routing_key))) {
+    while (way && (!lq_str_equal(way->step.binding->source, binding->source) ||
+                   !lq_str_equal(way->step.binding->routing_key,
+                                 binding->routing_key))) {
         way = way->next;
     }
     return ends || (way && binding->arguments.count == 0);
 }
 
-static enum lq_status build_graph(struct lq_leftovers *left)
-{
-    return lq_queue_graph_build(left->live, lq_pcre_matcher(left->arena),
-                                left->arena, &left->graph);
-}
-
 enum lq_status lq_leftovers_find(struct lq_leftovers *left)
 {
-    struct lq_diff diff = {.counts = {0}};
+    struct lq_diff diff = {.findings.item_size = sizeof(struct lq_finding)};
     struct lq_own earlier = {.plan = NULL};
     enum lq_status status = LQ_OK;
 
     lq_array_init(&left->kept, sizeof(struct lq_kept_binding));
-    lq_array_init(&left->queues, sizeof(void *));
-    lq_array_init(&left->bindings, sizeof(void *));
-    lq_array_init(&left->exchanges, sizeof(void *));
-    lq_map_init(&left->queue_index, left->arena);
-    lq_map_init(&left->binding_index, left->arena);
-    lq_map_init(&left->exchange_index, left->arena);
-    lq_array_init(&diff.findings, sizeof(struct lq_finding));
+    lq_array_init(&left->all, sizeof(struct lq_leftover *));
+    lq_map_init(&left->queues, left->arena);
+    lq_map_init(&left->bindings, left->arena);
+    lq_map_init(&left->exchanges, left->arena);
     if (left->found) {
         diff = *left->found;
-    } else if (left->before) {
-        status = lq_change(left->before, left->plan, left->arena, &diff);
+    } else if (left->about->before) {
+        status = lq_change(left->about->before, left->about->plan, left->arena,
+                           &diff);
     } else {
-        status = lq_diff_unexpected(left->plan, left->live, left->arena, &diff);
+        status = lq_diff_unexpected(left->about->plan, left->live, left->arena,
+                                    &diff);
     }
-    if (status == LQ_OK && left->before) {
-        status = lq_own_init(&earlier, lq_v2_part(left->before), left->arena);
+    if (status == LQ_OK && left->about->before) {
+        status =
+            lq_own_init(&earlier, lq_v2_part(left->about->before), left->arena);
     }
     if (status == LQ_OK) {
-        status = build_graph(left);
+        status = lq_queue_graph_build(left->live, lq_pcre_matcher(left->arena),
+                                      left->arena, &left->graph);
     }
     if (status == LQ_OK) {
         /* What may go of each kind depends on the kinds before it. */
@@ -492,24 +429,82 @@ enum lq_status lq_leftovers_find(struct lq_leftovers *left)
         take(left, &earlier, &diff, LQ_BINDING);
         take(left, &earlier, &diff, LQ_EXCHANGE);
     }
-    place_ways(left);
+    for (size_t i = 0; i < left->all.count; ++i) {
+        struct lq_leftover *const item =
+            ((struct lq_leftover **)left->all.items)[i];
+
+        if (item->step.binding) {
+            place_binding(left, item);
+        }
+    }
     return lq_arena_status(left->arena, status);
 }
 
-const struct lq_left_queue *lq_left_queue_at(const struct lq_leftovers *left,
-                                             size_t index)
+/* Whether an item needs a step of a kind; `step` is its deletion at first. */
+static bool find_step(const struct lq_leftovers *left,
+                      const struct lq_leftover *item, enum lq_step_kind kind,
+                      struct lq_step *step)
 {
-    return ((struct lq_left_queue *const *)left->queues.items)[index];
+    const struct lq_live_queue *const queue = item->queue;
+
+    if (step->binding) {
+        const struct lq_leftover *const source =
+            lq_map_get(&left->exchanges, step->binding->source);
+
+        return kind == LQ_STEP_UNBIND &&
+               !(source && source->phase == item->phase);
+    }
+    if (queue && kind == LQ_STEP_DRAIN) {
+        const struct lq_live_argument *const ttl =
+            lq_live_argument(&queue->arguments, "x-message-ttl");
+
+        step->kind = kind;
+        step->messages = queue->messages;
+        step->why = lq_map_get(&left->bindings, step->name) ? NULL : step->why;
+        if (ttl && ttl->type == LQ_LIVE_INTEGER && queue->messages > 0) {
+            step->least_millis = (uint64_t)ttl->number;
+        }
+    } else if (item->successor && kind == LQ_STEP_MOVE && queue->messages > 0) {
+        step->kind = kind;
+        step->messages = queue->messages;
+        step->to = item->successor;
+    } else if (item->phase == LQ_LEFT_BUCKETS) {
+        step->why = NULL; /* its unbinding or drain has said that */
+    }
+    return step->kind == kind;
 }
 
-const struct lq_left_binding *
-lq_left_binding_at(const struct lq_leftovers *left, size_t index)
+void lq_leftovers_steps(const struct lq_leftovers *left, struct lq_steps *out)
 {
-    return way_at(left, index);
-}
+    /* In each family, the buckets go first, then the main queue, then the DLQ.
+     */
+    static const struct {
+        enum lq_left_phase phase;
+        enum lq_step_kind kind;
+        enum lq_role role; /* of the queues to delete */
+    } order[] = {{LQ_LEFT_BUCKETS, LQ_STEP_UNBIND, 0},
+                 {LQ_LEFT_BUCKETS, LQ_STEP_DELETE_EXCHANGE, 0},
+                 {LQ_LEFT_BUCKETS, LQ_STEP_DRAIN, 0},
+                 {LQ_LEFT_BUCKETS, LQ_STEP_DELETE_QUEUE, LQ_ROLE_RETRY},
+                 {LQ_LEFT_WAYS, LQ_STEP_UNBIND, 0},
+                 {LQ_LEFT_WAYS, LQ_STEP_DELETE_EXCHANGE, 0},
+                 {LQ_LEFT_FAMILIES, LQ_STEP_MOVE, 0},
+                 {LQ_LEFT_FAMILIES, LQ_STEP_DELETE_QUEUE, LQ_ROLE_RETRY},
+                 {LQ_LEFT_FAMILIES, LQ_STEP_DELETE_QUEUE, LQ_ROLE_MAIN},
+                 {LQ_LEFT_FAMILIES, LQ_STEP_DELETE_QUEUE, LQ_ROLE_DEAD_LETTER},
+                 {LQ_LEFT_FAMILIES, LQ_STEP_DELETE_EXCHANGE, 0}};
+    struct lq_leftover *const *const items = left->all.items;
 
-const struct lq_left_exchange *
-lq_left_exchange_at(const struct lq_leftovers *left, size_t index)
-{
-    return source_at(left, index);
+    for (size_t at = 0; at < sizeof(order) / sizeof(order[0]); ++at) {
+        for (size_t i = 0; i < left->all.count; ++i) {
+            struct lq_step step = items[i]->step;
+
+            if (items[i]->phase == order[at].phase &&
+                find_step(left, items[i], order[at].kind, &step) &&
+                (step.kind != LQ_STEP_DELETE_QUEUE ||
+                 step.role == order[at].role)) {
+                lq_steps_add(out, &step, left->arena);
+            }
+        }
+    }
 }

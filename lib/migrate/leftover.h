@@ -4,8 +4,7 @@
 
 #include "compare/finding.h"
 #include "graph/graph.h"
-#include "live/live.h"
-#include "model/topology.h"
+#include "migrate/prune.h"
 
 /*
  * When something goes. Buckets of entries that stay go first, as what they hold
@@ -14,29 +13,13 @@
  */
 enum lq_left_phase { LQ_LEFT_BUCKETS, LQ_LEFT_WAYS, LQ_LEFT_FAMILIES };
 
-struct lq_left_queue {
-    const char *name;
-    const struct lq_live_queue *live;
-    const struct lq_logical *logical; /* NULL: its entry is gone */
-    enum lq_role role;
+/* A queue, binding or exchange that goes. */
+struct lq_leftover {
+    struct lq_step step; /* that deletes it */
     enum lq_left_phase phase;
-    const char *why; /* a constant */
-};
-
-/* A binding; of those to one queue, a list. */
-struct lq_left_binding {
-    const struct lq_binding *binding;
-    const struct lq_left_binding *next;
-    enum lq_left_phase phase;
-    const char *why; /* a constant */
-};
-
-/* An exchange, which goes once its last binding can. */
-struct lq_left_exchange {
-    const char *name;
-    enum lq_role role;
-    enum lq_left_phase phase;
-    const struct lq_logical *logical;
+    const struct lq_live_queue *queue; /* NULL: it is no queue */
+    const char *successor; /* the queue for the letters of v1; else NULL */
+    const struct lq_leftover *next; /* binding to the same queue */
 };
 
 /* A binding that the plan does not have, but that may still be in use. */
@@ -48,21 +31,17 @@ struct lq_kept_binding {
 
 struct lq_leftovers {
     /* the caller sets these; the rest is zeroed at first */
-    const struct lq_topology *plan;
-    const struct lq_topology *before; /* as in struct lq_prune_case */
-    const char *const *only;          /* likewise */
-    const struct lq_live *live;
+    const struct lq_prune_case *about;
+    const struct lq_live *live;  /* after the steps for definitions */
     const struct lq_diff *found; /* beside definitions; NULL: to be compared */
     struct lq_arena *arena;
     /* set by lq_leftovers_find() */
-    struct lq_array queues;    /* struct lq_left_queue * */
-    struct lq_array bindings;  /* struct lq_left_binding * */
-    struct lq_array exchanges; /* struct lq_left_exchange * */
+    struct lq_array all;       /* struct lq_leftover * */
     struct lq_array kept;      /* struct lq_kept_binding */
     struct lq_queue_graph graph;
-    struct lq_map queue_index;
-    struct lq_map binding_index; /* the first to each queue */
-    struct lq_map exchange_index;
+    struct lq_map queues;   /* of `all`, by name */
+    struct lq_map bindings; /* the first to each queue */
+    struct lq_map exchanges;
 };
 
 /* LQ_OK or LQ_NOMEM. */
@@ -79,16 +58,8 @@ bool lq_left_is_chosen(const struct lq_leftovers *left,
 const char *lq_left_dead_letter_source(const struct lq_leftovers *left,
                                        const struct lq_binding *binding);
 
-const struct lq_left_queue *lq_left_queue_at(const struct lq_leftovers *left,
-                                             size_t index);
-const struct lq_left_binding *
-lq_left_binding_at(const struct lq_leftovers *left, size_t index);
-const struct lq_left_exchange *
-lq_left_exchange_at(const struct lq_leftovers *left, size_t index);
-
-/* Whether a binding goes by itself, and not with its queue or exchange. */
-bool lq_left_is_unbound(const struct lq_leftovers *left,
-                        const struct lq_left_binding *binding);
+/* Appends the steps that delete what was found. */
+void lq_leftovers_steps(const struct lq_leftovers *left, struct lq_steps *out);
 
 /*
  * Whether a live binding goes: it is a leftover, or it leads from an exchange

@@ -19,7 +19,7 @@
 
 struct unwanted_object {
     const struct lq_finding *finding;
-    const char *stays; /* why, printable; NULL: it goes */
+    const char *stays; /* why; NULL: it goes */
     /* of a binding: itself, and the next one from the same exchange */
     const struct lq_live_binding *binding;
     struct unwanted_object *next;
@@ -40,11 +40,6 @@ struct unwanted_search {
     struct lq_map occupied;       /* set of queues: see find_occupied() */
     bool changed;                 /* this round has kept something */
 };
-
-static const char *shown(const struct unwanted_search *search, const char *text)
-{
-    return lq_printable(search->arena, text, strlen(text));
-}
 
 static bool goes(const struct unwanted_search *search,
                  enum lq_resource resource, const char *id)
@@ -67,9 +62,8 @@ static void keep(struct unwanted_search *search, struct unwanted_object *object,
                  const char *text, const char *name)
 {
     if (object && !object->stays) {
-        object->stays = name ? lq_format(search->arena, "%s '%s'", text,
-                                         shown(search, name))
-                             : text;
+        object->stays =
+            name ? lq_format(search->arena, "%s '%s'", text, name) : text;
         search->changed = true;
     }
 }
@@ -166,24 +160,6 @@ static void keep_system_objects(struct unwanted_search *search)
     }
 }
 
-/* The broker without the policies that go. */
-static struct lq_live without_policies(const struct unwanted_search *search)
-{
-    const struct lq_array *const all = &search->live->policies;
-    struct lq_live_policy *const *const items = all->items;
-    struct lq_live out = *search->live;
-
-    out.arena = search->arena;
-    lq_array_init(&out.policies, all->item_size);
-    for (size_t i = 0; i < all->count; ++i) {
-        if (!goes(search, LQ_POLICY, items[i]->name)) {
-            lq_arena_note(out.arena,
-                          lq_live_add_policy(&out, &out.policies, items[i]));
-        }
-    }
-    return out;
-}
-
 /* The broker without all that goes so far. */
 static void build_after(const struct unwanted_search *search,
                         struct lq_live *out)
@@ -193,12 +169,7 @@ static void build_after(const struct unwanted_search *search,
     struct lq_live_queue *const *const queues = live->queues.items;
     struct lq_arena *const arena = search->arena;
 
-    lq_live_init(out, live->vhost, arena);
-    out->version = live->version;
-    out->default_queue_type = live->default_queue_type;
-    out->parts = live->parts;
-    out->policies = live->policies;
-    out->operator_policies = live->operator_policies;
+    lq_live_init_like(out, live, arena);
     for (size_t i = 0; i < live->exchanges.count; ++i) {
         if (!goes(search, LQ_EXCHANGE, exchanges[i]->name)) {
             lq_arena_note(arena, lq_live_add_exchange(out, exchanges[i]));
@@ -515,31 +486,6 @@ static enum lq_status run_round(struct unwanted_search *search,
     return LQ_OK;
 }
 
-static enum lq_status decide(struct unwanted_search *search,
-                             const struct lq_live *before,
-                             struct lq_live *after)
-{
-    enum lq_status status = LQ_OK;
-
-    keep_unprovable(search);
-    keep_system_objects(search);
-    status = lq_queue_graph_build(before, lq_pcre_matcher(search->arena),
-                                  search->arena, &search->before);
-    find_occupied(search);
-    search->changed = true;
-    while (status == LQ_OK && search->changed) {
-        status = lq_arena_status(search->arena, run_round(search, after));
-    }
-    for (size_t i = 0; status == LQ_OK && i < search->before.count; ++i) {
-        const struct lq_queue_node *const node = &search->before.nodes[i];
-
-        if (node->exchange && goes(search, LQ_QUEUE, node->queue->name)) {
-            mark_late(search, node);
-        }
-    }
-    return status;
-}
-
 enum lq_step_kind lq_deletion_of(enum lq_resource resource)
 {
     static const enum lq_step_kind kinds[] = {
@@ -589,7 +535,7 @@ static bool is_foreign(const struct lq_prune_case *about,
 
 static void add_steps(const struct unwanted_search *search,
                       enum lq_resource resource, bool late,
-                      struct lq_diags *warnings, struct lq_steps *steps)
+                      struct lq_diags *diags, struct lq_steps *steps)
 {
     for (size_t i = 0; i < search->count; ++i) {
         const struct unwanted_object *const object = &search->objects[i];
@@ -604,8 +550,8 @@ static void add_steps(const struct unwanted_search *search,
         step.foreign = is_foreign(search->about, &step);
         if (!object->stays) {
             lq_steps_add(steps, &step, search->arena);
-        } else if (warnings) {
-            lq_warning(warnings, NULL, "will not %s: %s",
+        } else if (!search->about->quiet) {
+            lq_warning(diags, NULL, "will not %s: %s",
                        lq_step_text(&step, search->arena), object->stays);
         }
     }
@@ -613,37 +559,36 @@ static void add_steps(const struct unwanted_search *search,
 
 static int compare_priorities(const void *left, const void *right)
 {
-    const struct lq_live_policy *const *const a = left;
-    const struct lq_live_policy *const *const b = right;
+    const struct lq_live_policy *const a = left;
+    const struct lq_live_policy *const b = right;
 
-    if ((*a)->priority != (*b)->priority) {
-        return (*a)->priority < (*b)->priority ? -1 : 1;
+    if (a->priority != b->priority) {
+        return a->priority < b->priority ? -1 : 1;
     }
-    return strcmp((*a)->name, (*b)->name);
+    return strcmp(a->name, b->name);
 }
 
 /* The least priority first, so that no policy that goes comes into force. */
 static void add_policy_steps(const struct unwanted_search *search,
                              struct lq_steps *steps)
 {
-    const struct lq_array *const all = &search->live->policies;
-    const struct lq_live_policy **const sorted =
-        lq_alloc_array(search->arena, all->count + 1, sizeof(void *));
+    struct lq_live_policy *const *const all = search->live->policies.items;
+    struct lq_array list = {.item_size = sizeof(struct lq_live_policy)};
 
-    for (size_t i = 0; sorted && i < all->count; ++i) {
-        sorted[i] = lq_live_policy_at(all, i);
-    }
-    if (!sorted) {
-        return;
-    }
-    qsort(sorted, all->count, sizeof(void *), compare_priorities);
-    for (size_t i = 0; i < all->count; ++i) {
-        if (goes(search, LQ_POLICY, sorted[i]->name)) {
-            lq_steps_add(steps,
-                         &(struct lq_step){.kind = LQ_STEP_DELETE_POLICY,
-                                           .name = sorted[i]->name},
-                         search->arena);
+    for (size_t i = 0; i < search->live->policies.count; ++i) {
+        if (goes(search, LQ_POLICY, all[i]->name)) {
+            lq_array_add(&list, all[i], search->arena);
         }
+    }
+    if (list.count > 1) {
+        qsort(list.items, list.count, list.item_size, compare_priorities);
+    }
+    for (size_t i = 0; i < list.count; ++i) {
+        lq_steps_add(steps,
+                     &(struct lq_step){
+                         .kind = LQ_STEP_DELETE_POLICY,
+                         .name = ((struct lq_live_policy *)list.items)[i].name},
+                     search->arena);
     }
 }
 
@@ -652,7 +597,6 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
                                  struct lq_diags *diags, struct lq_steps *steps,
                                  struct lq_live *after)
 {
-    struct lq_diags *const warnings = about->quiet ? NULL : diags;
     struct lq_arena *const arena = diags->arena;
     struct unwanted_search search = {.about = about,
                                      .live = about->live,
@@ -673,17 +617,34 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
         search.objects[i].finding = lq_diff_at(found, i);
     }
     index_objects(&search);
-    before = without_policies(&search);
-    if (decide(&search, &before, after) != LQ_OK) {
+    before =
+        lq_live_without_policies(about->live, &search.index[LQ_POLICY], arena);
+    keep_unprovable(&search);
+    keep_system_objects(&search);
+    if (lq_queue_graph_build(&before, lq_pcre_matcher(arena), arena,
+                             &search.before) != LQ_OK) {
         return LQ_NOMEM;
     }
+    find_occupied(&search);
+    do {
+        if (run_round(&search, after) != LQ_OK || arena->failed) {
+            return LQ_NOMEM;
+        }
+    } while (search.changed);
+    for (size_t i = 0; i < search.before.count; ++i) {
+        const struct lq_queue_node *const node = &search.before.nodes[i];
+
+        if (node->exchange && goes(&search, LQ_QUEUE, node->queue->name)) {
+            mark_late(&search, node);
+        }
+    }
     add_policy_steps(&search, steps);
-    add_steps(&search, LQ_BINDING, false, warnings, steps);
+    add_steps(&search, LQ_BINDING, false, diags, steps);
     /* an exchange without bindings confirms what it drops */
-    add_steps(&search, LQ_EXCHANGE, false, warnings, steps);
-    add_steps(&search, LQ_QUEUE, false, warnings, steps);
-    add_steps(&search, LQ_BINDING, true, warnings, steps);
-    add_steps(&search, LQ_EXCHANGE, true, warnings, steps);
+    add_steps(&search, LQ_EXCHANGE, false, diags, steps);
+    add_steps(&search, LQ_QUEUE, false, diags, steps);
+    add_steps(&search, LQ_BINDING, true, diags, steps);
+    add_steps(&search, LQ_EXCHANGE, true, diags, steps);
     return lq_arena_status(arena, LQ_OK);
 }
 
@@ -736,14 +697,14 @@ enum lq_status lq_unwanted_risks(const struct lq_steps *steps,
     lq_array_init(out, sizeof(struct lq_policy_risk));
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
-        struct lq_policy *const slot = step->kind == LQ_STEP_DELETE_POLICY
-                                           ? lq_array_push(deleted, arena)
-                                           : NULL;
 
         /* to the objects, that is a policy that matches no name any more */
-        if (slot) {
-            *slot = (struct lq_policy){
-                .name = step->name, .pattern = "(?!)", .apply_to = "all"};
+        if (step->kind == LQ_STEP_DELETE_POLICY) {
+            lq_array_add(deleted,
+                         &(struct lq_policy){.name = step->name,
+                                             .pattern = "(?!)",
+                                             .apply_to = "all"},
+                         arena);
         }
     }
     change.write_count = deleted->count;
