@@ -158,8 +158,7 @@ static void add_load(struct disk_check *check, const struct lq_backlog *backlog,
 static struct lq_node_disk node_of(const json_t *node, struct lq_arena *arena)
 {
     const char *const name = lq_json_get_text(node, "name", NULL);
-    struct lq_node_disk disk = {
-        .name = name ? lq_printable(arena, name, strlen(name)) : NULL};
+    struct lq_node_disk disk = {.name = name ? lq_shown(arena, name) : NULL};
 
     disk.known =
         name &&

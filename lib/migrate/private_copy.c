@@ -5,18 +5,12 @@
 #include "migrate/temporary.h"
 #include "transfer/members.h"
 
-#include <string.h>
 #include <unistd.h>
 
 #define UNPROVEN                                                               \
     "this user cannot list the nodes, so a partition of the cluster may go "   \
     "unseen"
 #define FULL_CHECK "the tag 'monitoring' gives the full check"
-
-static const char *shown(struct lq_arena *arena, const char *text)
-{
-    return lq_printable(arena, text, strlen(text));
-}
 
 void lq_private_copy_init(struct lq_private_copy *copy, struct lq_arena *arena)
 {
@@ -71,7 +65,7 @@ enum lq_status lq_private_copy_decide(struct lq_session *session,
     lq_warning(session->diags, NULL,
                UNPROVEN ": a copy of the moved messages is kept in directory "
                         "'%s'; " FULL_CHECK,
-               shown(session->diags->arena, directory));
+               directory);
     return LQ_OK;
 }
 
@@ -88,29 +82,11 @@ enum lq_status lq_private_copy_reconsider(struct lq_session *session)
     return status == LQ_REFUSED ? LQ_LOST : status;
 }
 
-static struct lq_queue_copy *add_queue(struct lq_session *session,
-                                       const char *queue)
-{
-    struct lq_arena *const arena = session->diags->arena;
-    struct lq_queue_copy *const copy = lq_alloc(arena, sizeof(*copy));
-    struct lq_queue_copy **const place =
-        copy ? (struct lq_queue_copy **)lq_array_push(&session->copy->list,
-                                                      arena)
-             : NULL;
-
-    if (!place) {
-        return NULL;
-    }
-    copy->file = (struct lq_rescue_file){
-        .arena = arena, .queue = queue, .directory = session->rescue_directory};
-    *place = copy;
-    return lq_map_keep(&session->copy->by_name, queue, copy);
-}
-
 struct lq_queue_copy *lq_queue_copy_open(struct lq_session *session,
                                          const struct lq_step *move,
                                          bool resumes)
 {
+    struct lq_arena *const arena = session->diags->arena;
     const bool to_temporary = lq_is_temporary(move->to);
     const char *const queue = to_temporary ? move->name : move->to;
     struct lq_queue_copy *copy = NULL;
@@ -121,8 +97,14 @@ struct lq_queue_copy *lq_queue_copy_open(struct lq_session *session,
     copy = lq_map_get(&session->copy->by_name, queue);
     if (copy) {
         lq_rescue_file_reopen(&copy->file);
-    } else if ((copy = add_queue(session, queue))) {
+    } else if ((copy = lq_alloc(arena, sizeof(*copy)))) {
+        copy->file =
+            (struct lq_rescue_file){.arena = arena,
+                                    .queue = queue,
+                                    .directory = session->rescue_directory};
         copy->covers_temporary = to_temporary && !resumes;
+        lq_array_add(&session->copy->list, &copy, arena);
+        (void)lq_map_keep(&session->copy->by_name, queue, copy);
     }
     return copy;
 }
@@ -150,9 +132,8 @@ void lq_private_copy_report(const struct lq_private_copy *copy,
                        "is known to be whole; if a node's restart loses them, "
                        "declare the queue again and run:"
                        " lilyq dlq restore --expect %zu %s",
-                       shown(arena, file->path),
-                       file->failed ? "an incomplete" : "a",
-                       shown(arena, file->queue), file->count,
+                       file->path, file->failed ? "an incomplete" : "a",
+                       file->queue, file->count,
                        lq_shell_quoted(arena, file->path));
         }
     }

@@ -3,8 +3,6 @@
 #include "base/text.h"
 #include "policy/settings.h"
 
-#include <string.h>
-
 /* No move is faster, in messages a millisecond. */
 #define MAX_MOVE_RATE 20
 
@@ -76,10 +74,9 @@ static void declare_target(const struct group *group, struct lq_replaced *item)
     step.queue = item->planned[to];
     if (to == LQ_TEMPORARY) {
         step.difference = item->why;
-        step.why = lq_format(
-            group->arena, "queue '%s' cannot change in place: %s",
-            lq_printable(group->arena, step.partner, strlen(step.partner)),
-            item->why);
+        step.why =
+            lq_format(group->arena, "queue '%s' cannot change in place: %s",
+                      lq_shown(group->arena, step.partner), item->why);
     }
     lq_steps_add(group->steps, &step, group->arena);
 }

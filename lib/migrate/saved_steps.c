@@ -76,8 +76,7 @@ static enum lq_status refuse(struct lq_json_check *check, size_t number,
     }
     (void)lq_error(check->diags, NULL,
                    "something has changed since '%s' was saved: step %zu %s",
-                   check->file, number,
-                   lq_printable(arena, change, strlen(change)));
+                   check->file, number, change);
     return lq_arena_status(arena, LQ_REFUSED);
 }
 

@@ -3,16 +3,10 @@
 #include "base/text.h"
 #include "migrate/temporary.h"
 
-#include <string.h>
-
 void lq_steps_add(struct lq_steps *steps, const struct lq_step *step,
                   struct lq_arena *arena)
 {
-    struct lq_step *const place = lq_array_push(&steps->items, arena);
-
-    if (place) {
-        *place = *step;
-    }
+    lq_array_add(&steps->items, step, arena);
 }
 
 void lq_steps_add_all(struct lq_steps *steps, const struct lq_steps *more,
@@ -73,55 +67,38 @@ const char *lq_step_code(enum lq_step_kind kind)
     return codes[kind];
 }
 
-static const char *shown(const char *text, struct lq_arena *arena)
-{
-    return lq_printable(arena, text, strlen(text));
-}
-
-static const char *binding_text(const struct lq_step *step, const char *verb,
-                                const char *preposition, struct lq_arena *arena)
-{
-    const struct lq_binding *const binding = step->binding;
-
-    return lq_format(arena, "%s %s '%s' %s exchange '%s' with key '%s'%s%s",
-                     verb, binding->to_exchange ? "exchange" : "queue",
-                     shown(step->name, arena), preposition,
-                     shown(binding->source, arena),
-                     shown(binding->routing_key, arena),
-                     binding->argument_count > 0 ? " and arguments " : "",
-                     lq_binding_arguments_text(binding, arena));
-}
-
 const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena)
 {
-    const char *const name = shown(step->name, arena);
+    static const char *const starts[LQ_STEP_KIND_COUNT] = {
+        [LQ_STEP_DECLARE_EXCHANGE] = "declare exchange",
+        [LQ_STEP_DECLARE_QUEUE] = "declare queue",
+        [LQ_STEP_DELETE_QUEUE] = "delete queue",
+        [LQ_STEP_DELETE_EXCHANGE] = "delete exchange",
+        [LQ_STEP_SET_POLICY] = "set policy",
+        [LQ_STEP_DELETE_POLICY] = "delete policy"};
+    const struct lq_binding *const binding = step->binding;
+    const char *const name = lq_shown(arena, step->name);
+    const bool binds = step->kind == LQ_STEP_BIND;
 
-    switch (step->kind) {
-    case LQ_STEP_DECLARE_EXCHANGE:
-        return lq_format(arena, "declare exchange '%s'", name);
-    case LQ_STEP_DECLARE_QUEUE:
-        return lq_format(arena, "declare queue '%s'", name);
-    case LQ_STEP_BIND:
-        return binding_text(step, "bind", "to", arena);
-    case LQ_STEP_UNBIND:
-        return binding_text(step, "unbind", "from", arena);
-    case LQ_STEP_MOVE:
+    if (starts[step->kind]) {
+        return lq_format(arena, "%s '%s'", starts[step->kind], name);
+    }
+    if (step->kind == LQ_STEP_DRAIN) {
+        return lq_format(arena, "wait until queue '%s' is empty", name);
+    }
+    if (step->kind == LQ_STEP_MOVE) {
         return lq_format(arena, "move %s queue '%s' to queue '%s'",
                          step->overlaps ? "what still reached"
                                         : "the messages of",
-                         name, shown(step->to, arena));
-    case LQ_STEP_DRAIN:
-        return lq_format(arena, "wait until queue '%s' is empty", name);
-    case LQ_STEP_DELETE_QUEUE:
-        return lq_format(arena, "delete queue '%s'", name);
-    case LQ_STEP_SET_POLICY:
-        return lq_format(arena, "set policy '%s'", name);
-    case LQ_STEP_DELETE_POLICY:
-        return lq_format(arena, "delete policy '%s'", name);
-    case LQ_STEP_DELETE_EXCHANGE:
-        break;
+                         name, lq_shown(arena, step->to));
     }
-    return lq_format(arena, "delete exchange '%s'", name);
+    return lq_format(arena, "%s %s '%s' %s exchange '%s' with key '%s'%s%s",
+                     binds ? "bind" : "unbind",
+                     binding->to_exchange ? "exchange" : "queue", name,
+                     binds ? "to" : "from", lq_shown(arena, binding->source),
+                     lq_shown(arena, binding->routing_key),
+                     binding->argument_count > 0 ? " and arguments " : "",
+                     lq_binding_arguments_text(binding, arena));
 }
 
 uint64_t lq_steps_least_millis(const struct lq_steps *steps)

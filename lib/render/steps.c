@@ -43,7 +43,7 @@ static bool moves_amqp10(const struct lq_step *step)
     return step->amqp10 && !step->overlaps && !lq_is_temporary(step->name);
 }
 
-/* A dead letter is moved without its expiration. */
+/* Dead letters have none: the broker removes it, and so does a move. */
 static bool restarts_expiration(const struct lq_step *step)
 {
     return step->kind == LQ_STEP_MOVE && step->messages > 0 &&
@@ -214,9 +214,7 @@ struct steps_printer {
     struct lq_writer writer;
     struct lq_arena *arena;
     const struct lq_steps_document *about;
-    const struct lq_steps *steps;
     bool whole;
-    bool summary; /* steps have no numbers */
 };
 
 /* Whether two neighbours may share a line. */
@@ -254,17 +252,9 @@ static const char *figures_text(struct lq_arena *arena, uint64_t messages,
                                 : "");
 }
 
-static const char *alone_text(const struct lq_step *step,
-                              struct lq_arena *arena)
-{
-    return lq_format(arena, "%s%s%s%s", lq_step_text(step, arena),
-                     figures_text(arena, step->messages, step->least_millis),
-                     step->why ? "; " : "", step->why ? step->why : "");
-}
-
 /* "declare 9 queues, 'a', 'b' and 7 more" */
-static const char *together_text(const struct steps_printer *printer,
-                                 size_t first, size_t count)
+static const char *together_text(const struct lq_step *first, size_t count,
+                                 struct lq_arena *arena)
 {
     static const char *const verbs[LQ_STEP_KIND_COUNT] = {
         [LQ_STEP_DECLARE_EXCHANGE] = "declare ",
@@ -274,40 +264,28 @@ static const char *together_text(const struct steps_printer *printer,
         [LQ_STEP_DRAIN] = "wait until nothing is left in ",
         [LQ_STEP_DELETE_QUEUE] = "delete ",
         [LQ_STEP_DELETE_EXCHANGE] = "delete "};
-    const enum lq_step_kind kind = lq_step_at(printer->steps, first)->kind;
+    const enum lq_step_kind kind = first->kind;
     const bool exchanges =
         kind == LQ_STEP_DECLARE_EXCHANGE || kind == LQ_STEP_DELETE_EXCHANGE;
-    struct names names = {.arena = printer->arena};
+    struct names names = {.arena = arena};
     uint64_t messages = 0;
     uint64_t millis = 0;
 
-    for (size_t i = first; i < first + count; ++i) {
-        const struct lq_step *const step = lq_step_at(printer->steps, i);
-
+    for (const struct lq_step *step = first; step < first + count; ++step) {
         if (step->kind == kind) {
             add_name(&names, step->name, strlen(step->name));
         }
         messages += step->messages;
         millis = step->least_millis > millis ? step->least_millis : millis;
     }
-    return lq_format(printer->arena, "%s%s%s%s", verbs[kind],
+    return lq_format(arena, "%s%s%s%s", verbs[kind],
                      names_text(&names, exchanges ? "exchange" : "queue"),
                      names.count < count
-                         ? lq_format(printer->arena, ", %s %zu",
+                         ? lq_format(arena, ", %s %zu",
                                      kind == LQ_STEP_BIND ? "unbind" : "bind",
                                      count - names.count)
                          : "",
-                     figures_text(printer->arena, messages, millis));
-}
-
-/* "     12  " or "    5-8  " */
-static const char *numbers_text(struct lq_arena *arena, size_t first,
-                                size_t count)
-{
-    return lq_format(arena, "%7s  ",
-                     count > 1
-                         ? lq_format(arena, "%zu-%zu", first + 1, first + count)
-                         : lq_format(arena, "%zu", first + 1));
+                     figures_text(arena, messages, millis));
 }
 
 static void write_item(struct steps_printer *printer, const char *label,
@@ -317,23 +295,34 @@ static void write_item(struct steps_printer *printer, const char *label,
     lq_write_prose(&printer->writer, text, strlen(label), COLUMNS);
 }
 
-static void write_steps(struct steps_printer *printer)
+/* `steps` are those of the document, or some of them without their numbers. */
+static void write_steps(struct steps_printer *printer,
+                        const struct lq_steps *steps)
 {
-    const size_t total = printer->steps->items.count;
+    struct lq_arena *const arena = printer->arena;
     size_t count = 0;
 
-    for (size_t i = 0; i < total; i += count) {
-        count = count_alike(printer->steps, i);
+    for (size_t i = 0; i < steps->items.count; i += count) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+        const char *numbers = NULL;
+
+        count = count_alike(steps, i);
         count = printer->whole || printer->about->lists_all ||
                         count < LEAST_TOGETHER
                     ? 1
                     : count;
+        numbers = count > 1 ? lq_format(arena, "%zu-%zu", i + 1, i + count)
+                            : lq_format(arena, "%zu", i + 1);
         write_item(
             printer,
-            printer->summary ? "+ " : numbers_text(printer->arena, i, count),
+            steps == &printer->about->steps ? lq_format(arena, "%7s  ", numbers)
+                                            : "+ ",
             count > 1
-                ? together_text(printer, i, count)
-                : alone_text(lq_step_at(printer->steps, i), printer->arena));
+                ? together_text(step, count, arena)
+                : lq_format(
+                      arena, "%s%s%s%s", lq_step_text(step, arena),
+                      figures_text(arena, step->messages, step->least_millis),
+                      step->why ? "; " : "", step->why ? step->why : ""));
     }
 }
 
@@ -346,14 +335,6 @@ struct replacement_summary {
     uint64_t messages;
     uint64_t delay_millis; /* the longest wait for messages that are there */
 };
-
-static const char *summary_key(const struct lq_step *step,
-                               struct lq_arena *arena)
-{
-    return step->logical && step->role == LQ_ROLE_RETRY
-               ? lq_format(arena, "buckets %s", step->logical->entry->name)
-               : lq_format(arena, "queue %s", step->planned->name);
-}
 
 static void add_to_summary(struct replacement_summary *summary,
                            const struct lq_step *step)
@@ -396,7 +377,7 @@ static void write_summary(struct steps_printer *printer,
     struct lq_arena *const arena = printer->arena;
     const bool several = summary->queues > 1;
     const char *const name =
-        several ? summary->queue->logical->entry->name : summary->queue->name;
+        several ? summary->queue->group : summary->queue->name;
 
     write_item(
         printer, "~ ",
@@ -404,7 +385,7 @@ static void write_summary(struct steps_printer *printer,
                   summary->why ? "replace" : "finish replacing",
                   several ? lq_format(arena, "%zu buckets of", summary->queues)
                           : "queue",
-                  lq_printable(arena, name, strlen(name))));
+                  lq_shown(arena, name)));
     if (summary->why) {
         write_item(printer, "    ", summary->why);
     }
@@ -421,7 +402,7 @@ static void write_summary(struct steps_printer *printer,
 static void write_summaries(struct steps_printer *printer)
 {
     struct lq_arena *const arena = printer->arena;
-    const size_t total = printer->steps->items.count;
+    const size_t total = printer->about->steps.items.count;
     struct replacement_summary *const summaries =
         lq_alloc_array(arena, total, sizeof(*summaries));
     struct lq_steps others;
@@ -430,11 +411,16 @@ static void write_summaries(struct steps_printer *printer)
     lq_map_init(&index, arena);
     lq_array_init(&others.items, sizeof(struct lq_step));
     for (size_t i = 0; i < total && !arena->failed; ++i) {
-        const struct lq_step *const step = lq_step_at(printer->steps, i);
+        const struct lq_step *const step =
+            lq_step_at(&printer->about->steps, i);
         struct replacement_summary *const summary =
             step->partner && step->planned
-                ? lq_map_keep(&index, summary_key(step, arena),
-                              &summaries[index.count])
+                ? lq_map_keep(
+                      &index,
+                      step->role == LQ_ROLE_RETRY
+                          ? lq_format(arena, "buckets %s", step->planned->group)
+                          : lq_format(arena, "queue %s", step->planned->name),
+                      &summaries[index.count])
                 : NULL;
 
         if (summary) {
@@ -443,69 +429,54 @@ static void write_summaries(struct steps_printer *printer)
             lq_steps_add(&others, step, arena);
         }
     }
-    printer->steps = &others;
-    write_steps(printer);
-    printer->steps = &printer->about->steps;
+    write_steps(printer, &others);
     for (size_t i = 0; i < index.count; ++i) {
         write_summary(printer, &summaries[i]);
     }
 }
 
-static void write_risks(struct steps_printer *printer)
-{
-    const char *const disk =
-        lq_disk_text(&printer->about->disk, printer->arena);
-    bool first = true;
-
-    for (size_t i = 0; i < RISK_COUNT; ++i) {
-        const char *const text =
-            risk_text(&risks[i], printer->about, printer->arena);
-
-        if (text) {
-            lq_write_text(&printer->writer, first ? "\nWhat to know\n" : "");
-            write_item(printer, "  ! ", text);
-            first = false;
-        }
-    }
-    if (disk) {
-        lq_write_text(&printer->writer, first ? "\nWhat to know\n" : "");
-        write_item(printer, "  ! ", disk);
-    }
-}
-
-static enum lq_status write_text(struct steps_printer *printer,
-                                 void (*write_body)(struct steps_printer *),
+static enum lq_status write_text(struct steps_printer printer, bool summary,
                                  const struct lilyq_sink *sink)
 {
-    lq_writer_init(&printer->writer, sink);
-    write_body(printer);
-    write_risks(printer);
-    lq_writer_fail(&printer->writer, lq_arena_status(printer->arena, LQ_OK));
-    return lq_writer_end(&printer->writer);
+    const char *heading = "\nWhat to know\n";
+
+    lq_writer_init(&printer.writer, sink);
+    if (summary) {
+        write_summaries(&printer);
+    } else {
+        write_steps(&printer, &printer.about->steps);
+    }
+    /* the disk space comes last */
+    for (size_t i = 0; i <= RISK_COUNT; ++i) {
+        const char *const text =
+            i < RISK_COUNT ? risk_text(&risks[i], printer.about, printer.arena)
+                           : lq_disk_text(&printer.about->disk, printer.arena);
+
+        if (text) {
+            lq_write_text(&printer.writer, heading);
+            write_item(&printer, "  ! ", text);
+            heading = "";
+        }
+    }
+    lq_writer_fail(&printer.writer, lq_arena_status(printer.arena, LQ_OK));
+    return lq_writer_end(&printer.writer);
 }
 
 enum lq_status lq_steps_text_render(const struct lq_steps_document *about,
                                     bool whole, struct lq_arena *arena,
                                     const struct lilyq_sink *sink)
 {
-    struct steps_printer printer = {
-        .arena = arena, .about = about, .steps = &about->steps, .whole = whole};
-
-    return write_text(&printer, write_steps, sink);
+    return write_text(
+        (struct steps_printer){.arena = arena, .about = about, .whole = whole},
+        false, sink);
 }
 
 enum lq_status lq_steps_summary_render(const struct lq_steps_document *about,
                                        struct lq_arena *arena,
                                        const struct lilyq_sink *sink)
 {
-    struct steps_printer printer = {.arena = arena,
-                                    .about = about,
-                                    .steps = &about->steps,
-                                    .summary = true};
-
-    return lq_str_equal(about->command, "migrate")
-               ? write_text(&printer, write_summaries, sink)
-               : lq_steps_text_render(about, false, arena, sink);
+    return write_text((struct steps_printer){.arena = arena, .about = about},
+                      lq_str_equal(about->command, "migrate"), sink);
 }
 
 /* Names of live resources may have bytes that JSON does not. */
@@ -529,30 +500,11 @@ static void write_arguments(struct lq_json *json,
     lq_json_object_end(json);
 }
 
-static void write_queue(struct lq_json *json, const struct lq_queue *queue)
-{
-    lq_json_bool(json, "durable", queue->durable);
-    lq_json_bool(json, "auto_delete", queue->auto_delete);
-    write_arguments(json, queue->arguments, queue->argument_count);
-}
-
-static void write_binding(struct lq_json *json,
-                          const struct lq_binding *binding,
-                          struct lq_arena *arena)
-{
-    write_name(json, "source", binding->source, arena);
-    write_name(json, "routing_key", binding->routing_key, arena);
-    if (binding->to_exchange) {
-        lq_json_text(json, "destination_type", "exchange");
-    }
-    if (binding->argument_count > 0) {
-        write_arguments(json, binding->arguments, binding->argument_count);
-    }
-}
-
 static void write_step(struct lq_json *json, const struct lq_step *step,
                        struct lq_arena *arena)
 {
+    const struct lq_binding *const binding = step->binding;
+
     lq_json_object_begin(json, NULL);
     lq_json_text(json, "kind", lq_step_code(step->kind));
     write_name(json, "name", step->name, arena);
@@ -563,10 +515,20 @@ static void write_step(struct lq_json *json, const struct lq_step *step,
     lq_json_text_or_null(json, "logical_queue",
                          step->logical ? step->logical->entry->name : NULL);
     if (step->queue) {
-        write_queue(json, step->queue);
+        lq_json_bool(json, "durable", step->queue->durable);
+        lq_json_bool(json, "auto_delete", step->queue->auto_delete);
+        write_arguments(json, step->queue->arguments,
+                        step->queue->argument_count);
     }
-    if (step->binding) {
-        write_binding(json, step->binding, arena);
+    if (binding) {
+        write_name(json, "source", binding->source, arena);
+        write_name(json, "routing_key", binding->routing_key, arena);
+        if (binding->to_exchange) {
+            lq_json_text(json, "destination_type", "exchange");
+        }
+        if (binding->argument_count > 0) {
+            write_arguments(json, binding->arguments, binding->argument_count);
+        }
     }
     if (step->to) {
         write_name(json, "to", step->to, arena);
@@ -583,20 +545,6 @@ static void write_step(struct lq_json *json, const struct lq_step *step,
     lq_json_text(json, "precondition", lq_step_precondition(step));
     lq_json_text(json, "on_failure", lq_step_rollback(step));
     lq_json_object_end(json);
-}
-
-static void write_risk(struct lq_json *json, const struct risk *risk,
-                       const struct lq_steps_document *about,
-                       struct lq_arena *arena)
-{
-    const char *const text = risk_text(risk, about, arena);
-
-    if (text) {
-        lq_json_object_begin(json, NULL);
-        lq_json_text(json, "code", risk->code);
-        lq_json_text(json, "text", text);
-        lq_json_object_end(json);
-    }
 }
 
 static void write_report(struct lq_json *json,
@@ -684,7 +632,14 @@ enum lq_status lq_steps_json_render(const struct lq_steps_document *about,
     lq_json_count(&json, "least_millis", lq_steps_least_millis(steps));
     lq_json_array_begin(&json, "risks");
     for (size_t i = 0; i < RISK_COUNT; ++i) {
-        write_risk(&json, &risks[i], about, arena);
+        const char *const text = risk_text(&risks[i], about, arena);
+
+        if (text) {
+            lq_json_object_begin(&json, NULL);
+            lq_json_text(&json, "code", risks[i].code);
+            lq_json_text(&json, "text", text);
+            lq_json_object_end(&json);
+        }
     }
     lq_json_array_end(&json);
     lq_json_lines_begin(&json, "steps");
