@@ -6,7 +6,6 @@
 #include "transfer/inspect.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 /* Filling a queue beyond its limit may requeue a message this often. */
 #define OVERFILL_DELIVERIES 4
@@ -36,30 +35,20 @@ struct amount {
 /* What a target must take. */
 struct demand {
     const struct dlx_target *target;
-    const char *name; /* printable */
+    const char *name;
     struct lq_queue_limits before;
     struct lq_queue_limits after;
     bool counts_properties;
     struct amount backlog;
     struct amount inflow;
-    bool blocks; /* a source cannot be deleted until the inflow is taken */
+    bool unattended; /* some of the inflow is from a queue without consumers */
+    bool blocks;     /* a source cannot be deleted until the inflow is taken */
 };
-
-static void push(struct lq_flows *flows, struct lq_array *array,
-                 struct lq_backlog *backlog)
-{
-    struct lq_backlog **const place = lq_array_push(array, flows->arena);
-
-    if (place) {
-        *place = backlog;
-    }
-}
 
 /* Finds or adds a queue's backlog. NULL: missing, or out of memory. */
 static struct lq_backlog *backlog_of(struct lq_flows *flows, const char *name,
-                                     const struct lq_queue *planned)
+                                     bool is_own)
 {
-    const char *const group = lq_group_of(planned).name;
     struct lq_live_queue *const queue = lq_live_queue(flows->input->live, name);
     struct lq_backlog *backlog = lq_map_get(&flows->backlog_index, name);
 
@@ -67,12 +56,22 @@ static struct lq_backlog *backlog_of(struct lq_flows *flows, const char *name,
         (backlog = lq_alloc(flows->arena, sizeof(*backlog)))) {
         backlog->queue = queue;
         (void)lq_map_keep(&flows->backlog_index, name, backlog);
-        push(flows, &flows->backlogs, backlog);
+        lq_array_add(&flows->backlogs, &backlog, flows->arena);
     }
-    if (backlog && LQ_FROM_ENTRY(planned)) {
-        backlog->is_own |= strncmp(name, group, strlen(group)) == 0;
+    if (backlog) {
+        backlog->is_own |= is_own;
     }
     return backlog;
+}
+
+/* Whether a queue is named as a bucket of a group, planned or not. */
+static bool is_bucket_of(const char *queue, const char *group)
+{
+    size_t length = 0;
+    uint64_t delay = 0;
+
+    return lq_name_is_bucket(queue, &length, &delay) &&
+           lq_has_prefix(queue, group);
 }
 
 static bool counts_headers(const struct lq_flows *flows,
@@ -99,8 +98,9 @@ static void find_dropper(struct lq_flows *flows, const struct lq_replaced *item,
     for (size_t i = 0; i < LQ_HOLDER_COUNT; ++i) {
         const struct lq_queue_limits limits = lq_limits_of_planned(
             item->planned[i],
-            i == LQ_TEMPORARY && flows->policies_wait ? &flows->present
-                                                      : flows->input->policies,
+            i == LQ_TEMPORARY && flows->migration->policies_wait
+                ? &flows->migration->present
+                : flows->input->policies,
             flows->arena);
 
         if (counts_headers(flows, &limits) && limits.drops_head &&
@@ -125,16 +125,14 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
 {
     (void)lq_map_keep(&flows->replaced, item->planned[LQ_ORIGINAL]->name, item);
     if (item->live[LQ_TEMPORARY]) {
-        (void)lq_map_keep(&flows->unfinished,
-                          lq_group_of(item->planned[LQ_ORIGINAL]).name, item);
+        (void)lq_map_keep(&flows->unfinished, item->planned[LQ_ORIGINAL]->group,
+                          item);
     }
     for (size_t i = 0; i < LQ_HOLDER_COUNT; ++i) {
         const struct lq_queue *const queue = item->planned[i];
-        struct lq_backlog *const backlog =
-            backlog_of(flows, queue->name, queue);
+        struct lq_backlog *const backlog = backlog_of(flows, queue->name, true);
 
         if (backlog) {
-            backlog->is_own = true;
             backlog->is_deleted = i == LQ_TEMPORARY || item->why;
             backlog->is_moved =
                 backlog->is_deleted && queue->role != LQ_ROLE_RETRY;
@@ -172,23 +170,24 @@ static void add_sources(struct lq_flows *flows, struct dlx_target *target,
         struct lq_backlog *const backlog =
             at->from == last || at->from == node
                 ? NULL
-                : backlog_of(flows, at->from->queue->name, target->planned);
+                : backlog_of(flows, at->from->queue->name,
+                             is_bucket_of(at->from->queue->name,
+                                          target->planned->group));
 
         last = at->from;
         if (backlog && !has_source(target, known, backlog)) {
             backlog->needs_size |= target->item && last->ttl >= 0 &&
                                    last->ttl <= LQ_EXPIRY_HORIZON_MILLIS;
-            push(flows, &target->sources, backlog);
+            lq_array_add(&target->sources, &backlog, flows->arena);
         }
     }
 }
 
-static void add_target(struct lq_flows *flows, const struct lq_queue *planned)
+static void add_target(struct lq_flows *flows, const struct lq_queue *planned,
+                       const struct lq_replaced *item)
 {
-    const struct lq_replaced *const item =
-        lq_map_get(&flows->replaced, planned->name);
     struct dlx_target *const target =
-        backlog_of(flows, planned->name, planned) || item
+        backlog_of(flows, planned->name, true) || item
             ? lq_array_push(&flows->targets, flows->arena)
             : NULL;
 
@@ -215,7 +214,7 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
     *out = (struct lq_flows){
         .input = input,
         .arena = arena,
-        .policies_wait = migration->policies_wait,
+        .migration = migration,
         .run_millis = RUN_MILLIS + lq_steps_least_millis(&migration->steps)};
     lq_array_init(&out->backlogs, sizeof(struct lq_backlog *));
     lq_array_init(&out->targets, sizeof(struct dlx_target));
@@ -224,23 +223,22 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
     lq_map_init(&out->unfinished, arena);
     lq_map_init(&groups, arena);
     if (lq_queue_graph_build(policies->live, policies->matcher, arena,
-                             &out->graph) != LQ_OK ||
-        lq_policies_init(&out->present, input->live, policies->matcher,
-                         arena) != LQ_OK) {
+                             &out->graph) != LQ_OK) {
         return LQ_NOMEM;
     }
     for (size_t i = 0; i < migration->replaced.count; ++i) {
         add_replaced(out, items[i]);
-        (void)lq_map_keep(&groups,
-                          lq_group_of(items[i]->planned[LQ_ORIGINAL]).name,
+        (void)lq_map_keep(&groups, items[i]->planned[LQ_ORIGINAL]->group,
                           items[i]);
     }
-    for (size_t i = 0; i < migration->plan->queue_count; ++i) {
-        const struct lq_queue *const queue = &migration->plan->queues[i];
+    for (size_t i = 0; i < input->plan->queue_count; ++i) {
+        const struct lq_replaced *const item =
+            lq_map_get(&out->replaced, input->plan->queues[i].name);
+        const struct lq_queue *const queue =
+            item ? item->planned[LQ_ORIGINAL] : &input->plan->queues[i];
 
-        if (queue->role != LQ_ROLE_RETRY &&
-            lq_map_get(&groups, lq_group_of(queue).name)) {
-            add_target(out, queue);
+        if (queue->role != LQ_ROLE_RETRY && lq_map_get(&groups, queue->group)) {
+            add_target(out, queue, item);
         }
     }
     return lq_arena_status(arena, LQ_OK);
@@ -262,7 +260,7 @@ static void add_amount(const struct demand *demand, struct amount *sum,
     sum->bytes +=
         count < queue->messages ? bytes / queue->messages * count : bytes;
     if (queue->bytes == 0 && backlog->property_bytes == 0 &&
-        (backlog->is_measured || LQ_FROM_ENTRY(demand->target->planned))) {
+        backlog->is_measured) {
         sum->unsized += count;
     }
 }
@@ -279,32 +277,28 @@ static void check_by_name(const struct lq_flows *flows,
     const struct lq_live_queue *const queue = source->queue;
     const struct lq_queue_node *const node =
         lq_graph_node(&flows->graph, queue->name);
-    const char *advice =
-        expiring > 0 ? "wait until the first queue is empty" : NULL;
+    const char *advice = NULL;
 
     if (!demand->target->item || !demand->target->item->why ||
         !lq_str_equal(node->exchange, "")) {
         return;
     }
-    if (!LQ_FROM_ENTRY(demand->target->planned)) {
-        if (lq_limits_of(&node->facts).at_least_once ||
-            (source->is_moved && source->expiring == 0 &&
-             !flows->input->limited)) {
-            return; /* they are held, or wait in a queue without a TTL */
-        }
-        if (queue->consumers > 0) {
-            advice = "stop the consumers of the first queue";
-        } else if (node->purpose == LQ_PURPOSE_WAITING && queue->messages > 0) {
-            advice = "wait until the first queue is empty";
-        }
+    if (lq_limits_of(&node->facts).at_least_once ||
+        (source->is_moved && source->expiring == 0 && !flows->input->limited)) {
+        return; /* they are held, or wait in a queue without a TTL */
+    }
+    if (queue->consumers > 0) {
+        advice = "stop the consumers of the first queue";
+    } else if (expiring > 0 ||
+               (node->purpose == LQ_PURPOSE_WAITING && queue->messages > 0)) {
+        advice = "wait until the first queue is empty";
     }
     if (advice) {
         (void)lq_error(
             diags, demand->target->planned->place,
             "queue '%s' dead-letters to queue '%s' through the default "
             "exchange, which cannot be redirected: %s",
-            lq_printable(flows->arena, queue->name, strlen(queue->name)),
-            demand->name, advice);
+            queue->name, demand->name, advice);
     }
 }
 
@@ -320,45 +314,40 @@ static void add_inflow(const struct lq_flows *flows, struct demand *demand,
     const uint64_t awaited = source->is_moved ? source->held : count;
 
     add_amount(demand, &demand->inflow, source, count);
+    demand->unattended |= count > 0 && queue->consumers == 0;
     demand->blocks |= awaited > 0 && source->is_deleted &&
                       (limits.at_least_once || source->held > 0);
     check_by_name(flows, demand, source, count, diags);
 }
 
-/*
- * Whether exceeding a limit does harm. A queue may already be over a limit that
- * is not lowered, and quorum queues take at-most-once dead letters beyond it.
- */
-static bool must_fit(const struct demand *demand, bool lowered)
+/* Adds an error if the queue would exceed a limit that matters. */
+static bool refuse_excess(const struct demand *demand, bool messages_matter,
+                          bool bytes_matter, struct lq_diags *diags)
 {
-    if (!LQ_FROM_ENTRY(demand->target->planned)) {
-        return demand->blocks || lowered ||
-               (demand->after.drops_head && !demand->before.drops_head);
-    }
-    return demand->blocks ||
-           (demand->target->item && (lowered || (demand->inflow.messages > 0 &&
-                                                 !demand->after.quorum)));
-}
-
-static void refuse_excess(const struct demand *demand, bool bytes,
-                          struct lq_diags *diags)
-{
+    const bool too_many =
+        messages_matter && demand->backlog.messages + demand->inflow.messages >
+                               demand->after.messages;
     const uint64_t inflow =
-        bytes ? demand->inflow.bytes : demand->inflow.messages;
+        too_many ? demand->inflow.messages : demand->inflow.bytes;
 
+    if (!too_many && !(bytes_matter &&
+                       demand->backlog.bytes + inflow > demand->after.bytes)) {
+        return false;
+    }
     (void)lq_error(
-        diags, demand->target ? demand->target->planned->place : NULL,
+        diags, demand->target->planned->place,
         "queue '%s' holds %s%s%s, but its limit would be %" PRIu64
         ": raise the limit, or consume some messages first",
         demand->name,
-        bytes ? lq_counted(diags->arena, demand->backlog.bytes, "byte")
-              : lq_counted(diags->arena, demand->backlog.messages, "message"),
-        bytes && demand->counts_properties ? " with headers" : "",
+        too_many ? lq_counted(diags->arena, demand->backlog.messages, "message")
+                 : lq_counted(diags->arena, demand->backlog.bytes, "byte"),
+        !too_many && demand->counts_properties ? " with headers" : "",
         inflow
             ? lq_format(diags->arena,
                         " and gets %" PRIu64 " more by dead-lettering", inflow)
             : "",
-        bytes ? demand->after.bytes : demand->after.messages);
+        too_many ? demand->after.messages : demand->after.bytes);
+    return true;
 }
 
 /* Whether a limit holds even if all messages of unknown size are the largest.
@@ -366,45 +355,50 @@ static void refuse_excess(const struct demand *demand, bool bytes,
 static bool surely_fits(const struct demand *demand, uint64_t max_bytes)
 {
     const uint64_t known = demand->backlog.bytes + demand->inflow.bytes;
-    const struct lq_logical *const logical = demand->target->planned->logical;
-    const uint64_t largest = logical ? logical->entry->max_message_size_bytes
-                                     : LARGEST_MESSAGE_BYTES;
+    const uint64_t largest = demand->target->planned->max_message_bytes;
 
-    return known +
-               (demand->backlog.unsized + demand->inflow.unsized) * largest <=
+    return known + (demand->backlog.unsized + demand->inflow.unsized) *
+                       (largest ? largest : LARGEST_MESSAGE_BYTES) <=
            max_bytes;
 }
 
+/*
+ * A queue may already be over a limit that is not lowered, and one that drops
+ * its head may be full in normal use. Only a classic queue that rejects
+ * publishes drops the dead letters that exceed its limit.
+ */
 static void check_limits(const struct demand *demand, struct lq_diags *diags)
 {
     const struct lq_queue_limits *const before = &demand->before;
     const struct lq_queue_limits *const after = &demand->after;
+    const bool replaced = demand->target->item != NULL;
     const bool fewer_bytes = after->bytes < before->bytes;
+    const bool drops_inflow = demand->inflow.messages > 0 && !after->quorum;
+    const bool must_fit =
+        demand->blocks ||
+        (replaced && (after->drops_head ? !before->drops_head
+                                        : drops_inflow && demand->unattended));
 
-    if (demand->backlog.messages + demand->inflow.messages > after->messages &&
-        must_fit(demand, after->messages < before->messages)) {
-        refuse_excess(demand, false, diags);
-    } else if (demand->backlog.bytes + demand->inflow.bytes > after->bytes &&
-               must_fit(demand, fewer_bytes || (demand->counts_properties &&
-                                                !before->quorum))) {
-        refuse_excess(demand, true, diags);
-    } else if (fewer_bytes && demand->inflow.messages > 0 && !after->quorum &&
-               !surely_fits(demand, after->bytes)) {
-        (void)lq_error(diags, NULL,
-                       "queue '%s' gets a lower limit in bytes, and the broker "
-                       "does not report the size of its messages: run again "
-                       "once it has statistics, or wait until the queues that "
-                       "dead-letter to it are empty",
-                       demand->name);
-    } else if (fewer_bytes && after->drops_head &&
-               demand->backlog.unsized > 0 &&
-               !LQ_FROM_ENTRY(demand->target->planned) &&
-               !surely_fits(demand, after->bytes)) {
-        (void)lq_error(diags, demand->target->planned->place,
-                       "queue '%s' gets a lower limit in bytes, and the broker "
-                       "does not report the size of its messages: run again "
-                       "once it has statistics, or consume them first",
-                       demand->name);
+    if (refuse_excess(
+            demand,
+            must_fit || (replaced && after->messages < before->messages),
+            must_fit ||
+                (replaced && (fewer_bytes ||
+                              (demand->counts_properties && !before->quorum))),
+            diags)) {
+        return;
+    }
+    if (fewer_bytes && !surely_fits(demand, after->bytes) &&
+        (drops_inflow || (after->drops_head && demand->backlog.unsized > 0))) {
+        (void)lq_error(
+            diags, demand->target->planned->place,
+            "queue '%s' gets a lower limit in bytes, and the broker "
+            "does not report the size of its messages: run again "
+            "once it has statistics, or %s",
+            demand->name,
+            drops_inflow
+                ? "wait until the queues that dead-letter to it are empty"
+                : "consume them first");
     }
 }
 
@@ -442,9 +436,10 @@ static void check_lossy(const struct lq_flows *flows,
 {
     const struct lq_queue_limits limits =
         lq_limits_of_planned(queue, flows->input->policies, flows->arena);
-    /* a file may plan a queue that drops its oldest messages */
-    const bool drops = limits.drops_head &&
-                       (LQ_FROM_ENTRY(queue) || lq_is_temporary(queue->name));
+    /* unless its own arguments ask for that */
+    const bool drops =
+        limits.drops_head &&
+        !lq_limits_of_planned(queue, NULL, flows->arena).drops_head;
 
     if ((drops || limits.deliveries < OVERFILL_DELIVERIES) &&
         (demand->backlog.messages + demand->inflow.messages >
@@ -455,51 +450,37 @@ static void check_lossy(const struct lq_flows *flows,
             "queue '%s' may be more than half full, and a policy sets "
             "%s, which deletes messages if the queue fills up: raise "
             "its limits, or change the policy",
-            lq_printable(flows->arena, queue->name, strlen(queue->name)),
-            drops ? "overflow" : "a low delivery-limit");
+            queue->name, drops ? "overflow" : "a low delivery-limit");
     }
 }
 
-/* The planned dead-letter queue of an entry. */
-static const struct lq_queue *
-dead_letter_queue_of(const struct lq_topology *plan,
-                     const struct lq_logical *logical)
-{
-    const struct lq_queue *queue = plan->queues;
-
-    while (queue->logical != logical || queue->role != LQ_ROLE_DEAD_LETTER) {
-        ++queue;
-    }
-    return queue;
-}
-
-/* A shorter TTL expires a main queue's backlog while consumers are stopped. */
+/*
+ * A shorter TTL expires a backlog into the dead-letter queue of its group while
+ * consumers are stopped.
+ */
 static void check_shorter_ttl(const struct lq_flows *flows,
                               const struct demand *source,
                               struct lq_diags *diags)
 {
-    const struct lq_queue *const queue = dead_letter_queue_of(
-        flows->input->plan, source->target->planned->logical);
+    const char *const name = source->target->planned->locked;
     const struct lq_live_queue *const live =
-        lq_live_queue(flows->input->live, queue->name);
-    const struct demand demand = {
-        .name = lq_printable(flows->arena, queue->name, strlen(queue->name)),
-        .after =
-            lq_limits_of_planned(queue, flows->input->policies, flows->arena),
+        lq_live_queue(flows->input->live, name);
+    const struct lq_queue *queue = flows->input->plan->queues;
+    struct demand demand = {
+        .target = source->target,
+        .name = name,
         .backlog = {live ? live->messages : 0, live ? live->bytes : 0, 0},
         .inflow = {source->backlog.messages + source->inflow.messages,
                    source->backlog.bytes + source->inflow.bytes, 0}};
 
-    if (demand.inflow.messages == 0 ||
-        (demand.after.quorum && !demand.after.drops_head)) {
-        return;
+    while (!lq_str_equal(queue->name, name)) {
+        ++queue;
     }
-    if (demand.backlog.messages + demand.inflow.messages >
-        demand.after.messages) {
-        refuse_excess(&demand, false, diags);
-    } else if (demand.backlog.bytes + demand.inflow.bytes >
-               demand.after.bytes) {
-        refuse_excess(&demand, true, diags);
+    demand.after =
+        lq_limits_of_planned(queue, flows->input->policies, flows->arena);
+    if (demand.inflow.messages > 0 &&
+        lq_loses_when_full(&demand.after, false)) {
+        (void)refuse_excess(&demand, true, true, diags);
     }
 }
 
@@ -519,7 +500,8 @@ static void check_lost_route(const struct lq_flows *flows,
     if (!own || !demand->target->item->why || demand->backlog.messages == 0) {
         return;
     }
-    before = lq_facts_of_live(own->queue, &flows->present, flows->arena);
+    before =
+        lq_facts_of_live(own->queue, &flows->migration->present, flows->arena);
     after = lq_facts_of_planned(queue, flows->input->policies, flows->arena);
     if ((own->expiring > 0 ||
          ttl <= flows->run_millis + demand->backlog.messages ||
@@ -541,7 +523,7 @@ static void check_lost_route(const struct lq_flows *flows,
  * argument it only lives longer; a policy may be younger than the message.
  */
 static void check_ttl(const struct lq_flows *flows, const struct demand *demand,
-                      struct lq_diags *diags)
+                      bool expires_into_group, struct lq_diags *diags)
 {
     const struct lq_queue *const queue = demand->target->planned;
     const struct lq_queue_facts facts =
@@ -554,7 +536,8 @@ static void check_ttl(const struct lq_flows *flows, const struct demand *demand,
         return;
     }
     /* a millisecond for each message to move */
-    if (demand->target->item->why && ttl <= flows->run_millis + count &&
+    if (demand->target->item->why && !expires_into_group &&
+        ttl <= flows->run_millis + count &&
         (ttl < demand->before.ttl_millis ||
          lq_setting_of(&facts, "x-message-ttl").policy)) {
         (void)lq_error(diags, queue->place,
@@ -581,15 +564,12 @@ static void check_resumed(const struct demand *demand, struct lq_diags *diags)
     const struct lq_queue_limits *const after = &demand->after;
     const bool drops_inflow = demand->inflow.messages > 0 && !after->quorum;
 
-    if (demand->backlog.messages + demand->inflow.messages > after->messages &&
-        (after->drops_head ||
-         (drops_inflow && after->messages < before->messages))) {
-        refuse_excess(demand, false, diags);
-    } else if (demand->backlog.bytes + demand->inflow.bytes > after->bytes &&
-               (after->drops_head ||
-                (drops_inflow && after->bytes < before->bytes))) {
-        refuse_excess(demand, true, diags);
-    }
+    (void)refuse_excess(
+        demand,
+        after->drops_head ||
+            (drops_inflow && after->messages < before->messages),
+        after->drops_head || (drops_inflow && after->bytes < before->bytes),
+        diags);
 }
 
 /* `backlog` is NULL for a missing queue. */
@@ -608,6 +588,8 @@ static void check_target(const struct lq_flows *flows,
     const struct lq_policies *const policies = flows->input->policies;
     const struct lq_replaced *const item = target->item;
     const char *const name = target->planned->name;
+    /* what expires then stays in the queue's group, where it is counted */
+    const bool has_dlq = !lq_str_equal(name, target->planned->locked);
     const size_t errors = diags->error_count;
     const struct lq_backlog *const own =
         lq_map_get(&flows->backlog_index, name);
@@ -618,14 +600,15 @@ static void check_target(const struct lq_flows *flows,
              : NULL;
     struct demand demand = {
         .target = target,
-        .name = lq_printable(flows->arena, name, strlen(name)),
+        .name = name,
         .after = lq_limits_of_planned(target->planned, policies, flows->arena)};
 
     if (!item && own->queue->consumers > 0) {
         return;
     }
     demand.before =
-        own ? lq_limits_of_live(own->queue, &flows->present, flows->arena)
+        own ? lq_limits_of_live(own->queue, &flows->migration->present,
+                                flows->arena)
             : demand.after;
     demand.counts_properties = counts_headers(flows, &demand.after);
     add_backlog(&demand, own);
@@ -634,8 +617,7 @@ static void check_target(const struct lq_flows *flows,
         add_inflow(flows, &demand, sources[i], diags);
     }
     /* a blocked wait ends in a rollback, which puts the entry in service */
-    demand.blocks &=
-        !lq_map_get(&flows->unfinished, lq_group_of(target->planned).name);
+    demand.blocks &= !lq_map_get(&flows->unfinished, target->planned->group);
     if (temporary) {
         check_resumed(&demand, diags);
     } else {
@@ -644,13 +626,12 @@ static void check_target(const struct lq_flows *flows,
     if (own && own->dropper && diags->error_count == errors) {
         check_growth(&demand, own, diags);
     }
-    if (item && !LQ_FROM_ENTRY(target->planned)) {
-        check_ttl(flows, &demand, diags);
+    if (item) {
+        check_ttl(flows, &demand, has_dlq, diags);
         check_lost_route(flows, &demand, own, diags);
-    } else if (target->planned->logical &&
-               target->planned->role == LQ_ROLE_MAIN &&
-               demand.after.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS &&
-               demand.after.ttl_millis < demand.before.ttl_millis) {
+    }
+    if (has_dlq && demand.after.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS &&
+        demand.after.ttl_millis < demand.before.ttl_millis) {
         check_shorter_ttl(flows, &demand, diags);
     }
     for (size_t i = 0; item && !temporary && i < LQ_HOLDER_COUNT; ++i) {

@@ -33,6 +33,7 @@ bool lq_backlog_may_outgrow(const struct lq_backlog *backlog);
 /* The queues that a migration involves, and where their messages end up. */
 struct lq_flows {
     const struct lq_migration_input *input;
+    const struct lq_migration *migration;
     struct lq_arena *arena;
     struct lq_array
         backlogs; /* struct lq_backlog *, for the caller to update */
@@ -42,9 +43,7 @@ struct lq_flows {
     struct lq_map replaced;      /* struct lq_replaced by queue */
     struct lq_map unfinished;    /* groups that have a temporary queue */
     struct lq_queue_graph graph;
-    struct lq_policies present; /* before the run */
-    bool policies_wait;         /* as in struct lq_migration */
-    uint64_t run_millis;        /* for which consumers may stay stopped */
+    uint64_t run_millis; /* for which consumers may stay stopped */
 };
 
 /* `input->policies` must be set. LQ_OK or LQ_NOMEM. */

@@ -17,27 +17,8 @@ struct checker {
     const struct lq_migration_input *about;
     const struct lq_migration *migration;
     struct lq_diags *diags;
-    const struct lq_policies *present; /* before the run; NULL: none */
     struct lq_replace_query *query;
 };
-
-static const char *shown(const struct checker *checker, const char *name)
-{
-    return lq_printable(checker->diags->arena, name, strlen(name));
-}
-
-static const char *counted(const struct checker *checker, uint64_t messages)
-{
-    return lq_counted(checker->diags->arena, messages, "message");
-}
-
-/* Whether a finding is about an entry that is to be brought to the plan. */
-static bool concerns(const struct checker *checker,
-                     const struct lq_finding *finding)
-{
-    return !finding->logical ||
-           lq_migration_includes(checker->about, finding->logical);
-}
 
 static const char *lost_bindings(const struct checker *checker,
                                  const struct lq_finding *about)
@@ -46,51 +27,55 @@ static const char *lost_bindings(const struct checker *checker,
                                  about, checker->diags->arena);
 }
 
-static void check_exchange(const struct checker *checker,
-                           const struct lq_finding *finding)
+/* Whether the run takes care of a binding of that exchange or queue. */
+static bool is_bound(const struct lq_topology *plan,
+                     const struct lq_finding *about)
 {
-    const struct lq_difference difference = {
-        .field = finding->field,
-        .planned = {true, finding->planned.text, finding->planned.type},
-        .there = {true, finding->actual.text, finding->actual.type}};
+    const bool is_exchange = about->resource == LQ_EXCHANGE;
 
-    (void)lq_error(checker->diags, finding->place,
-                   "exchange '%s' cannot be replaced while others publish to "
-                   "it: %s; stop them, delete it and run 'lilyq apply'%s",
-                   shown(checker, finding->name),
-                   lq_difference_text(&difference, checker->diags->arena),
-                   lost_bindings(checker, finding));
-}
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        const struct lq_binding *const at = &plan->bindings[i];
 
-static void check_finding(const struct checker *checker,
-                          const struct lq_finding *finding)
-{
-    if (finding->code == LQ_EXCHANGE_PROPERTY_DIFFERENT ||
-        finding->code == LQ_EXCHANGE_ARGUMENT_DIFFERENT) {
-        check_exchange(checker, finding);
-    } else if (!LQ_FROM_ENTRY(finding) &&
-               (finding->code == LQ_EXTERNAL_EXCHANGE_MISSING ||
-                finding->code == LQ_EXTERNAL_QUEUE_MISSING)) {
-        (void)lq_error(checker->diags, finding->place,
-                       "%s '%s' is bound, but neither the file nor the broker "
-                       "has it: define it, or have its owner declare it",
-                       finding->resource == LQ_QUEUE ? "queue" : "exchange",
-                       shown(checker, finding->name));
-    } else if (lq_finding_kind(finding->code) == LILYQ_UNVERIFIED &&
-               finding->resource != LQ_POLICY) {
-        (void)lq_error(checker->diags, NULL,
-                       "the management API does not show %s '%s' to this user",
-                       finding->field ? finding->field : "all of",
-                       shown(checker, finding->name));
+        if (at->ownership != LQ_EXTERNAL &&
+            ((is_exchange && lq_str_equal(at->source, about->name)) ||
+             (is_exchange == at->to_exchange &&
+              lq_str_equal(at->destination, about->name)))) {
+            return true;
+        }
     }
+    return false;
 }
 
 static void check_findings(const struct checker *checker,
                            const struct lq_diff *diff)
 {
     for (size_t i = 0; i < diff->findings.count; ++i) {
-        if (concerns(checker, lq_diff_at(diff, i))) {
-            check_finding(checker, lq_diff_at(diff, i));
+        const struct lq_finding *const finding = lq_diff_at(diff, i);
+
+        if (finding->code == LQ_EXCHANGE_PROPERTY_DIFFERENT ||
+            finding->code == LQ_EXCHANGE_ARGUMENT_DIFFERENT) {
+            (void)lq_error(
+                checker->diags, finding->place,
+                "exchange '%s' cannot be replaced while others publish to "
+                "it: %s; stop them, delete it and run 'lilyq apply'%s",
+                finding->name,
+                lq_finding_difference(finding, checker->diags->arena),
+                lost_bindings(checker, finding));
+        } else if ((finding->code == LQ_EXTERNAL_EXCHANGE_MISSING ||
+                    finding->code == LQ_EXTERNAL_QUEUE_MISSING) &&
+                   is_bound(checker->about->plan, finding)) {
+            (void)lq_error(
+                checker->diags, finding->place,
+                "%s '%s' is bound, but neither the file nor the broker "
+                "has it: define it, or have its owner declare it",
+                finding->resource == LQ_QUEUE ? "queue" : "exchange",
+                finding->name);
+        } else if (lq_finding_kind(finding->code) == LILYQ_UNVERIFIED &&
+                   finding->resource != LQ_POLICY) {
+            (void)lq_error(
+                checker->diags, NULL,
+                "the management API does not show %s '%s' to this user",
+                finding->field ? finding->field : "all of", finding->name);
         }
     }
 }
@@ -108,8 +93,7 @@ static void check_bindings(const struct checker *checker)
             "queue '%s' must be replaced, and would lose its binding to "
             "exchange '%s' with key '%s', whose arguments the management API "
             "does not report exactly: unbind it, and bind it again afterwards",
-            shown(checker, other->destination), shown(checker, other->source),
-            shown(checker, other->routing_key));
+            other->destination, other->source, other->routing_key);
     }
 }
 
@@ -121,10 +105,10 @@ static void check_obstacles(const struct checker *checker,
     const struct lq_finding about = lq_about_queue(queue);
 
     for (size_t i = 0; i < found.count; ++i) {
-        const char *const text = lq_format(
-            checker->diags->arena, "queue '%s' %s: %s%s",
-            shown(checker, queue->name), items[i].reason, items[i].advice,
-            items[i].deletes ? lost_bindings(checker, &about) : "");
+        const char *const text =
+            lq_format(checker->diags->arena, "queue '%s' %s: %s%s", queue->name,
+                      items[i].reason, items[i].advice,
+                      items[i].deletes ? lost_bindings(checker, &about) : "");
 
         if (items[i].refuses) {
             (void)lq_error(checker->diags, queue->place, "%s", text);
@@ -134,27 +118,12 @@ static void check_obstacles(const struct checker *checker,
     }
 }
 
-/* A bucket without a delay keeps what it holds. */
-static void check_delay(const struct checker *checker,
-                        const struct lq_live_queue *bucket)
-{
-    if (bucket->messages > 0 &&
-        !lq_live_argument(&bucket->arguments, "x-message-ttl")) {
-        (void)lq_error(checker->diags, NULL,
-                       "queue '%s' has no x-message-ttl, so the %s that it "
-                       "holds would stay: move or remove them first",
-                       shown(checker, bucket->name),
-                       counted(checker, bucket->messages));
-    }
-}
-
 /* Whether a setting comes from '--dlq-retention'. */
 static bool is_retention(const struct lq_setting *setting, const char *key)
 {
     return setting->source == LQ_SET_BY_POLICY &&
            lq_str_equal(key, "message-ttl") &&
-           strncmp(setting->policy->name, LQ_OWN_POLICY_PREFIX,
-                   strlen(LQ_OWN_POLICY_PREFIX)) == 0;
+           lq_has_prefix(setting->policy->name, LQ_OWN_POLICY_PREFIX);
 }
 
 /* Refuses the value that a policy gives to a key of a new queue. */
@@ -169,26 +138,27 @@ static void refuse_policy(const struct checker *checker,
     const struct lq_setting effective = lq_setting_of(&facts, key);
 
     if (effective.policy) {
-        (void)lq_error(checker->diags, NULL,
-                       "%s '%s' would set %s = %s for %squeue '%s': %s",
-                       effective.source == LQ_SET_BY_OPERATOR_POLICY
-                           ? "operator policy"
-                           : "policy",
-                       shown(checker, effective.policy->name), key,
-                       shown(checker, effective.value->text),
-                       lq_is_temporary(queue->name) ? "temporary " : "",
-                       shown(checker, queue->name),
-                       is_retention(&effective, key)
-                           ? "migrate without '--dlq-retention', and set that "
-                             "afterwards with 'lilyq apply'"
-                           : "exclude that queue from the pattern");
+        (void)lq_error(
+            checker->diags, queue->place,
+            "%s '%s' would set %s = %s for %squeue '%s': %s",
+            effective.source == LQ_SET_BY_OPERATOR_POLICY ? "operator policy"
+                                                          : "policy",
+            effective.policy->name, key, effective.value->text,
+            lq_is_temporary(queue->name) ? "temporary " : "", queue->name,
+            is_retention(&effective, key)
+                ? "migrate without '--dlq-retention', and set that "
+                  "afterwards with 'lilyq apply'"
+                : "exclude that queue from the pattern");
     }
 }
 
-/* A temporary queue has a name of its own, which other policies may match. */
-static void check_policies(const struct checker *checker,
-                           const struct lq_replaced *item,
-                           const struct lq_policies *policies)
+/*
+ * A temporary queue has a name of its own, which other policies may match.
+ * Those that would delete its messages at once are among the queue's obstacles.
+ */
+static void check_temporary(const struct checker *checker,
+                            const struct lq_replaced *item,
+                            const struct lq_policies *policies)
 {
     const struct lq_live_queue *const live = item->live[LQ_ORIGINAL];
     const struct lq_queue *const queue = item->planned[LQ_TEMPORARY];
@@ -196,8 +166,6 @@ static void check_policies(const struct checker *checker,
         lq_limits_of_planned(queue, policies, checker->diags->arena);
     const struct lq_queue_limits planned = lq_limits_of_planned(
         item->planned[LQ_ORIGINAL], policies, checker->diags->arena);
-    const unsigned risks = lq_risks_between(&planned, &limits);
-    const bool is_entry = LQ_FROM_ENTRY(item->planned[LQ_ORIGINAL]);
     const struct lq_live_policy *const doubtful =
         limits.in_force.policy.doubtful
             ? limits.in_force.policy.doubtful
@@ -206,80 +174,57 @@ static void check_policies(const struct checker *checker,
     if (doubtful) {
         lq_warning(checker->diags, NULL,
                    "policy '%s' may be in force for temporary queue '%s'",
-                   shown(checker, doubtful->name), shown(checker, queue->name));
+                   doubtful->name, queue->name);
     }
-    /* a queue that drops its oldest messages is full in normal use */
-    if (limits.messages < live->messages + is_entry) {
+    /* under a limit that the planned queue has too, being full is normal */
+    if (limits.messages <
+        live->messages + (limits.messages < planned.messages)) {
         refuse_policy(checker, queue, &limits, "max-length");
     }
-    if (limits.bytes < live->bytes + is_entry) {
+    if (limits.bytes < live->bytes + (limits.bytes < planned.bytes)) {
         refuse_policy(checker, queue, &limits, "max-length-bytes");
     }
-    if (!is_entry) {
-        return; /* the rest is among its obstacles */
-    }
-    if (limits.ttl_millis < LQ_HARMLESS_MILLIS && (risks & LQ_RISK_TTL)) {
-        refuse_policy(checker, queue, &limits, "message-ttl");
-    }
-    if (limits.expires_millis < LQ_HARMLESS_MILLIS) {
-        refuse_policy(checker, queue, &limits, "expires");
-    }
-    if (risks & LQ_RISK_OVERFLOW) {
+    if (limits.drops_head && !planned.drops_head &&
+        ((planned.messages != LQ_UNLIMITED &&
+          limits.messages == planned.messages) ||
+         (planned.bytes != LQ_UNLIMITED && limits.bytes == planned.bytes))) {
         refuse_policy(checker, queue, &limits, "overflow");
-    }
-}
-
-/*
- * A queue may come under a policy that deletes its messages: by its new type,
- * or as the run sets one. A moved message gets the TTL of a new arrival.
- */
-static void check_new_policies(const struct checker *checker,
-                               const struct lq_replaced *item)
-{
-    const struct lq_policies *const policies = checker->about->policies;
-    const struct lq_live_queue *const live = item->live[LQ_ORIGINAL];
-    const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
-    const struct lq_queue_limits before =
-        lq_limits_of_live(live, checker->present, checker->diags->arena);
-    const struct lq_queue_limits after =
-        lq_limits_of_planned(queue, policies, checker->diags->arena);
-    const unsigned risks = lq_risks_between(&before, &after);
-
-    if (queue->role == LQ_ROLE_DEAD_LETTER && live->messages > 0 &&
-        after.ttl_millis < LQ_HARMLESS_MILLIS && (risks & LQ_RISK_TTL)) {
-        refuse_policy(checker, queue, &after, "message-ttl");
-    }
-    if (after.expires_millis < LQ_HARMLESS_MILLIS &&
-        (risks & LQ_RISK_EXPIRES)) {
-        refuse_policy(checker, queue, &after, "expires");
     }
 }
 
 static void check_queue(const struct checker *checker,
                         const struct lq_replaced *item)
 {
+    struct lq_arena *const arena = checker->diags->arena;
     const struct lq_live_queue *const live = item->live[LQ_ORIGINAL];
     const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
     const struct lq_policies *const policies = checker->about->policies;
-    struct lq_queue_facts before;
-    struct lq_queue_facts after;
+    const struct lq_queue_facts before =
+        lq_facts_of_live(live, &checker->migration->present, arena);
+    const struct lq_queue_facts after =
+        lq_facts_of_planned(queue, policies, arena);
+    const struct lq_queue_limits limits = lq_limits_of(&after);
 
-    if (!live || !item->why) {
-        return;
-    }
     check_obstacles(checker, queue);
-    if (LQ_FROM_ENTRY(queue) && queue->role == LQ_ROLE_RETRY) {
-        check_delay(checker, live);
+    if (queue->role == LQ_ROLE_RETRY && live->messages > 0 &&
+        item->ttl_millis == LQ_UNLIMITED) {
+        (void)lq_error(checker->diags, NULL,
+                       "queue '%s' has no x-message-ttl, so the %s that it "
+                       "holds would stay: move or remove them first",
+                       live->name,
+                       lq_counted(arena, live->messages, "message"));
     }
     if (checker->migration->policies_wait) {
-        check_policies(checker, item, checker->present);
+        check_temporary(checker, item, &checker->migration->present);
     }
-    check_policies(checker, item, policies);
-    if (LQ_FROM_ENTRY(queue)) {
-        check_new_policies(checker, item);
+    check_temporary(checker, item, policies);
+    /* a moved dead letter gets the TTL of a new arrival, and is then deleted */
+    if (queue->role == LQ_ROLE_DEAD_LETTER && live->messages > 0 &&
+        limits.ttl_millis < LQ_HARMLESS_MILLIS &&
+        limits.ttl_millis < item->ttl_millis &&
+        !lq_setting_of(&after, "x-dead-letter-exchange").text) {
+        refuse_policy(checker, queue, &limits, "message-ttl");
     }
-    before = lq_facts_of_live(live, checker->present, checker->diags->arena);
-    after = lq_facts_of_planned(queue, policies, checker->diags->arena);
     lq_warn_of_lapses(&before, &after, policies, checker->diags);
 }
 
@@ -289,6 +234,7 @@ static void check_refusals(const struct checker *checker)
     const struct lq_steps *const steps = &checker->migration->steps;
     const struct lq_version broker =
         lq_version_of(checker->about->live->version);
+    const char *refused = ""; /* a group, whose other queues would repeat it */
 
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_queue *const queue = lq_step_at(steps, i)->queue;
@@ -296,17 +242,16 @@ static void check_refusals(const struct checker *checker)
         struct lq_array violations = {0};
         const char *text = NULL;
 
-        if (queue && !lq_is_temporary(queue->name)) {
+        if (queue && !lq_is_temporary(queue->name) &&
+            !lq_str_equal(queue->group, refused)) {
             violations = lq_queue_violations(broker, queue,
                                              lq_queue_type_name(queue), arena);
+            text = lq_violations_text(&violations, arena);
         }
-        text = lq_violations_text(&violations, arena);
         if (text) {
             (void)lq_error(checker->diags, queue->place, "queue '%s': %s",
-                           shown(checker, queue->name), text);
-        }
-        if (text && LQ_FROM_ENTRY(queue)) {
-            return; /* the other buckets would repeat it */
+                           queue->name, text);
+            refused = queue->group;
         }
     }
 }
@@ -319,12 +264,12 @@ static void check_names(const struct checker *checker)
     for (size_t i = 0; i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
 
-        if (!LQ_FROM_ENTRY(queue) && lq_is_temporary(queue->name)) {
+        if (lq_is_temporary(queue->name)) {
             (void)lq_error(checker->diags, queue->place,
                            "queue '%s' is named as a temporary queue of a "
                            "migration: take it out of the file, and give its "
                            "bindings to the original",
-                           shown(checker, queue->name));
+                           queue->name);
         }
     }
 }
@@ -347,20 +292,14 @@ void lq_migration_check(const struct lq_migration_input *about,
                         const struct lq_migration *migration,
                         struct lq_diags *diags)
 {
-    struct lq_policies present;
-    const bool has_policies =
-        about->policies &&
-        lq_policies_init(&present, about->live, about->policies->matcher,
-                         diags->arena) == LQ_OK;
     struct lq_replace_query query = {.live = about->live,
-                                     .before = has_policies ? &present : NULL,
+                                     .before = &migration->present,
                                      .after = about->policies,
                                      .publishers_stopped =
                                          about->publishers_stopped,
                                      .policies_wait = migration->policies_wait,
                                      .arena = diags->arena};
-    const struct checker checker = {about, migration, diags, query.before,
-                                    &query};
+    const struct checker checker = {about, migration, diags, &query};
     struct lq_replaced *const *const items = migration->replaced.items;
 
     check_findings(&checker, &migration->diff);
@@ -369,7 +308,9 @@ void lq_migration_check(const struct lq_migration_input *about,
     check_bindings(&checker);
     check_refusals(&checker);
     for (size_t i = 0; i < migration->replaced.count; ++i) {
-        check_queue(&checker, items[i]);
+        if (items[i]->why) {
+            check_queue(&checker, items[i]);
+        }
     }
     if (about->limited && migration->needed_queues > about->free_queues) {
         (void)lq_error(diags, NULL,
@@ -382,7 +323,7 @@ void lq_migration_check(const struct lq_migration_input *about,
     warn_if_unseen(&checker, LQ_LIVE_HAS_POLICIES, "policies");
     warn_if_unseen(&checker, LQ_LIVE_HAS_OPERATOR_POLICIES,
                    "operator policies");
-    if (about->live->shovels_denied && about->plan->entries) {
+    if (about->live->shovels_denied) {
         lq_warning(diags, NULL,
                    "the management API does not show shovels to this user: "
                    "delete any that names a queue to replace, or it loses "

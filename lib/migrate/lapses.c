@@ -1,15 +1,7 @@
 #include "migrate/lapses.h"
 
-#include "base/buffer.h"
 #include "base/text.h"
 #include "policy/own_policies.h"
-
-#include <string.h>
-
-static const char *shown(struct lq_diags *diags, const char *text)
-{
-    return lq_printable(diags->arena, text, strlen(text));
-}
 
 /* Keys such as ha-mode and queue-mode only say how messages are stored. */
 static bool lapses(const struct lq_queue_facts *before,
@@ -32,25 +24,21 @@ static void warn_of_policy(const struct lq_queue_facts *before,
                            const struct lq_policies *policies,
                            struct lq_diags *diags)
 {
-    struct lq_buffer keys;
-    bool any = false;
+    const char *keys = "";
 
     if (!policy || lq_has_prefix(policy->name, LQ_OWN_POLICY_PREFIX)) {
         return;
     }
-    lq_buffer_init(&keys, diags->arena);
     for (size_t i = 0; i < policy->definition.count; ++i) {
         const struct lq_live_argument *const key = &policy->definition.items[i];
 
         if (lapses(before, after, policy,
                    lq_format(diags->arena, "x-%s", key->key))) {
-            lq_buffer_add(&keys,
-                          lq_format(diags->arena, "%s%s = %s", any ? ", " : "",
-                                    key->key, key->text));
-            any = true;
+            keys = lq_format(diags->arena, "%s%s%s = %s", keys,
+                             *keys ? ", " : "", key->key, key->text);
         }
     }
-    if (any) {
+    if (*keys) {
         const struct lq_live_policy *const then =
             lq_policy_named(policies, policy->name);
         const char *const ignored =
@@ -60,10 +48,9 @@ static void warn_of_policy(const struct lq_queue_facts *before,
 
         lq_warning(diags, after->planned->place,
                    "queue '%s' loses %s of %spolicy '%s'%s",
-                   shown(diags, after->planned->name),
-                   shown(diags, lq_buffer_text(&keys)),
+                   after->planned->name, keys,
                    policy == before->in_force.policy.policy ? "" : "operator ",
-                   shown(diags, policy->name),
+                   policy->name,
                    *ignored ? lq_format(diags->arena,
                                         ": its new type ignores a policy with "
                                         "%s, so give it one without",
@@ -77,7 +64,7 @@ static void warn_of_type(const struct lq_queue_facts *before,
                          struct lq_diags *diags)
 {
     const struct lq_place *const place = after->planned->place;
-    const char *const name = shown(diags, after->planned->name);
+    const char *const name = after->planned->name;
     const struct lq_setting deliveries =
         lq_setting_of(after, "x-delivery-limit");
 
@@ -113,7 +100,8 @@ static void warn_of_type(const struct lq_queue_facts *before,
         lq_warning(diags, place,
                    "queue '%s' will delete a message after %lld failed "
                    "deliveries, as quorum queues do by default: give it a "
-                   "dead-letter exchange or a delivery-limit",
+                   "dead-letter exchange or a delivery-limit, as '--policies' "
+                   "does for entries",
                    name, (long long)deliveries.number);
     }
 }
@@ -127,7 +115,5 @@ void lq_warn_of_lapses(const struct lq_queue_facts *before,
                    diags);
     warn_of_policy(before, after, before->in_force.operator_policy.policy, NULL,
                    diags);
-    if (!LQ_FROM_ENTRY(after->planned)) {
-        warn_of_type(before, after, diags);
-    }
+    warn_of_type(before, after, diags);
 }

@@ -18,7 +18,6 @@ struct migrate_job {
     struct lq_steps_job *job;
     const struct lq_migrate_request *request;
     struct lq_migration_input input;
-    struct lq_map chosen;          /* of `input` */
     struct lq_steps late_policies; /* of `input` */
     struct lq_live future;         /* what is live once the policies are set */
     struct lq_policies in_force;   /* there */
@@ -32,22 +31,17 @@ struct migrate_job {
 static enum lq_status choose(struct migrate_job *own)
 {
     const struct lq_vhost *const vhost = &own->job->wanted->first;
-    const char *const *name = own->job->options->queues;
+    const char *const *const names = own->job->options->queues;
     struct lq_diags *const diags = own->job->diags;
-    enum lq_status status = LQ_OK;
 
     own->input.plan = vhost->all->entries ? vhost->plan : vhost->all;
-    if (name && vhost->all->entries) {
-        return lq_choose(vhost->all, name, diags, &own->input.plan);
+    /* an empty list of entries is no error here */
+    if (names && !*names && !vhost->all->entries) {
+        own->input.plan = lq_part_of(vhost->all, names, diags->arena);
+        return lq_arena_status(diags->arena, LQ_OK);
     }
-    own->input.chosen = name ? &own->chosen : NULL;
-    for (; name && *name && status == LQ_OK; ++name) {
-        const struct lq_logical *logical = NULL;
-
-        status = lq_find_entry(vhost->all, *name, diags, &logical);
-        (void)lq_map_keep(&own->chosen, *name, own);
-    }
-    return status;
+    return names ? lq_choose(vhost->all, names, diags, &own->input.plan)
+                 : LQ_OK;
 }
 
 /* Reads what decides whether the new queues can be declared. */
@@ -344,14 +338,14 @@ static enum lq_status renew_replacements(const struct migrate_job *own)
 static enum lq_status prepare(struct migrate_job *own)
 {
     const struct lq_migration *const migration = &own->migration;
-    const struct lq_group *const groups = migration->groups.items;
+    const char *const *const locks = migration->locks.items;
     const char *const holder = lq_steps_job_holder(own->job);
     struct lq_session *const session = &own->job->session;
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; holder && i < migration->groups.count && status == LQ_OK;
+    for (size_t i = 0; holder && i < migration->locks.count && status == LQ_OK;
          ++i) {
-        status = lq_session_lock(session, groups[i].locked, holder);
+        status = lq_session_lock(session, locks[i], holder);
     }
     /* a node that has lost its peers notices at this first write */
     if (status == LQ_OK && migration->replaced.count > 0) {
@@ -424,7 +418,6 @@ enum lq_status lq_migrate(struct lq_steps_job *job,
         .input = {.live = &job->session.live,
                   .no_lock = job->options->no_lock,
                   .publishers_stopped = request->publishers_stopped},
-        .chosen.arena = arena,
         .amqp10.arena = arena};
     struct lq_execution execution = {.policies = NULL};
     enum lq_status status = choose(&own);

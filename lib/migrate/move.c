@@ -11,8 +11,6 @@
 #include "transfer/inspect.h"
 #include "transfer/republish.h"
 
-#include <string.h>
-
 /* Attempts in a row that move nothing, each with more headroom. */
 #define MAX_STALLS 4
 #define GROWTH_BITS 4
@@ -46,16 +44,22 @@ static uint64_t lesser(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
+static bool has_event_id(const struct lq_message *message)
+{
+    struct lq_letter letter;
+
+    lq_letter_read(message, "", &letter);
+    return letter.event_id.length > 0;
+}
+
 /* Whether the same message, with its event id and key, was moved before. */
 static bool is_duplicate(struct lq_seen *seen, const struct lq_message *message,
                          struct lq_arena *scratch)
 {
-    struct lq_letter letter;
     char content[LQ_SHA256_TEXT];
     char digest[LQ_SHA256_TEXT];
 
-    lq_letter_read(message, "", &letter);
-    if (letter.event_id.length == 0 ||
+    if (!has_event_id(message) ||
         lq_digest(message, scratch, content) != LQ_OK) {
         return false;
     }
@@ -92,10 +96,11 @@ static enum lq_status prepare(void *data, struct lq_message *message,
                               struct lq_arena *scratch, bool *drop)
 {
     struct move *const move = data;
+    /* a dead letter of Lily's is kept until it is replayed or discarded */
     const struct lq_republish how = {
         .user = move->execution->session->connection.username,
         .drop_expiration =
-            move->step->logical && move->step->role == LQ_ROLE_DEAD_LETTER,
+            move->step->role == LQ_ROLE_DEAD_LETTER && has_event_id(message),
         .keep_cc = true};
     enum lq_status status = lq_headroom_poll(&move->headroom);
 
@@ -184,25 +189,19 @@ static uint64_t overflow(const struct move *move,
     return limit > 0 && total > limit ? total - limit : 0;
 }
 
-/*
- * At the delivery limit, the main queue of an entry dead-letters. Any other
- * queue may delete.
- */
+/* Making room requeues messages, so those at the delivery limit need copies. */
 static enum lq_status bind_copy_route(struct move *move)
 {
     const struct lq_step *const step = move->step;
     struct lq_live_binding *const route = &move->headroom.copy_route;
-    const char *const key =
-        step->logical ? step->logical->dead_letter_routing_key : step->to;
 
-    if (lq_is_temporary(step->to) ||
-        (step->logical && step->role != LQ_ROLE_DEAD_LETTER)) {
+    if (lq_is_temporary(step->to)) {
         return LQ_OK;
     }
     route->source = move->exchange.exchange.name;
-    route->routing_key = move->exchange.is_direct ? key : NULL;
+    route->routing_key = move->exchange.is_direct ? step->to : NULL;
     move->target->has_exchange = true;
-    return lq_transfer_exchange_bind(&move->exchange, lq_bytes_of(key));
+    return lq_transfer_exchange_bind(&move->exchange, lq_bytes_of(step->to));
 }
 
 static enum lq_status make_room(struct move *move, unsigned stalls)
@@ -311,8 +310,7 @@ static void warn_of_changes(const struct move *move, bool was_over_limit)
     const struct lq_step *const step = move->step;
     struct lq_diags *const diags = move->execution->session->diags;
     const bool is_final = !lq_is_temporary(step->to);
-    const char *const queue = is_final ? step->to : step->name;
-    const char *const name = lq_printable(diags->arena, queue, strlen(queue));
+    const char *const name = is_final ? step->to : step->name;
 
     if (may_have_reordered(move)) {
         lq_warning(diags, NULL,

@@ -4,10 +4,11 @@
 #include "compare/answer.h"
 #include "compare/compare.h"
 #include "compare/defined.h"
+#include "graph/graph.h"
 #include "live/planned.h"
-#include "migrate/purpose.h"
 #include "migrate/temporary.h"
 #include "policy/meeting.h"
+#include "policy/pcre.h"
 #include "policy/risk.h"
 
 #include <string.h>
@@ -23,7 +24,7 @@ struct binding_state {
 
 /* How a planned queue differs from the broker. */
 struct queue_state {
-    const struct lq_queue *queue;
+    struct lq_queue queue; /* with its type and role: see lq_migration_plan() */
     const struct binding_state *bindings;
     bool missing;
     const char *why;          /* as in struct lq_replaced */
@@ -34,71 +35,71 @@ struct planner {
     const struct lq_migration_input *input;
     struct lq_arena *arena;
     struct lq_migration *out;
-    const struct lq_policies *present; /* before the run; NULL: none */
-    struct queue_state *states;        /* parallel to the plan's queues */
-    struct binding_state *bindings;    /* and to its bindings */
-    struct lq_map queues;              /* the states, by name */
-    struct lq_map missing_exchanges;   /* a set */
-    struct lq_map needed_exchanges;    /* a set: temporary queues use them */
+    const struct lq_topology *plan;  /* of `input` */
+    struct lq_queue_graph graph;     /* of what is live; zeroed until needed */
+    struct queue_state *states;      /* parallel to the plan's queues */
+    struct binding_state *bindings;  /* and to its bindings */
+    struct lq_map queues;            /* the states, by name */
+    struct lq_map missing_exchanges; /* a set */
+    struct lq_map needed_exchanges;  /* a set: temporary queues use them */
     struct lq_map routes; /* size_t in `routes`, by id as the queue's binding */
     struct lq_steps late; /* the late policies, and what waits for them */
 };
 
-struct lq_group lq_group_of(const struct lq_queue *queue)
+/*
+ * The role of a queue that no other queue of its group explains. An unfinished
+ * migration has changed the routes, so the choice that it made holds.
+ */
+static enum lq_role live_role(struct planner *planner,
+                              const struct lq_queue *queue)
 {
-    return queue->logical ? (struct lq_group){queue->logical->entry->name,
-                                              queue->logical->dead_letter_queue}
-                          : (struct lq_group){queue->name, queue->name};
-}
+    const struct lq_live *const live = planner->input->live;
+    struct lq_arena *const arena = planner->arena;
+    const struct lq_live_queue *const temporary = lq_live_queue(
+        live, lq_name_join(arena, queue->name, LQ_TEMPORARY_SUFFIX));
+    const struct lq_queue_facts new =
+        lq_facts_of_planned(queue, planner->input->policies, arena);
+    const struct lq_queue_node *old = NULL;
 
-static bool is_chosen(const struct lq_migration_input *input, const char *group)
-{
-    return !input->chosen || lq_map_get(input->chosen, group);
-}
-
-bool lq_migration_includes(const struct lq_migration_input *input,
-                           const struct lq_logical *logical)
-{
-    return !logical || (lq_owner(logical) != LQ_EXTERNAL &&
-                        is_chosen(input, logical->entry->name));
-}
-
-/* Appends a copy of `*item`. */
-static void append(const struct planner *planner, struct lq_array *array,
-                   const void *item)
-{
-    void *const place = lq_array_push(array, planner->arena);
-
-    if (place) {
-        memcpy(place, item, array->item_size);
+    if (!planner->graph.live) {
+        lq_arena_note(arena,
+                      lq_queue_graph_build(live, planner->out->present.matcher,
+                                           arena, &planner->graph));
     }
-}
-
-static void note_queue_finding(const struct planner *planner,
-                               struct queue_state *state,
-                               const struct lq_finding *finding)
-{
-    const struct lq_difference difference = {
-        .field = finding->field,
-        .planned = {true, finding->planned.text, finding->planned.type},
-        .there = {true, finding->actual.text, finding->actual.type}};
-
-    if (finding->code == LQ_QUEUE_MISSING) {
-        state->missing = true;
-    } else if (lq_finding_kind(finding->code) == LILYQ_DIFFERENT &&
-               finding->field && !state->why) {
-        state->why = lq_difference_text(&difference, planner->arena);
+    old = arena->failed ? NULL : lq_graph_node(&planner->graph, queue->name);
+    if (temporary
+            ? lq_live_argument(&temporary->arguments, "x-message-ttl") != NULL
+            : old && old->purpose == LQ_PURPOSE_WAITING && old->ttl >= 0 &&
+                  old->out &&
+                  lq_setting_of(&new, "x-message-ttl").number >= 0 &&
+                  lq_setting_of(&new, "x-dead-letter-exchange").text) {
+        return LQ_ROLE_RETRY;
     }
+    return old && old->purpose == LQ_PURPOSE_DLQ ? LQ_ROLE_DEAD_LETTER
+                                                 : LQ_ROLE_MAIN;
 }
 
 static void index_plan(struct planner *planner)
 {
-    const struct lq_topology *const plan = planner->out->plan;
+    const struct lq_topology *const plan = planner->plan;
+    const char *const type = planner->input->live->default_queue_type;
 
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        planner->states[i].queue = &plan->queues[i];
-        (void)lq_map_keep(&planner->queues, plan->queues[i].name,
-                          &planner->states[i]);
+        struct lq_queue *const queue = &planner->states[i].queue;
+
+        *queue = plan->queues[i];
+        (void)lq_map_keep(&planner->queues, queue->name, &planner->states[i]);
+        if (planner->input->rollback) {
+            queue->durable = true; /* the broker may have denied another */
+            continue;
+        }
+        if (type && !lq_str_equal(type, "classic") && queue->durable &&
+            !queue->auto_delete) {
+            (void)lq_planned_set_type(queue, type, planner->arena);
+        }
+        if (lq_str_equal(queue->group, queue->locked)) {
+            queue->role = live_role(planner, queue);
+        }
     }
     for (size_t i = plan->binding_count; i-- > 0;) {
         const struct lq_binding *const binding = &plan->bindings[i];
@@ -117,21 +118,26 @@ static void index_plan(struct planner *planner)
 
 static void note_findings(struct planner *planner)
 {
-    const struct lq_binding *const bindings = planner->input->plan->bindings;
+    const struct lq_binding *const bindings = planner->plan->bindings;
     const struct lq_diff *const diff = &planner->out->diff;
 
     for (size_t i = 0; i < diff->findings.count && !planner->arena->failed;
          ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
+        struct queue_state *const state =
+            lq_map_get(&planner->queues, finding->name);
 
         if (finding->code == LQ_EXCHANGE_MISSING) {
             (void)lq_map_keep(&planner->missing_exchanges, finding->name,
                               planner);
         } else if (finding->code == LQ_BINDING_MISSING) {
             planner->bindings[finding->binding - bindings].missing = true;
-        } else if (finding->resource == LQ_QUEUE) {
-            note_queue_finding(
-                planner, lq_map_get(&planner->queues, finding->name), finding);
+        } else if (finding->code == LQ_QUEUE_MISSING) {
+            state->missing = true;
+        } else if (finding->resource == LQ_QUEUE && finding->field &&
+                   !state->why &&
+                   lq_finding_kind(finding->code) == LILYQ_DIFFERENT) {
+            state->why = lq_finding_difference(finding, planner->arena);
         }
     }
 }
@@ -151,11 +157,13 @@ static struct lq_inbound *route_of(struct planner *planner,
         (index = lq_alloc(planner->arena, sizeof(*index)))) {
         *index = item->routes.count;
         (void)lq_map_keep(&planner->routes, id, index);
-        append(planner, &item->routes,
-               &(struct lq_inbound){.source = binding.source,
-                                    .routing_key = binding.routing_key,
-                                    .arguments = binding.arguments,
-                                    .argument_count = binding.argument_count});
+        lq_array_add(
+            &item->routes,
+            &(struct lq_inbound){.source = binding.source,
+                                 .routing_key = binding.routing_key,
+                                 .arguments = binding.arguments,
+                                 .argument_count = binding.argument_count},
+            planner->arena);
     }
     return index && !planner->arena->failed
                ? (struct lq_inbound *)item->routes.items + *index
@@ -230,33 +238,9 @@ static void find_routes(struct planner *planner, struct lq_replaced *item,
             !is_exact(&at->arguments,
                       item->routes.count > known && source &&
                           lq_str_equal_or_null(source->type, "headers"))) {
-            append(planner, &planner->out->others, (const void *)&at);
+            lq_array_add(&planner->out->others, &at, planner->arena);
         }
     }
-}
-
-/* A rollback declares durable queues: the broker may have denied another. */
-static const struct lq_queue *queue_to_declare(const struct planner *planner,
-                                               const struct lq_queue *planned)
-{
-    struct lq_queue *const copy = planner->input->rollback && !planned->durable
-                                      ? lq_alloc(planner->arena, sizeof(*copy))
-                                      : NULL;
-
-    if (!copy) {
-        return planned;
-    }
-    *copy = *planned;
-    copy->durable = true;
-    return copy;
-}
-
-static uint64_t ttl_of(const struct planner *planner,
-                       const struct lq_live_queue *queue)
-{
-    return queue ? lq_limits_of_live(queue, planner->present, planner->arena)
-                       .ttl_millis
-                 : LQ_UNLIMITED;
 }
 
 /* Notes an exchange, unless NULL, that the dead letters of the run pass. */
@@ -270,7 +254,7 @@ static void need(struct planner *planner, const char *exchange)
 /* Adds the exchanges that the needed ones lead to. */
 static void follow_needed(struct planner *planner)
 {
-    const struct lq_topology *const plan = planner->out->plan;
+    const struct lq_topology *const plan = planner->plan;
     const struct lq_map *const needed = &planner->needed_exchanges;
 
     for (size_t known = 0; known < needed->count;) {
@@ -298,7 +282,7 @@ static void follow_needed(struct planner *planner)
 static void find_replaced(struct planner *planner, struct queue_state *state)
 {
     const struct lq_migration_input *const input = planner->input;
-    const struct lq_queue *const queue = state->queue;
+    const struct lq_queue *const queue = &state->queue;
     const struct lq_live_queue *const live =
         lq_live_queue(input->live, queue->name);
     const struct lq_live_queue *const left =
@@ -306,7 +290,7 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
                                                 LQ_TEMPORARY_SUFFIX));
     const char *const why = input->rollback ? NULL : state->why;
     const struct lq_queue *const temporary =
-        why || left
+        (why || left) && queue->ownership != LQ_EXTERNAL
             ? lq_temporary_queue(queue, live, input->policies, planner->arena)
             : NULL;
 
@@ -316,11 +300,14 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
         return;
     }
     *state->item = (struct lq_replaced){
-        .planned = {queue_to_declare(planner, queue), temporary},
+        .planned = {queue, temporary},
         .live = {live, left},
         .why = why,
         .reverted = state->why && !why,
-        .ttl_millis = ttl_of(planner, live),
+        .ttl_millis = live ? lq_limits_of_live(live, &planner->out->present,
+                                               planner->arena)
+                                 .ttl_millis
+                           : LQ_UNLIMITED,
         .messages = {live ? live->messages : 0, left ? left->messages : 0}};
     lq_array_init(&state->item->routes, sizeof(struct lq_inbound));
     for (const struct binding_state *at = state->bindings;
@@ -330,72 +317,56 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
     }
     find_routes(planner, state->item, LQ_TEMPORARY);
     find_routes(planner, state->item, LQ_ORIGINAL);
-    append(planner, &planner->out->replaced, (const void *)&state->item);
+    lq_array_add(&planner->out->replaced, &state->item, planner->arena);
     need(planner,
          lq_argument_text(temporary->arguments, temporary->argument_count,
                           "x-dead-letter-exchange"));
 }
 
-/* Visits the chosen queues, each dead-letter target before its sources. */
+/* Visits the queues, each dead-letter target before its sources. */
 static void for_each_queue(struct planner *planner,
                            void (*visit)(struct planner *planner,
                                          struct queue_state *state))
 {
     static const enum lq_role order[] = {LQ_ROLE_DEAD_LETTER, LQ_ROLE_MAIN,
                                          LQ_ROLE_RETRY};
-    const struct lq_topology *const plan = planner->out->plan;
+    const struct lq_topology *const plan = planner->plan;
 
     for (size_t at = 0; at < sizeof(order) / sizeof(order[0]); ++at) {
         for (size_t i = 0; i < plan->queue_count && !planner->arena->failed;
              ++i) {
-            const struct lq_queue *const queue = &plan->queues[i];
+            const struct lq_queue *const queue = &planner->states[i].queue;
 
-            if (queue->role == order[at] &&
-                is_chosen(planner->input, lq_group_of(queue).name)) {
+            if (queue->role == order[at]) {
                 visit(planner, &planner->states[i]);
             }
         }
     }
 }
 
-static void find_if_managed(struct planner *planner, struct queue_state *state)
+static void list_replaced(const struct planner *planner)
 {
-    if (lq_queue_owner(state->queue) != LQ_EXTERNAL) {
-        find_replaced(planner, state);
-    }
-}
+    struct lq_migration *const out = planner->out;
+    struct lq_queue *const queues =
+        lq_alloc_array(planner->arena, out->replaced.count, sizeof(*queues));
+    const char *last = "";
 
-static void list_groups(const struct planner *planner)
-{
-    const struct lq_topology *const plan = planner->out->plan;
-    const char *last = NULL;
+    out->plan.queues = queues;
+    for (size_t i = 0;
+         queues && !planner->arena->failed && i < planner->plan->queue_count;
+         ++i) {
+        const struct lq_queue *const queue = &planner->states[i].queue;
 
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        const struct lq_group group = lq_group_of(&plan->queues[i]);
-
-        if (planner->states[i].item && group.locked != last) {
-            last = group.locked;
-            append(planner, &planner->out->groups, &group);
-            planner->out->needed_queues += !planner->input->no_lock;
+        if (!planner->states[i].item) {
+            continue;
+        }
+        queues[out->plan.queue_count++] = *queue;
+        if (!lq_str_equal(queue->locked, last)) {
+            last = queue->locked;
+            lq_array_add(&out->locks, &last, planner->arena);
+            out->needed_queues += !planner->input->no_lock;
         }
     }
-}
-
-/* Whether the policies of the run put other settings in force for a queue. */
-static bool changes_policy(const struct planner *planner, const char *queue,
-                           const char *type)
-{
-    const enum lq_target target = lq_target_of_type(type);
-    struct lq_in_force before = {.policy.policy = NULL};
-    struct lq_in_force after = before;
-
-    lq_arena_note(planner->arena,
-                  lq_policies_find(planner->present, target, queue, &before));
-    lq_arena_note(planner->arena, lq_policies_find(planner->input->policies,
-                                                   target, queue, &after));
-    return before.policy.policy && after.policy.policy
-               ? !lq_policy_is_same(before.policy.policy, after.policy.policy)
-               : before.policy.policy != after.policy.policy;
 }
 
 /* Whether a queue may lose messages with other settings than it should have. */
@@ -416,11 +387,12 @@ static bool endangers(struct lq_queue_facts right, struct lq_queue_facts wrong)
 static void add_late_policies(struct planner *planner)
 {
     const struct lq_steps *const steps = planner->input->late_policies;
+    const struct lq_policies *const present = &planner->out->present;
     const struct lq_policies *const future = planner->input->policies;
-    struct lq_arena *const arena = planner->arena;
     struct lq_replaced *const *const items = planner->out->replaced.items;
+    struct lq_arena *const arena = planner->arena;
 
-    if (!steps || !planner->present) {
+    if (!steps) {
         return;
     }
     lq_steps_add_all(&planner->late, steps, arena);
@@ -431,14 +403,17 @@ static void add_late_policies(struct planner *planner)
 
         items[i]->needs_policies =
             endangers(lq_facts_of_planned(new, future, arena),
-                      lq_facts_of_planned(new, planner->present, arena));
-        items[i]->fears_policies =
-            items[i]->why &&
-            endangers(lq_facts_of_live(old, planner->present, arena),
-                      lq_facts_of_live(old, future, arena));
-        planner->out->policies_wait |=
-            items[i]->why && steps->items.count > 0 &&
-            changes_policy(planner, old->name, old->type);
+                      lq_facts_of_planned(new, present, arena));
+        if (items[i]->why) {
+            const struct lq_queue_facts now =
+                lq_facts_of_live(old, present, arena);
+            const struct lq_queue_facts then =
+                lq_facts_of_live(old, future, arena);
+
+            items[i]->fears_policies = endangers(now, then);
+            planner->out->policies_wait |=
+                steps->items.count > 0 && lq_policy_changes(&now, &then);
+        }
     }
 }
 
@@ -447,23 +422,14 @@ static void add_step(const struct planner *planner, struct lq_step step)
     lq_steps_add(&planner->out->steps, &step, planner->arena);
 }
 
-/* An exchange of entries is needed only if a chosen one is bound to it. */
 static void declare_missing_exchanges(const struct planner *planner)
 {
-    const struct lq_topology *const plan = planner->out->plan;
-    struct lq_map needed;
+    const struct lq_topology *const plan = planner->plan;
 
-    lq_map_init(&needed, planner->arena);
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        if (lq_migration_includes(planner->input, plan->bindings[i].logical)) {
-            (void)lq_map_keep(&needed, plan->bindings[i].source, &needed);
-        }
-    }
     for (size_t i = 0; i < plan->exchange_count; ++i) {
         const struct lq_exchange *const exchange = &plan->exchanges[i];
 
-        if (lq_map_get(&planner->missing_exchanges, exchange->name) &&
-            (!LQ_FROM_ENTRY(exchange) || lq_map_get(&needed, exchange->name))) {
+        if (lq_map_get(&planner->missing_exchanges, exchange->name)) {
             add_step(planner, (struct lq_step){.kind = LQ_STEP_DECLARE_EXCHANGE,
                                                .name = exchange->name,
                                                .exchange = exchange,
@@ -476,7 +442,7 @@ static void declare_missing_exchanges(const struct planner *planner)
 static void declare_if_missing(struct planner *planner,
                                struct queue_state *state)
 {
-    const struct lq_queue *const queue = state->queue;
+    const struct lq_queue *const queue = &state->queue;
 
     planner->out->needed_queues += state->missing;
     if (state->missing && !state->item) {
@@ -510,10 +476,10 @@ static void add_bind(struct planner *planner, const struct queue_state *state,
     const struct lq_step step = {.kind = LQ_STEP_BIND,
                                  .name = destination,
                                  .binding = binding,
-                                 .planned = state ? state->queue : NULL,
+                                 .planned = state ? &state->queue : NULL,
                                  .logical = planned->logical,
                                  .role =
-                                     state ? state->queue->role : LQ_ROLE_MAIN};
+                                     state ? state->queue.role : LQ_ROLE_MAIN};
     const bool is_late =
         !(state && state->item) && follows_policies(planner, planned);
 
@@ -542,18 +508,20 @@ static void bind_replaced(struct planner *planner,
 
 static void bind_if_missing(struct planner *planner, struct queue_state *state)
 {
+    const struct lq_queue *const queue = &state->queue;
     bool unbound = false;
 
     for (const struct binding_state *at = state->bindings; at; at = at->next) {
         if (state->item) {
             bind_replaced(planner, state, at->binding);
         } else if (at->missing) {
-            add_bind(planner, state, at->binding, state->queue->name);
+            add_bind(planner, state, at->binding, state->queue.name);
             unbound = true;
         }
     }
-    if (unbound && LQ_FROM_ENTRY(state->queue)) {
-        append(planner, &planner->out->unbound, (const void *)&state->queue);
+    /* a queue that is a group by itself may get messages by name */
+    if (unbound && !lq_str_equal(queue->group, queue->locked)) {
+        lq_array_add(&planner->out->unbound, &queue, planner->arena);
     }
 }
 
@@ -567,14 +535,14 @@ static void bind_transfer_exchanges(struct planner *planner,
     for (const struct binding_state *at = state->bindings; at && state->item;
          at = at->next) {
         if (lq_name_is_road(at->binding->source)) {
-            add_bind(planner, state, at->binding, state->queue->name);
+            add_bind(planner, state, at->binding, state->queue.name);
         }
     }
 }
 
 static void bind_exchanges(struct planner *planner)
 {
-    for (size_t i = 0; i < planner->out->plan->binding_count; ++i) {
+    for (size_t i = 0; i < planner->plan->binding_count; ++i) {
         const struct lq_binding *const binding = planner->bindings[i].binding;
 
         if (binding->to_exchange && planner->bindings[i].missing) {
@@ -626,85 +594,67 @@ static void replace_queues(const struct planner *planner)
     }
 }
 
-static void init_migration(struct lq_migration *out)
-{
-    *out = (struct lq_migration){.needed_queues = 0};
-    lq_array_init(&out->steps.items, sizeof(struct lq_step));
-    lq_array_init(&out->replaced, sizeof(struct lq_replaced *));
-    lq_array_init(&out->unbound, sizeof(const struct lq_queue *));
-    lq_array_init(&out->others, sizeof(const struct lq_live_binding *));
-    lq_array_init(&out->groups, sizeof(struct lq_group));
-    lq_array_init(&out->extras.findings, sizeof(struct lq_finding));
-}
-
-static enum lq_status compare(const struct lq_migration_input *input,
-                              struct lq_arena *arena, struct lq_migration *out)
-{
-    const struct lq_topology *const plan = input->plan;
-    enum lq_status status = lq_diff(plan, input->live, arena, &out->diff);
-
-    if (status == LQ_OK && lq_has_v2_part(plan)) {
-        status = lq_diff_unexpected(lq_v2_part(plan), input->live, arena,
-                                    &out->extras);
-    }
-    if (status == LQ_OK && plan->entries) {
-        lq_diff_undefined(plan, input->live, false, arena, &out->extras);
-    }
-    return lq_arena_status(arena, status);
-}
-
-static void add_steps(struct planner *planner)
-{
-    index_plan(planner);
-    note_findings(planner);
-    for_each_queue(planner, find_if_managed);
-    list_groups(planner);
-    add_late_policies(planner);
-    if (!planner->input->rollback) {
-        declare_missing_exchanges(planner);
-        for_each_queue(planner, declare_if_missing);
-        for_each_queue(planner, bind_if_missing);
-        bind_exchanges(planner);
-    }
-    if (planner->out->policies_wait) {
-        replace_around_policies(planner);
-    } else {
-        replace_queues(planner);
-    }
-    if (!planner->input->rollback) {
-        for_each_queue(planner, bind_transfer_exchanges);
-    }
-}
-
 enum lq_status lq_migration_plan(const struct lq_migration_input *input,
                                  struct lq_arena *arena,
                                  struct lq_migration *out)
 {
     const struct lq_topology *const plan = input->plan;
-    struct lq_policies present;
     struct planner planner = {
         .input = input,
         .arena = arena,
         .out = out,
+        .plan = plan,
         .states =
             lq_alloc_array(arena, plan->queue_count, sizeof(*planner.states)),
         .bindings = lq_alloc_array(arena, plan->binding_count,
-                                   sizeof(*planner.bindings))};
+                                   sizeof(*planner.bindings)),
+        .queues.arena = arena,
+        .missing_exchanges.arena = arena,
+        .needed_exchanges.arena = arena,
+        .routes.arena = arena};
 
-    init_migration(out);
-    lq_map_init(&planner.queues, arena);
-    lq_map_init(&planner.missing_exchanges, arena);
-    lq_map_init(&planner.needed_exchanges, arena);
-    lq_map_init(&planner.routes, arena);
+    *out = (struct lq_migration){.needed_queues = 0};
+    lq_array_init(&out->steps.items, sizeof(struct lq_step));
+    lq_array_init(&out->replaced, sizeof(struct lq_replaced *));
+    lq_array_init(&out->unbound, sizeof(const struct lq_queue *));
+    lq_array_init(&out->others, sizeof(const struct lq_live_binding *));
+    lq_array_init(&out->locks, sizeof(const char *));
+    lq_array_init(&out->extras.findings, sizeof(struct lq_finding));
     lq_array_init(&planner.late.items, sizeof(struct lq_step));
-    out->plan = lq_migration_resolve(input, arena);
-    if (input->policies) {
-        planner.present = &present;
-        lq_arena_note(arena, lq_policies_init(&present, input->live,
-                                              input->policies->matcher, arena));
+    if (lq_policies_init(&out->present, input->live,
+                         input->policies ? input->policies->matcher
+                                         : lq_pcre_matcher(arena),
+                         arena) != LQ_OK ||
+        lq_diff(plan, input->live, arena, &out->diff) != LQ_OK) {
+        return LQ_NOMEM;
     }
-    if (compare(input, arena, out) == LQ_OK) {
-        add_steps(&planner);
+    index_plan(&planner);
+    note_findings(&planner);
+    for_each_queue(&planner, find_replaced);
+    list_replaced(&planner);
+    if (input->rollback) {
+        replace_queues(&planner);
+        return lq_arena_status(arena, LQ_OK);
+    }
+
+    add_late_policies(&planner);
+    declare_missing_exchanges(&planner);
+    for_each_queue(&planner, declare_if_missing);
+    for_each_queue(&planner, bind_if_missing);
+    bind_exchanges(&planner);
+    if (out->policies_wait) {
+        replace_around_policies(&planner);
+    } else {
+        replace_queues(&planner);
+    }
+    for_each_queue(&planner, bind_transfer_exchanges);
+    if (lq_has_v2_part(plan)) {
+        lq_arena_note(arena,
+                      lq_diff_unexpected(lq_v2_part(lq_whole(plan)),
+                                         input->live, arena, &out->extras));
+    }
+    if (plan->entries) {
+        lq_diff_undefined(plan, input->live, false, arena, &out->extras);
     }
     return lq_arena_status(arena, LQ_OK);
 }

@@ -6,20 +6,8 @@
 #include "migrate/replace.h"
 #include "policy/in_force.h"
 
-/*
- * Queues that are chosen, locked and rolled back together: those of an entry,
- * or one of a definitions file.
- */
-struct lq_group {
-    const char *name;   /* of the entry, or of the queue */
-    const char *locked; /* the queue whose lock keeps other runs out */
-};
-
-struct lq_group lq_group_of(const struct lq_queue *queue);
-
 struct lq_migration_input {
-    const struct lq_topology *plan;
-    const struct lq_map *chosen; /* set of the names of groups; NULL: all */
+    const struct lq_topology *plan; /* or its chosen part */
     const struct lq_live *live;
     const struct lq_policies *policies; /* during the run; NULL: none */
     bool limited;                       /* the virtual host has max-queues */
@@ -40,20 +28,20 @@ struct lq_migration_input {
 
 struct lq_migration {
     /*
-     * The input's plan, in which each queue of a definitions file has the type
-     * that it will get and the role of its purpose. Only a delay queue that a
-     * TTL of the queue empties, before and after, has LQ_ROLE_RETRY: it drains,
-     * and its temporary queue must have an x-message-ttl. No other may.
+     * The plan for its rollback: the replaced queues, with the types and roles
+     * that the migration has found for them.
      */
-    const struct lq_topology *plan;
+    struct lq_topology plan;
+    struct lq_policies present; /* before the run */
     struct lq_steps steps;
     struct lq_array replaced; /* struct lq_replaced * */
-    struct lq_array unbound;  /* const struct lq_queue *: of entries, and only
-                                 lack a binding */
+    /* const struct lq_queue *: get messages by bindings only, and lack one */
+    struct lq_array unbound;
     /* const struct lq_live_binding *: the API does not show its exact arguments
      */
     struct lq_array others;
-    struct lq_array groups; /* struct lq_group: those with a replaced queue */
+    struct lq_array
+        locks; /* const char *: `locked` of the replaced queues, once */
     /*
      * The late policies would change an old queue, so they are set once the old
      * queues are deleted: temporary queues meet the present policies too.
@@ -64,15 +52,16 @@ struct lq_migration {
     struct lq_diff extras; /* of lq_diff_unexpected() */
 };
 
-/* Whether an entry is managed, and one of those to migrate; true for NULL. */
-bool lq_migration_includes(const struct lq_migration_input *input,
-                           const struct lq_logical *logical);
-
 /*
  * First declares and binds what is missing, each dead-letter target before its
  * sources. Then replaces the queues that differ, as many together as max-queues
  * allows. A replaced queue keeps all its bindings. The steps do not
  * depend on message counts. LQ_OK or LQ_NOMEM.
+ *
+ * The queues of the steps have the type that they will get. A queue that is a
+ * group by itself has the role that the broker's routes give it. Only a delay
+ * queue that a TTL of the queue empties, before and after, gets LQ_ROLE_RETRY:
+ * it drains, and its temporary queue must have an x-message-ttl. No other may.
  */
 enum lq_status lq_migration_plan(const struct lq_migration_input *input,
                                  struct lq_arena *arena,

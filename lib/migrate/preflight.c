@@ -406,6 +406,7 @@ static void take_depth(struct lq_session *session, struct lq_backlog *backlog,
     struct lq_live_queue *const queue = backlog->queue;
 
     update_count(queue, depth->total.value);
+    queue->counted = depth->total.known;
     queue->consumers = depth->consumers;
     backlog->held = depth->held.value;
     if (backlog->is_deleted && depth->consumers > 0) {

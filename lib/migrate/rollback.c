@@ -87,34 +87,6 @@ static enum lq_status lock_again(struct lq_session *session, const char *queue,
                : status;
 }
 
-static enum lq_status lock_groups(const struct lq_migration *migration,
-                                  struct lq_session *session,
-                                  const char *holder)
-{
-    const struct lq_group *const groups = migration->groups.items;
-    bool orphaned = false;
-    enum lq_status status = LQ_OK;
-
-    for (size_t i = 0; i < migration->groups.count && status == LQ_OK; ++i) {
-        status = lock_again(session, groups[i].locked, holder, &orphaned);
-    }
-    return status;
-}
-
-/* The set of the groups of the failed run: no others are touched. */
-static struct lq_map choose_groups(const struct lq_migration *migration,
-                                   struct lq_arena *arena)
-{
-    struct lq_group *const groups = migration->groups.items;
-    struct lq_map chosen;
-
-    lq_map_init(&chosen, arena);
-    for (size_t i = 0; i < migration->groups.count; ++i) {
-        (void)lq_map_keep(&chosen, groups[i].name, &groups[i]);
-    }
-    return chosen;
-}
-
 /*
  * Updates a replaced queue over AMQP alone. That shows no bindings, so all are
  * taken to be the temporary queue's: binding and unbinding can be repeated.
@@ -164,6 +136,19 @@ static enum lq_status plan_without_api(const struct lq_migration *migration,
     return status;
 }
 
+/* Whether the way back finds that a queue was not deleted. */
+static bool is_old(const struct lq_migration *back, const char *queue)
+{
+    struct lq_replaced *const *const items = back->replaced.items;
+
+    for (size_t i = 0; i < back->replaced.count; ++i) {
+        if (lq_str_equal(items[i]->planned[LQ_ORIGINAL]->name, queue)) {
+            return items[i]->reverted;
+        }
+    }
+    return true;
+}
+
 /* Makes sure that no member of the deleted queue is left in its replacement. */
 static enum lq_status verify(struct lq_session *session,
                              const struct lq_migration *back,
@@ -178,13 +163,10 @@ static enum lq_status verify(struct lq_session *session,
                                            .wait_millis =
                                                LQ_MEMBERS_WAIT_MILLIS,
                                            .repairs = true};
-    struct lq_replaced *const *const items = back->replaced.items;
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < back->replaced.count; ++i) {
-        if (items[i]->planned[LQ_ORIGINAL] == queue && items[i]->reverted) {
-            return LQ_OK; /* it was not deleted */
-        }
+    if (is_old(back, queue->name)) {
+        return LQ_OK;
     }
     status = lq_members_require(session, &check);
     return status == LQ_OK ? lq_leader_renew(session, &queue, 1) : status;
@@ -203,19 +185,6 @@ static void leave_out(const char *queue, struct lq_steps *steps)
         }
     }
     steps->items.count = kept;
-}
-
-/* Whether the way back finds that a queue was not deleted. */
-static bool is_old(const struct lq_migration *back, const char *queue)
-{
-    struct lq_replaced *const *const items = back->replaced.items;
-
-    for (size_t i = 0; i < back->replaced.count; ++i) {
-        if (lq_str_equal(items[i]->planned[LQ_ORIGINAL]->name, queue)) {
-            return items[i]->reverted;
-        }
-    }
-    return true;
 }
 
 /* Whether the failed run has a step of a kind from `first` up to `end`. */
@@ -321,17 +290,14 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
                                       bool *unchecked)
 {
     struct lq_arena *const arena = session->diags->arena;
-    const struct lq_map chosen = choose_groups(rollback->migration, arena);
-    const struct lq_migration_input input = {.plan = rollback->migration->plan,
-                                             .chosen = &chosen,
+    const struct lq_migration_input input = {.plan = &rollback->migration->plan,
                                              .live = &session->live,
                                              .rollback = true};
     struct lq_migration back;
     enum lq_status verified = LQ_OK;
     struct lq_execution execution = {
         .session = session, .steps = &back.steps, .rollback = true};
-    enum lq_status status =
-        arena->failed ? LQ_NOMEM : lq_private_copy_reconsider(session);
+    enum lq_status status = lq_private_copy_reconsider(session);
 
     if (status == LQ_OK) {
         status = session->surveyed ? lq_migration_plan(&input, arena, &back)
@@ -431,10 +397,16 @@ static enum lq_status lock_and_restore(struct attempts *attempts,
         rollback->lock_holder
             ? lq_format(arena, "%s (rollback)", rollback->lock_holder)
             : NULL;
+    const char *const *const locks = rollback->migration->locks.items;
+    bool orphaned = false;
     enum lq_status status = LQ_OK;
 
     session->control->identified = true; /* survey_again() checks that */
-    status = holder ? lock_groups(rollback->migration, session, holder) : LQ_OK;
+    for (size_t i = 0;
+         holder && i < rollback->migration->locks.count && status == LQ_OK;
+         ++i) {
+        status = lock_again(session, locks[i], holder, &orphaned);
+    }
     if (status == LQ_OK && session->surveyed) {
         status = survey_again(attempts, session, holder);
     }

@@ -112,9 +112,8 @@ const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
     if (!queue || !arguments) {
         return NULL;
     }
-    count = LQ_FROM_ENTRY(planned)
-                ? entry_arguments(&after, arguments)
-                : defined_arguments(&after, route, arguments);
+    count = planned->logical ? entry_arguments(&after, arguments)
+                             : defined_arguments(&after, route, arguments);
     if (quorum) {
         arguments[count++] = number("x-delivery-limit", DELIVERY_LIMIT);
     }
@@ -123,13 +122,11 @@ const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
          lq_limits_of(&before).at_least_once)) {
         arguments[count++] = text("x-dead-letter-strategy", "at-least-once");
     }
-    *queue = (struct lq_queue){
-        .name = lq_name_join(arena, planned->name, LQ_TEMPORARY_SUFFIX),
-        .role = planned->role,
-        .durable = true,
-        .arguments = arguments,
-        .argument_count = count,
-        .logical = planned->logical,
-        .place = planned->place};
+    *queue = *planned;
+    queue->name = lq_name_join(arena, planned->name, LQ_TEMPORARY_SUFFIX);
+    queue->durable = true;
+    queue->auto_delete = false;
+    queue->arguments = arguments;
+    queue->argument_count = count;
     return queue;
 }

@@ -9,6 +9,9 @@
 
 #define NAME_MAX_BYTES 255
 
+/* An old queue that is kept for longer without consumers outlasts most runs. */
+#define RISKY_EXPIRES_MILLIS 900000
+
 /* A policy of the file that changes the old queue is set after its deletion. */
 #define EVERYWHERE ", on the broker and in the file"
 
@@ -24,34 +27,30 @@ struct replacement {
     const struct lq_queue *planned;
     const char *temporary_name;
     struct lq_queue_facts before;
+    struct lq_queue_facts unreplaced; /* the old queue under the new policies */
     struct lq_queue_facts after;
     struct lq_queue_facts temporary; /* its policies, without its arguments */
     struct lq_queue_facts early;     /* the same when it is declared */
     struct lq_array obstacles;
 };
 
-static const char *shown(const struct replacement *it, const char *text)
+static void add_obstacle(struct replacement *it, enum lq_obstacle_kind kind,
+                         bool refuses, const char *reason, const char *advice)
 {
-    return lq_printable(it->arena, text, strlen(text));
+    lq_array_add(&it->obstacles,
+                 &(struct lq_obstacle){.kind = kind,
+                                       .refuses = refuses,
+                                       .deletes = kind <= LQ_OBSTACLE_TYPE ||
+                                                  advice == empty_and_apply,
+                                       .reason = lq_shown(it->arena, reason),
+                                       .advice = lq_shown(it->arena, advice)},
+                 it->arena);
 }
 
-/* Of an entry's queue, only what keeps it from being read is refused. */
-static void add(struct replacement *it, enum lq_obstacle_kind kind,
-                const char *reason, const char *advice)
+static void refuse(struct replacement *it, enum lq_obstacle_kind kind,
+                   const char *reason, const char *advice)
 {
-    struct lq_obstacle *const place = lq_array_push(&it->obstacles, it->arena);
-
-    if (place) {
-        *place = (struct lq_obstacle){
-            .kind = kind,
-            .refuses = kind <= LQ_OBSTACLE_TYPE ||
-                       kind == LQ_OBSTACLE_FIXED_BINDING ||
-                       kind == LQ_OBSTACLE_IGNORED_POLICY ||
-                       !LQ_FROM_ENTRY(it->planned),
-            .deletes = kind <= LQ_OBSTACLE_TYPE || advice == empty_and_apply,
-            .reason = reason,
-            .advice = advice};
-    }
+    add_obstacle(it, kind, true, reason, advice);
 }
 
 static bool is_movable_type(const char *type)
@@ -66,32 +65,29 @@ static bool check_kind(struct replacement *it)
     const char *const type = lq_queue_type_name(it->planned);
 
     if (it->live->exclusive == LQ_LIVE_YES) {
-        add(it, LQ_OBSTACLE_EXCLUSIVE,
-            "is exclusive, so only its owner can use it",
-            "it is deleted when the owner disconnects");
+        refuse(it, LQ_OBSTACLE_EXCLUSIVE,
+               "is exclusive, so only its owner can use it",
+               "it is deleted when the owner disconnects");
     } else if (it->live->auto_delete == LQ_LIVE_YES) {
-        add(it, LQ_OBSTACLE_AUTO_DELETE,
+        refuse(
+            it, LQ_OBSTACLE_AUTO_DELETE,
             "is auto-delete, so reading it deletes it",
             "stop its publishers, let its consumers empty it, and stop them");
     } else if (!is_movable_type(it->live->type)) {
-        add(it, LQ_OBSTACLE_TYPE,
-            lq_format(it->arena,
-                      "is of type '%s', which reading does not empty",
-                      shown(it, it->live->type)),
-            "delete it once nobody needs it");
+        refuse(it, LQ_OBSTACLE_TYPE,
+               lq_format(it->arena,
+                         "is of type '%s', which reading does not empty",
+                         it->live->type),
+               "delete it once nobody needs it");
     } else if (!is_movable_type(type)) {
-        add(it, LQ_OBSTACLE_TYPE,
-            lq_format(it->arena,
-                      "would be of type '%s', which reading does not empty",
-                      shown(it, type)),
-            empty_and_apply);
-    } else if (it->planned->auto_delete && !LQ_FROM_ENTRY(it->planned)) {
-        add(it, LQ_OBSTACLE_AUTO_DELETE,
-            "would be auto-delete, so its first consumer to leave would delete "
-            "the moved messages",
-            empty_and_apply);
+        refuse(it, LQ_OBSTACLE_TYPE,
+               lq_format(it->arena,
+                         "would be of type '%s', which reading does not empty",
+                         type),
+               empty_and_apply);
     } else if (strlen(it->temporary_name) > NAME_MAX_BYTES) {
-        add(it, LQ_OBSTACLE_NAME,
+        refuse(
+            it, LQ_OBSTACLE_NAME,
             "has a name that is too long for the suffix '" LQ_TEMPORARY_SUFFIX
             "' of its temporary queue",
             empty_and_apply);
@@ -106,7 +102,7 @@ static const char *policy_text(const struct replacement *it,
     return lq_format(it->arena, "%spolicy '%s'",
                      setting->source == LQ_SET_BY_OPERATOR_POLICY ? "operator "
                                                                   : "",
-                     shown(it, setting->policy->name));
+                     setting->policy->name);
 }
 
 static bool is_short(const struct lq_setting *setting)
@@ -114,31 +110,37 @@ static bool is_short(const struct lq_setting *setting)
     return setting->number >= 0 && setting->number < LQ_HARMLESS_MILLIS;
 }
 
-/* Publishing does not keep a queue from expiring. Whether it may expire. */
-static bool check_expires(struct replacement *it,
-                          const struct lq_queue_facts *facts)
+/* Publishing does not keep a queue from expiring. Whether that is refused. */
+static bool check_expires(struct replacement *it)
 {
-    const struct lq_setting expires = lq_setting_of(facts, "x-expires");
+    const struct lq_setting before = lq_setting_of(&it->before, "x-expires");
+    const struct lq_setting after = lq_setting_of(&it->after, "x-expires");
+    const bool is_risky =
+        is_short(&before) && before.number <= RISKY_EXPIRES_MILLIS;
+    const bool is_sooner = !is_risky && is_short(&after) &&
+                           (before.number < 0 || after.number < before.number);
+    const struct lq_setting *const expires = is_sooner ? &after : &before;
+    const bool refuses = is_risky || is_sooner;
     const char *advice = empty_and_apply;
 
-    if (!is_short(&expires)) {
+    if (!is_short(expires)) {
         return false;
     }
-    if (expires.policy) {
+    if (expires->policy) {
         advice = lq_format(it->arena, "raise expires in %s to %d" EVERYWHERE,
-                           policy_text(it, &expires), LQ_HARMLESS_MILLIS);
-    } else if (facts == &it->after) {
+                           policy_text(it, expires), LQ_HARMLESS_MILLIS);
+    } else if (is_sooner) {
         advice = "migrate without x-expires, and set expires by a policy "
                  "afterwards";
     }
-    add(it, LQ_OBSTACLE_EXPIRES,
-        lq_format(it->arena,
-                  "%s deleted with its messages after %lld ms without "
-                  "consumers",
-                  facts == &it->after ? "would be" : "is",
-                  (long long)expires.number),
-        advice);
-    return true;
+    add_obstacle(it, LQ_OBSTACLE_EXPIRES, refuses,
+                 lq_format(it->arena,
+                           "%s deleted with its messages after %lld ms without "
+                           "consumers",
+                           is_sooner ? "would be" : "is",
+                           (long long)expires->number),
+                 advice);
+    return refuses;
 }
 
 static void add_temporary_policy(struct replacement *it,
@@ -147,16 +149,17 @@ static void add_temporary_policy(struct replacement *it,
 {
     const struct lq_setting setting = lq_setting_of(facts, key);
 
-    add(it, LQ_OBSTACLE_TEMPORARY_POLICY,
+    refuse(
+        it, LQ_OBSTACLE_TEMPORARY_POLICY,
         lq_format(it->arena,
                   "needs a temporary queue '%s', for which %s would set %s = "
                   "%s",
-                  shown(it, it->temporary_name), policy_text(it, &setting), key,
-                  shown(it, setting.value->text)),
+                  it->temporary_name, policy_text(it, &setting), key,
+                  setting.value->text),
         lq_format(it->arena,
                   "exclude that queue with the pattern "
                   "'^(?!.*[.]%s$).*(?:%s)'" EVERYWHERE,
-                  &LQ_TEMPORARY_SUFFIX[1], shown(it, setting.policy->pattern)));
+                  &LQ_TEMPORARY_SUFFIX[1], setting.policy->pattern));
 }
 
 /* Whether the temporary queue has a lower limit than both of the others. */
@@ -215,22 +218,27 @@ static bool is_core_exchange(const char *type)
 static void check_source(struct replacement *it,
                          const struct lq_live_exchange *source)
 {
+    /* a delayed-message exchange routes as the type that this names */
+    const struct lq_live_argument *const delayed =
+        lq_live_argument(&source->arguments, "x-delayed-type");
+
     if (source->keeps_bindings) {
-        add(it, LQ_OBSTACLE_FIXED_BINDING,
+        refuse(
+            it, LQ_OBSTACLE_FIXED_BINDING,
             lq_format(it->arena,
                       "is bound to exchange '%s', which was imported without "
                       "auto_delete, so the broker fails to unbind from it",
-                      shown(it, source->name)),
+                      source->name),
             "stop its publishers, delete that exchange, and declare it again "
             "with all its bindings, which go with it, other teams' too");
-    } else if (!is_core_exchange(source->type)) {
-        add(it, LQ_OBSTACLE_PLUGIN_EXCHANGE,
-            lq_format(it->arena,
-                      "is bound to exchange '%s' of type '%s', which may "
-                      "route differently once a queue is bound anew",
-                      shown(it, source->name), shown(it, source->type)),
-            "stop the publishers of that exchange, unbind the queue, and "
-            "migrate with '" LQ_PUBLISHERS_STOPPED "'");
+    } else if (!is_core_exchange(delayed ? delayed->text : source->type)) {
+        refuse(it, LQ_OBSTACLE_PLUGIN_EXCHANGE,
+               lq_format(it->arena,
+                         "is bound to exchange '%s' of type '%s', which may "
+                         "route differently once a queue is bound anew",
+                         source->name, source->type),
+               "stop the publishers of that exchange, unbind the queue, and "
+               "migrate with '" LQ_PUBLISHERS_STOPPED "'");
     }
 }
 
@@ -266,8 +274,8 @@ static void check_federation(struct replacement *it)
 
     if (lq_str_equal_or_null(lq_live_text(it->live, "x-internal-purpose"),
                              "federation")) {
-        add(it, LQ_OBSTACLE_FEDERATION, "belongs to a federation link",
-            "change the upstream on the downstream broker instead");
+        refuse(it, LQ_OBSTACLE_FEDERATION, "belongs to a federation link",
+               "change the upstream on the downstream broker instead");
         return;
     }
     for (size_t i = 0; i < 3 * (sizeof(keys) / sizeof(*keys)); ++i) {
@@ -275,17 +283,17 @@ static void check_federation(struct replacement *it)
             lq_setting_of(all[i % 3], keys[i / 3]);
 
         if (setting.policy) {
-            add(it, LQ_OBSTACLE_FEDERATION,
-                lq_format(it->arena,
-                          "%s federated by %s, so reading it would take the "
-                          "upstream's messages",
-                          i % 3 ? "needs a temporary queue that would be"
-                                : "is",
-                          policy_text(it, &setting)),
-                lq_format(it->arena,
-                          "take %s out of that policy until the queue is "
-                          "migrated" EVERYWHERE,
-                          keys[i / 3]));
+            refuse(it, LQ_OBSTACLE_FEDERATION,
+                   lq_format(it->arena,
+                             "%s federated by %s, so reading it would take the "
+                             "upstream's messages",
+                             i % 3 ? "needs a temporary queue that would be"
+                                   : "is",
+                             policy_text(it, &setting)),
+                   lq_format(it->arena,
+                             "take %s out of that policy until the queue is "
+                             "migrated" EVERYWHERE,
+                             keys[i / 3]));
             return;
         }
     }
@@ -298,12 +306,13 @@ static void check_shovels(struct replacement *it)
 
     for (size_t i = 0; i < shovels->count; ++i) {
         if (lq_str_equal(items[i].queue, it->live->name)) {
-            add(it, LQ_OBSTACLE_SHOVEL,
+            refuse(
+                it, LQ_OBSTACLE_SHOVEL,
                 lq_format(it->arena,
                           "is the %s of shovel '%s' in vhost '%s', which would "
                           "%s",
                           items[i].is_source ? "source" : "destination",
-                          shown(it, items[i].name), shown(it, items[i].vhost),
+                          items[i].name, items[i].vhost,
                           items[i].is_source
                               ? "declare it again once it is deleted"
                               : "lose messages while it is deleted"),
@@ -312,19 +321,9 @@ static void check_shovels(struct replacement *it)
     }
 }
 
-static void note_source(struct lq_replace_query *query, const char *target,
-                        const char *source)
-{
-    if (!lq_str_equal(target, source) &&
-        !lq_map_get(&query->dead_letter_sources, target)) {
-        (void)lq_map_keep(&query->dead_letter_sources, target,
-                          lq_live_queue(query->live, source));
-    }
-}
-
 /* Without a dead-letter routing key, a message keeps that of its binding. */
 static void note_targets(struct lq_replace_query *query,
-                         const struct lq_live_queue *queue)
+                         struct lq_live_queue *queue)
 {
     const struct lq_queue_facts facts =
         lq_facts_of_live(queue, query->before, query->arena);
@@ -336,13 +335,16 @@ static void note_targets(struct lq_replace_query *query,
         lq_limits_of(&facts).at_least_once) {
         return;
     }
-    if (key) {
-        note_source(query, key, queue->name);
+    if (key && !lq_str_equal(key, queue->name)) {
+        (void)lq_map_keep(&query->dead_letter_sources, key, queue);
     }
     for (const struct lq_live_binding *at =
              key ? NULL : lq_live_bindings_to(query->live, queue->name);
          at; at = at->next) {
-        note_source(query, at->routing_key, queue->name);
+        if (!lq_str_equal(at->routing_key, queue->name)) {
+            (void)lq_map_keep(&query->dead_letter_sources, at->routing_key,
+                              queue);
+        }
     }
 }
 
@@ -350,13 +352,27 @@ static void note_targets(struct lq_replace_query *query,
 static const struct lq_live_queue *
 dead_letter_source(struct lq_replace_query *query, const char *target)
 {
+    struct lq_live_queue *const *const queues = query->live->queues.items;
+
     if (!query->dead_letter_sources.arena) {
         lq_map_init(&query->dead_letter_sources, query->arena);
         for (size_t i = 0; i < query->live->queues.count; ++i) {
-            note_targets(query, lq_live_queue_at(query->live, i));
+            note_targets(query, queues[i]);
         }
     }
     return lq_map_get(&query->dead_letter_sources, target);
+}
+
+/*
+ * Whether the broker has the dead-letter queue of the queue's group. The group
+ * was then declared as a whole, and a binding that it lacks was lost.
+ */
+static bool is_group_declared(const struct replacement *it)
+{
+    const struct lq_queue *const queue = it->planned;
+
+    return !lq_str_equal(queue->group, queue->locked) &&
+           lq_live_queue(it->query->live, queue->locked);
 }
 
 /* The default exchange cannot be redirected to the temporary queue. */
@@ -366,15 +382,17 @@ static void check_by_name(struct replacement *it, bool bound)
         dead_letter_source(it->query, it->live->name);
 
     if (source) {
-        add(it, LQ_OBSTACLE_BY_NAME,
+        refuse(
+            it, LQ_OBSTACLE_BY_NAME,
             lq_format(it->arena,
                       "gets the dead letters of queue '%s' by name, which "
                       "cannot be redirected",
-                      shown(it, source->name)),
+                      source->name),
             "stop the publishers and consumers of the queues that dead-letter "
             "to it, and add '" LQ_PUBLISHERS_STOPPED "'");
-    } else if (!bound) {
-        add(it, LQ_OBSTACLE_BY_NAME,
+    } else if (!bound && !is_group_declared(it)) {
+        refuse(
+            it, LQ_OBSTACLE_BY_NAME,
             "has no binding, so it gets its messages by name, which cannot be "
             "redirected",
             "stop its publishers, and add '" LQ_PUBLISHERS_STOPPED "'");
@@ -385,11 +403,9 @@ static void check_by_name(struct replacement *it, bool bound)
 static void check_ignored_policy(struct replacement *it)
 {
     static const char key[] = "dead-letter-exchange";
-    const struct lq_queue_facts unreplaced =
-        lq_facts_of_live(it->live, it->query->after, it->arena);
     const struct lq_setting route =
         lq_setting_of(&it->before, "x-dead-letter-exchange");
-    const struct lq_live_policy *policy = unreplaced.in_force.policy.policy;
+    const struct lq_live_policy *policy = it->unreplaced.in_force.policy.policy;
     const char *const type =
         it->after.target == LQ_TARGET_QUORUM ? "quorum" : "classic";
     const char *keys = NULL;
@@ -406,53 +422,15 @@ static void check_ignored_policy(struct replacement *it)
     }
     keys = lq_unsupported_keys(policy, it->after.target, it->after.broker,
                                it->arena);
-    add(it, LQ_OBSTACLE_IGNORED_POLICY,
-        lq_format(it->arena,
-                  "would lose its dead letters, because a %s queue ignores "
-                  "policy '%s', which has its dead-letter exchange",
-                  type, shown(it, policy->name)),
-        lq_format(it->arena, "%s, or give the queue that route as arguments",
-                  *keys
-                      ? lq_format(it->arena, "take %s out of that policy", keys)
-                      : "set apply-to of that policy to 'queues'"));
-}
-
-static void check_all(struct replacement *it)
-{
-    const bool bound = check_bindings(it, it->live->name) +
-                           check_bindings(it, it->temporary_name) >
-                       0;
-    bool expires = check_expires(it, &it->before);
-    size_t found = 0;
-
-    check_federation(it);
-    check_shovels(it);
-    check_ignored_policy(it);
-    /* an entry has a binding, and stricter rules for policies of its own */
-    if (LQ_FROM_ENTRY(it->planned)) {
-        return;
-    }
-    expires = expires || check_expires(it, &it->after);
-    found = it->obstacles.count;
-    check_temporary(it, &it->early, expires);
-    if (it->obstacles.count == found) {
-        check_temporary(it, &it->temporary, expires);
-    }
-    if (!it->query->publishers_stopped) {
-        check_by_name(it, bound);
-    }
-}
-
-/* The policies of a migration wait if they would change an old queue. */
-static bool policies_wait(const struct replacement *it)
-{
-    const struct lq_live_policy *const now = it->before.in_force.policy.policy;
-    const struct lq_live_policy *const then =
-        lq_facts_of_live(it->live, it->query->after, it->arena)
-            .in_force.policy.policy;
-
-    return it->query->policies_wait ||
-           (now && then ? !lq_policy_is_same(now, then) : now != then);
+    refuse(it, LQ_OBSTACLE_IGNORED_POLICY,
+           lq_format(it->arena,
+                     "would lose its dead letters, because a %s queue ignores "
+                     "policy '%s', which has its dead-letter exchange",
+                     type, policy->name),
+           lq_format(
+               it->arena, "%s, or give the queue that route as arguments",
+               *keys ? lq_format(it->arena, "take %s out of that policy", keys)
+                     : "set apply-to of that policy to 'queues'"));
 }
 
 struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
@@ -466,18 +444,45 @@ struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
                              .planned = planned,
                              .temporary_name = lq_name_join(
                                  arena, planned->name, LQ_TEMPORARY_SUFFIX)};
+    bool bound = false;
+    bool expires = false;
+    size_t found = 0;
 
     lq_array_init(&it.obstacles, sizeof(struct lq_obstacle));
-    if (it.live && check_kind(&it)) {
-        temporary.name = it.temporary_name;
-        it.before = lq_facts_of_live(it.live, query->before, arena);
-        it.after = lq_facts_of_planned(planned, query->after, arena);
-        it.temporary = lq_facts_of_planned(&temporary, query->after, arena);
-        it.early = policies_wait(&it)
-                       ? lq_facts_of_planned(&temporary, query->before, arena)
-                       : it.temporary;
-        it.temporary.planned = it.early.planned = NULL;
-        check_all(&it);
+    if (!it.live || !check_kind(&it)) {
+        return it.obstacles;
+    }
+    temporary.name = it.temporary_name;
+    it.before = lq_facts_of_live(it.live, query->before, arena);
+    it.unreplaced = lq_facts_of_live(it.live, query->after, arena);
+    it.after = lq_facts_of_planned(planned, query->after, arena);
+    it.temporary = lq_facts_of_planned(&temporary, query->after, arena);
+    it.early =
+        query->policies_wait || lq_policy_changes(&it.before, &it.unreplaced)
+            ? lq_facts_of_planned(&temporary, query->before, arena)
+            : it.temporary;
+    it.temporary.planned = it.early.planned = NULL;
+
+    if (planned->auto_delete && (it.live->messages > 0 || !it.live->counted)) {
+        refuse(
+            &it, LQ_OBSTACLE_AUTO_DELETE,
+            "would be auto-delete, so its first consumer to leave would delete "
+            "the moved messages",
+            empty_and_apply);
+    }
+    bound = check_bindings(&it, planned->name);
+    bound |= check_bindings(&it, it.temporary_name);
+    expires = check_expires(&it);
+    check_federation(&it);
+    check_shovels(&it);
+    check_ignored_policy(&it);
+    found = it.obstacles.count;
+    check_temporary(&it, &it.early, expires);
+    if (it.obstacles.count == found) {
+        check_temporary(&it, &it.temporary, expires);
+    }
+    if (!query->publishers_stopped) {
+        check_by_name(&it, bound);
     }
     return it.obstacles;
 }

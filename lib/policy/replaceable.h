@@ -1,6 +1,6 @@
 /*
  * Whether a queue can be replaced by one with another declaration, keeping its
- * messages. Does no I/O, and looks at no count of messages or consumers.
+ * messages. Does no I/O.
  */
 #ifndef LQ_POLICY_REPLACEABLE_H
 #define LQ_POLICY_REPLACEABLE_H
@@ -28,7 +28,7 @@ enum lq_obstacle_kind {
 /* The texts are printable, and read "queue 'NAME' REASON: ADVICE". */
 struct lq_obstacle {
     enum lq_obstacle_kind kind;
-    bool refuses; /* false: only a warning, as most are for an entry's queue */
+    bool refuses; /* false: only a warning */
     bool deletes; /* the advice ends in the deletion of the queue */
     const char *reason;
     const char *advice; /* the way that does work */

@@ -80,7 +80,7 @@ shovel feed outbox shovelled
 api POST "bindings/$vhost/e/out/q/outbox" '{"routing_key": "theirs"}'
 api POST "bindings/$vhost/e/amq.topic/q/log" '{"routing_key": "audit"}'
 moved=(brief hashed federated shovelled named parked temporary capped)
-fill 5 "${moved[@]}"
+fill 5 "${moved[@]}" passing
 change='(.queues[] | select(.name != "outbox" and .name != "fails").arguments)
     += {"x-max-length-bytes": 100000} | .exchanges[2].type = "fanout"
     | (.queues[] | select(.name == "passing")).auto_delete = true'

@@ -240,7 +240,9 @@ def refuses_a_type_whose_policy_deletes_messages(test, key):
     # Classic queues ignore a policy that has a key of quorum queues.
     test.set_policy("v2$", {key: 600000, "dead-letter-strategy": "at-most-once"})
     result = test.run(entry(queue_type="quorum"), "migrate", status=4)
-    assert f"{key} = 600000 for queue 'jobs.dlq.v2'" in result.stderr, result
+    reason = {"message-ttl": "message-ttl = 600000 for queue 'jobs.dlq.v2'",
+              "expires": "'jobs.dlq.v2' would be deleted with its messages after 600000 ms"}[key]
+    assert reason in result.stderr, result
 
 
 def refuses_a_user_who_cannot_publish(test):

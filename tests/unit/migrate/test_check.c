@@ -33,6 +33,7 @@ static void open_scene(struct scene *scene, struct fixture *fixture)
         scene->world.queues[i].messages = 3;
     }
     world_show(&scene->world, &scene->live);
+    add_policy(&scene->live, "reads q.dlq.v2", -1, "delivery-limit=100");
 }
 
 static enum lq_status check(struct scene *scene)
@@ -81,6 +82,29 @@ static void lets_a_migration_begin(void **state)
     open_scene(&scene, *state);
     assert_int_equal(check(&scene), LQ_OK);
     assert_reported(*state, NULL, 0);
+}
+
+static void warns_of_the_default_delivery_limit(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state);
+    scene.live.policies.count = 0;
+    assert_int_equal(check(&scene), LQ_OK);
+    assert_one_reported(*state,
+                        "lilyq.ini:1: warning: queue 'q.dlq.v2' will delete a "
+                        "message after 20 failed deliveries, as quorum queues "
+                        "do by default: give it a dead-letter exchange or a "
+                        "delivery-limit, as '--policies' does for entries");
+}
+
+static void refuses_a_federated_queue(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state);
+    add_policy(&scene.live, "link ^q", 0, "federation-upstream-set=all");
+    assert_int_equal(check(&scene), LQ_REFUSED);
 }
 
 static void refuses_to_replace_an_exchange(void **state)
@@ -160,11 +184,13 @@ static void refuses_a_policy_that_bites_a_stand_in(void **state)
     add_policy(&scene.live, "short migrate", 0, "message-ttl=500");
     scene.entries[1].retry_attempts = 0;
     assert_int_equal(check(&scene), LQ_REFUSED);
-    assert_int_equal(scene.fixture->diags.items.count, 2);
+    assert_int_equal(scene.fixture->diags.error_count, 2);
     assert_string_equal(
         lq_diags_at(&scene.fixture->diags, 0)->text,
-        "policy 'short' would set message-ttl = 500 for temporary queue "
-        "'q.dlq.v2.lilyq-migrate': exclude that queue from the pattern");
+        "queue 'q.dlq.v2' needs a temporary queue 'q.dlq.v2.lilyq-migrate', "
+        "for which policy 'short' would set message-ttl = 500: exclude that "
+        "queue with the pattern '^(?!.*[.]lilyq-migrate$).*(?:migrate)', on "
+        "the broker and in the file");
 }
 
 static void accepts_a_bound_that_is_high_enough(void **state)
@@ -175,9 +201,10 @@ static void accepts_a_bound_that_is_high_enough(void **state)
     add_policy(&scene.live, "a migrate", 0, "max-length=4");
     assert_int_equal(check(&scene), LQ_OK);
     add_policy(&scene.live, "b q.lilyq-migrate", 1, "max-length=3");
-    assert_refused(&scene,
-                   "policy 'b' would set max-length = 3 for temporary queue "
-                   "'q.lilyq-migrate': exclude that queue from the pattern");
+    assert_refused(
+        &scene,
+        "lilyq.ini:1: policy 'b' would set max-length = 3 for temporary queue "
+        "'q.lilyq-migrate': exclude that queue from the pattern");
     add_policy(&scene.live, "c q.lilyq-migrate", 2, "max-length-bytes=90");
     assert_int_equal(check(&scene), LQ_OK);
     lq_live_queue(&scene.live, "q")->bytes = 90;
@@ -284,6 +311,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(lets_a_migration_begin),
+        TEST(warns_of_the_default_delivery_limit),
+        TEST(refuses_a_federated_queue),
         TEST(refuses_to_replace_an_exchange),
         TEST(refuses_quorum_buckets_on_a_broker_without_their_ttl),
         TEST(refuses_queues_that_cannot_be_emptied),

@@ -40,7 +40,9 @@ static void define_queue(struct scene *scene, size_t index, const char *text)
                           .durable = true,
                           .arguments = lq_planned_table_of(&table, arena),
                           .argument_count = table.count,
-                          .place = &place};
+                          .place = &place,
+                          .group = bindings[index].destination,
+                          .locked = bindings[index].destination};
 }
 
 /* The broker has queues with these arguments, and 10 messages in "jobs". */

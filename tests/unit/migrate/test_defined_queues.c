@@ -17,7 +17,8 @@
 #define QUEUE(text, list)                                                      \
     {                                                                          \
         .name = (text), .durable = true, .arguments = (list),                  \
-        .argument_count = COUNT(list), .place = &place                         \
+        .argument_count = COUNT(list), .place = &place, .group = (text),       \
+        .locked = (text)                                                       \
     }
 #define BINDING(from, key, to)                                                 \
     .source = (from), .routing_key = (key), .destination = (to), .place = &place
@@ -96,12 +97,13 @@ static void show(struct scene *scene)
 static size_t derive(struct scene *scene, bool rollback)
 {
     struct lq_arena *const arena = scene->world.arena;
+    const struct lq_topology replaced = scene->migration.plan;
     struct lq_steps late;
     struct lq_matcher matcher;
     struct lq_live future;
     struct lq_policies policies;
     const struct lq_migration_input input = {
-        .plan = rollback ? scene->migration.plan : &scene->plan,
+        .plan = rollback ? &replaced : &scene->plan,
         .live = &scene->live,
         .policies = rollback ? NULL : &policies,
         .late_policies = &late,
@@ -185,13 +187,13 @@ static void keeps_all_bindings_wherever_it_is_stopped(void **state)
 static void locks_a_queue_by_its_own_name(void **state)
 {
     struct scene scene = scene_of(*state, old_jobs, new_jobs, 1);
-    const struct lq_group *groups = NULL;
+    const char *const *locks = NULL;
 
     scene.plan.binding_count = scene.world.binding_count = 0;
     assert_int_equal(derive(&scene, false), 8);
-    groups = scene.migration.groups.items;
-    assert_int_equal(scene.migration.groups.count, 1);
-    assert_string_equal(groups->locked, "jobs");
+    locks = scene.migration.locks.items;
+    assert_int_equal(scene.migration.locks.count, 1);
+    assert_string_equal(*locks, "jobs");
 }
 
 static void names_the_default_type_only_of_a_replaced_queue(void **state)

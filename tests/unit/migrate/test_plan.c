@@ -579,25 +579,6 @@ static void leaves_bindings_of_queues_that_stay_alone(void **state)
     assert_int_equal(scene.migration.others.count, 0);
 }
 
-static void leaves_alone_what_is_not_chosen(void **state)
-{
-    const struct lq_map none = {.count = 0};
-    struct scene scene;
-
-    open_scene(&scene, *state);
-    scene.before.retry_attempts = 0;
-    scene.before.main_max_messages = 7;
-    build(&scene);
-    world_show(&scene.world, &scene.live);
-    assert_int_equal(
-        lq_migration_plan(&(struct lq_migration_input){.plan = scene.plan,
-                                                       .chosen = &none,
-                                                       .live = &scene.live},
-                          &scene.fixture->arena, &scene.migration),
-        LQ_OK);
-    assert_int_equal(scene.migration.steps.items.count, 0);
-}
-
 static void survives_any_failed_allocation(void **state)
 {
     struct fixture *const fixture = *state;
@@ -641,7 +622,6 @@ int main(void)
         TEST(keeps_the_bindings_of_others),
         TEST(does_without_the_ways_of_a_move_that_was_killed),
         TEST(leaves_bindings_of_queues_that_stay_alone),
-        TEST(leaves_alone_what_is_not_chosen),
         TEST(survives_any_failed_allocation),
     };
 

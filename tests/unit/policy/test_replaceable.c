@@ -39,7 +39,8 @@ static void open_scene(struct scene *scene, struct fixture *fixture,
 {
     static const struct lq_place place = {.file = "definitions.json"};
 
-    *scene = (struct scene){.planned = {.name = "q", .place = &place}};
+    *scene = (struct scene){
+        .planned = {.name = "q", .place = &place, .group = "q", .locked = "q"}};
     lq_live_init(&scene->live, "v", &fixture->arena);
     scene->live.parts = ~0U;
     scene->live.version = "3.13.7";
@@ -111,18 +112,21 @@ static void refuses_what_reading_does_not_empty(void **state)
     scene.queue->auto_delete = LQ_LIVE_YES;
     assert_true(only(&scene, LQ_OBSTACLE_AUTO_DELETE)->refuses);
     scene.queue->exclusive = LQ_LIVE_YES;
-    scene.planned.place = NULL;
     assert_true(only(&scene, LQ_OBSTACLE_EXCLUSIVE)->refuses);
 }
 
-static void lets_only_an_entry_become_auto_delete(void **state)
+static void lets_only_an_empty_queue_become_auto_delete(void **state)
 {
     struct scene scene;
 
     open_scene(&scene, *state, "");
     scene.planned.auto_delete = true;
     assert_true(only(&scene, LQ_OBSTACLE_AUTO_DELETE)->refuses);
-    scene.planned.place = NULL;
+    scene.queue->counted = true;
+    assert_int_equal(obstacles(&scene).count, 0);
+    scene.queue->messages = 1;
+    assert_true(only(&scene, LQ_OBSTACLE_AUTO_DELETE)->refuses);
+    scene.planned.auto_delete = false;
     assert_int_equal(obstacles(&scene).count, 0);
 }
 
@@ -148,6 +152,11 @@ static void refuses_a_short_expiry_from_any_source(void **state)
 
     open_scene(&scene, *state, "x-expires=3599999");
     assert_non_null(strstr(only(&scene, LQ_OBSTACLE_EXPIRES)->advice, "apply"));
+    assert_false(only(&scene, LQ_OBSTACLE_EXPIRES)->refuses);
+    plan_arguments(&scene, "x-expires=3599998");
+    assert_true(only(&scene, LQ_OBSTACLE_EXPIRES)->refuses);
+    open_scene(&scene, *state, "x-expires=900000");
+    assert_true(only(&scene, LQ_OBSTACLE_EXPIRES)->refuses);
     open_scene(&scene, *state, "");
     plan_arguments(&scene, "x-expires=60000");
     assert_non_null(
@@ -183,11 +192,12 @@ static void refuses_plugin_exchanges_and_federation(void **state)
     open_scene(&scene, *state, "");
     mirrored_exchange(&scene.live, 0)->type = "x-consistent-hash";
     assert_true(only(&scene, LQ_OBSTACLE_PLUGIN_EXCHANGE)->refuses);
-    mirrored_exchange(&scene.live, 0)->type = "headers";
+    mirrored_exchange(&scene.live, 0)->type = "x-delayed-message";
+    mirrored_exchange(&scene.live, 0)->arguments =
+        definition_of(scene.live.arena, "x-delayed-type=topic");
+    assert_int_equal(obstacles(&scene).count, 0);
     add_policy(&scene.live, "f ^q", 0, "federation-upstream-set=all");
     assert_true(only(&scene, LQ_OBSTACLE_FEDERATION)->refuses);
-    scene.planned.place = NULL;
-    assert_false(only(&scene, LQ_OBSTACLE_FEDERATION)->refuses);
 }
 
 static void
@@ -241,6 +251,11 @@ static void needs_the_users_word_without_a_binding(void **state)
     scene.query.publishers_stopped = true;
     assert_int_equal(obstacles(&scene).count, 0);
     scene.query.publishers_stopped = false;
+    scene.planned.locked = "r.dlq";
+    assert_true(only(&scene, LQ_OBSTACLE_BY_NAME)->refuses);
+    (void)add_queue(&scene, "r.dlq", "");
+    assert_int_equal(obstacles(&scene).count, 0);
+    scene.planned.locked = scene.planned.group;
     (void)mirror_other_binding(&scene.live, "in", "k", "r.lilyq-migrate");
     assert_int_equal(obstacles(&scene).count, 0);
 }
@@ -266,7 +281,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(accepts_a_mirrored_queue_with_limits),
         TEST(refuses_what_reading_does_not_empty),
-        TEST(lets_only_an_entry_become_auto_delete),
+        TEST(lets_only_an_empty_queue_become_auto_delete),
         TEST(needs_room_for_the_suffix),
         TEST(refuses_a_short_expiry_from_any_source),
         TEST(refuses_policies_that_empty_the_temporary_queue),
