@@ -6,6 +6,8 @@
 #include "live/status.h"
 #include "json/value.h"
 
+#include <string.h>
+
 /* From so many queues on, counting them takes longer than a new connection. */
 #define MANY_QUEUES 500
 
@@ -378,6 +380,22 @@ enum lq_status lq_live_count(struct lq_management *management,
     try(&api, &figures);
     if (live->has_unlisted) {
         ask_for_unlisted(&api);
+    }
+    return api.status;
+}
+
+enum lq_status lq_live_check_path(const struct lq_client *client)
+{
+    struct lq_live live;
+    struct api api = {.management = client->management,
+                      .diags = client->diags,
+                      .vhost =
+                          lq_url_encode(client->diags->arena, client->vhost),
+                      .live = &live};
+
+    lq_live_init(&live, client->vhost, client->diags->arena);
+    if (strchr(client->vhost, '/')) {
+        ask(&api, &exchanges); /* no virtual host is without any */
     }
     return api.status;
 }

@@ -290,6 +290,15 @@ enum lq_status lq_live_close(struct lq_live_reader *reader)
         end_definitions(reader, document);
     } else if (reader->what < LQ_DOCUMENT_DEFINITIONS) {
         lq_check_type(&reader->intake.check, document, JSON_ARRAY);
+        if (reader->other) {
+            lq_check_fail(&reader->intake.check, NULL, NULL,
+                          lq_format(live->arena,
+                                    "is about vhost '%s', not '%s': a proxy "
+                                    "decodes %%2F in the path; with nginx, end "
+                                    "'proxy_pass' at the port, without a URI",
+                                    lq_shown(live->arena, reader->other),
+                                    lq_shown(live->arena, live->vhost)));
+        }
         end_list(reader, &parts[reader->what]);
     } else if (reader->what == LQ_DOCUMENT_SUMS) {
         if (!json_is_array(document)) {

@@ -51,7 +51,8 @@ struct lilyq_sink lq_live_sink(struct lq_live_reader *reader);
 /*
  * Adds what a document holds of the virtual host of `live`, and notes which
  * parts are seen. Fields that a broker may leave out are then unknown; any
- * other shape is an error with its path. Linear in the document. The texts of
+ * other shape is an error with its path. So is a list of the API with a row of
+ * another virtual host. Linear in the document. The texts of
  * `live` are in the arena of `diags`. LQ_OK, LQ_INVALID or LQ_NOMEM.
  */
 enum lq_status lq_live_close(struct lq_live_reader *reader) LQ_CHECK;

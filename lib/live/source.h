@@ -46,6 +46,12 @@ enum lq_status lq_live_count(struct lq_management *management,
                              struct lq_live *live) LQ_CHECK;
 
 /*
+ * Fails if a proxy lets another virtual host answer for the client's, for a
+ * caller that does not call lq_live_ask(), which notices that too.
+ */
+enum lq_status lq_live_check_path(const struct lq_client *client) LQ_CHECK;
+
+/*
  * Calls `read` as often as lq_persist() tries, each time past the management
  * URLs that are in a minority, and then lq_check_broker(). Returns as they do.
  */

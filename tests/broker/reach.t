@@ -30,6 +30,21 @@ for name in . ..; do
     has "$err" "named '.' or '..' cannot be addressed" "vhost '$name' is named as the cause"
 done
 
+run_peer relay.py "$BROKER_API_PORT" decoding
+decoding=(--url "$url" --management-url "http://127.0.0.1:$peer_port")
+run "$lilyq" diff "${decoding[@]}"
+exits 0 'a proxy that decodes %2F does no harm to a name without a slash'
+api PUT "vhosts/%2F$vhost" '{}'
+at_exit "api DELETE vhosts/%2F$vhost"
+for name in / "/$vhost"; do
+    for command in export diff 'apply --dry-run' 'dlq list --all-queues'; do
+        # shellcheck disable=SC2086 # several words
+        run "$lilyq" $command "${decoding[@]}" --vhost "$name"
+        is "$status|$out" '1|' "$command fails when another vhost answers for ${name/"$vhost"/NAME}"
+        has "$err" 'a proxy decodes %2F' 'and names the cause'
+    done
+done
+
 run_peer relay.py "$BROKER_API_PORT" unavailable
 proxied_api=http://127.0.0.1:$peer_port
 sed 's/main_max_messages = 1000/&0/' lilyq.ini >larger.ini

@@ -10,6 +10,7 @@ import base64
 import contextlib
 import os
 import queue
+import re
 import signal
 import socket
 import socketserver
@@ -117,6 +118,16 @@ class Foreign(Record):
     def forward(self, side, data):
         if side == SERVER:
             data = data.replace(b"RabbitMQ", b"SampleMQ").replace(b"Erlang", b"Sample")
+        super().forward(side, data)
+
+
+class Decoding(Link):
+    """decoding: decodes %2F in the path of a request and merges slashes, as nginx can."""
+
+    def forward(self, side, data):
+        if side == CLIENT:
+            data = re.sub(rb"^[A-Z]+ /[^ ?]*",
+                          lambda start: re.sub(rb"(/|%2F)+", b"/", start[0]), data)
         super().forward(side, data)
 
 
@@ -290,7 +301,7 @@ class HttpProxy(Link):
         super().run()
 
 
-MODES = {"record": Record, "foreign": Foreign, "unavailable": Unavailable, "delay": Delay,
+MODES = {"record": Record, "foreign": Foreign, "unavailable": Unavailable, "decoding": Decoding, "delay": Delay,
          "throttle": Throttle, "gate": Gate, "faults": Faults, "http-proxy": HttpProxy}
 
 

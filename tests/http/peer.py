@@ -18,7 +18,7 @@ import urllib.parse
 DEFINITIONS = b"""{"rabbit_version":"3.10.8","policies":[],"parameters":[],
 "queues":[{"name":"q","durable":true,"auto_delete":false,"arguments":{}}],
 "exchanges":[],"bindings":[]}"""
-EXCHANGES = b'[{"name":"x","vhost":"/","type":"direct","durable":true}]'
+EXCHANGES = b'[{"name":"x","type":"direct","durable":true}]'
 GOOD = {
     b"exchanges": EXCHANGES,
     b"definitions": DEFINITIONS,
