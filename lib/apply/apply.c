@@ -152,6 +152,17 @@ static enum lq_status check_request(struct apply_run *run, bool with_api)
     return status;
 }
 
+static bool any_outcome(const struct lq_outcome *outcomes, size_t count,
+                        enum lq_result result)
+{
+    for (size_t i = 0; i < count; ++i) {
+        if (outcomes[i].result == result) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Why a run failed, as far as the outcomes of a vhost tell. */
 static enum lilyq_cause cause_of(const struct vhost_apply *job,
                                  enum lq_status status)
@@ -163,9 +174,8 @@ static enum lilyq_cause cause_of(const struct vhost_apply *job,
         return LILYQ_CAUSE_CONFLICT;
     }
     if (client->amqp.broker.refused || lq_job_has(&job->topology, LQ_FAILED) ||
-        (report->policies &&
-         lq_any_outcome(report->policy_outcomes, report->policies->count,
-                        LQ_FAILED))) {
+        (report->policies && any_outcome(report->policy_outcomes,
+                                         report->policies->count, LQ_FAILED))) {
         return LILYQ_CAUSE_REFUSED;
     }
     if (job->policies.conflict || lq_job_has(&job->topology, LQ_CONFLICT)) {
@@ -206,9 +216,9 @@ static void end_vhost(struct apply_run *run, struct vhost_apply *job,
     /* a first deployment has no migration to look for */
     if (!client->management &&
         (status == LQ_OK || report->ending == LILYQ_ENDED_CONFLICT) &&
-        lq_any_outcome(report->exchanges,
-                       lq_v2_part(job->vhost->plan)->exchange_count,
-                       LQ_EXISTING)) {
+        any_outcome(report->exchanges,
+                    lq_v2_part(job->vhost->plan)->exchange_count,
+                    LQ_EXISTING)) {
         lq_probe_unfinished(lq_v2_part(job->vhost->plan),
                             job->topology.stages.broker, client->hooks,
                             run->diags);
@@ -409,11 +419,11 @@ static enum lq_status write_vhost(struct apply_run *run,
     }
     if (status == LQ_OK &&
         policies->order.early_count < policies->order.count) {
-        status = lq_job_declare_routes(&job->topology, &policies->order.routes);
+        status = lq_job_declare(&job->topology, &policies->order.routes);
         status = status == LQ_OK ? lq_policy_job_set_late(policies) : status;
     }
     if (status == LQ_OK) {
-        status = lq_job_declare(&job->topology);
+        status = lq_job_declare(&job->topology, NULL);
     }
     job->topology.stages.broker = &client->amqp.broker;
     end_vhost(run, job, status);

@@ -1,104 +1,10 @@
 #include "apply/job.h"
 
 #include "base/clock.h"
-#include "base/map.h"
 #include "broker/amqp/barrier.h"
 #include "compare/answer.h"
 
 #define NOT_FOUND 404
-
-static bool is_missing(const struct lq_outcome *outcome,
-                       enum lq_ownership ownership)
-{
-    return lq_is_managed(ownership) && outcome->result == LQ_NOT_DONE;
-}
-
-static bool is_exchange_missing(const struct lq_job *job, size_t index)
-{
-    return is_missing(&job->report->exchanges[index],
-                      job->plan->exchanges[index].ownership);
-}
-
-static bool is_queue_missing(const struct lq_job *job, size_t index)
-{
-    return is_missing(&job->report->queues[index],
-                      lq_queue_owner(&job->plan->queues[index]));
-}
-
-static bool is_binding_missing(const struct lq_job *job, size_t index)
-{
-    return is_missing(&job->report->bindings[index],
-                      lq_owner(job->plan->bindings[index].logical));
-}
-
-/* What is missing, or was before this run. */
-struct news {
-    struct lq_map exchanges;
-    struct lq_map queues;
-};
-
-static bool is_new(const struct lq_outcome *outcome)
-{
-    return outcome->result == LQ_CREATED || outcome->result == LQ_PENDING;
-}
-
-/* Adds a name to the map if what it names is new. */
-static enum lq_status note(struct lq_map *map, const char *name,
-                           struct lq_outcome *outcome)
-{
-    void *held = NULL;
-
-    return is_new(outcome) ? lq_map_add(map, name, outcome, &held) : LQ_OK;
-}
-
-static enum lq_status gather_news(const struct lq_job *job, struct news *news)
-{
-    const struct lq_topology *const plan = job->plan;
-    enum lq_status status = LQ_OK;
-
-    lq_map_init(&news->exchanges, job->stages.diags->arena);
-    lq_map_init(&news->queues, job->stages.diags->arena);
-    for (size_t i = 0; status == LQ_OK && i < plan->exchange_count; ++i) {
-        status = note(&news->exchanges, plan->exchanges[i].name,
-                      &job->report->exchanges[i]);
-    }
-    for (size_t i = 0; status == LQ_OK && i < plan->queue_count; ++i) {
-        status =
-            note(&news->queues, plan->queues[i].name, &job->report->queues[i]);
-    }
-    return status;
-}
-
-/* A binding is certainly new when one of its ends is. */
-static bool has_new_end(const struct news *news,
-                        const struct lq_binding *binding)
-{
-    return lq_map_get(&news->exchanges, binding->source) ||
-           lq_map_get(binding->to_exchange ? &news->exchanges : &news->queues,
-                      binding->destination);
-}
-
-/* A declaration, and what depends on its answer. */
-struct step {
-    struct lq_request request;
-    struct lq_outcome *outcome;
-    enum lq_result done; /* the outcome's result when the broker says ok */
-    struct lq_answer answer;
-};
-
-/* A stage of declarations; it has room for the largest. */
-struct steps {
-    struct step *items;
-    size_t count;
-};
-
-static void add(struct lq_job *job, struct steps *steps, struct step step)
-{
-    struct step *const added = &steps->items[steps->count++];
-
-    *added = step;
-    lq_stages_add(&job->stages, step.request, &added->answer);
-}
 
 bool lq_is_write(enum lq_result result)
 {
@@ -126,20 +32,52 @@ void lq_job_deny(struct lq_job *job, const struct lq_request *request,
     (void)lq_error(diags, NULL, "%s", text);
 }
 
-static void settle(struct lq_job *job, const struct step *step)
+/* The name of an exchange or queue; for a binding, that of its source. */
+static const char *name_of(const struct lq_request *request)
 {
-    switch (step->answer.kind) {
-    case LQ_UNSENT:
-        break;
-    case LQ_DONE:
-        step->outcome->result = step->done;
-        break;
-    case LQ_DENIED:
-        lq_job_deny(job, &step->request, &step->answer, step->outcome);
-        return;
-    case LQ_UNKNOWN:
-        step->outcome->result = LQ_UNCERTAIN;
-        break;
+    if (request->kind == LQ_BIND_QUEUE) {
+        return request->of.binding->source;
+    }
+    return request->kind == LQ_DECLARE_QUEUE ? request->of.queue->name
+                                             : request->of.exchange->name;
+}
+
+/* Whether an object of that kind is missing, and among `routes` if given. */
+static bool is_due(const struct lq_job_object *object,
+                   enum lq_request_kind kind,
+                   const struct lq_policy_routes *routes)
+{
+    return object->request.kind == kind && object->managed &&
+           object->outcome->result == LQ_NOT_DONE &&
+           (!routes || lq_map_get(kind == LQ_DECLARE_QUEUE ? &routes->queues
+                                                           : &routes->exchanges,
+                                  name_of(&object->request)));
+}
+
+/* AMQP shows no binding, but one is certainly new when one of its ends is. */
+static void find_unseen_bindings(const struct lq_job *job)
+{
+    struct lq_map exchanges; /* that are missing, or were before this run */
+    struct lq_map queues;
+
+    lq_map_init(&exchanges, job->stages.diags->arena);
+    lq_map_init(&queues, job->stages.diags->arena);
+    for (size_t i = 0; !job->options->live && i < job->count; ++i) {
+        struct lq_job_object *const at = &job->objects[i];
+
+        if (at->request.kind == LQ_BIND_QUEUE) {
+            const struct lq_binding *const binding = at->request.of.binding;
+
+            at->unseen =
+                !lq_map_get(&exchanges, binding->source) &&
+                !lq_map_get(binding->to_exchange ? &exchanges : &queues,
+                            binding->destination);
+        } else if (at->outcome->result == LQ_CREATED ||
+                   at->outcome->result == LQ_PENDING) {
+            (void)lq_map_keep(at->request.kind == LQ_DECLARE_QUEUE ? &queues
+                                                                   : &exchanges,
+                              name_of(&at->request), at);
+        }
     }
 }
 
@@ -164,206 +102,126 @@ static enum lq_status catch_up(struct lq_job *job,
     return status;
 }
 
-/* A binding of a queue that the broker has not found; NULL: none. */
-static const struct lq_binding *find_not_found(const struct steps *steps)
+/* What becomes of an object that the broker accepts. */
+static enum lq_result result_of(const struct lq_job *job,
+                                const struct lq_job_object *object)
 {
-    for (size_t i = 0; i < steps->count; ++i) {
-        const struct step *const step = &steps->items[i];
-
-        if (step->request.kind == LQ_BIND_QUEUE &&
-            !step->request.of.binding->to_exchange &&
-            step->answer.code == NOT_FOUND) {
-            return step->request.of.binding;
-        }
+    if (object->request.kind != LQ_BIND_QUEUE) {
+        return object->unseen ? LQ_DECLARED : LQ_CREATED;
     }
-    return NULL;
+    if (job->report->mode == LILYQ_NO_PREFLIGHT) {
+        return LQ_DECLARED;
+    }
+    return object->unseen ? LQ_ENSURED : LQ_CREATED;
 }
 
-/*
- * A classic queue that the broker has placed on another node is declared there,
- * and this node may learn of it after declare-ok.
- */
-static enum lq_status bind_again(struct lq_job *job, struct steps *steps,
-                                 const struct lq_binding *not_found)
+/* Sends the declarations that are due, unless the broker has accepted them. */
+static enum lq_status send(struct lq_job *job, enum lq_request_kind kind,
+                           const struct lq_policy_routes *routes)
 {
-    const enum lq_status status = catch_up(job, not_found);
+    for (size_t i = 0; i < job->count; ++i) {
+        struct lq_job_object *const at = &job->objects[i];
 
-    if (status != LQ_OK) {
-        return status;
-    }
-    for (size_t i = 0; i < steps->count; ++i) {
-        struct step *const step = &steps->items[i];
-
-        if (step->answer.kind != LQ_DONE) {
-            lq_stages_add(&job->stages, step->request, &step->answer);
-            --job->stages.finished;
+        if (is_due(at, kind, routes) && at->answer.kind != LQ_DONE) {
+            lq_stages_add(&job->stages, at->request, &at->answer);
         }
     }
     return lq_stages_run(&job->stages, true);
 }
 
-/* Runs the stage, and notes every outcome. */
-static enum lq_status run(struct lq_job *job, struct steps *steps)
+/* The first binding to a queue that is due, and has that reply code; or NULL.
+ */
+static const struct lq_binding *
+find_binding(const struct lq_job *job, const struct lq_policy_routes *routes,
+             int code)
 {
-    enum lq_status status = lq_stages_run(&job->stages, true);
-    const struct lq_binding *const not_found =
-        status == LQ_OK || status == LQ_REFUSED ? find_not_found(steps) : NULL;
+    for (size_t i = 0; i < job->count; ++i) {
+        const struct lq_job_object *const at = &job->objects[i];
 
-    if (not_found && !job->stages.stopped) {
-        status = bind_again(job, steps, not_found);
+        if (is_due(at, LQ_BIND_QUEUE, routes) && at->answer.code == code &&
+            !at->request.of.binding->to_exchange) {
+            return at->request.of.binding;
+        }
     }
-    for (size_t i = 0; i < steps->count; ++i) {
-        settle(job, &steps->items[i]);
+    return NULL;
+}
+
+/* Declares the objects of one kind, and notes every outcome. */
+static enum lq_status declare_all(struct lq_job *job, enum lq_request_kind kind,
+                                  const struct lq_policy_routes *routes)
+{
+    enum lq_status status = send(job, kind, routes);
+    const struct lq_binding *const not_found =
+        find_binding(job, routes, NOT_FOUND);
+
+    /* A classic queue that the broker has placed on another node is declared
+     * there, and this node may learn of it after declare-ok. */
+    if (not_found && !job->stages.stopped &&
+        (status == LQ_OK || status == LQ_REFUSED)) {
+        for (size_t i = 0; i < job->count; ++i) {
+            job->stages.finished -= is_due(&job->objects[i], kind, routes) &&
+                                    job->objects[i].answer.kind != LQ_DONE;
+        }
+        status = catch_up(job, not_found);
+        status = status == LQ_OK ? send(job, kind, routes) : status;
     }
-    steps->count = 0;
+    for (size_t i = 0; i < job->count; ++i) {
+        struct lq_job_object *const at = &job->objects[i];
+
+        if (!is_due(at, kind, routes) || at->answer.kind == LQ_UNSENT) {
+            continue;
+        }
+        if (at->answer.kind == LQ_DENIED) {
+            lq_job_deny(job, &at->request, &at->answer, at->outcome);
+        } else {
+            at->outcome->result =
+                at->answer.kind == LQ_DONE ? result_of(job, at) : LQ_UNCERTAIN;
+        }
+    }
     return status == LQ_OK && (job->conflict || job->failed) ? LQ_REFUSED
                                                              : status;
 }
 
-/* What becomes of an exchange or queue that the broker accepts. */
-static enum lq_result result_of(bool unseen)
+enum lq_status lq_job_declare(struct lq_job *job,
+                              const struct lq_policy_routes *routes)
 {
-    return unseen ? LQ_DECLARED : LQ_CREATED;
-}
-
-static enum lq_status declare_exchanges(struct lq_job *job, struct steps *steps)
-{
-    for (size_t i = 0; i < job->plan->exchange_count; ++i) {
-        if (is_exchange_missing(job, i)) {
-            add(job, steps,
-                (struct step){
-                    .request = {LQ_DECLARE_EXCHANGE,
-                                {.exchange = &job->plan->exchanges[i]}},
-                    .outcome = &job->report->exchanges[i],
-                    .done = result_of(job->unseen_exchanges[i])});
-        }
-    }
-    return run(job, steps);
-}
-
-/* A queue declared through a node that lacks a new policy never gets it. */
-static enum lq_status await_policies(struct lq_job *job)
-{
-    for (size_t i = 0;
-         job->options->has_policies && i < job->plan->binding_count; ++i) {
-        const struct lq_binding *const binding = &job->plan->bindings[i];
-
-        if (is_binding_missing(job, i) && !binding->to_exchange) {
-            return catch_up(job, binding);
-        }
-    }
-    return LQ_OK;
-}
-
-static enum lq_status declare_queues(struct lq_job *job, struct steps *steps)
-{
-    for (size_t i = 0; i < job->plan->queue_count; ++i) {
-        if (is_queue_missing(job, i)) {
-            add(job, steps,
-                (struct step){.request = {LQ_DECLARE_QUEUE,
-                                          {.queue = &job->plan->queues[i]}},
-                              .outcome = &job->report->queues[i],
-                              .done = result_of(job->unseen_queues[i])});
-        }
-    }
-    return run(job, steps);
-}
-
-/* The same for a binding. */
-static enum lq_result bound(const struct lq_job *job, const struct news *news,
-                            const struct lq_binding *binding)
-{
-    if (job->report->mode == LILYQ_NO_PREFLIGHT) {
-        return LQ_DECLARED;
-    }
-    return job->shows_bindings || has_new_end(news, binding) ? LQ_CREATED
-                                                             : LQ_ENSURED;
-}
-
-static enum lq_status bind(struct lq_job *job, struct steps *steps)
-{
-    struct news news;
-
-    if (gather_news(job, &news) != LQ_OK) {
-        return LQ_NOMEM;
-    }
-    for (size_t i = 0; i < job->plan->binding_count; ++i) {
-        const struct lq_binding *const binding = &job->plan->bindings[i];
-
-        if (is_binding_missing(job, i)) {
-            add(job, steps,
-                (struct step){.request = {LQ_BIND_QUEUE, {.binding = binding}},
-                              .outcome = &job->report->bindings[i],
-                              .done = bound(job, &news, binding)});
-        }
-    }
-    return run(job, steps);
-}
-
-static size_t greatest(size_t a, size_t b)
-{
-    return a > b ? a : b;
-}
-
-enum lq_status lq_job_declare(struct lq_job *job)
-{
-    const struct lq_topology *const plan = job->plan;
-    const size_t room = greatest(
-        greatest(plan->exchange_count, plan->queue_count), plan->binding_count);
-    struct steps steps = {.items = lq_alloc_array(job->stages.diags->arena,
-                                                  room, sizeof(struct step))};
-    enum lq_status status = LQ_NOMEM;
+    const struct lq_binding *const unsent = find_binding(job, routes, 0);
+    enum lq_status status = lq_stages_reserve(&job->stages, job->count);
     uint64_t declared_at = 0;
 
-    if (steps.items) {
-        status = lq_stages_reserve(&job->stages, room);
+    if (status == LQ_OK) {
+        status = declare_all(job, LQ_DECLARE_EXCHANGE, routes);
+    }
+    /* a queue declared through a node that lacks a new policy never gets it */
+    if (status == LQ_OK && job->options->has_policies && unsent) {
+        status = catch_up(job, unsent);
     }
     if (status == LQ_OK) {
-        status = declare_exchanges(job, &steps);
-    }
-    if (status == LQ_OK) {
-        status = await_policies(job);
-    }
-    if (status == LQ_OK) {
-        status = declare_queues(job, &steps);
+        status = declare_all(job, LQ_DECLARE_QUEUE, routes);
     }
     declared_at = lq_now_millis();
     if (status == LQ_OK) {
-        status = bind(job, &steps);
+        find_unseen_bindings(job);
+        status = declare_all(job, LQ_BIND_QUEUE, routes);
     }
     return status == LQ_OK ? lq_job_await_durable(job, declared_at) : status;
 }
 
-/* What a dry run makes of what is not done. */
-static enum lq_result left(bool unseen)
+static void leave_pending(const struct lq_job *job, enum lq_request_kind kind)
 {
-    return unseen ? LQ_UNVERIFIED : LQ_PENDING;
+    for (size_t i = 0; i < job->count; ++i) {
+        const struct lq_job_object *const at = &job->objects[i];
+
+        if (is_due(at, kind, NULL)) {
+            at->outcome->result = at->unseen ? LQ_UNVERIFIED : LQ_PENDING;
+        }
+    }
 }
 
-enum lq_status lq_job_leave_pending(struct lq_job *job)
+void lq_job_leave_pending(struct lq_job *job)
 {
-    const struct lq_topology *const plan = job->plan;
-    struct news news;
-
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        if (is_exchange_missing(job, i)) {
-            job->report->exchanges[i].result = left(job->unseen_exchanges[i]);
-        }
-    }
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        if (is_queue_missing(job, i)) {
-            job->report->queues[i].result = left(job->unseen_queues[i]);
-        }
-    }
-    if (gather_news(job, &news) != LQ_OK) {
-        return LQ_NOMEM;
-    }
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        if (is_binding_missing(job, i)) {
-            job->report->bindings[i].result =
-                left(!job->shows_bindings &&
-                     !has_new_end(&news, &plan->bindings[i]));
-        }
-    }
-    return LQ_OK;
+    leave_pending(job, LQ_DECLARE_EXCHANGE);
+    leave_pending(job, LQ_DECLARE_QUEUE);
+    find_unseen_bindings(job);
+    leave_pending(job, LQ_BIND_QUEUE);
 }

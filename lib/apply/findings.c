@@ -13,42 +13,32 @@ struct taking {
     size_t queue;
     /* to be reported once all findings about the same resource are known */
     const struct lq_finding *conflict;
-    struct lq_request subject;
-    struct lq_outcome *outcome;
+    struct lq_job_object *object; /* of the last finding */
 };
 
-/* The outcome of what a finding is about. */
-static struct lq_outcome *find(struct taking *taking,
-                               const struct lq_finding *finding,
-                               struct lq_request *subject)
+/* The object that a finding is about. */
+static struct lq_job_object *find(struct taking *taking,
+                                  const struct lq_finding *finding)
 {
     const struct lq_topology *const plan = taking->job->plan;
-    struct lq_apply_report *const report = taking->job->report;
+    struct lq_job_object *const queues =
+        taking->job->objects + plan->exchange_count;
 
-    switch (finding->resource) {
-    case LQ_EXCHANGE:
+    if (finding->resource == LQ_EXCHANGE) {
         while (!lq_str_equal(plan->exchanges[taking->exchange].name,
                              finding->name)) {
             ++taking->exchange;
         }
-        subject->kind = LQ_CHECK_EXCHANGE;
-        subject->of.exchange = &plan->exchanges[taking->exchange];
-        return &report->exchanges[taking->exchange];
-    case LQ_QUEUE:
+        return taking->job->objects + taking->exchange;
+    }
+    if (finding->resource == LQ_QUEUE) {
         while (!lq_str_equal(plan->queues[taking->queue].name, finding->name)) {
             ++taking->queue;
         }
-        subject->kind = LQ_CHECK_QUEUE;
-        subject->of.queue = &plan->queues[taking->queue];
-        return &report->queues[taking->queue];
-    case LQ_BINDING:
-    case LQ_POLICY:
-    case LQ_VHOST: /* lq_diff() finds nothing about these two */
-        break;
+        return queues + taking->queue;
     }
-    subject->kind = LQ_BIND_QUEUE;
-    subject->of.binding = finding->binding;
-    return &report->bindings[finding->binding - plan->bindings];
+    /* lq_diff() finds nothing about policies or the vhost */
+    return queues + plan->queue_count + (finding->binding - plan->bindings);
 }
 
 /* Adds a finding to a conflict. */
@@ -82,9 +72,9 @@ static void close_conflict(struct taking *taking)
         return;
     }
     taking->conflict = NULL;
-    subject = lq_request_subject(&taking->subject, diags->arena);
+    subject = lq_request_subject(&taking->object->request, diags->arena);
     lq_error(diags, conflict->place, "%s: %s; %s", subject,
-             taking->outcome->text, lq_finding_advice(conflict));
+             taking->object->outcome->text, lq_finding_advice(conflict));
 }
 
 /* What is external must be there before anything is declared. */
@@ -93,22 +83,22 @@ static void add_absence(struct taking *taking, const char *subject,
 {
     struct lq_diags *const diags = taking->job->stages.diags;
 
-    *taking->outcome = (struct lq_outcome){.result = LQ_FAILED,
-                                           .text = "external, and missing"};
+    *taking->object->outcome = (struct lq_outcome){
+        .result = LQ_FAILED, .text = "external, and missing"};
     taking->job->conflict = true;
     lq_error(diags, place, "%s: %s", subject,
-             lq_absence_text(&taking->subject));
+             lq_absence_text(&taking->object->request));
 }
 
 /* The broker would accept the binding, and ignore its weight. */
 static void add_reweighting(struct taking *taking, const char *subject,
                             const struct lq_finding *finding)
 {
-    *taking->outcome = (struct lq_outcome){
+    *taking->object->outcome = (struct lq_outcome){
         .result = LQ_CONFLICT, .text = "its ends have another binding"};
     taking->job->conflict = true;
     lq_error(taking->job->stages.diags, finding->place, "%s: %s; %s", subject,
-             taking->outcome->text, lq_finding_advice(finding));
+             taking->object->outcome->text, lq_finding_advice(finding));
 }
 
 /* What does not stand in the way is worth a warning. */
@@ -130,7 +120,7 @@ static void add_unseen(struct taking *taking, const char *subject,
 {
     struct lq_diags *const diags = taking->job->stages.diags;
 
-    *taking->outcome = (struct lq_outcome){
+    *taking->object->outcome = (struct lq_outcome){
         .result = LQ_FAILED, .text = "not shown by the management API"};
     taking->job->failed = true;
     lq_error(diags, NULL,
@@ -148,28 +138,25 @@ static void take_shown_over_amqp(const struct taking *taking,
                                  const struct lq_finding *finding)
 {
     struct lq_job *const job = taking->job;
-    struct lq_outcome *const outcome = taking->outcome;
+    struct lq_outcome *const outcome = taking->object->outcome;
     const bool seen = lq_finding_kind(finding->code) != LILYQ_UNVERIFIED;
     const bool partly = finding->code == LQ_PROPERTY_NOT_SEEN &&
                         !lq_str_equal(finding->field, "declaration");
 
     if (partly) {
-        lq_warning(
-            job->stages.diags, finding->place,
-            "%s: AMQP cannot compare '%s'; '--management-url' checks it",
-            lq_request_subject(&taking->subject, job->stages.diags->arena),
-            finding->field);
+        lq_warning(job->stages.diags, finding->place,
+                   "%s: AMQP cannot compare '%s'; '--management-url' checks it",
+                   lq_request_subject(&taking->object->request,
+                                      job->stages.diags->arena),
+                   finding->field);
     }
     if (outcome->result == LQ_CONFLICT || outcome->result == LQ_FAILED ||
         partly) {
         return;
     }
     outcome->result = LQ_NOT_DONE;
-    if (finding->resource == LQ_EXCHANGE) {
-        job->unseen_exchanges[taking->exchange] = !seen;
-    } else if (finding->resource == LQ_QUEUE) {
-        job->unseen_queues[taking->queue] = !seen;
-    } else if (!lq_is_managed(lq_owner(finding->binding->logical))) {
+    taking->object->unseen = !seen;
+    if (finding->resource == LQ_BINDING && !taking->object->managed) {
         outcome->result = LQ_UNVERIFIED;
     }
 }
@@ -177,26 +164,26 @@ static void take_shown_over_amqp(const struct taking *taking,
 static void add(struct taking *taking, const struct lq_finding *finding)
 {
     const enum lq_remedy remedy = lq_finding_remedy(finding->code);
-    const char *const subject =
-        lq_request_subject(&taking->subject, taking->job->stages.diags->arena);
+    const char *const subject = lq_request_subject(
+        &taking->object->request, taking->job->stages.diags->arena);
 
     switch (lq_finding_kind(finding->code)) {
     case LILYQ_MISSING:
         if (finding->reweights) {
             add_reweighting(taking, subject, finding);
         } else if (remedy == LQ_REMEDY_APPLY) {
-            taking->outcome->result = LQ_NOT_DONE;
+            taking->object->outcome->result = LQ_NOT_DONE;
             ++taking->job->stages.total;
         } else if (remedy == LQ_REMEDY_NONE) {
             add_absence(taking, subject, finding->place);
         } else {
-            taking->outcome->result = LQ_UNVERIFIED;
+            taking->object->outcome->result = LQ_UNVERIFIED;
             warn(taking, subject, finding);
         }
         break;
     case LILYQ_DIFFERENT:
         if (remedy == LQ_REMEDY_NONE) {
-            add_conflict(taking, finding, taking->outcome);
+            add_conflict(taking, finding, taking->object->outcome);
         } else {
             warn(taking, subject, finding);
         }
@@ -211,52 +198,12 @@ static void add(struct taking *taking, const struct lq_finding *finding)
     }
 }
 
-/* Apply leaves alone what is not planned, and what a policy does. */
-static bool concerns(const struct lq_finding *finding)
-{
-    const enum lilyq_finding kind = lq_finding_kind(finding->code);
-
-    return kind != LILYQ_UNEXPECTED && kind != LILYQ_SHADOWED &&
-           kind != LILYQ_NOTE;
-}
-
-static enum lq_result at_first(enum lq_ownership ownership)
-{
-    return lq_is_managed(ownership) ? LQ_EXISTING : LQ_VERIFIED;
-}
-
 /* Everything is there until a finding says otherwise. */
-static void assume_all(struct lq_job *job)
+static void assume_all(const struct lq_job *job)
 {
-    const struct lq_topology *const plan = job->plan;
-    struct lq_apply_report *const report = job->report;
-
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        report->exchanges[i].result = at_first(plan->exchanges[i].ownership);
-    }
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        report->queues[i].result = at_first(lq_queue_owner(&plan->queues[i]));
-    }
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        report->bindings[i].result =
-            at_first(lq_owner(plan->bindings[i].logical));
-    }
-}
-
-static void take(struct taking *taking, const struct lq_finding *finding)
-{
-    struct lq_request subject;
-    struct lq_outcome *const outcome = find(taking, finding, &subject);
-
-    if (taking->conflict && outcome != taking->outcome) {
-        close_conflict(taking);
-    }
-    taking->subject = subject;
-    taking->outcome = outcome;
-    if (taking->job->options->live) {
-        add(taking, finding);
-    } else {
-        take_shown_over_amqp(taking, finding);
+    for (size_t i = 0; i < job->count; ++i) {
+        job->objects[i].outcome->result =
+            job->objects[i].managed ? LQ_EXISTING : LQ_VERIFIED;
     }
 }
 
@@ -266,9 +213,23 @@ static void take_all(struct lq_job *job, const struct lq_diff *diff)
 
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
+        const enum lilyq_finding kind = lq_finding_kind(finding->code);
+        struct lq_job_object *object = NULL;
 
-        if (concerns(finding)) {
-            take(&taking, finding);
+        /* apply leaves alone what is not planned, and what a policy does */
+        if (kind == LILYQ_UNEXPECTED || kind == LILYQ_SHADOWED ||
+            kind == LILYQ_NOTE) {
+            continue;
+        }
+        object = find(&taking, finding);
+        if (object != taking.object) {
+            close_conflict(&taking);
+        }
+        taking.object = object;
+        if (job->options->live) {
+            add(&taking, finding);
+        } else {
+            take_shown_over_amqp(&taking, finding);
         }
     }
     close_conflict(&taking);

@@ -5,6 +5,15 @@
 #include "apply/topology.h"
 #include "broker/broker.h"
 
+/* An exchange, queue or binding of a job. */
+struct lq_job_object {
+    struct lq_request request;  /* that declares it */
+    struct lq_outcome *outcome; /* in the report */
+    struct lq_answer answer;    /* to that request */
+    bool managed;               /* it is not external */
+    bool unseen;                /* it may be there, though nothing shows it */
+};
+
 /*
  * What is planned, and what becomes of it. After lq_job_compare(), a managed
  * resource that is LQ_NOT_DONE is missing, or not known to be there.
@@ -14,12 +23,10 @@ struct lq_job {
     const struct lq_apply_options *options;
     const struct lq_topology *plan;
     struct lq_apply_report *report;
-    /* parallel to the plan's: whether it may be there, unseen */
-    bool *unseen_exchanges;
-    bool *unseen_queues;
-    bool shows_bindings; /* the source does */
-    bool conflict;       /* something is there, but not as planned */
-    bool failed;         /* something was refused */
+    struct lq_job_object *objects; /* exchanges, queues, then bindings */
+    size_t count;
+    bool conflict; /* something is there, but not as planned */
+    bool failed;   /* something was refused */
 };
 
 static inline bool lq_is_managed(enum lq_ownership ownership)
@@ -34,17 +41,8 @@ static inline bool lq_is_managed(enum lq_ownership ownership)
  */
 enum lq_status lq_job_check(struct lq_job *job) LQ_CHECK;
 
-/* topology.c: lq_job_declare() of only what belongs to these routes. */
-enum lq_status
-lq_job_declare_routes(struct lq_job *job,
-                      const struct lq_policy_routes *routes) LQ_CHECK;
-
 /* topology.c: gives the report the ending for that status. */
 void lq_job_end(struct lq_job *job, enum lq_status status);
-
-/* topology.c: whether one of the outcomes has that result. */
-bool lq_any_outcome(const struct lq_outcome *outcomes, size_t count,
-                    enum lq_result result);
 
 /* topology.c: whether an exchange, queue or binding has that result. */
 bool lq_job_has(const struct lq_job *job, enum lq_result result);
@@ -67,13 +65,14 @@ void lq_job_deny(struct lq_job *job, const struct lq_request *request,
 enum lq_status lq_job_compare(struct lq_job *job) LQ_CHECK;
 
 /*
- * declare.c: declares what is missing. LQ_REFUSED when a stop or a denial ends
- * it; LQ_LOST; LQ_NOMEM.
+ * declare.c: declares what is missing; with `routes`, only what belongs to
+ * those. LQ_REFUSED when a stop or a denial ends it; LQ_LOST; LQ_NOMEM.
  */
-enum lq_status lq_job_declare(struct lq_job *job) LQ_CHECK;
+enum lq_status lq_job_declare(struct lq_job *job,
+                              const struct lq_policy_routes *routes) LQ_CHECK;
 
-/* declare.c: marks what is missing as pending: LQ_OK or LQ_NOMEM. */
-enum lq_status lq_job_leave_pending(struct lq_job *job) LQ_CHECK;
+/* declare.c: marks what is missing as pending. */
+void lq_job_leave_pending(struct lq_job *job);
 
 /* limits.c: fails the missing objects that the broker is known to refuse. */
 void lq_job_check_limits(struct lq_job *job);

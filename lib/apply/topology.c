@@ -1,26 +1,37 @@
 #include "apply/job.h"
 
-/* One check of everything, one declaration of everything managed. */
-static size_t count_requests(const struct lq_job *job)
+/* Lists the objects. Each takes a check, and a declaration if it is managed. */
+static void list_objects(struct lq_job *job)
 {
     const struct lq_topology *const plan = job->plan;
-    const bool blind = job->report->mode == LILYQ_NO_PREFLIGHT;
-    size_t count = 0;
+    const struct lq_apply_report *const report = job->report;
+    struct lq_job_object *at = job->objects;
 
     for (size_t i = 0; i < plan->exchange_count; ++i) {
-        const bool managed = lq_is_managed(plan->exchanges[i].ownership);
-
-        count += managed && !blind ? 2 : 1;
+        *at++ = (struct lq_job_object){
+            .request = {LQ_DECLARE_EXCHANGE, {.exchange = &plan->exchanges[i]}},
+            .outcome = &report->exchanges[i],
+            .managed = lq_is_managed(plan->exchanges[i].ownership)};
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        const bool managed = lq_is_managed(lq_queue_owner(&plan->queues[i]));
-
-        count += managed && !blind ? 2 : 1;
+        *at++ = (struct lq_job_object){
+            .request = {LQ_DECLARE_QUEUE, {.queue = &plan->queues[i]}},
+            .outcome = &report->queues[i],
+            .managed = lq_is_managed(plan->queues[i].ownership)};
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
-        count += lq_is_managed(lq_owner(plan->bindings[i].logical));
+        *at++ = (struct lq_job_object){
+            .request = {LQ_BIND_QUEUE, {.binding = &plan->bindings[i]}},
+            .outcome = &report->bindings[i],
+            .managed = lq_is_managed(plan->bindings[i].ownership)};
     }
-    return count;
+    for (at = job->objects; at < job->objects + job->count; ++at) {
+        const bool checked =
+            at->request.kind != LQ_BIND_QUEUE &&
+            !(at->managed && report->mode == LILYQ_NO_PREFLIGHT);
+
+        job->stages.total += (size_t)checked + at->managed;
+    }
 }
 
 void lq_apply_report_init(struct lq_apply_report *report,
@@ -44,6 +55,8 @@ void lq_apply_report_init(struct lq_apply_report *report,
 enum lq_status lq_job_check(struct lq_job *job)
 {
     const struct lq_topology *const plan = job->plan;
+    const size_t count =
+        plan->exchange_count + plan->queue_count + plan->binding_count;
     const struct lq_apply_options *const options = job->options;
     struct lq_arena *const arena = job->stages.diags->arena;
     enum lq_status status = LQ_OK;
@@ -51,81 +64,29 @@ enum lq_status lq_job_check(struct lq_job *job)
     job->stages.hooks = options->hooks;
     job->stages.max_in_flight = options->max_in_flight;
     job->stages.fail_when_blocked = options->fail_when_blocked;
-    job->stages.total = count_requests(job);
-    job->unseen_exchanges =
-        lq_alloc_array(arena, plan->exchange_count, sizeof(bool));
-    job->unseen_queues = lq_alloc_array(arena, plan->queue_count, sizeof(bool));
-    job->shows_bindings = options->live != NULL;
-    status = arena->failed ? LQ_NOMEM : lq_job_compare(job);
+    job->objects = lq_alloc_array(arena, count, sizeof(*job->objects));
+    if (arena->failed) {
+        return LQ_NOMEM;
+    }
+    job->count = count;
+    list_objects(job);
+    status = lq_job_compare(job);
     /* a dry run says what is missing even if something else is in the way */
     if (options->mode == LILYQ_DRY_RUN && !job->stages.stopped &&
         (status == LQ_OK || status == LQ_REFUSED)) {
-        status = lq_worse(status, lq_job_leave_pending(job));
+        lq_job_leave_pending(job);
     }
-    return status;
-}
-
-/* Keeps a missing object from being declared, or ends that. */
-static void hold_back(struct lq_outcome *outcome, bool held)
-{
-    if (outcome->result == (held ? LQ_NOT_DONE : LQ_PENDING)) {
-        outcome->result = held ? LQ_PENDING : LQ_NOT_DONE;
-    }
-}
-
-/* Holds back all that is not part of the routes; NULL: holds back nothing. */
-static void hold_back_others(const struct lq_job *job,
-                             const struct lq_policy_routes *routes)
-{
-    const struct lq_topology *const plan = job->plan;
-    const struct lq_apply_report *const report = job->report;
-
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        hold_back(&report->exchanges[i],
-                  routes &&
-                      !lq_map_get(&routes->exchanges, plan->exchanges[i].name));
-    }
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        hold_back(&report->queues[i],
-                  routes && !lq_map_get(&routes->queues, plan->queues[i].name));
-    }
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        hold_back(&report->bindings[i],
-                  routes && !lq_map_get(&routes->exchanges,
-                                        plan->bindings[i].source));
-    }
-}
-
-enum lq_status lq_job_declare_routes(struct lq_job *job,
-                                     const struct lq_policy_routes *routes)
-{
-    enum lq_status status = LQ_OK;
-
-    hold_back_others(job, routes);
-    status = lq_job_declare(job);
-    hold_back_others(job, NULL);
-    return status;
-}
-
-bool lq_any_outcome(const struct lq_outcome *outcomes, size_t count,
-                    enum lq_result result)
-{
-    for (size_t i = 0; i < count; ++i) {
-        if (outcomes[i].result == result) {
-            return true;
-        }
-    }
-    return false;
+    return lq_arena_status(arena, status);
 }
 
 bool lq_job_has(const struct lq_job *job, enum lq_result result)
 {
-    const struct lq_topology *const plan = job->plan;
-    const struct lq_apply_report *const report = job->report;
-
-    return lq_any_outcome(report->exchanges, plan->exchange_count, result) ||
-           lq_any_outcome(report->queues, plan->queue_count, result) ||
-           lq_any_outcome(report->bindings, plan->binding_count, result);
+    for (size_t i = 0; i < job->count; ++i) {
+        if (job->objects[i].outcome->result == result) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void lq_job_end(struct lq_job *job, enum lq_status status)
@@ -144,9 +105,10 @@ void lq_job_end(struct lq_job *job, enum lq_status status)
     report->ending = job->conflict && status == LQ_REFUSED
                          ? LILYQ_ENDED_CONFLICT
                          : LILYQ_ENDED_UNTOUCHED;
-    for (enum lq_result result = 0; result < LQ_RESULT_COUNT; ++result) {
-        if ((lq_is_write(result) || result == LQ_UNCERTAIN) &&
-            lq_job_has(job, result)) {
+    for (size_t i = 0; i < job->count; ++i) {
+        const enum lq_result result = job->objects[i].outcome->result;
+
+        if (lq_is_write(result) || result == LQ_UNCERTAIN) {
             report->ending = LILYQ_ENDED_PARTLY;
         }
     }
@@ -166,7 +128,7 @@ enum lq_status lq_declare(struct lq_broker *broker,
     lq_apply_report_init(out, topology, options->mode, diags->arena);
     status = lq_job_check(&job);
     if (status == LQ_OK && options->mode != LILYQ_DRY_RUN) {
-        status = lq_job_declare(&job);
+        status = lq_job_declare(&job, NULL);
     }
     if (status != LQ_NOMEM) {
         lq_job_end(&job, status);
