@@ -37,7 +37,7 @@ exits 0 'a proxy that decodes %2F does no harm to a name without a slash'
 api PUT "vhosts/%2F$vhost" '{}'
 at_exit "api DELETE vhosts/%2F$vhost"
 for name in / "/$vhost"; do
-    for command in export diff 'apply --dry-run' 'dlq list --all-queues'; do
+    for command in export diff 'apply --dry-run' 'dlq list' 'dlq list --all-queues'; do
         # shellcheck disable=SC2086 # several words
         run "$lilyq" $command "${decoding[@]}" --vhost "$name"
         is "$status|$out" '1|' "$command fails when another vhost answers for ${name/"$vhost"/NAME}"
