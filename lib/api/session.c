@@ -1,10 +1,6 @@
 #include "api/session.h"
 
-#include "base/shell.h"
 #include "broker/connection.h"
-#include "plan/plan.h"
-#include "render/plan.h"
-#include "vhosts/choose.h"
 
 #include <stdlib.h>
 
@@ -37,26 +33,6 @@ void lilyq_free(struct lilyq *run)
     }
 }
 
-static struct lilyq_problem *new_problem(struct lq_arena *arena,
-                                         const struct lq_diag *diag)
-{
-    struct lilyq_problem *const problem = lq_alloc(arena, sizeof(*problem));
-
-    if (!problem) {
-        return NULL;
-    }
-    *problem = (struct lilyq_problem){
-        .file = diag->place.file,
-        .line = diag->place.line,
-        .column = diag->place.column,
-        .path = diag->place.path,
-        .warning = diag->severity == LQ_WARNING,
-        .text = lq_in_vhost(arena, diag->vhost, diag->text),
-        .message = lq_diag_line(arena, diag),
-    };
-    return problem;
-}
-
 /* Problems handed out earlier stay where they are. */
 static void publish(struct lilyq *run, size_t first)
 {
@@ -73,15 +49,22 @@ static void publish(struct lilyq *run, size_t first)
     }
     run->problems.count = first;
     for (size_t i = first; i < run->diags.items.count; ++i) {
+        const struct lq_diag *const diag = lq_diags_at(&run->diags, i);
         struct lilyq_problem *const problem =
-            new_problem(&run->arena, lq_diags_at(&run->diags, i));
-        struct lilyq_problem **const slot =
-            problem ? lq_array_push(&run->problems, &run->arena) : NULL;
+            lq_alloc(&run->arena, sizeof(*problem));
 
-        if (!slot) {
+        if (!problem || !lq_array_add(&run->problems, &problem, &run->arena)) {
             return;
         }
-        *slot = problem;
+        *problem = (struct lilyq_problem){
+            .file = diag->place.file,
+            .line = diag->place.line,
+            .column = diag->place.column,
+            .path = diag->place.path,
+            .warning = diag->severity == LQ_WARNING,
+            .text = lq_in_vhost(&run->arena, diag->vhost, diag->text),
+            .message = lq_diag_line(&run->arena, diag),
+        };
     }
 }
 
@@ -115,157 +98,6 @@ enum lq_status lq_session_vhost(const char *vhost, struct lq_diags *diags,
     return lq_vhost_check(*out, diags);
 }
 
-/* A run that ran out of memory once may lack input, so it never plans. */
-static enum lilyq_status end_load(struct lilyq *run, size_t first,
-                                  enum lq_status status)
-{
-    const enum lilyq_status ended = lq_session_end(run, first, status);
-
-    if (ended == LILYQ_NOMEM) {
-        run->stage = LQ_STAGE_PLANNED;
-        run->outcome = LQ_NOMEM;
-    }
-    return ended;
-}
-
-/* LQ_OK when documents may still be added, else the problem that says no. */
-static enum lq_status may_load(struct lilyq *run)
-{
-    if (run->stage == LQ_STAGE_LOADING) {
-        return LQ_OK;
-    }
-    return run->outcome == LQ_NOMEM
-               ? LQ_NOMEM
-               : lq_error(&run->diags, NULL,
-                          "nothing can be added once the topology is planned");
-}
-
-enum lilyq_status lilyq_load_file(struct lilyq *run, const char *path,
-                                  enum lilyq_input input)
-{
-    const size_t first = run->diags.items.count;
-    enum lq_status status = may_load(run);
-
-    if (status == LQ_OK) {
-        status = lq_load_file(&run->config, path, input, &run->diags);
-    }
-    return end_load(run, first, status);
-}
-
-enum lilyq_status lilyq_load_text(struct lilyq *run, const char *name,
-                                  const char *text, size_t length,
-                                  enum lilyq_input input)
-{
-    const struct lq_document document = {name, text, length, input};
-    const size_t first = run->diags.items.count;
-    enum lq_status status = may_load(run);
-
-    if (status == LQ_OK) {
-        status = lq_load_text(&run->config, &document, &run->diags);
-    }
-    return end_load(run, first, status);
-}
-
-enum lilyq_status lilyq_plan(struct lilyq *run)
-{
-    const char *const vhost = lq_option_text(run, LILYQ_OPTION_VHOST);
-    const bool whole = lq_option_number(run, LILYQ_OPTION_WHOLE_FILE);
-    enum lq_status status = LQ_OK;
-
-    if (run->stage != LQ_STAGE_LOADING) {
-        return (enum lilyq_status)run->outcome;
-    }
-    run->wanted.definitions = (struct lq_definitions_input){
-        .vhost = vhost,
-        .from_vhost = lq_option_text(run, LILYQ_OPTION_FROM_VHOST),
-        .skip_policies = lq_option_number(run, LILYQ_OPTION_SKIP_POLICIES),
-        .all_vhosts = !vhost && lq_option_number(run, LILYQ_OPTION_ALL_VHOSTS),
-        .listed = whole,
-        .records = whole};
-    status = lq_wanted_plan(&run->wanted, &run->diags);
-    if (status == LQ_OK && run->diags.error_count > run->option_errors) {
-        status = LQ_INVALID;
-    }
-    run->stage = LQ_STAGE_PLANNED;
-    run->outcome = (enum lq_status)lq_session_end(run, 0, status);
-    run->chosen_warnings = run->diags;
-    if (run->outcome != LQ_OK) {
-        run->wanted.first = (struct lq_vhost){.plan = NULL};
-    }
-    return (enum lilyq_status)run->outcome;
-}
-
-enum lilyq_status lilyq_choose(struct lilyq *run, const char *const *queues)
-{
-    const size_t first = run->diags.items.count;
-    struct lq_vhost *const vhost = &run->wanted.first;
-    const enum lq_status status =
-        vhost->all
-            ? lq_choose(vhost->all, queues, &run->diags, &vhost->plan)
-            : lq_error(&run->diags, NULL, "there is no plan to choose from");
-
-    if (status == LQ_OK && vhost->all->logical_count > 0) {
-        run->chosen_warnings = run->diags;
-        lq_array_init(&run->chosen_warnings.items, sizeof(struct lq_diag));
-        (void)lq_capacity_total(vhost->plan->logicals,
-                                vhost->plan->logical_count,
-                                &run->chosen_warnings);
-        lq_diags_sort(&run->chosen_warnings);
-    }
-    return lq_session_end(run, first, status);
-}
-
-enum lq_status lq_session_earlier(struct lilyq *run,
-                                  const struct lilyq_earlier *source,
-                                  struct lq_earlier *out)
-{
-    *out = (struct lq_earlier){.wanted = &run->wanted,
-                               .diags = &run->diags,
-                               .saved.render = lq_plan_json_render};
-    return lq_earlier_read(out, source);
-}
-
-bool lilyq_is_saved_plan(struct lilyq *run, const char *path)
-{
-    return lq_is_saved_plan(path, &run->arena);
-}
-
-/* Appends a tab, and each argument after a blank. */
-static void write_arguments(struct lq_buffer *line,
-                            const char *const *arguments)
-{
-    lq_buffer_add(line, "\t");
-    for (; arguments && *arguments; ++arguments) {
-        lq_buffer_add(line, " ");
-        lq_buffer_add(line, lq_shell_quoted(line->arena, *arguments));
-    }
-}
-
-void lq_session_write_commands(struct lilyq *run)
-{
-    const struct lilyq_command *const commands = run->commands.items;
-    struct lq_buffer lines;
-
-    lq_buffer_init(&lines, &run->arena);
-    for (size_t i = 0; i < run->commands.count; ++i) {
-        lq_buffer_add(&lines, lq_format(&run->arena, "%s\t%s",
-                                        commands[i].purpose, commands[i].name));
-        write_arguments(&lines, commands[i].arguments);
-        write_arguments(&lines, commands[i].agreement);
-        lq_buffer_add(&lines, "\n");
-    }
-    run->command_lines =
-        run->commands.count > 0 ? lq_buffer_text(&lines) : NULL;
-}
-
-const struct lilyq_command *lilyq_command_at(const struct lilyq *run,
-                                             size_t index)
-{
-    return index < run->commands.count && !run->arena.failed
-               ? (const struct lilyq_command *)run->commands.items + index
-               : NULL;
-}
-
 size_t lilyq_problem_count(const struct lilyq *run)
 {
     return run->problems.count;
@@ -282,26 +114,4 @@ const struct lilyq_problem *lilyq_problem_at(const struct lilyq *run,
 size_t lilyq_error_count(const struct lilyq *run)
 {
     return run->diags.error_count;
-}
-
-void lilyq_count_planned(const struct lilyq *run, struct lilyq_planned *out)
-{
-    const struct lq_topology *const topology = lq_session_plan(run);
-
-    *out = (struct lilyq_planned){0};
-    if (!topology) {
-        return;
-    }
-    out->logical_queues = topology->logical_count;
-    out->left_out =
-        lq_session_entries(run)->logical_count - topology->logical_count;
-    for (const struct lq_topology *at = topology; at; at = at->next) {
-        out->exchanges += at->exchange_count;
-        out->queues += at->queue_count;
-        out->bindings += at->binding_count;
-    }
-    out->has_quorum_dlq = lq_has_quorum_dlq(lq_session_chosen(run));
-    for (size_t i = 0; i < topology->logical_count; ++i) {
-        out->external += lq_owner(&topology->logicals[i]) == LQ_EXTERNAL;
-    }
 }

@@ -95,10 +95,6 @@ const struct lilyq_sink *lq_session_sink(struct lilyq *run,
 enum lq_status lq_session_vhost(const char *vhost, struct lq_diags *diags,
                                 const char **out) LQ_CHECK;
 
-/*
- * Compares the plan, of which there must be one, with what is live, as
- * lilyq_diff() does without policies. LQ_OK or LQ_NOMEM.
- */
 struct lq_diff_request;
 
 /* diff.c: compares the plan, which there must be, and keeps what it finds. */
@@ -106,10 +102,10 @@ enum lq_status lq_session_diff(struct lilyq *run,
                                const struct lq_diff_request *request,
                                struct lilyq_drift *out) LQ_CHECK;
 
-/* Makes `command_lines` of the `commands`. */
+/* commands.c: makes `command_lines` of the `commands`. */
 void lq_session_write_commands(struct lilyq *run);
 
-/* Reads an earlier plan as lq_earlier_read() does. */
+/* plan.c: reads an earlier plan as lq_earlier_read() does. */
 enum lq_status lq_session_earlier(struct lilyq *run,
                                   const struct lilyq_earlier *source,
                                   struct lq_earlier *out) LQ_CHECK;

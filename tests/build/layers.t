@@ -103,6 +103,17 @@ is "$(grep -rn --include='*.[ch]' '^#include <' \
     grep -Ev "^lib/base/(sha256|base64|inflate)\.c:|#include <($own|jansson\.h)>")" '' \
     'what plans, compares, judges and renders uses no library but jansson'
 
+# "CALLER CALLED" for each two objects of a folder of which one uses the other.
+calls() {
+    local -a objects=()
+    for source in "$1"/*.c; do objects+=("$build/obj/${source%.c}.o"); done
+    nm -APg "${objects[@]}" | awk '$3 != "U" { home[$2] = $1 } $3 == "U" { uses[$1, $2] }
+        END { for (use in uses) { split(use, part, SUBSEP)
+            if (part[2] in home) print part[1], home[part[2]] } }'
+}
+like "$(calls lib/api)" 'api/apply\.o: .*api/session\.o:' 'the calls between files can be listed'
+is "$(calls lib/api | tsort 2>&1 >/dev/null)" '' 'the files of api do not call each other in a circle'
+
 # Who looks for a type finds one.
 tags() {
     grep -rhoE --include='*.[ch]' '^(struct|enum|union) [a-z0-9_]+ \{' lib cli | sort
