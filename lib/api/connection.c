@@ -121,13 +121,6 @@ static enum lq_status find_setting(struct lilyq *run, const char *key,
     return LQ_OK;
 }
 
-static const char *shown(struct lilyq *run,
-                         const struct lq_broker_settings *broker)
-{
-    return lq_printable(&run->arena, broker->environment,
-                        strlen(broker->environment));
-}
-
 #define LISTED_MAX_BYTES 400
 
 /* "there is only 'staging'", "there are 'staging' and 'production'" */
@@ -140,14 +133,14 @@ static const char *name_environments(struct lilyq *run)
         return "the input has no section such as [broker:staging]";
     }
     text = lq_format(&run->arena, "there %s '%s'",
-                     first->next ? "are" : "is only", shown(run, first));
+                     first->next ? "are" : "is only", first->environment);
     for (const struct lq_broker_settings *broker = first->next; broker;
          broker = broker->next) {
         if (strlen(text) > LISTED_MAX_BYTES) {
             return lq_format(&run->arena, "%s and more", text);
         }
         text = lq_format(&run->arena, "%s%s '%s'", text,
-                         broker->next ? "," : " and", shown(run, broker));
+                         broker->next ? "," : " and", broker->environment);
     }
     return text;
 }
@@ -158,12 +151,10 @@ static enum lq_status set_environment(struct lilyq *run, const char *name,
     const struct lq_place place = {.file = source};
 
     run->environment = lq_environment_find(&run->config, name);
-    return run->environment
-               ? LQ_OK
-               : lq_error(&run->diags, &place,
-                          "no environment is named '%s': %s",
-                          lq_printable(&run->arena, name, strlen(name)),
-                          name_environments(run));
+    return run->environment ? LQ_OK
+                            : lq_error(&run->diags, &place,
+                                       "no environment is named '%s': %s", name,
+                                       name_environments(run));
 }
 
 enum lilyq_status lilyq_set_environment(struct lilyq *run, const char *name,

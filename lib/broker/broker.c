@@ -2,13 +2,6 @@
 
 #include "base/text.h"
 
-#include <string.h>
-
-static const char *shown(struct lq_arena *arena, const char *text)
-{
-    return lq_printable(arena, text, strlen(text));
-}
-
 bool lq_is_about_exchange(const struct lq_request *request)
 {
     return request->kind == LQ_DECLARE_EXCHANGE ||
@@ -22,30 +15,22 @@ bool lq_is_about_binding(const struct lq_request *request)
     return request->kind == LQ_BIND_QUEUE || request->kind == LQ_UNBIND_QUEUE;
 }
 
-static const char *binding_subject(const struct lq_binding *binding,
-                                   struct lq_arena *arena)
-{
-    const char *const source = shown(arena, binding->source);
-    const char *const key = shown(arena, binding->routing_key);
-    const char *const name = shown(arena, binding->destination);
-
-    return lq_format(arena, "binding of %s '%s' to exchange '%s' with key '%s'",
-                     binding->to_exchange ? "exchange" : "queue", name, source,
-                     key);
-}
-
 const char *lq_request_subject(const struct lq_request *request,
                                struct lq_arena *arena)
 {
     const bool exchange = lq_is_about_exchange(request);
-    const char *name = NULL;
+    const struct lq_binding *const binding = request->of.binding;
 
-    if (lq_is_about_binding(request)) {
-        return binding_subject(request->of.binding, arena);
-    }
-    name = shown(arena, exchange ? request->of.exchange->name
-                                 : request->of.queue->name);
-    return lq_format(arena, "%s '%s'", exchange ? "exchange" : "queue", name);
+    return lq_shown(
+        arena,
+        lq_is_about_binding(request)
+            ? lq_format(
+                  arena, "binding of %s '%s' to exchange '%s' with key '%s'",
+                  binding->to_exchange ? "exchange" : "queue",
+                  binding->destination, binding->source, binding->routing_key)
+            : lq_format(arena, "%s '%s'", exchange ? "exchange" : "queue",
+                        exchange ? request->of.exchange->name
+                                 : request->of.queue->name));
 }
 
 enum lq_status lq_stages_reserve(struct lq_stages *stages, size_t capacity)

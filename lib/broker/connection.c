@@ -83,8 +83,7 @@ uint64_t lq_connection_deadline(const struct lq_connection *connection)
 const char *lq_connection_address(struct lq_arena *arena,
                                   const struct lq_connection *connection)
 {
-    const char *const host =
-        lq_printable(arena, connection->host, strlen(connection->host));
+    const char *const host = lq_shown(arena, connection->host);
     const bool bracketed = strchr(connection->host, ':') != NULL;
 
     return lq_format(arena, "%s%s%s:%u", bracketed ? "[" : "", host,

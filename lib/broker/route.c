@@ -317,44 +317,15 @@ static enum lq_status compare_ways(const struct lq_connection *one,
     return status;
 }
 
-/* Reads the broker's URLs, unless the caller has. */
-static enum lq_status broker_of(const struct lilyq_connection *connection,
-                                struct lq_diags *diags,
-                                const struct endpoint **out)
-{
-    const struct lilyq_url *url = connection->read_url;
-    enum lq_status status = LQ_OK;
-
-    if (!url) {
-        status = lq_read_broker_url(connection->url, NULL, diags, &url);
-    }
-    *out = endpoint_of(url);
-    return status;
-}
-
-/* The same for its management API. */
-static enum lq_status management_of(const struct lilyq_connection *connection,
-                                    struct lq_diags *diags,
-                                    const struct endpoint **out)
-{
-    const struct lilyq_url *url = connection->read_management_url;
-    enum lq_status status = LQ_OK;
-
-    if (!url) {
-        status = lq_read_management_url(connection->management_url, NULL, diags,
-                                        &url);
-    }
-    *out = endpoint_of(url);
-    return status;
-}
-
 enum lq_status lq_resolve(const struct lilyq_connection *connection,
                           struct lq_diags *diags, struct lq_route *out)
 {
     const struct endpoint *const api =
         endpoint_of(connection->read_management_url);
-    const struct endpoint *broker = NULL;
-    enum lq_status status = broker_of(connection, diags, &broker);
+    const struct lilyq_url *url = connection->read_url;
+    enum lq_status status =
+        url ? LQ_OK : lq_read_broker_url(connection->url, NULL, diags, &url);
+    const struct endpoint *const broker = endpoint_of(url);
 
     if (status != LQ_OK) {
         return status;
@@ -415,8 +386,12 @@ enum lq_status lq_resolve_management(const struct lilyq_connection *connection,
 {
     const struct lq_connection *const way = &route->ways[0];
     struct lq_connection *const peer = &out->peer;
-    const struct endpoint *management = NULL;
-    enum lq_status status = management_of(connection, diags, &management);
+    const struct lilyq_url *url = connection->read_management_url;
+    enum lq_status status =
+        url ? LQ_OK
+            : lq_read_management_url(connection->management_url, NULL, diags,
+                                     &url);
+    const struct endpoint *const management = endpoint_of(url);
 
     *out = (struct lq_management_settings){.prefix = NULL};
     if (status != LQ_OK) {
@@ -457,7 +432,7 @@ static const char *address_of(struct lq_arena *arena,
     const struct lq_management_settings at = lq_management_at(management, node);
     const char *const address = lq_connection_address(arena, &at.peer);
     const char *const prefix = at.prefix ? at.prefix : "";
-    const char *const shown = lq_printable(arena, prefix, strlen(prefix));
+    const char *const shown = lq_shown(arena, prefix);
 
     return lq_format(arena, "%s://%s%s", at.peer.tls ? "https" : "http",
                      address, shown);

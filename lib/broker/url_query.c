@@ -129,8 +129,7 @@ static const struct url_parameter *find_parameter(const char *name)
 static enum lq_status refuse(const struct lq_url *url, const char *name,
                              const char *problem)
 {
-    return lq_error(url->diags, NULL, "%s parameter '%s' %s", url->what,
-                    lq_printable(url->diags->arena, name, strlen(name)),
+    return lq_error(url->diags, NULL, "%s parameter '%s' %s", url->what, name,
                     problem);
 }
 

@@ -37,20 +37,16 @@ struct cluster_reader {
 typedef void queue_fn(struct cluster_reader *reader, const json_t *queue,
                       struct lq_members *members);
 
-static const char *shown(const struct cluster_reader *reader, const char *node)
-{
-    return lq_printable(reader->diags->arena, node, strlen(node));
-}
-
 static void note_node(struct cluster_reader *reader, const json_t *node)
 {
     struct lq_cluster *const cluster = reader->cluster;
     const char *const name = lq_json_get_text(node, "name", "");
     const bool stopped = json_is_false(json_object_get(node, "running"));
 
-    cluster->only = cluster->nodes == 1 ? shown(reader, name) : NULL;
+    cluster->only =
+        cluster->nodes == 1 ? lq_shown(reader->diags->arena, name) : NULL;
     if (stopped || json_is_true(json_object_get(node, "being_drained"))) {
-        cluster->down = shown(reader, name);
+        cluster->down = lq_shown(reader->diags->arena, name);
         cluster->drained = stopped ? cluster->drained : cluster->down;
         (void)lq_map_keep(&reader->down, name, reader);
     } else {
@@ -105,7 +101,7 @@ static const char *first_offline(const struct cluster_reader *reader,
 
         if (name &&
             (lq_map_get(&reader->down, name) || !contains(online, node))) {
-            return shown(reader, name);
+            return lq_shown(reader->diags->arena, name);
         }
     }
     return NULL;
@@ -118,7 +114,7 @@ static void take_members(struct cluster_reader *reader, const json_t *queue,
     json_t *const mirrors = json_object_get(queue, "slave_nodes");
     const char *const home = lq_json_get_text(queue, "node", NULL);
 
-    members->home = home ? shown(reader, home) : NULL;
+    members->home = home ? lq_shown(reader->diags->arena, home) : NULL;
     reader->has_classic |=
         lq_str_equal(lq_json_get_text(queue, "type", ""), "classic");
     if (json_array_size(nodes) > 0) {
@@ -304,7 +300,8 @@ static void take_states(const struct cluster_reader *reader,
 
         if (member == stale || !is_running(state)) {
             members->offline =
-                shown(reader, lq_json_get_text(member, "Node Name", ""));
+                lq_shown(reader->diags->arena,
+                         lq_json_get_text(member, "Node Name", ""));
             members->broken = member == stale || lq_str_equal(state, "noproc");
         }
     }
@@ -418,7 +415,7 @@ const char *lq_offline_text(const struct lq_cluster *cluster, const char *queue,
 {
     return lq_format(
         arena, "queue '%s' %s an offline member, on node '%s'",
-        lq_printable(arena, queue, strlen(queue)),
+        lq_shown(arena, queue),
         count > 1 ? lq_format(arena, "and %zu more have", count - 1) : "has",
         lq_cluster_members(cluster, queue).offline);
 }

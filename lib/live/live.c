@@ -62,13 +62,7 @@ void lq_live_order(const struct lq_live_arguments *arguments)
 static enum lq_status add(const struct lq_live *live, struct lq_array *items,
                           void *item)
 {
-    void **const place = lq_array_push(items, live->arena);
-
-    if (!place) {
-        return LQ_NOMEM;
-    }
-    *place = item;
-    return LQ_OK;
+    return lq_array_add(items, &item, live->arena) ? LQ_OK : LQ_NOMEM;
 }
 
 /* Notes an item under its name. */

@@ -21,13 +21,8 @@ struct sides {
 static void add_node(struct sides *sides, struct lq_array *side,
                      const char *node)
 {
-    const char **const place =
-        node && *node && !lq_map_get(&sides->known, node)
-            ? (const char **)lq_array_push(side, sides->arena)
-            : NULL;
-
-    if (place) {
-        *place = node;
+    if (node && *node && !lq_map_get(&sides->known, node)) {
+        lq_array_add(side, &node, sides->arena);
         (void)lq_map_keep(&sides->known, node, side);
     }
 }
@@ -118,7 +113,7 @@ static const char *side_text(const struct lq_array *side,
         const char *const joint = i + 1 < side->count ? "," : " and";
 
         text = lq_format(arena, "%s%s '%s'", text, i > 0 ? joint : "",
-                         lq_printable(arena, names[i], strlen(names[i])));
+                         lq_shown(arena, names[i]));
     }
     return side->count > 0 ? text : NULL;
 }

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "broker/url.h"
+#include "json/parse.h"
 
 #define HTTP_OK 200
 #define HTTP_UNAVAILABLE 503
@@ -27,8 +28,6 @@ struct gathering {
 static const json_t *get(struct gathering *gathering, const char *path)
 {
     struct lq_response response;
-    struct lq_diags unheard;
-    json_t *document = NULL;
 
     if (gathering->status == LQ_OK) {
         gathering->status =
@@ -38,10 +37,8 @@ static const json_t *get(struct gathering *gathering, const char *path)
         (response.status != HTTP_OK && response.status != HTTP_UNAVAILABLE)) {
         return NULL;
     }
-    lq_diags_init(&unheard, gathering->diags->arena);
-    lq_arena_note(unheard.arena,
-                  lq_response_json(&response, &unheard, &document));
-    return document;
+    return lq_json_try(response.body, response.length, LQ_JSON_DUPLICATES,
+                       gathering->diags->arena);
 }
 
 /* It has the nodes that run and can be reached, whatever Mnesia thinks. */

@@ -43,8 +43,7 @@ static bool is_ours(struct lq_live_reader *reader, const char *vhost)
             lq_format(arena,
                       "has several virtual hosts, such as '%s' and '%s': "
                       "choose one with '--vhost'",
-                      lq_printable(arena, live->vhost, strlen(live->vhost)),
-                      lq_printable(arena, vhost, strlen(vhost))));
+                      lq_shown(arena, live->vhost), lq_shown(arena, vhost)));
     }
     return false;
 }
@@ -141,13 +140,12 @@ static void fail_without_vhost(struct lq_live_reader *reader,
         other ? lq_format(arena,
                           "is about others, such as '%s': choose one with "
                           "'--vhost'",
-                          lq_printable(arena, other, strlen(other)))
+                          lq_shown(arena, other))
               : "has none";
 
     lq_check_fail(&reader->intake.check, document, NULL,
                   lq_format(arena, "must have the virtual host '%s', but %s",
-                            lq_printable(arena, vhost, strlen(vhost)),
-                            instead));
+                            lq_shown(arena, vhost), instead));
 }
 
 /* The version of the broker, if the document has it. */

@@ -56,12 +56,6 @@ static CURLcode ask(struct lq_management *management, const char *url)
     return code ? code : curl_easy_perform(management->easy);
 }
 
-static const char *keep(const struct lq_management *management,
-                        const char *text)
-{
-    return lq_printable(management->diags->arena, text, strlen(text));
-}
-
 enum lq_status lq_management_describe(const struct lq_management *management,
                                       struct lq_response *out)
 {
@@ -77,8 +71,9 @@ enum lq_status lq_management_describe(const struct lq_management *management,
     out->status = (int)status;
     out->body = management->length > 0 ? management->body : "";
     out->length = management->length;
-    out->location = location ? keep(management, location) : NULL;
-    out->type = type ? keep(management, type) : "";
+    out->location =
+        location ? lq_shown(management->diags->arena, location) : NULL;
+    out->type = type ? lq_shown(management->diags->arena, type) : "";
     return LQ_OK;
 }
 
@@ -116,16 +111,13 @@ static const char *error_member(const struct lq_management *management,
                                 const char *key)
 {
     struct lq_arena *const arena = management->diags->arena;
-    json_t *document = NULL;
-    struct lq_diags unheard;
-    enum lq_status status = LQ_INVALID;
+    const json_t *const document =
+        response->length <= ERROR_MAX_BYTES
+            ? lq_json_try(response->body, response->length, LQ_JSON_DUPLICATES,
+                          arena)
+            : NULL;
 
-    lq_diags_init(&unheard, arena);
-    if (response->length <= ERROR_MAX_BYTES) {
-        status = lq_response_json(response, &unheard, &document);
-    }
-    lq_arena_note(arena, status);
-    return keep(management, lq_json_get_text(document, key, ""));
+    return lq_shown(arena, lq_json_get_text(document, key, ""));
 }
 
 /* Whether a 503 is the broker's verdict, which no proxy words like this. */
@@ -241,54 +233,29 @@ enum lq_status lq_management_pass(struct lq_management *management,
     return ask_any_node(management, path, out);
 }
 
-/* Gives the next request a method and a body. */
-static CURLcode begin(const struct lq_management *management,
-                      const char *method, const char *body)
-{
-    CURL *const easy = management->easy;
-    CURLcode code = curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE,
-                                     (curl_off_t)strlen(body));
-
-    if (!code) {
-        code = curl_easy_setopt(easy, CURLOPT_POSTFIELDS, body);
-    }
-    if (!code) {
-        code = curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, method);
-    }
-    return code ? code
-                : curl_easy_setopt(easy, CURLOPT_HTTPHEADER,
-                                   management->put_headers);
-}
-
-/* Leaves the requests after that without them. */
-static CURLcode end(const struct lq_management *management)
-{
-    CURL *const easy = management->easy;
-    CURLcode code = curl_easy_setopt(easy, CURLOPT_POSTFIELDS, (char *)NULL);
-
-    if (!code) {
-        code = curl_easy_setopt(easy, CURLOPT_HTTPGET, 1L);
-    }
-    if (!code) {
-        code = curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, (char *)NULL);
-    }
-    return code ? code
-                : curl_easy_setopt(easy, CURLOPT_HTTPHEADER,
-                                   management->headers);
-}
-
-/* Sends a request with a method and a body. */
+/* Sends a request with a method and a body; the next is a GET again. */
 static enum lq_status submit(struct lq_management *management,
                              const char *method, const char *path,
                              const char *body, struct lq_response *out)
 {
+    CURL *const easy = management->easy;
     enum lq_status status = LQ_OK;
 
-    if (begin(management, method, body)) {
+    if (curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE,
+                         (curl_off_t)strlen(body)) ||
+        curl_easy_setopt(easy, CURLOPT_POSTFIELDS, body) ||
+        curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, method) ||
+        curl_easy_setopt(easy, CURLOPT_HTTPHEADER, management->put_headers)) {
         return LQ_NOMEM;
     }
     status = lq_management_get(management, path, out);
-    return end(management) ? LQ_NOMEM : status;
+    if (curl_easy_setopt(easy, CURLOPT_POSTFIELDS, (char *)NULL) ||
+        curl_easy_setopt(easy, CURLOPT_HTTPGET, 1L) ||
+        curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, (char *)NULL) ||
+        curl_easy_setopt(easy, CURLOPT_HTTPHEADER, management->headers)) {
+        return LQ_NOMEM;
+    }
+    return status;
 }
 
 enum lq_status lq_management_put(struct lq_management *management,
