@@ -1,6 +1,5 @@
 #include "apply/apply.h"
 
-#include "apply/defined_policies.h"
 #include "apply/job.h"
 #include "apply/policy_guard.h"
 #include "base/clock.h"
@@ -230,7 +229,7 @@ static enum lq_status check_policies(struct apply_run *run,
                                      struct vhost_apply *job)
 {
     const struct lq_topology *const plan = job->vhost->plan;
-    enum lq_status status = lq_policy_job_compare_defined(
+    enum lq_status status = lq_policy_job_compare(
         &job->policies, plan,
         run->request->options->policies ? &run->own_policies : NULL,
         &job->live);

@@ -1,11 +1,8 @@
 #include "apply/policies.h"
 
-#include "apply/defined_policies.h"
 #include "broker/url.h"
 #include "live/planned.h"
 #include "model/violations.h"
-#include "policy/pcre.h"
-#include "policy/retained.h"
 #include "json/parse.h"
 
 #include <string.h>
@@ -15,82 +12,6 @@
 
 /* No broker knows this key, so a policy with it is validated but never set. */
 #define BARRIER_KEY "lilyq-validate-only"
-
-static enum lq_status find_policies(struct lq_policy_job *job,
-                                    const struct lq_policy_wants *wants,
-                                    const struct lq_live *live)
-{
-    struct lq_policy_wants learnt = *wants;
-    struct lq_own_policies *const found =
-        lq_alloc(job->diags->arena, sizeof(*found));
-
-    learnt.broker = (struct lq_version){0};
-    if (live->version && lq_version_read(live->version, &learnt.broker)) {
-        job->version = live->version;
-    }
-    job->policies = found;
-    return found ? lq_own_policies_for(job->topology, &learnt, live, job->diags,
-                                       found)
-                 : LQ_NOMEM;
-}
-
-/* The outcome of each policy before anything is set. */
-static void begin_outcomes(struct lq_policy_job *job)
-{
-    for (size_t i = 0; i < job->policies->count; ++i) {
-        const struct lq_policy_step *const step = &job->steps[i];
-        struct lq_outcome *const outcome = &job->outcomes[i];
-
-        if (step->conflict) {
-            *outcome = (struct lq_outcome){.result = LQ_CONFLICT,
-                                           .text = step->conflict};
-            job->conflict = true;
-        } else if (step->need == LQ_POLICY_KEEP) {
-            outcome->result = LQ_EXISTING;
-        }
-    }
-}
-
-static enum lq_status judge(struct lq_policy_job *job,
-                            const struct lq_live *live)
-{
-    struct lq_arena *const arena = job->diags->arena;
-    const size_t count = job->policies->count;
-    const struct lq_policy_case about = {job->topology, job->policies, live,
-                                         lq_pcre_matcher(arena)};
-    enum lq_status status = LQ_OK;
-
-    job->steps = lq_alloc_array(arena, count, sizeof(*job->steps));
-    job->outcomes = lq_alloc_array(arena, count, sizeof(*job->outcomes));
-    status = arena->failed
-                 ? LQ_NOMEM
-                 : lq_own_policies_judge(&about, job->diags, job->steps);
-    if (status == LQ_OK) {
-        begin_outcomes(job);
-    }
-    return status;
-}
-
-enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
-                                     const struct lq_policy_wants *wants,
-                                     const struct lq_live *live)
-{
-    static const struct lq_own_policies none;
-    enum lq_status status = LQ_OK;
-
-    if (!lq_live_has(live, LQ_LIVE_HAS_POLICIES)) {
-        lq_error(job->diags, NULL,
-                 "the management API does not show policies to this user, who "
-                 "needs the tag policymaker");
-        return LQ_REFUSED;
-    }
-    if (!wants) {
-        job->policies = &none;
-        return LQ_OK;
-    }
-    status = find_policies(job, wants, live);
-    return status == LQ_OK ? judge(job, live) : status;
-}
 
 /* Reports why a policy was not set, or may not have been. */
 static void fail(struct lq_policy_job *job, size_t index,

@@ -37,15 +37,21 @@ struct lq_policy_job {
 };
 
 /*
- * Builds the policies for a broker that holds `live`, and finds out what
- * setting them would do there. The broker's version is that of `live`, whatever
- * `wants` says; without `wants` there are none. A conflict is reported, and is
+ * Finds out what setting the policies of the plan's definitions files, and then
+ * lilyq's own, would do on a broker that holds `live`. Its version counts,
+ * whatever `wants` says. Without `wants`, lilyq has no policies of its own, and
+ * an existing policy that differs is a conflict. A conflict is reported, and is
  * no failure. LQ_OK, LQ_INVALID, LQ_REFUSED (policies are not shown) or
  * LQ_NOMEM.
  */
 enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
+                                     const struct lq_topology *plan,
                                      const struct lq_policy_wants *wants,
                                      const struct lq_live *live) LQ_CHECK;
+
+/* Reports a conflict of the policy at `index`, and notes the first. */
+void lq_policy_job_refuse(struct lq_policy_job *job, size_t index,
+                          const char *reason, const char *advice);
 
 /*
  * After the comparison: finds the order and the risks of the writes on a broker

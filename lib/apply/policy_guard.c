@@ -1,6 +1,5 @@
 #include "apply/policy_guard.h"
 
-#include "apply/defined_policies.h"
 #include "apply/policy_loss.h"
 #include "base/text.h"
 #include "broker/check.h"

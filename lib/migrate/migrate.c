@@ -1,6 +1,5 @@
 #include "migrate/migrate.h"
 
-#include "apply/defined_policies.h"
 #include "apply/policy_guard.h"
 #include "apply/policy_risk.h"
 #include "live/defaults.h"
@@ -72,10 +71,9 @@ static enum lq_status compare_policies(struct migrate_job *own,
                                .client = job->session.client};
     status = lq_drop_consent_read(own->request->expect_dropped, job->diags,
                                   &own->policies.consent);
-    return status == LQ_OK
-               ? lq_policy_job_compare_defined(&own->policies, plan,
-                                               own->request->policies, live)
-               : status;
+    return status == LQ_OK ? lq_policy_job_compare(&own->policies, plan,
+                                                   own->request->policies, live)
+                           : status;
 }
 
 /*

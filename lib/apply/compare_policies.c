@@ -1,10 +1,13 @@
-#include "apply/defined_policies.h"
+/* Decides what to do about each policy of a job. Does no I/O. */
+#include "apply/policies.h"
 
 #include "base/text.h"
 #include "compare/answer.h"
 #include "compare/compare.h"
 #include "live/planned.h"
 #include "model/violations.h"
+#include "policy/pcre.h"
+#include "policy/retained.h"
 
 #include <string.h>
 
@@ -21,39 +24,6 @@ void lq_policy_job_refuse(struct lq_policy_job *job, size_t index,
             (struct lq_outcome){.result = LQ_CONFLICT, .text = reason};
     }
     job->conflict = true;
-}
-
-/* Puts the policies of the files before those that the job has. */
-static enum lq_status prepend(struct lq_policy_job *job,
-                              const struct lq_topology *plan)
-{
-    struct lq_arena *const arena = job->diags->arena;
-    const size_t first = plan->policy_count;
-    const size_t count = first + job->policies->count;
-    struct lq_own_policies *const all = lq_alloc(arena, sizeof(*all));
-    struct lq_policy *const list = lq_alloc_array(arena, count, sizeof(*list));
-    struct lq_policy_step *const steps =
-        lq_alloc_array(arena, count, sizeof(*steps));
-    struct lq_outcome *const outcomes =
-        lq_alloc_array(arena, count, sizeof(*outcomes));
-
-    if (arena->failed) {
-        return LQ_NOMEM;
-    }
-    for (size_t i = 0; i < first; ++i) {
-        list[i] = plan->policies[i];
-    }
-    for (size_t i = first; i < count; ++i) {
-        list[i] = job->policies->list[i - first];
-        steps[i] = job->steps[i - first];
-        outcomes[i] = job->outcomes[i - first];
-    }
-    *all = (struct lq_own_policies){job->policies->name, list, count};
-    job->policies = all;
-    job->steps = steps;
-    job->outcomes = outcomes;
-    job->defined_count = first;
-    return LQ_OK;
 }
 
 /* "priority is 1 there, plan says 2"; "" if the two are equal. */
@@ -126,25 +96,68 @@ static void check_name(struct lq_policy_job *job, size_t index)
     }
 }
 
-enum lq_status lq_policy_job_compare_defined(
-    struct lq_policy_job *job, const struct lq_topology *plan,
-    const struct lq_policy_wants *wants, const struct lq_live *live)
+enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
+                                     const struct lq_topology *plan,
+                                     const struct lq_policy_wants *wants,
+                                     const struct lq_live *live)
 {
     struct lq_arena *const arena = job->diags->arena;
+    const size_t first = plan->policy_count;
     const struct lq_live future =
-        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
+        lq_live_with_policies(live, plan->policies, first, arena);
     const struct lq_map index = lq_policy_index(live, arena);
-    enum lq_status status = lq_policy_job_compare(
-        job, lq_has_v2_part(plan) ? wants : NULL, &future);
+    struct lq_own_policies *const all = lq_alloc(arena, sizeof(*all));
+    struct lq_own_policies own = {.count = 0};
+    struct lq_policy *list = NULL;
+    enum lq_status status = LQ_OK;
 
-    if (status == LQ_OK) {
-        status = prepend(job, plan);
+    if (!lq_live_has(live, LQ_LIVE_HAS_POLICIES)) {
+        lq_error(job->diags, NULL,
+                 "the management API does not show policies to this user, who "
+                 "needs the tag policymaker");
+        return LQ_REFUSED;
     }
     job->version = lq_version_of(live->version).known ? live->version : NULL;
-    for (size_t i = 0; status == LQ_OK && i < plan->policy_count; ++i) {
-        judge(job, i, lq_map_get(&index, plan->policies[i].name), live,
-              wants != NULL);
+    if (wants && lq_has_v2_part(plan)) {
+        struct lq_policy_wants learnt = *wants;
+
+        learnt.broker = lq_version_of(live->version);
+        status = lq_own_policies_for(job->topology, &learnt, &future,
+                                     job->diags, &own);
+    }
+    list = lq_alloc_array(arena, first + own.count, sizeof(*list));
+    job->steps = lq_alloc_array(arena, first + own.count, sizeof(*job->steps));
+    job->outcomes =
+        lq_alloc_array(arena, first + own.count, sizeof(*job->outcomes));
+    status = lq_arena_status(arena, status);
+    if (status == LQ_OK && wants && lq_has_v2_part(plan)) {
+        status = lq_own_policies_judge(
+            &(struct lq_policy_case){job->topology, &own, &future,
+                                     lq_pcre_matcher(arena)},
+            job->diags, job->steps + first);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    *all = (struct lq_own_policies){own.name, list, first + own.count};
+    job->policies = all;
+    job->defined_count = first;
+    for (size_t i = first; i < all->count; ++i) {
+        const struct lq_policy_step *const step = &job->steps[i];
+
+        list[i] = own.list[i - first];
+        if (step->conflict) {
+            job->outcomes[i] = (struct lq_outcome){.result = LQ_CONFLICT,
+                                                   .text = step->conflict};
+            job->conflict = true;
+        } else if (step->need == LQ_POLICY_KEEP) {
+            job->outcomes[i].result = LQ_EXISTING;
+        }
+    }
+    for (size_t i = 0; i < first; ++i) {
+        list[i] = plan->policies[i];
+        judge(job, i, lq_map_get(&index, list[i].name), live, wants != NULL);
         check_name(job, i);
     }
-    return lq_arena_status(arena, status);
+    return lq_arena_status(arena, LQ_OK);
 }
