@@ -451,6 +451,10 @@ static const struct finding_row rows[] = {
          "the broker refuses an application that declares a queue of the "
          "file's default type without x-queue-type (406): set the default with "
          "'rabbitmqctl update_vhost_metadata VHOST --default-queue-type TYPE'"},
+    [LQ_OPERATOR_POLICY_IN_FORCE] =
+        {"operator-policy-in-force", LILYQ_NOTE, LQ_REMEDY_LEAVE, false,
+         "the file lists no operator policy, so this is not counted as drift: "
+         "ask the broker's operator if the value does not suit the queue"},
 };
 
 /* The advice that depends on the role of a resource. */

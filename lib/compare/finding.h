@@ -111,10 +111,11 @@ enum lq_finding_code {
     LQ_QUEUE_UNPLANNED,
     LQ_BINDING_UNPLANNED,
     LQ_POLICY_UNPLANNED,
-    LQ_DEFAULT_TYPE_DIFFERENT /* of the virtual host: lq_diff_default_type() */
+    LQ_DEFAULT_TYPE_DIFFERENT, /* of the virtual host: lq_diff_default_type() */
+    LQ_OPERATOR_POLICY_IN_FORCE /* a note: lq_diff_shadowed() */
 };
 
-#define LQ_FINDING_CODE_COUNT (LQ_DEFAULT_TYPE_DIFFERENT + 1)
+#define LQ_FINDING_CODE_COUNT (LQ_OPERATOR_POLICY_IN_FORCE + 1)
 
 /* What `apply` can do about a finding. */
 enum lq_remedy {

@@ -439,7 +439,12 @@ static void check_key(struct shadow *shadow, const struct key *key,
         (key->removes == IF_DROPS_HEAD && lq_limits_of(actual).drops_head) ||
         (key->removes == IN_DLQ &&
          actual->planned->role == LQ_ROLE_DEAD_LETTER);
-    add(shadow, LQ_QUEUE_SHADOWED, key->name, wanted, found, &value);
+    add(shadow,
+        value.source == LQ_SET_BY_OPERATOR_POLICY &&
+                shadow->input->allows_operator_policies
+            ? LQ_OPERATOR_POLICY_IN_FORCE
+            : LQ_QUEUE_SHADOWED,
+        key->name, wanted, found, &value);
 }
 
 static void check_queue(struct shadow *shadow, const struct lq_queue *queue)

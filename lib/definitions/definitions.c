@@ -216,6 +216,8 @@ static void add_objects(const struct lq_definitions_input *input,
 {
     lq_objects_set_types(objects, diags, plan);
     lq_objects_set_operator_policies(objects, diags->arena, plan);
+    plan->allows_operator_policies =
+        plan->operator_policy_count == 0 && !input->records;
     /* the change from a former version may well be to correct it */
     if (!input->earlier) {
         lq_objects_check(objects, diags);

@@ -105,6 +105,15 @@ is "$(verdict d.json)" 0 "lilyq's own retention is expected where nothing is dea
 holds "$(with_policy lilyq-dlq queues '{"message-ttl": 9}')" main.json
 is "$(verdict main.json)" '3 queue-shadowed' 'but not on a queue with a dead-letter exchange'
 
+cap='.parameters = [{component: "operator_policy", vhost: "/", name: "cap",
+    value: {pattern: ".*", "apply-to": "queues", priority: 0, definition: {"max-length": 1}}}]'
+holds "$cap" d.json
+is "$(verdict d.json)" '0 operator-policy-in-force' 'a file without operator policies allows any'
+jq "$cap"' | .parameters[0].name = "other" | .parameters[0].value.pattern = "^x"' d.json >capped.json
+is "$(verdict capped.json)" '3 queue-shadowed' 'a file with one allows no other'
+holds "$cap" d.json lilyq.ini
+is "$(verdict d.json lilyq.ini)" '3 operator-policy-in-force queue-shadowed' 'nor do entries beside it'
+
 printf '[defaults]\nqueue_type = quorum\n' >prod.ini
 run "$lilyq" plan lilyq.ini prod.ini
 like "$status $err" '^0 prod.ini:1: warning: .defaults. has no effect' 'so is a file of defaults alone'

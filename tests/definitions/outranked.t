@@ -30,9 +30,18 @@ api DELETE "policies/$vhost/lilyq-former-first"
 
 api PUT "operator-policies/$vhost/cap" \
     '{"pattern": "^a", "apply-to": "queues", "definition": {"max-length": 1}}'
-is "$(codes d.json)" queue-shadowed "an operator policy below the file's limit is drift"
+is "$(codes d.json)" operator-policy-in-force "an operator policy below the file's limit is a note"
+run "$lilyq" diff -o json --whole-file --url "$url" "${managed[@]}" d.json
+is "$status $(jq -r '.findings[].code' <<<"$out")" '3 queue-shadowed' 'but drift for the whole file'
+new_user tenant '.*' '.*' '.*'
+for tags in administrator policymaker management; do
+    api PUT "users/$user" "{\"password\": \"$user_password\", \"tags\": \"$tags\"}"
+    LILYQ_PASSWORD=$user_password "$lilyq" export -q --url "$user_url" "${managed[@]}" >own.json
+    LILYQ_PASSWORD=$user_password run "$lilyq" diff --url "$user_url" "${managed[@]}" own.json
+    exits 0 "so the export of a user with the tag $tags is in sync"
+done
 api GET "definitions/$vhost" >export.json
-is "$(codes export.json)" '' 'but not for an export that lists it'
+is "$(codes export.json)" '' 'an export that lists it expects it'
 api DELETE "operator-policies/$vhost/cap"
 
 api PUT "policies/$vhost/theirs" \

@@ -99,6 +99,7 @@ static const char *const code_names[CODE_COUNT] = {
     "binding-unplanned",
     "policy-unplanned",
     "default-queue-type-different",
+    "operator-policy-in-force",
 };
 
 static void keeps_the_names_that_programs_rely_on(void **state)
