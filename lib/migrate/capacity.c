@@ -647,3 +647,35 @@ void lq_capacity_check(const struct lq_flows *flows, struct lq_diags *diags)
         check_target(flows, &targets[i], diags);
     }
 }
+
+void lq_flows_mark(const struct lq_flows *flows, struct lq_migration *migration)
+{
+    struct lq_replaced *const *const items = migration->replaced.items;
+    struct lq_step *const steps = migration->steps.items.items;
+
+    for (size_t i = 0; i < migration->replaced.count; ++i) {
+        const struct lq_backlog *const own = lq_map_get(
+            &flows->backlog_index, items[i]->planned[LQ_ORIGINAL]->name);
+
+        if (own && own->grows) {
+            const struct lq_live_queue *const queue = own->queue;
+            const struct lq_queue_limits old =
+                lq_limits_of_live(queue, &migration->present, flows->arena);
+
+            items[i]->outgrows_old =
+                counts_headers(flows, &old) && old.drops_head &&
+                queue->bytes + (own->property_bytes
+                                    ? own->property_bytes
+                                    : queue->messages * MAX_PROPERTY_BYTES) >
+                    old.bytes;
+        }
+    }
+    for (size_t i = 0; i < migration->steps.items.count; ++i) {
+        const struct lq_backlog *const own =
+            steps[i].to
+                ? lq_map_get(&flows->backlog_index, steps[i].planned->name)
+                : NULL;
+
+        steps[i].amqp10 = own && own->has_amqp10;
+    }
+}

@@ -55,4 +55,9 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
 /* Adds an error for each queue that would lack room, or expire its backlog. */
 void lq_capacity_check(const struct lq_flows *flows, struct lq_diags *diags);
 
+/* Notes what the backlogs showed in a migration that was planned again since.
+ */
+void lq_flows_mark(const struct lq_flows *flows,
+                   struct lq_migration *migration);
+
 #endif

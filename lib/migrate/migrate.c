@@ -23,7 +23,7 @@ struct migrate_job {
     struct lq_migration migration;
     struct lq_policy_job policies; /* has `policies` if there are any */
     struct lq_cluster cluster;
-    struct lq_map amqp10; /* set of the queues that have such messages */
+    struct lq_flows flows;
 };
 
 /* Finds the plan, and what the caller has chosen of it for this call alone. */
@@ -188,27 +188,16 @@ static void warn_if_unfinished(const struct lq_migration *migration,
     }
 }
 
-static void note_amqp10(const struct lq_flows *flows, struct lq_map *queues)
-{
-    struct lq_backlog *const *const backlogs = flows->backlogs.items;
-
-    for (size_t i = 0; i < flows->backlogs.count; ++i) {
-        if (backlogs[i]->has_amqp10) {
-            (void)lq_map_keep(queues, backlogs[i]->queue->name, backlogs[i]);
-        }
-    }
-}
-
 /* Adds an error for each reason not to migrate, and updates the counts. */
 static enum lq_status check(struct migrate_job *own)
 {
     struct lq_steps_job *const job = own->job;
     struct lq_diags *const diags = job->diags;
     const size_t errors = diags->error_count;
-    struct lq_flows flows;
+    struct lq_flows *const flows = &own->flows;
     bool members_online = false;
     enum lq_status status =
-        lq_flows_find(&own->input, &own->migration, diags->arena, &flows);
+        lq_flows_find(&own->input, &own->migration, diags->arena, flows);
 
     /* first, since a queue without a majority answers nothing else */
     if (status == LQ_OK) {
@@ -220,18 +209,17 @@ static enum lq_status check(struct migrate_job *own)
         status = lq_preflight_broker(&job->session, &own->migration);
     }
     if (status == LQ_OK) {
-        status = lq_preflight_count(&job->session, &flows);
+        status = lq_preflight_count(&job->session, flows);
     }
     if (status == LQ_OK) {
         lq_migration_check(&own->input, &own->migration, diags);
     }
     if (status == LQ_OK && diags->error_count == errors) {
-        status = lq_preflight_messages(&job->session, &flows);
+        status = lq_preflight_messages(&job->session, flows);
     }
     if (status == LQ_OK) {
-        lq_capacity_check(&flows, diags);
-        note_amqp10(&flows, &own->amqp10);
-        status = lq_disk_check(&job->session, &flows, &own->cluster,
+        lq_capacity_check(flows, diags);
+        status = lq_disk_check(&job->session, flows, &own->cluster,
                                &job->document.disk);
     }
     if (diags->error_count > errors) {
@@ -264,12 +252,13 @@ static enum lq_status plan_queues(struct migrate_job *own)
     if (status == LQ_OK) {
         status = lq_migration_plan(&own->input, arena, &own->migration);
     }
+    if (status == LQ_OK) {
+        lq_flows_mark(&own->flows, &own->migration);
+    }
     for (size_t i = 0; i < own->migration.steps.items.count; ++i) {
         struct lq_step step = *lq_step_at(&own->migration.steps, i);
 
         if (status == LQ_OK) {
-            step.amqp10 = step.to && (lq_map_get(&own->amqp10, step.name) ||
-                                      lq_map_get(&own->amqp10, step.to));
             step.fewer_replicas = lq_replicas_are_fewer(&step, &own->cluster,
                                                         &own->in_force, arena);
         }
@@ -415,8 +404,7 @@ enum lq_status lq_migrate(struct lq_steps_job *job,
         .request = request,
         .input = {.live = &job->session.live,
                   .no_lock = job->options->no_lock,
-                  .publishers_stopped = request->publishers_stopped},
-        .amqp10.arena = arena};
+                  .publishers_stopped = request->publishers_stopped}};
     struct lq_execution execution = {.policies = NULL};
     enum lq_status status = choose(&own);
     bool take = false;

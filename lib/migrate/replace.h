@@ -33,6 +33,7 @@ struct lq_replaced {
      */
     bool needs_policies;
     bool fears_policies;
+    bool outgrows_old; /* once moved, its messages may not fit the old queue */
     uint64_t ttl_millis;    /* in force for the old queue; UINT64_MAX: none */
     struct lq_array routes; /* struct lq_inbound */
     uint64_t messages[LQ_HOLDER_COUNT]; /* after the steps so far */

@@ -172,19 +172,24 @@ static enum lq_status verify(struct lq_session *session,
     return status == LQ_OK ? lq_leader_renew(session, &queue, 1) : status;
 }
 
-/* Removes the steps of a queue: its messages and routes stay where they are. */
-static void leave_out(const char *queue, struct lq_steps *steps)
+/*
+ * Removes the steps of a queue: its messages and routes stay where they are.
+ * False if it has none.
+ */
+static bool leave_out(const char *queue, struct lq_steps *steps)
 {
     struct lq_step *const items = steps->items.items;
+    const size_t count = steps->items.count;
     size_t kept = 0;
 
-    for (size_t i = 0; i < steps->items.count; ++i) {
+    for (size_t i = 0; i < count; ++i) {
         if (!lq_str_equal(items[i].name, queue) &&
             !(items[i].partner && lq_str_equal(items[i].partner, queue))) {
             items[kept++] = items[i];
         }
     }
     steps->items.count = kept;
+    return kept < count;
 }
 
 /* Whether the failed run has a step of a kind from `first` up to `end`. */
@@ -251,34 +256,42 @@ static void set_late_policies(struct lq_rollback *rollback,
 }
 
 /*
- * After a run that stopped before its late policies, leaves out the queues that
- * the policies in force do not suit. LQ_REFUSED if there are any.
+ * Leaves out the queues that could lose the messages they would get back.
+ * LQ_REFUSED if there are any.
  */
-static enum lq_status settle_policies(struct lq_rollback *rollback,
-                                      struct lq_session *session,
-                                      struct lq_migration *back)
+static enum lq_status leave_out_endangered(struct lq_rollback *rollback,
+                                           struct lq_session *session,
+                                           struct lq_migration *back)
 {
     const struct lq_array *const list = &rollback->migration->replaced;
     struct lq_replaced *const *const items = list->items;
+    const bool policies_are_due =
+        has_step(rollback, LQ_STEP_SET_POLICY, rollback->done, SIZE_MAX);
     enum lq_status status = LQ_OK;
 
-    if (!has_step(rollback, LQ_STEP_SET_POLICY, rollback->done, SIZE_MAX)) {
-        return LQ_OK;
-    }
-    if (session->surveyed && rollback->policies && !rollback->policies_set) {
+    if (policies_are_due && session->surveyed && rollback->policies &&
+        !rollback->policies_set) {
         set_late_policies(rollback, session, back);
     }
     for (size_t i = 0; i < list->count; ++i) {
         const char *const queue = items[i]->planned[LQ_ORIGINAL]->name;
+        const char *cause = NULL;
 
-        if (is_endangered(rollback, session->surveyed ? back : NULL, items[i],
-                          rollback->policies_set)) {
-            leave_out(queue, &back->steps);
+        if (items[i]->outgrows_old &&
+            (!session->surveyed || is_old(back, queue))) {
+            cause = "at its former max-length-bytes";
+        } else if (policies_are_due &&
+                   is_endangered(rollback, session->surveyed ? back : NULL,
+                                 items[i], rollback->policies_set)) {
+            cause = rollback->policies_set ? "under its new policy"
+                                           : "without its new policy";
+        }
+        if (cause && leave_out(queue, &back->steps)) {
             status = lq_session_refuse(
                 session,
-                "queue '%s' could lose messages %s its new policy, so they "
+                "queue '%s' could lose messages %s, so they "
                 "stay in '%s" LQ_TEMPORARY_SUFFIX "' until the next run",
-                queue, rollback->policies_set ? "under" : "without", queue);
+                queue, cause, queue);
         }
     }
     return status;
@@ -324,7 +337,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     }
     if (status == LQ_OK) {
         verified =
-            lq_worse(verified, settle_policies(rollback, session, &back));
+            lq_worse(verified, leave_out_endangered(rollback, session, &back));
         status = lq_worse(lq_execute(&execution), verified);
     }
     rollback->in_service = execution.in_service && verified == LQ_OK;

@@ -346,7 +346,10 @@ def keeps_dead_letters_that_grow_when_they_move(test, source, overflow):
     result = run(test, document(6000, delivery_limit=-1), "migrate", status=4 if drops else 0)
     if drops:
         assert "would drop the oldest above 6000 bytes" in result.stderr, result
-        run(test, document(60000), *(["apply", "--policies"] if source == "policy" else ["migrate"]))
+        if source == "policy":
+            run(test, document(60000), "apply", "--policies")
+        else:  # the old queue could not take them back
+            interrupt(test, document(60000), signal.SIGTERM, MOMENTS["first unbind"])
         run(test, document(60000, delivery_limit=-1), "migrate")
     assert test.take() == list(range(20))
 
