@@ -4,7 +4,6 @@
 #include "base/text.h"
 #include "broker/check.h"
 #include "live/source.h"
-#include "policy/pcre.h"
 #include "transfer/depth.h"
 
 #include <inttypes.h>
@@ -296,33 +295,28 @@ static const char *advice_for(struct lq_loss total,
                      messages, total.messages);
 }
 
-/* One consent covers all that the guards of a run have counted. */
-static struct lq_loss with_earlier(const struct lq_drop_consent *consent,
-                                   struct lq_loss loss)
-{
-    if (consent->counted) {
-        *consent->counted += loss.messages;
-        loss.messages = *consent->counted;
-    }
-    return loss;
-}
-
 static void judge(struct lq_policy_job *job, const struct risk_count *count)
 {
     struct lq_arena *const arena = job->diags->arena;
     const struct lq_drop_consent *const consent = &job->consent;
     struct lq_array losses;
-    const struct lq_loss total =
-        with_earlier(consent, lq_policy_losses(&job->risks, &count->by_name,
-                                               arena, &losses));
-    const bool agreed = consent->given && total.known &&
-                        consent->least <= total.messages &&
-                        total.messages <= consent->most;
-    const char *const advice =
+    struct lq_loss total =
+        lq_policy_losses(&job->risks, &count->by_name, arena, &losses);
+    const char *advice = NULL;
+    bool agreed = false;
+
+    /* one consent covers all that the guards of a run have counted */
+    if (consent->counted) {
+        *consent->counted += total.messages;
+        total.messages = *consent->counted;
+    }
+    agreed = consent->given && total.known &&
+             consent->least <= total.messages &&
+             total.messages <= consent->most;
+    advice =
         job->deletes
             ? "let the messages be consumed first, or delete the policy by hand"
             : advice_for(total, consent, arena);
-
     for (size_t i = 0; i < losses.count; ++i) {
         const struct lq_queue_loss *const loss =
             (const struct lq_queue_loss *)losses.items + i;
@@ -374,36 +368,6 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
     return lq_arena_status(job->diags->arena, status);
 }
 
-/* Operator policies are written after the policies of the plan. */
-static enum lq_status find_operator_risks(struct lq_policy_job *job,
-                                          const struct lq_topology *plan,
-                                          const struct lq_live *live)
-{
-    struct lq_arena *const arena = job->diags->arena;
-    const struct lq_live before =
-        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
-    struct lq_transition transition = {
-        .before = &before,
-        .matcher = lq_pcre_matcher(arena),
-        .arena = arena,
-        .writes = lq_alloc_array(arena, job->policies->count,
-                                 sizeof(*transition.writes)),
-        .write_count = job->policies->count,
-        .of_operator = true};
-    enum lq_status status = lq_arena_status(arena, LQ_OK);
-
-    for (size_t i = 0; status == LQ_OK && i < transition.write_count; ++i) {
-        transition.writes[i].wanted = &job->policies->list[i];
-    }
-    if (status == LQ_OK) {
-        status = lq_transition_init(&transition, plan);
-    }
-    if (status == LQ_OK) {
-        status = lq_policy_risks(&transition, &job->risks);
-    }
-    return status;
-}
-
 enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
                                         const struct lq_policy_job *like,
                                         const struct lq_topology *plan,
@@ -417,6 +381,7 @@ enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
                                 .client = like->client,
                                 .consent = like->consent,
                                 .policies = &policies};
+    struct lq_live before;
     enum lq_status status = LQ_OK;
 
     lq_array_init(&indexes, sizeof(size_t));
@@ -442,7 +407,11 @@ enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
     policies = (struct lq_own_policies){NULL, list.items, list.count};
     job.steps = lq_alloc_array(arena, list.count, sizeof(*job.steps));
     job.outcomes = lq_alloc_array(arena, list.count, sizeof(*job.outcomes));
-    status = find_operator_risks(&job, plan, live);
+    /* operator policies are written after the policies of the plan */
+    before =
+        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
+    status =
+        lq_policy_list_risks(&policies, true, plan, &before, arena, &job.risks);
     if (status == LQ_OK) {
         status = lq_policy_guard(&job, NULL);
     }

@@ -205,13 +205,10 @@ static void reach(struct needed_route_search *search, const char *name,
 {
     struct lq_map *const reached =
         is_exchange ? &search->routes->exchanges : &search->routes->queues;
-    struct route_hop *const hop =
-        name && *name && !lq_map_get(reached, name)
-            ? lq_array_push(&search->hops, search->arena)
-            : NULL;
 
-    if (hop) {
-        *hop = (struct route_hop){name, is_exchange};
+    if (name && *name && !lq_map_get(reached, name)) {
+        lq_array_add(&search->hops, &(struct route_hop){name, is_exchange},
+                     search->arena);
         (void)lq_map_keep(reached, name, search->routes);
     }
 }

@@ -6,36 +6,6 @@
 #include "base/text.h"
 #include "policy/pcre.h"
 
-#include <string.h>
-
-static void list_writes(const struct lq_policy_job *job,
-                        struct lq_transition *transition)
-{
-    transition->writes = lq_alloc_array(transition->arena, job->policies->count,
-                                        sizeof(*transition->writes));
-    for (size_t i = 0; transition->writes && i < job->policies->count; ++i) {
-        if (job->steps[i].need != LQ_POLICY_KEEP) {
-            transition->writes[transition->write_count++].wanted =
-                &job->policies->list[i];
-        }
-    }
-}
-
-static void add_handovers(const struct lq_policy_job *job,
-                          const struct lq_transition *transition)
-{
-    for (size_t i = 0; i < transition->write_count; ++i) {
-        const struct lq_policy_write *const write = &transition->writes[i];
-        struct lq_policy_step *const step =
-            &job->steps[write->wanted - job->policies->list];
-
-        if (write->replaced && write->replaced_in == LQ_FINAL_STATE) {
-            step->handover = write->replaced->pattern;
-            step->replaced = write->replaced;
-        }
-    }
-}
-
 /* Notes which policies a new one takes the place of on an object. */
 static void find_displaced(const struct lq_policy_job *job,
                            const struct lq_affected *object,
@@ -113,9 +83,7 @@ static void warn_outranked(const struct lq_topology *plan,
             "policy '%s': policy '%s' of priority %.15g %s in force instead "
             "for %s; raise the priority in the file, or narrow the other "
             "policy's pattern",
-            policy->name,
-            lq_printable(arena, met->other->name, strlen(met->other->name)),
-            met->other->priority,
+            policy->name, met->other->name, met->other->priority,
             met->kind == LQ_POLICY_RIVAL ? "is" : "may be",
             lq_meeting_objects(met, arena));
     }
@@ -127,33 +95,15 @@ static void warn_left_copies(const struct lq_live *live, struct lq_diags *diags)
     for (size_t i = 0; i < live->policies.count; ++i) {
         const char *const name = lq_live_policy_at(&live->policies, i)->name;
 
-        if (strncmp(name, LQ_FORMER_POLICY_PREFIX,
-                    strlen(LQ_FORMER_POLICY_PREFIX)) == 0) {
+        if (lq_has_prefix(name, LQ_FORMER_POLICY_PREFIX)) {
             lq_warning(
                 diags, NULL,
                 "policy '%s' is left from an apply that ended early, and "
                 "keeps former settings in force: delete it once the "
                 "file's policies are set",
-                lq_printable(diags->arena, name, strlen(name)));
+                name);
         }
     }
-}
-
-static enum lq_status plan_writes(struct lq_policy_job *job,
-                                  const struct lq_topology *plan,
-                                  struct lq_transition *transition)
-{
-    enum lq_status status = lq_transition_init(transition, plan);
-
-    if (status == LQ_OK) {
-        status = lq_policy_order_find(transition, &job->order);
-    }
-    if (status == LQ_OK) {
-        add_handovers(job, transition);
-        warn_displaced(job, transition);
-        status = lq_policy_risks(transition, &job->risks);
-    }
-    return status;
 }
 
 enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
@@ -161,18 +111,42 @@ enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
                                   const struct lq_live *live)
 {
     struct lq_arena *const arena = job->diags->arena;
+    const struct lq_own_policies *const policies = job->policies;
     struct lq_transition transition = {
-        .before = live, .matcher = lq_pcre_matcher(arena), .arena = arena};
-    enum lq_status status = LQ_OK;
+        .before = live,
+        .matcher = lq_pcre_matcher(arena),
+        .arena = arena,
+        .writes =
+            lq_alloc_array(arena, policies->count, sizeof(*transition.writes))};
 
-    list_writes(job, &transition);
-    warn_left_copies(live, job->diags);
-    status = lq_arena_status(arena, LQ_OK);
-    if (status == LQ_OK) {
-        warn_outranked(plan, &transition, job->diags);
-        status = transition.write_count > 0
-                     ? plan_writes(job, plan, &transition)
-                     : LQ_OK;
+    if (arena->failed) {
+        return LQ_NOMEM;
     }
-    return lq_arena_status(arena, status);
+    for (size_t i = 0; i < policies->count; ++i) {
+        if (job->steps[i].need != LQ_POLICY_KEEP) {
+            transition.writes[transition.write_count++].wanted =
+                &policies->list[i];
+        }
+    }
+    warn_left_copies(live, job->diags);
+    warn_outranked(plan, &transition, job->diags);
+    if (transition.write_count == 0) {
+        return lq_arena_status(arena, LQ_OK);
+    }
+    if (lq_transition_init(&transition, plan) != LQ_OK ||
+        lq_policy_order_find(&transition, &job->order) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < transition.write_count; ++i) {
+        const struct lq_policy_write *const write = &transition.writes[i];
+        struct lq_policy_step *const step =
+            &job->steps[write->wanted - policies->list];
+
+        if (write->replaced && write->replaced_in == LQ_FINAL_STATE) {
+            step->handover = write->replaced->pattern;
+            step->replaced = write->replaced;
+        }
+    }
+    warn_displaced(job, &transition);
+    return lq_arena_status(arena, lq_policy_risks(&transition, &job->risks));
 }

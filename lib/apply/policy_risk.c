@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "graph/graph.h"
+#include "policy/pcre.h"
 #include "policy/risk.h"
 
 /* How many queues one search for a lifetime visits, and so its depth. */
@@ -84,15 +85,13 @@ static void add_source(struct risk_search *search,
                        struct risk_cause cause)
 {
     struct final_queue *const state = state_of(search, node);
-    struct risk_source *const slot =
-        state->seen_in == search->list_number
-            ? NULL
-            : lq_array_push(&search->sources, search->arena);
 
-    if (slot) {
+    if (state->seen_in != search->list_number) {
         state->seen_in = search->list_number;
-        *slot = (struct risk_source){node, state->change.policy ? state->change
-                                                                : cause};
+        lq_array_add(&search->sources,
+                     &(struct risk_source){
+                         node, state->change.policy ? state->change : cause},
+                     search->arena);
     }
 }
 
@@ -139,7 +138,6 @@ static struct lq_risk_part *add_risk(struct risk_search *search,
     const size_t count = arrivals ? search->sources.count : 0;
     struct lq_risk_part *const parts =
         lq_alloc_array(search->arena, count + 1, sizeof(*parts));
-    struct lq_policy_risk *slot = NULL;
 
     if (!parts) {
         return NULL;
@@ -152,13 +150,10 @@ static struct lq_risk_part *add_risk(struct risk_search *search,
             find_leaving(search, source_at(search, i)->node->queue->name,
                          &parts[risk.part_count]);
     }
-    slot = own.at_risk || risk.part_count > 1
-               ? lq_array_push(search->risks, search->arena)
+    return (own.at_risk || risk.part_count > 1) &&
+                   lq_array_add(search->risks, &risk, search->arena)
+               ? parts
                : NULL;
-    if (slot) {
-        *slot = risk;
-    }
-    return slot ? parts : NULL;
 }
 
 /* 1. A queue's own settings. */
@@ -266,9 +261,21 @@ static bool is_read_limit(const struct queue_change *change)
            change->after.deliveries >= (uint64_t)usual;
 }
 
-static void check_limits(struct risk_search *search,
-                         const struct queue_change *change, unsigned risks)
+static void check_settings(struct risk_search *search,
+                           const struct queue_change *change)
 {
+    const unsigned risks = lq_risks_between(&change->before, &change->after);
+    const char *const rerouted = rerouted_by(change);
+    const char *flow = rerouted;
+
+    if (!flow && (risks & (LQ_RISK_TTL | LQ_RISK_HELD))) {
+        flow = risks & LQ_RISK_TTL ? "message-ttl" : "dead-letter-strategy";
+    }
+    if (flow) {
+        state_of(search, change->node)->change =
+            (struct risk_cause){change->policy, flow};
+        search->flow_changes = true;
+    }
     if (risks & LQ_RISK_EXPIRES) {
         add_whole(search, change, "expires", true);
     }
@@ -284,15 +291,6 @@ static void check_limits(struct risk_search *search,
                   risks & LQ_RISK_STREAM_AGE ? "max-age" : "max-length-bytes",
                   false);
     }
-}
-
-static void check_settings(struct risk_search *search,
-                           const struct queue_change *change)
-{
-    const unsigned risks = lq_risks_between(&change->before, &change->after);
-    const char *const rerouted = rerouted_by(change);
-
-    check_limits(search, change, risks);
     if (rerouted && loses_route(search, change)) {
         add_whole(search, change, rerouted, true);
     }
@@ -305,22 +303,6 @@ static void check_settings(struct risk_search *search,
                  (struct lq_policy_risk){.policy = change->policy,
                                          .key = "dead-letter-strategy"},
                  (struct lq_risk_part){change->node->queue, true, true}, false);
-    }
-}
-
-static void note_flow(struct risk_search *search,
-                      const struct queue_change *change)
-{
-    const unsigned risks = lq_risks_between(&change->before, &change->after);
-    const char *key = rerouted_by(change);
-
-    if (!key && (risks & (LQ_RISK_TTL | LQ_RISK_HELD))) {
-        key = risks & LQ_RISK_TTL ? "message-ttl" : "dead-letter-strategy";
-    }
-    if (key) {
-        state_of(search, change->node)->change =
-            (struct risk_cause){change->policy, key};
-        search->flow_changes = true;
     }
 }
 
@@ -353,7 +335,6 @@ static void compare_pair(struct risk_search *search,
     if (object->facts.target != LQ_TARGET_EXCHANGE) {
         change.before = lq_limits_of(&change.facts[0]);
         change.after = lq_limits_of(&change.facts[1]);
-        note_flow(search, &change);
         check_settings(search, &change);
     } else if (!search->alternate.policy &&
                !lq_str_equal_or_null(
@@ -386,11 +367,6 @@ static void check_object(struct risk_search *search,
 }
 
 /* 2. Where messages end that leave a queue. */
-
-static uint64_t greater(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 static bool ends_key(const struct lq_queue_edge *edge)
 {
@@ -426,7 +402,7 @@ static uint64_t lifetime_after(struct risk_search *search,
             --search->visits;
             kept += lifetime_after(search, next, cause);
         }
-        best = greater(kept, best);
+        best = kept > best ? kept : best;
         if (ends_key(edge)) {
             worst = best < worst ? best : worst;
             best = 0;
@@ -603,4 +579,26 @@ enum lq_status lq_policy_risks(const struct lq_transition *transition,
         check_room(&search, &search.after.nodes[i]);
     }
     return lq_arena_status(arena, LQ_OK);
+}
+
+enum lq_status
+lq_policy_list_risks(const struct lq_own_policies *list, bool of_operator,
+                     const struct lq_topology *plan, const struct lq_live *live,
+                     struct lq_arena *arena, struct lq_array *out)
+{
+    struct lq_transition transition = {
+        .before = live,
+        .matcher = lq_pcre_matcher(arena),
+        .arena = arena,
+        .writes =
+            lq_alloc_array(arena, list->count, sizeof(*transition.writes)),
+        .write_count = list->count,
+        .of_operator = of_operator};
+
+    for (size_t i = 0; transition.writes && i < list->count; ++i) {
+        transition.writes[i].wanted = &list->list[i];
+    }
+    return transition.writes && lq_transition_init(&transition, plan) == LQ_OK
+               ? lq_policy_risks(&transition, out)
+               : LQ_NOMEM;
 }

@@ -3,6 +3,7 @@
 #ifndef LQ_APPLY_POLICY_RISK_H
 #define LQ_APPLY_POLICY_RISK_H
 
+#include "policy/own_policies.h"
 #include "policy/transition.h"
 
 /* A queue whose messages count towards a risk. */
@@ -31,5 +32,14 @@ struct lq_policy_risk {
  */
 enum lq_status lq_policy_risks(const struct lq_transition *transition,
                                struct lq_array *out) LQ_CHECK;
+
+/*
+ * The same for setting all of `list`, as policies or operator policies, on a
+ * broker that holds `live` and is to get `plan`.
+ */
+enum lq_status
+lq_policy_list_risks(const struct lq_own_policies *list, bool of_operator,
+                     const struct lq_topology *plan, const struct lq_live *live,
+                     struct lq_arena *arena, struct lq_array *out) LQ_CHECK;
 
 #endif

@@ -7,9 +7,9 @@
 #include "compare/defined.h"
 #include "graph/part.h"
 #include "live/planned.h"
-#include "migrate/unwanted.h"
 #include "policy/replaceable.h"
 #include "policy/transition.h"
+#include "prune/unwanted.h"
 
 struct adviser {
     const struct lq_advice *advice;

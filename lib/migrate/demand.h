@@ -19,4 +19,8 @@ struct lq_demand {
 enum lq_status lq_demand(struct lq_session *session,
                          const struct lq_demand *demand) LQ_CHECK;
 
+/* The same for one request. */
+enum lq_status lq_demand_one(struct lq_session *session,
+                             struct lq_request request) LQ_CHECK;
+
 #endif

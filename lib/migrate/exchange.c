@@ -5,13 +5,6 @@
 #include "migrate/demand.h"
 #include "model/names.h"
 
-static enum lq_status send_request(struct lq_session *session,
-                                   struct lq_request request)
-{
-    return lq_demand(session,
-                     &(struct lq_demand){.requests = &request, .count = 1});
-}
-
 const char *lq_transfer_exchange_name(const char *queue, struct lq_arena *arena)
 {
     const struct lq_bytes name = lq_bytes_of(queue);
@@ -59,14 +52,14 @@ enum lq_status lq_transfer_exchange_bind(struct lq_transfer_exchange *exchange,
         return LQ_OK;
     }
     if (exchange->keys.count == 0) {
-        status = send_request(
+        status = lq_demand_one(
             exchange->session,
             (struct lq_request){LQ_DECLARE_EXCHANGE,
                                 {.exchange = &exchange->exchange}});
     }
     (void)lq_map_keep(&exchange->keys, key, exchange);
     if (status == LQ_OK) {
-        status = send_request(
+        status = lq_demand_one(
             exchange->session,
             (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}});
     }
@@ -100,6 +93,6 @@ enum lq_status lq_transfer_exchange_delete(struct lq_session *session,
     const struct lq_exchange exchange = {
         .name = lq_transfer_exchange_name(queue, session->diags->arena)};
 
-    return send_request(session, (struct lq_request){LQ_DELETE_EXCHANGE,
-                                                     {.exchange = &exchange}});
+    return lq_demand_one(session, (struct lq_request){LQ_DELETE_EXCHANGE,
+                                                      {.exchange = &exchange}});
 }

@@ -62,54 +62,28 @@ static enum lq_status count_led(const struct lq_session *session,
     return lq_session_is_cancelled(session) ? LQ_REFUSED : status;
 }
 
+/* With `patient`, waits for a leader. `*led` is 1 if there is one, else 0. */
 static enum lq_status find_leader(const struct lq_session *session,
-                                  const char *queue, bool *found)
-{
-    size_t led = 0;
-    const enum lq_status status = count_led(session, &queue, 1, &led);
-
-    *found = led == 1;
-    return status;
-}
-
-static void tell_waiting(const struct lq_session *session, const char *queue)
+                                  const char *queue, bool patient, size_t *led)
 {
     const struct lilyq_hooks *const hooks = session->hooks;
+    const uint64_t until = lq_now_millis() + (patient ? PATIENCE_MILLIS : 0);
+    enum lq_status status = count_led(session, &queue, 1, led);
 
-    if (hooks->notice) {
+    if (status == LQ_OK && *led == 0 && patient && hooks->notice) {
         hooks->notice(hooks->data,
                       lq_format(session->diags->arena,
                                 "queue '%s' has no leader; waiting up to %u s "
                                 "for one",
                                 queue, PATIENCE_MILLIS / 1000));
     }
-}
-
-static enum lq_status await_leader(const struct lq_session *session,
-                                   const char *queue, bool *found)
-{
-    const uint64_t until = lq_now_millis() + PATIENCE_MILLIS;
-    enum lq_status status = find_leader(session, queue, found);
-
-    if (status == LQ_OK && !*found) {
-        tell_waiting(session, queue);
-    }
-    while (status == LQ_OK && !*found && lq_now_millis() < until) {
+    while (status == LQ_OK && *led == 0 && lq_now_millis() < until) {
         status = lq_session_sleep(session, PAUSE_MILLIS);
         if (status == LQ_OK) {
-            status = find_leader(session, queue, found);
+            status = count_led(session, &queue, 1, led);
         }
     }
     return status;
-}
-
-static enum lq_status refuse(struct lq_session *session, const char *queue)
-{
-    return lq_session_refuse(
-        session,
-        "queue '%s' has no leader, so nobody knows what it holds: start all "
-        "nodes that it is on ('rabbitmq-queues quorum_status' shows them)",
-        queue);
 }
 
 enum lq_status lq_leader_settle(const struct lq_session *session)
@@ -124,8 +98,14 @@ enum lq_status lq_leader_check(struct lq_session *session,
     const enum lq_status status =
         count > 0 ? count_led(session, queues, count, &led) : LQ_OK;
 
-    return status == LQ_OK && led < count ? refuse(session, queues[led])
-                                          : status;
+    return status == LQ_OK && led < count
+               ? lq_session_refuse(session,
+                                   "queue '%s' has no leader, so nobody knows "
+                                   "what it holds: start all "
+                                   "nodes that it is on ('rabbitmq-queues "
+                                   "quorum_status' shows them)",
+                                   queues[led])
+               : status;
 }
 
 /* Whether messages can have reached a queue. */
@@ -140,54 +120,35 @@ static bool is_led_to(const struct lq_session *session, const char *queue)
     return at != NULL;
 }
 
-static enum lq_status declare_again(struct lq_session *session,
-                                    const struct lq_queue *queue)
-{
-    struct lq_depth depth = lq_depth_of(queue->name);
-    struct lq_deletion deletion = {
-        .depth = &depth, .replacement = queue, .never_bound = true};
-
-    return lq_delete_queues(session, &deletion, 1);
-}
-
 enum lq_status lq_leader_restore(struct lq_session *session,
                                  const struct lq_queue *queue, bool *renewed)
 {
     const struct lq_live_queue *const live =
         lq_live_queue(&session->live, queue->name);
     struct lq_queue_stats stats = {.ready = 0};
-    bool found = false;
+    struct lq_depth depth;
+    size_t led = 0;
     enum lq_status status = LQ_OK;
 
-    if (!live || !live->type || !lq_str_equal(live->type, "quorum") ||
+    if (!live || !lq_str_equal_or_null(live->type, "quorum") ||
         is_led_to(session, queue->name)) {
         return LQ_OK;
     }
     status = lq_queue_stats_read(session, queue->name, &stats);
     if (status == LQ_OK && stats.ready == 0) {
         /* after the first one, the others have had their time, too */
-        status = *renewed ? find_leader(session, queue->name, &found)
-                          : await_leader(session, queue->name, &found);
+        status = find_leader(session, queue->name, !*renewed, &led);
     }
-    if (status != LQ_OK || found || stats.ready > 0) {
+    if (status != LQ_OK || led > 0 || stats.ready > 0) {
         return status;
     }
     *renewed = true;
-    return declare_again(session, queue);
-}
-
-/* Whether a queue exists, but has no binding, message or consumer. */
-static enum lq_status check_unused(struct lq_session *session,
-                                   const char *queue, bool *unused)
-{
-    struct lq_depth depth = lq_depth_of(queue);
-    const enum lq_status status =
-        lq_live_queue(&session->live, queue) && !is_led_to(session, queue)
-            ? lq_depth_read(session, &depth, 1)
-            : LQ_OK;
-
-    *unused = depth.exists && depth.total.value + depth.consumers == 0;
-    return status;
+    depth = lq_depth_of(queue->name);
+    return lq_delete_queues(session,
+                            &(struct lq_deletion){.depth = &depth,
+                                                  .replacement = queue,
+                                                  .never_bound = true},
+                            1);
 }
 
 enum lq_status lq_leader_renew(struct lq_session *session,
@@ -203,11 +164,15 @@ enum lq_status lq_leader_renew(struct lq_session *session,
     size_t renewed = 0;
 
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
-        bool unused = false;
+        const char *const name = queues[i]->name;
 
-        status = check_unused(session, queues[i]->name, &unused);
-        if (unused) {
-            depths[i] = lq_depth_of(queues[i]->name);
+        depths[i] = lq_depth_of(name);
+        if (lq_live_queue(&session->live, name) && !is_led_to(session, name)) {
+            status = lq_depth_read(session, &depths[i], 1);
+        }
+        if (depths[i].exists &&
+            depths[i].total.value + depths[i].consumers == 0) {
+            depths[i] = lq_depth_of(name);
             deletions[renewed++] = (struct lq_deletion){
                 .depth = &depths[i], .replacement = queues[i]};
         }

@@ -69,32 +69,6 @@ static bool can_compare(const struct lq_session *session,
     return can;
 }
 
-/* An alarm shows over AMQP only once something is published. */
-static enum lq_status check_alarms(struct lq_session *session)
-{
-    struct lq_response response = {.status = 0};
-    enum lq_status status = lq_management_get(
-        session->management, "health/checks/alarms", &response);
-
-    if (status == LQ_OK && response.status == HTTP_UNAVAILABLE) {
-        (void)lq_session_refuse(
-            session, "the broker takes no messages while an "
-                     "alarm is on, such as for memory or disk "
-                     "space: 'rabbitmq-diagnostics alarms' says which");
-    }
-    return status;
-}
-
-static void add_request(struct lq_array *requests, struct lq_request request,
-                        struct lq_arena *arena)
-{
-    struct lq_request *const place = lq_array_push(requests, arena);
-
-    if (place) {
-        *place = request;
-    }
-}
-
 static void add_unbind(struct lq_array *requests, const char *exchange,
                        const struct lq_queue *queue, struct lq_arena *arena)
 {
@@ -106,9 +80,9 @@ static void add_unbind(struct lq_array *requests, const char *exchange,
                                        .routing_key = UNUSED_KEY,
                                        .role = queue->role,
                                        .logical = queue->logical};
-        add_request(requests,
-                    (struct lq_request){LQ_UNBIND_QUEUE, {.binding = binding}},
-                    arena);
+        lq_array_add(
+            requests,
+            &(struct lq_request){LQ_UNBIND_QUEUE, {.binding = binding}}, arena);
     }
 }
 
@@ -125,9 +99,9 @@ static void add_probes(struct lq_array *requests,
                                      : lq_alloc(arena, sizeof(*exchange));
 
     if (can_compare(session, queue)) {
-        add_request(requests,
-                    (struct lq_request){LQ_COMPARE_QUEUE, {.queue = queue}},
-                    arena);
+        lq_array_add(requests,
+                     &(struct lq_request){LQ_COMPARE_QUEUE, {.queue = queue}},
+                     arena);
     }
     for (size_t i = 0; i < item->routes.count; ++i) {
         add_unbind(requests, routes[i].source, queue, arena);
@@ -135,10 +109,10 @@ static void add_probes(struct lq_array *requests,
     if (exchange) {
         exchange->name = lq_transfer_exchange_name(queue->name, arena);
         if (can_probe(session, exchange->name)) {
-            add_request(requests,
-                        (struct lq_request){LQ_COMPARE_EXCHANGE,
-                                            {.exchange = exchange}},
-                        arena);
+            lq_array_add(requests,
+                         &(struct lq_request){LQ_COMPARE_EXCHANGE,
+                                              {.exchange = exchange}},
+                         arena);
         }
         add_unbind(requests, exchange->name, queue, arena);
     }
@@ -278,6 +252,7 @@ static enum lq_status refuse_transient(struct lq_session *session,
 enum lq_status lq_preflight_broker(struct lq_session *session,
                                    const struct lq_migration *migration)
 {
+    struct lq_response alarms = {.status = 0};
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < migration->steps.items.count; ++i) {
@@ -293,7 +268,15 @@ enum lq_status lq_preflight_broker(struct lq_session *session,
     if (status != LQ_OK || migration->replaced.count == 0) {
         return LQ_OK;
     }
-    status = check_alarms(session);
+    /* an alarm shows over AMQP only once something is published */
+    status =
+        lq_management_get(session->management, "health/checks/alarms", &alarms);
+    if (status == LQ_OK && alarms.status == HTTP_UNAVAILABLE) {
+        (void)lq_session_refuse(
+            session, "the broker takes no messages while an "
+                     "alarm is on, such as for memory or disk "
+                     "space: 'rabbitmq-diagnostics alarms' says which");
+    }
     if (status == LQ_OK) {
         status = lq_live_ask_shovels(session->management, &session->live);
     }
@@ -306,37 +289,31 @@ enum lq_status lq_preflight_broker(struct lq_session *session,
                : status;
 }
 
-static enum lq_status try_transient(struct lq_session *session,
-                                    const struct lq_replaced *item)
-{
-    struct lq_queue probe = *item->planned[LQ_TEMPORARY];
-    const struct lq_request request = {LQ_DECLARE_QUEUE, {.queue = &probe}};
-    struct lq_depth depth = lq_depth_of(probe.name);
-    enum lq_status status = LQ_OK;
-
-    probe.durable = false;
-    status = lq_demand(session,
-                       &(struct lq_demand){.requests = &request, .count = 1});
-    if (status == LQ_LOST && session->control->refused) {
-        return refuse_transient(session, item->planned[LQ_ORIGINAL]->name);
-    }
-    return status == LQ_OK
-               ? lq_delete_queues(session,
-                                  &(struct lq_deletion){.depth = &depth}, 1)
-               : status;
-}
-
 enum lq_status lq_preflight_transient(struct lq_session *session,
                                       const struct lq_migration *migration)
 {
     struct lq_replaced *const *const items = migration->replaced.items;
 
     for (size_t i = 0; i < migration->replaced.count; ++i) {
-        if (session->live.permits_transient == LQ_LIVE_UNKNOWN &&
-            !items[i]->planned[LQ_ORIGINAL]->durable &&
-            !items[i]->live[LQ_TEMPORARY]) {
-            return try_transient(session, items[i]);
+        const struct lq_queue *const planned = items[i]->planned[LQ_ORIGINAL];
+        struct lq_queue probe = *items[i]->planned[LQ_TEMPORARY];
+        struct lq_depth depth = lq_depth_of(probe.name);
+        enum lq_status status = LQ_OK;
+
+        if (session->live.permits_transient != LQ_LIVE_UNKNOWN ||
+            planned->durable || items[i]->live[LQ_TEMPORARY]) {
+            continue;
         }
+        probe.durable = false;
+        status = lq_demand_one(
+            session, (struct lq_request){LQ_DECLARE_QUEUE, {.queue = &probe}});
+        if (status == LQ_LOST && session->control->refused) {
+            return refuse_transient(session, planned->name);
+        }
+        return status == LQ_OK
+                   ? lq_delete_queues(session,
+                                      &(struct lq_deletion){.depth = &depth}, 1)
+                   : status;
     }
     return LQ_OK;
 }
@@ -513,10 +490,4 @@ enum lq_status lq_preflight_messages(struct lq_session *session,
         }
     }
     return status;
-}
-
-enum lq_status lq_letters_lock(struct lq_session *session, const char *queue,
-                               const char *holder)
-{
-    return unless_refused(session, lq_session_lock(session, queue, holder));
 }

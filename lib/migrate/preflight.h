@@ -43,8 +43,4 @@ lq_preflight_transient(struct lq_session *session,
 enum lq_status lq_preflight_declared(struct lq_session *session,
                                      const struct lq_queue *queue) LQ_CHECK;
 
-/* Takes the lock of a dead-letter queue; `holder` tells others who has it. */
-enum lq_status lq_letters_lock(struct lq_session *session, const char *queue,
-                               const char *holder) LQ_CHECK;
-
 #endif

@@ -191,19 +191,6 @@ static enum lq_status give_up(const struct drain_wait *wait,
         busy->queue, lq_depth_text(busy, wait->session->diags->arena), advice);
 }
 
-static enum lq_status pause_and_guard(struct drain_wait *wait)
-{
-    /* each poll asks about every queue */
-    const enum lq_status status =
-        lq_session_sleep(wait->session, POLL_MILLIS + wait->stage->count);
-
-    if (status != LQ_OK || lq_now_millis() - wait->guarded < GUARD_MILLIS) {
-        return status;
-    }
-    wait->guarded = lq_now_millis();
-    return lq_guard_bindings(wait->stage);
-}
-
 static enum lq_status run_wait(struct drain_wait *wait)
 {
     const struct lq_depth *busy = NULL;
@@ -217,7 +204,14 @@ static enum lq_status run_wait(struct drain_wait *wait)
             return wait->stage->execution->rollback ? LQ_OK
                                                     : give_up(wait, busy);
         }
-        status = pause_and_guard(wait);
+        /* each poll asks about every queue */
+        status =
+            lq_session_sleep(wait->session, POLL_MILLIS + wait->stage->count);
+        if (status == LQ_OK &&
+            lq_now_millis() - wait->guarded >= GUARD_MILLIS) {
+            wait->guarded = lq_now_millis();
+            status = lq_guard_bindings(wait->stage);
+        }
         if (status == LQ_OK) {
             status = poll_queues(wait, &busy);
         }

@@ -4,74 +4,54 @@
 #include "base/text.h"
 #include "live/planned.h"
 #include "live/status.h"
-#include "migrate/preflight.h"
-#include "migrate/prune.h"
 #include "migrate/replicas.h"
-#include "migrate/unwanted.h"
+#include "prune/plan.h"
+#include "prune/unwanted.h"
 #include "transfer/depth.h"
 #include "vhosts/choose.h"
 
-/* Reads the depths, and waits for fresh ones if a total may be outdated. */
-static enum lq_status read_depths(struct lq_session *session,
-                                  struct lq_depth *depths, size_t count)
+/* Observes a queue, unless it is missing or cannot be counted. */
+static void list_queue(const struct lq_live *live, const char *name,
+                       struct lq_map *listed, struct lq_array *depths)
 {
-    const enum lq_status status =
-        count > 0 ? lq_depth_read(session, depths, count) : LQ_OK;
+    const struct lq_live_queue *const queue = lq_live_queue(live, name);
+    const struct lq_depth depth = lq_depth_of(name);
 
-    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
-        if (depths[i].total.value > depths[i].ready) {
-            return lq_depth_wait(session, depths, count, LQ_DEPTH_FRESH,
-                                 LQ_DEPTH_TIMEOUT_MILLIS);
-        }
+    if (queue && queue->exclusive != LQ_LIVE_YES &&
+        lq_target_of_type(queue->type) != LQ_TARGET_STREAM &&
+        !lq_map_get(listed, name)) {
+        (void)lq_map_keep(listed, name, listed);
+        lq_array_add(depths, &depth, listed->arena);
     }
-    return status;
 }
 
 /*
- * Counts the messages of the queues to delete, in every state. A lower bound is
- * enough to plan and to refuse: each deletion proves its queue empty.
+ * Counts the messages of queues, in every state. A lower bound is enough to
+ * plan and to refuse: each deletion proves its queue empty.
  */
-static enum lq_status count_messages(struct lq_steps_job *job,
-                                     const struct lq_steps *steps)
+static enum lq_status count_messages(struct lq_session *session,
+                                     const struct lq_array *list)
 {
-    struct lq_depth *const depths = lq_alloc_array(
-        job->diags->arena, steps->items.count + 1, sizeof(*depths));
-    size_t count = 0;
-    enum lq_status status = LQ_OK;
+    struct lq_depth *const depths = list->items;
+    enum lq_status status = lq_depth_read(session, depths, list->count);
 
-    if (!depths) {
-        return LQ_NOMEM;
-    }
-    for (size_t i = 0; i < steps->items.count; ++i) {
-        if (lq_step_at(steps, i)->kind == LQ_STEP_DELETE_QUEUE) {
-            depths[count++] = lq_depth_of(lq_step_at(steps, i)->name);
+    for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
+        /* such a total may be outdated */
+        if (depths[i].total.value > depths[i].ready) {
+            status = lq_depth_wait(session, depths, list->count, LQ_DEPTH_FRESH,
+                                   LQ_DEPTH_TIMEOUT_MILLIS);
+            break;
         }
     }
-    status = read_depths(&job->session, depths, count);
-    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+    for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
         struct lq_live_queue *const queue =
-            lq_live_queue(&job->session.live, depths[i].queue);
+            lq_live_queue(&session->live, depths[i].queue);
 
         queue->counted = true;
         queue->messages = depths[i].total.value;
         queue->consumers = depths[i].consumers;
     }
-    return status;
-}
-
-/* Lists a queue that can be counted, once, as count_messages() takes it. */
-static void list_queue(const struct lq_live_queue *queue, struct lq_map *listed,
-                       struct lq_steps *steps)
-{
-    if (queue && queue->exclusive != LQ_LIVE_YES &&
-        lq_target_of_type(queue->type) != LQ_TARGET_STREAM &&
-        !lq_map_get(listed, queue->name)) {
-        (void)lq_map_keep(listed, queue->name, listed);
-        lq_steps_add(steps,
-                     &(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
-                                       .name = queue->name},
-                     listed->arena);
-    }
+    return lq_arena_status(session->diags->arena, status);
 }
 
 /*
@@ -86,34 +66,30 @@ static enum lq_status count_unwanted(struct lq_steps_job *job,
     struct lq_arena *const arena = job->diags->arena;
     struct lq_diff files;
     struct lq_diff entries;
-    struct lq_steps steps;
-    struct lq_map listed;
+    struct lq_array depths = {.item_size = sizeof(struct lq_depth)};
+    struct lq_map listed = {.arena = arena};
     struct lq_session *const session = &job->session;
     enum lq_status status = lq_unwanted_find(about, arena, &files, &entries);
     bool unbinds = false;
 
-    lq_array_init(&steps.items, sizeof(struct lq_step));
-    lq_map_init(&listed, arena);
     for (size_t i = 0; i < files.findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(&files, i);
 
         unbinds |= finding->binding != NULL;
         if (finding->resource == LQ_QUEUE ||
             (finding->binding && !finding->to_exchange)) {
-            list_queue(lq_live_queue(about->live, finding->name), &listed,
-                       &steps);
+            list_queue(about->live, finding->name, &listed, &depths);
         }
     }
     for (size_t i = 0; unbinds && i < whole->queue_count; ++i) {
-        if (lq_queue_owner(&whole->queues[i]) != LQ_EXTERNAL) {
-            list_queue(lq_live_queue(about->live, whole->queues[i].name),
-                       &listed, &steps);
+        if (whole->queues[i].ownership != LQ_EXTERNAL) {
+            list_queue(about->live, whole->queues[i].name, &listed, &depths);
         }
     }
-    if (status == LQ_OK && steps.items.count > 0) {
+    if (status == LQ_OK && depths.count > 0) {
         status = lq_live_ask_shovels(session->management, &session->live);
     }
-    return status == LQ_OK ? count_messages(job, &steps) : status;
+    return status == LQ_OK ? count_messages(session, &depths) : status;
 }
 
 /* Refuses to delete policies if that would remove messages, or may. */
@@ -212,6 +188,7 @@ static enum lq_status plan(struct lq_steps_job *job,
     struct lq_diags unheard;
     struct lq_steps steps;
     struct lq_cluster cluster;
+    struct lq_array depths = {.item_size = sizeof(struct lq_depth)};
     enum lq_status status = LQ_OK;
 
     lq_diags_init(&unheard, job->diags->arena);
@@ -219,30 +196,41 @@ static enum lq_status plan(struct lq_steps_job *job,
     if (status != LQ_NOMEM) {
         status = lq_replicas_check(&job->session, &steps, &cluster);
     }
+    for (size_t i = 0; status == LQ_OK && i < steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&steps, i);
+        const struct lq_depth depth = lq_depth_of(step->name);
+
+        if (step->kind == LQ_STEP_DELETE_QUEUE) {
+            lq_array_add(&depths, &depth, job->diags->arena);
+        }
+    }
     if (status == LQ_OK) {
-        status = count_messages(job, &steps);
+        status = count_messages(&job->session, &depths);
     }
     return status == LQ_OK ? lq_prune(about, job->diags, &job->document.steps)
                            : status;
 }
 
-/* Keeps others from working on dead letters whose queue goes. */
+/* Keeps others from working on dead letters whose queue goes. Names
+ * every lock that is taken. */
 static enum lq_status lock(struct lq_steps_job *job)
 {
     const struct lq_steps *const steps = &job->document.steps;
     const char *const holder = lq_steps_job_holder(job);
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; holder && i < steps->items.count && status == LQ_OK;
+    for (size_t i = 0; holder && i < steps->items.count &&
+                       (status == LQ_OK || status == LQ_REFUSED);
          ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
 
         if (step->kind == LQ_STEP_DELETE_QUEUE &&
             step->role == LQ_ROLE_DEAD_LETTER) {
-            status = lq_letters_lock(&job->session, step->name, holder);
+            status = lq_worse(
+                status, lq_session_lock(&job->session, step->name, holder));
         }
     }
-    return status == LQ_OK && job->session.refused > 0 ? LQ_REFUSED : status;
+    return status;
 }
 
 enum lq_status lq_prune_vhost(struct lq_steps_job *job,

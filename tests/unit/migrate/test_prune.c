@@ -1,5 +1,5 @@
 /* What former plans left goes, in an order that can end at any step. */
-#include "migrate/prune.h"
+#include "prune/plan.h"
 
 #include "plan/plan.h"
 

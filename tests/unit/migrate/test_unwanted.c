@@ -1,5 +1,5 @@
 /* What prune deletes of definitions, and what it keeps. */
-#include "migrate/unwanted.h"
+#include "prune/unwanted.h"
 
 #include "base/text.h"
 #include "definitions/definitions.h"

@@ -1,11 +1,11 @@
 /*
  * What definitions files no longer want, and which of it can go. Does no I/O.
  */
-#ifndef LQ_MIGRATE_UNWANTED_H
-#define LQ_MIGRATE_UNWANTED_H
+#ifndef LQ_PRUNE_UNWANTED_H
+#define LQ_PRUNE_UNWANTED_H
 
 #include "compare/finding.h"
-#include "migrate/prune.h"
+#include "prune/plan.h"
 
 /* Whether a finding is about what definitions files, not entries, left over. */
 bool lq_is_unwanted(const struct lq_finding *finding);

@@ -2,7 +2,7 @@
  * All that is left over goes at first. Each round then builds the broker that
  * this would leave, and keeps what is needed there, until nothing more is.
  */
-#include "migrate/unwanted.h"
+#include "prune/unwanted.h"
 
 #include "apply/policy_risk.h"
 #include "base/text.h"
@@ -689,9 +689,6 @@ enum lq_status lq_unwanted_risks(const struct lq_steps *steps,
                                  struct lq_array *deleted, struct lq_array *out)
 {
     static const struct lq_topology nothing;
-    struct lq_transition change = {
-        .before = live, .matcher = lq_pcre_matcher(arena), .arena = arena};
-    enum lq_status status = LQ_OK;
 
     lq_array_init(deleted, sizeof(struct lq_policy));
     lq_array_init(out, sizeof(struct lq_policy_risk));
@@ -707,15 +704,10 @@ enum lq_status lq_unwanted_risks(const struct lq_steps *steps,
                          arena);
         }
     }
-    change.write_count = deleted->count;
-    change.writes =
-        lq_alloc_array(arena, deleted->count + 1, sizeof(*change.writes));
-    if (!change.writes || deleted->count == 0) {
-        return lq_arena_status(arena, LQ_OK);
-    }
-    for (size_t i = 0; i < deleted->count; ++i) {
-        change.writes[i].wanted = (struct lq_policy *)deleted->items + i;
-    }
-    status = lq_transition_init(&change, &nothing);
-    return status == LQ_OK ? lq_policy_risks(&change, out) : status;
+    return deleted->count > 0
+               ? lq_policy_list_risks(&(struct lq_own_policies){NULL,
+                                                                deleted->items,
+                                                                deleted->count},
+                                      false, &nothing, live, arena, out)
+               : lq_arena_status(arena, LQ_OK);
 }

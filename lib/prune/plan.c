@@ -1,13 +1,13 @@
-#include "migrate/prune.h"
+#include "prune/plan.h"
 
 #include "base/text.h"
 #include "compare/compare.h"
 #include "compare/defined.h"
 #include "compare/unfinished.h"
 #include "live/planned.h"
-#include "migrate/leftover.h"
-#include "migrate/unwanted.h"
 #include "model/names.h"
+#include "prune/leftover.h"
+#include "prune/unwanted.h"
 
 struct pruner {
     const struct lq_prune_case *about;

@@ -1,10 +1,10 @@
 /* What former plans left on a broker, and in which order it can go. */
-#ifndef LQ_MIGRATE_LEFTOVER_H
-#define LQ_MIGRATE_LEFTOVER_H
+#ifndef LQ_PRUNE_LEFTOVER_H
+#define LQ_PRUNE_LEFTOVER_H
 
 #include "compare/finding.h"
 #include "graph/graph.h"
-#include "migrate/prune.h"
+#include "prune/plan.h"
 
 /*
  * When something goes. Buckets of entries that stay go first, as what they hold
@@ -36,8 +36,8 @@ struct lq_leftovers {
     const struct lq_diff *found; /* beside definitions; NULL: to be compared */
     struct lq_arena *arena;
     /* set by lq_leftovers_find() */
-    struct lq_array all;       /* struct lq_leftover * */
-    struct lq_array kept;      /* struct lq_kept_binding */
+    struct lq_array all;  /* struct lq_leftover * */
+    struct lq_array kept; /* struct lq_kept_binding */
     struct lq_queue_graph graph;
     struct lq_map queues;   /* of `all`, by name */
     struct lq_map bindings; /* the first to each queue */

@@ -1,8 +1,8 @@
 /*
  * Plans how what former plans left goes away, without a message being lost.
  */
-#ifndef LQ_MIGRATE_PRUNE_H
-#define LQ_MIGRATE_PRUNE_H
+#ifndef LQ_PRUNE_PLAN_H
+#define LQ_PRUNE_PLAN_H
 
 #include "base/diag.h"
 #include "live/live.h"
@@ -26,7 +26,7 @@ struct lq_prune_case {
  * Derives the steps. What others may use stays: a queue goes only when it is
  * empty and has no consumers, though buckets that the plan no longer has may
  * still return what they hold. The order is such that what is left at any time
- * is found again; definitions follow migrate/unwanted.h. An error says each
+ * is found again; definitions follow prune/unwanted.h. An error says each
  * thing that is in the way. LQ_OK, LQ_REFUSED (there are errors) or LQ_NOMEM.
  */
 enum lq_status lq_prune(const struct lq_prune_case *about,

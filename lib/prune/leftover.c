@@ -1,4 +1,4 @@
-#include "migrate/leftover.h"
+#include "prune/leftover.h"
 
 #include "base/text.h"
 #include "compare/compare.h"
