@@ -292,6 +292,39 @@ static void refuses_what_it_does_not_know(void **state)
     lilyq_free(run);
 }
 
+/* An exchange conflicts, so the advice names the queue that apply can add. */
+static void gives_its_advice_as_vectors_and_as_text(void **state)
+{
+    static const char wanted[] =
+        "{\"exchanges\":[{\"name\":\"orders\",\"type\":\"topic\"}],"
+        "\"queues\":[{\"name\":\"bob's queue\"}]}";
+    struct lilyq *const run = lilyq_new();
+    const struct lilyq_command *command = NULL;
+    const char *lines = NULL;
+    struct lilyq_drift drift;
+
+    (void)state;
+    assert_int_equal(lilyq_load_text(run, "wanted.json", wanted, strlen(wanted),
+                                     LILYQ_INPUT_JSON),
+                     LILYQ_OK);
+    assert_int_equal(lilyq_plan(run), LILYQ_OK);
+    assert_null(lilyq_command_at(run, 0));
+    assert_int_equal(diff_text(run, EXPORTED, &drift), LILYQ_OK);
+    command = lilyq_command_at(run, 0);
+    assert_non_null(command);
+    assert_string_equal(command->name, "apply");
+    assert_string_equal(command->arguments[0], "--only");
+    assert_string_equal(command->arguments[1], "bob's queue");
+    assert_null(command->arguments[2]);
+    assert_null(command->agreement);
+    assert_null(lilyq_command_at(run, 1));
+    assert_int_equal(lilyq_get_info_text(run, LILYQ_INFO_COMMANDS, &lines),
+                     LILYQ_OK);
+    assert_string_equal(lines, "to declare what is missing\tapply\t --only "
+                               "'bob'\\''s queue'\t\n");
+    lilyq_free(run);
+}
+
 static void survives_any_failed_allocation(void **state)
 {
     static struct page page;
@@ -333,6 +366,7 @@ int main(void)
         cmocka_unit_test(needs_a_plan_and_then_a_comparison),
         cmocka_unit_test(a_failed_comparison_leaves_nothing_to_render),
         cmocka_unit_test(refuses_what_it_does_not_know),
+        cmocka_unit_test(gives_its_advice_as_vectors_and_as_text),
         cmocka_unit_test(survives_any_failed_allocation),
     };
 
