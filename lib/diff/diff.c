@@ -331,6 +331,7 @@ static struct lq_array list_vhosts(const struct lq_diff_request *request,
                                    struct lq_arena *arena)
 {
     const struct lq_wanted *const wanted = request->wanted;
+    const char *const home = wanted->home_vhost;
     const struct lq_topology *const before =
         request->earlier ? request->earlier->plan : NULL;
     const bool several =
@@ -352,20 +353,20 @@ static struct lq_array list_vhosts(const struct lq_diff_request *request,
     for (size_t i = 0; i < pairs.count; ++i) {
         struct lq_vhost *const now = &((struct vhost_pair *)pairs.items)[i].now;
 
-        now->name = now->plan->vhost ? now->plan->vhost : wanted->home_vhost;
+        now->name = now->plan->vhost ? now->plan->vhost : home;
         (void)lq_map_keep(&index, now->name,
                           (struct vhost_pair *)pairs.items + i);
     }
     for (const struct lq_topology *at = before; at; at = at->next) {
         struct vhost_pair *const pair =
-            lq_map_get(&index, at->vhost ? at->vhost : wanted->home_vhost);
+            lq_map_get(&index, at->vhost ? at->vhost : home);
 
         if (pair) {
             pair->before = at;
         }
     }
     for (const struct lq_topology *at = before; at; at = at->next) {
-        const char *const name = at->vhost ? at->vhost : wanted->home_vhost;
+        const char *const name = at->vhost ? at->vhost : home;
 
         if (!lq_map_get(&index, name)) {
             lq_array_add(&pairs,
