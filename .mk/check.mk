@@ -1,5 +1,5 @@
 # Tests. Every program and script writes TAP, and tests/run sums them up.
-# `make check` and `make check-more` divide PLAIN_TESTS and SAN_TESTS between them.
+# `check`, `check-more` and `check-slow` divide PLAIN_TESTS and SAN_TESTS between them.
 
 # Unit tests of base, model, plan, live, compare, lint, explain, letter and
 # policy link only jansson, libcrypto and zlib, but for those of its doors and what needs
@@ -81,6 +81,11 @@ QUICK_PLAIN := $(patsubst %,tests/%.t,rehearse/rehearse dlq/replay dlq/discard d
 	release/files release/interface release/definitions dlq/list dlq/show dlq/export broker/apply broker/lint \
 	broker/import broker/migrator broker/toml release/abi cli/usage build/layers build/library \
 	build/versions)
+# The tests of `make check-slow`, which CI does not run: they take much processor time,
+# and do not count messages. `make check-versions` runs the last six on 4.2.
+SLOW_PLAIN := $(patsubst %,tests/%.t,rehearse/large oom/oom broker/permissions broker/hangs \
+	definitions/oracle definitions/oracle-whole definitions/violations definitions/drift \
+	definitions/records broker/one-target)
 # The sanitized tests that `make check` leaves to `make check-more`.
 SLOW_SAN := $(patsubst %,tests/cli/%.t,alerts lint completion completion-names connect diff \
 	graphviz hidden import lint-all-queues manual own-policies policies spellings terraform) \
@@ -94,9 +99,13 @@ VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/disc
 	definitions/migrate definitions/prune definitions/prune-routes \
 	definitions/records definitions/oracle-whole \
 	cluster/members cluster/balancer cluster/mirrored broker/one-target)
+# 3.13 lies between versions that CI tests. It gets the table of behaviours, the reads
+# and moves of messages, and a cluster with Mnesia and with mirrored queues.
+VERSION_SCRIPTS_3_13 := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard \
+	migrate/migrate definitions/migrate cluster/members cluster/mirrored)
 
 .PHONY: check check-brokers check-conservation check-debian13 check-faults check-frameworks \
-	check-hazards check-more check-san check-valgrind check-versions coverage \
+	check-hazards check-more check-san check-slow check-valgrind check-versions coverage \
 	plain-build san-build units
 
 units: $(UNIT_BINARIES) $(DRIVERS)
@@ -138,9 +147,12 @@ run_tests = tests/run -j $$(($(JOBS) + $(1))) -s $(1) -o $(BUILD)/tap/$@ BUILD=$
 check: plain-build ## install what tests need, and run the quick tests
 	@$(call run_tests,2,$(QUICK_PLAIN),$(QUICK_SAN))
 
-check-more: plain-build ## run the slow and exhaustive tests that `check` leaves out
-	@$(call run_tests,3,$(filter-out $(QUICK_PLAIN),$(PLAIN_TESTS)),\
+check-more: plain-build ## run the tests that neither `check` nor `check-slow` runs
+	@$(call run_tests,3,$(filter-out $(QUICK_PLAIN) $(SLOW_PLAIN),$(PLAIN_TESTS)),\
 		$(filter-out $(QUICK_SAN),$(SAN_TESTS)))
+
+check-slow: plain-build ## run the exhaustive tests that take too long for CI
+	@tests/run -j $$(($(JOBS) + 2)) -s 2 -o $(BUILD)/tap/$@ BUILD=$(BUILD) $(SLOW_PLAIN)
 
 check-san: san-build ## run unit and command-line tests with ASan and UBSan only
 	@tests/run -j $(JOBS) $(call sanitized,$(SAN_TESTS))
@@ -165,7 +177,8 @@ check-debian13: plain-build ## run the broker tests of `check` on Debian 13's Ra
 		$(filter $(BROKER_SCRIPTS),$(QUICK_PLAIN))
 
 check-versions: plain-build ## run a selection on RabbitMQ 3.13 and 4.2, with a cluster
-	JOBS=$(JOBS) tests/broker/versions $(BUILD) 3.13 4.2 -- $(VERSION_SCRIPTS)
+	JOBS=$(JOBS) tests/broker/versions $(BUILD) 3.13 -- $(VERSION_SCRIPTS_3_13)
+	JOBS=$(JOBS) tests/broker/versions $(BUILD) 4.2 -- $(VERSION_SCRIPTS)
 
 check-brokers: plain-build ## run the broker tests on BROKERS="3.10 3.12 3.13 4.0 4.1 4.2 newest"
 	JOBS=$(JOBS) tests/broker/versions $(BUILD) $(BROKERS) -- \
