@@ -33,24 +33,12 @@ static json_t *with_text(json_t *object, const char *key, const char *text)
                         lq_json_string(text && *text ? text : NULL));
 }
 
-/* Who acts, according to the system: sudo changes the user, not the login. */
-static json_t *with_person(json_t *who, struct lq_arena *arena)
+/* The members that all lines of a run have, as an object without its braces. */
+static const char *describe(const struct lq_run *run, struct lq_arena *arena)
 {
     const struct passwd *const user = getpwuid(getuid());
     char login[256] = "";
     struct utsname host;
-
-    who = with_text(who, "user",
-                    user ? user->pw_name
-                         : lq_format(arena, "%ld", (long)getuid()));
-    who = with_text(who, "login",
-                    getlogin_r(login, sizeof(login)) ? NULL : login);
-    return with_text(who, "host", uname(&host) < 0 ? NULL : host.nodename);
-}
-
-/* The members that all lines of a run have, as an object without its braces. */
-static const char *describe(const struct lq_run *run, struct lq_arena *arena)
-{
     json_t *who = json_object();
     const char *text = NULL;
 
@@ -61,7 +49,13 @@ static const char *describe(const struct lq_run *run, struct lq_arena *arena)
     who = with_text(who, "dead_letter_queue", run->dead_letter_queue);
     who = with_text(who, "exchange", run->exchange);
     who = with_text(who, "routing_key", run->routing_key);
-    who = with_person(who, arena);
+    /* sudo changes the user, not the login */
+    who = with_text(who, "user",
+                    user ? user->pw_name
+                         : lq_format(arena, "%ld", (long)getuid()));
+    who = with_text(who, "login",
+                    getlogin_r(login, sizeof(login)) ? NULL : login);
+    who = with_text(who, "host", uname(&host) < 0 ? NULL : host.nodename);
     who = with_text(who, "broker", run->broker);
     who = with_text(who, "vhost", run->vhost);
     who = with_text(who, "broker_user", run->broker_user);
@@ -118,29 +112,11 @@ void lq_audit_close(struct lq_audit *audit)
 }
 
 enum lq_status lq_audit_note(struct lq_audit *audit, enum lq_fate fate,
-                             size_t first, size_t count)
+                             const char *result, size_t first, size_t count)
 {
-    struct note *const note = lq_array_push(&audit->notes, &audit->arena);
+    const struct note note = {fate, first, count, lq_unix_millis(), result};
 
-    if (!note) {
-        return LQ_NOMEM;
-    }
-    *note =
-        (struct note){fate, first, count, lq_unix_millis(), lq_fate_word(fate)};
-    return LQ_OK;
-}
-
-enum lq_status lq_audit_note_access(struct lq_audit *audit, const char *result,
-                                    size_t first, size_t count)
-{
-    struct note *const note = lq_array_push(&audit->notes, &audit->arena);
-
-    if (!note) {
-        return LQ_NOMEM;
-    }
-    *note =
-        (struct note){LQ_FATE_WAITING, first, count, lq_unix_millis(), result};
-    return LQ_OK;
+    return lq_array_add(&audit->notes, &note, &audit->arena) ? LQ_OK : LQ_NOMEM;
 }
 
 /* Hashes the last line of what the file ends with; false when it is longer. */
@@ -200,20 +176,6 @@ static enum lq_status find_last(struct lq_audit *audit, bool *torn)
     return lq_arena_status(&audit->arena, LQ_OK);
 }
 
-/* Returns a new object with the members that begin a line. */
-static json_t *pack_start(const struct note *note, const struct lq_brief *brief)
-{
-    const json_int_t first = (json_int_t)note->first;
-    char time[LQ_TIME_TEXT] = "";
-    json_t *line = NULL;
-
-    (void)lq_time_text(note->unix_millis, time);
-    line =
-        json_pack("{s:s, s:s, s:I, s:I}", "time", time, "result", note->result,
-                  "first", first + 1, "last", first + (json_int_t)note->count);
-    return brief ? lq_line_with_brief(line, brief) : line;
-}
-
 /*
  * Adds a line about some letters; `brief` describes the only one, or is NULL.
  * verify.c relies on "previous" being its last member.
@@ -222,9 +184,16 @@ static void add_line(struct lq_audit *audit, struct lq_buffer *lines,
                      const struct note *note, const struct lq_brief *brief)
 {
     const size_t start = lines->length;
-    json_t *const own = pack_start(note, brief);
+    const json_int_t first = (json_int_t)note->first;
+    char time[LQ_TIME_TEXT] = "";
+    json_t *own = NULL;
     struct lq_bytes line;
 
+    (void)lq_time_text(note->unix_millis, time);
+    own =
+        json_pack("{s:s, s:s, s:I, s:I}", "time", time, "result", note->result,
+                  "first", first + 1, "last", first + (json_int_t)note->count);
+    own = brief ? lq_line_with_brief(own, brief) : own;
     lq_json_dump(lines, own, JSON_COMPACT);
     json_decref(own);
     if (lines->failed) {
@@ -240,21 +209,6 @@ static void add_line(struct lq_audit *audit, struct lq_buffer *lines,
         line = (struct lq_bytes){(const uint8_t *)lines->bytes + start,
                                  lines->length - start - 1};
         lq_sha256(&line, 1, audit->last);
-    }
-}
-
-static void add_lines(struct lq_audit *audit, struct lq_buffer *lines,
-                      const struct note *note, const struct lq_brief *briefs)
-{
-    struct note one = *note;
-
-    if (note->fate == LQ_FATE_INTENDED || !briefs) {
-        add_line(audit, lines, note, NULL);
-        return;
-    }
-    one.count = 1;
-    for (; one.first < note->first + note->count; ++one.first) {
-        add_line(audit, lines, &one, &briefs[one.first]);
     }
 }
 
@@ -275,7 +229,16 @@ static enum lq_status append(struct lq_audit *audit,
         lq_buffer_add(&lines, "\n");
     }
     for (size_t i = 0; i < audit->notes.count; ++i) {
-        add_lines(audit, &lines, &notes[i], briefs);
+        struct note one = notes[i];
+
+        if (one.fate == LQ_FATE_INTENDED || !briefs) {
+            add_line(audit, &lines, &one, NULL);
+            continue;
+        }
+        for (one.count = 1; one.first < notes[i].first + notes[i].count;
+             ++one.first) {
+            add_line(audit, &lines, &one, &briefs[one.first]);
+        }
     }
     status = lq_arena_status(&audit->arena, LQ_OK);
     if (status == LQ_OK) {
@@ -295,19 +258,6 @@ static int set_lock(const struct lq_audit *audit, int how, struct flock *lock)
     return result;
 }
 
-static enum lq_status report_lock(const struct lq_audit *audit)
-{
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-
-    if (set_lock(audit, F_GETLK, &lock) || lock.l_type == F_UNLCK) {
-        return lq_log_fail(&audit->log, "lock");
-    }
-    (void)lq_error(audit->log.diags, NULL,
-                   "cannot write '%s': process %ld has locked it",
-                   audit->log.shown, (long)lock.l_pid);
-    return LQ_IO;
-}
-
 /* Keeps other runs from writing: each holds the lock for a moment only. */
 static enum lq_status take_lock(const struct lq_audit *audit)
 {
@@ -319,68 +269,58 @@ static enum lq_status take_lock(const struct lq_audit *audit)
         if (errno != EACCES && errno != EAGAIN) {
             return lq_log_fail(&audit->log, "lock");
         }
-        if (lq_now_millis() > patience) {
-            return report_lock(audit);
+        if (lq_now_millis() <= patience) {
+            (void)nanosleep(&pause, NULL);
+            continue;
         }
-        (void)nanosleep(&pause, NULL);
+        if (set_lock(audit, F_GETLK, &lock) || lock.l_type == F_UNLCK) {
+            return lq_log_fail(&audit->log, "lock");
+        }
+        (void)lq_error(audit->log.diags, NULL,
+                       "cannot write '%s': process %ld has locked it",
+                       audit->log.shown, (long)lock.l_pid);
+        return LQ_IO;
     }
     return LQ_OK;
-}
-
-static void free_lock(const struct lq_audit *audit)
-{
-    struct flock lock = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
-
-    (void)set_lock(audit, F_SETLK, &lock);
-}
-
-static enum lq_status sync_at_times(struct lq_audit *audit, bool now)
-{
-    const uint64_t moment = lq_now_millis();
-
-    if (!now && moment < audit->sync_due) {
-        return LQ_OK;
-    }
-    audit->sync_due = moment + SYNC_MILLIS;
-    return lq_log_sync(&audit->log);
 }
 
 enum lq_status lq_audit_write(struct lq_audit *audit,
                               const struct lq_brief *briefs, bool now)
 {
-    enum lq_status status = LQ_OK;
+    struct flock unlock = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
+    enum lq_status status = audit->notes.count > 0 ? take_lock(audit) : LQ_OK;
 
-    if (audit->notes.count > 0) {
-        status = take_lock(audit);
-        if (status != LQ_OK) {
-            return status;
-        }
+    if (status == LQ_OK && audit->notes.count > 0) {
         status = append(audit, briefs);
-        free_lock(audit);
+        (void)set_lock(audit, F_SETLK, &unlock);
     }
-    if (status == LQ_OK) {
-        lq_arena_free(&audit->arena);
-        lq_array_init(&audit->notes, sizeof(struct note));
+    if (status != LQ_OK) {
+        return status;
     }
-    return status == LQ_OK ? sync_at_times(audit, now) : status;
+    lq_arena_free(&audit->arena);
+    lq_array_init(&audit->notes, sizeof(struct note));
+    if (!now && lq_now_millis() < audit->sync_due) {
+        return LQ_OK;
+    }
+    audit->sync_due = lq_now_millis() + SYNC_MILLIS;
+    return lq_log_sync(&audit->log);
 }
 
-enum lq_status lq_audit_save_outcomes(const struct lq_audit *audit,
-                                      struct lq_journal *journal)
+void lq_audit_save_outcomes(const struct lq_audit *audit,
+                            struct lq_journal *journal)
 {
     const struct note *const notes = audit->notes.items;
-    enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < audit->notes.count && status == LQ_OK; ++i) {
-        if (notes[i].fate == LQ_FATE_INTENDED) {
-            continue;
-        }
-        status = lq_journal_note(journal, notes[i].fate, notes[i].first,
-                                 notes[i].count);
-        if (status == LQ_OK) {
-            status = lq_journal_note(journal, LQ_FATE_UNAUDITED, notes[i].first,
-                                     notes[i].count);
+    for (size_t i = 0; i < audit->notes.count; ++i) {
+        const struct note *const note = &notes[i];
+
+        if (note->fate != LQ_FATE_INTENDED &&
+            (lq_journal_note(journal, note->fate, note->first, note->count) !=
+                 LQ_OK ||
+             lq_journal_note(journal, LQ_FATE_UNAUDITED, note->first,
+                             note->count) != LQ_OK)) {
+            return;
         }
     }
-    return status;
+    lq_arena_note(journal->log.diags->arena, lq_log_sync(&journal->log));
 }

@@ -33,18 +33,14 @@ enum lq_status lq_audit_open(struct lq_audit *audit, const char *path,
 void lq_audit_close(struct lq_audit *audit);
 
 /*
- * Notes what happened, or is about to happen, to letters, counted from 0. An
- * intention takes one line, an outcome one line per letter. LQ_OK or LQ_NOMEM.
+ * Notes what happened, or is about to happen, to messages, counted from 0.
+ * `result` is a constant: the word of `fate`, or for bodies that were only read
+ * another, with LQ_FATE_WAITING. An intention takes one line, anything else one
+ * line per message if lq_audit_write() gets `briefs`. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_audit_note(struct lq_audit *audit, enum lq_fate fate,
-                             size_t first, size_t count) LQ_CHECK;
-
-/*
- * The same for bodies that were read; `result` is a constant. The note takes
- * one line if lq_audit_write() gets no `briefs`.
- */
-enum lq_status lq_audit_note_access(struct lq_audit *audit, const char *result,
-                                    size_t first, size_t count) LQ_CHECK;
+                             const char *result, size_t first,
+                             size_t count) LQ_CHECK;
 
 /*
  * Writes what was added; `briefs` are those of all letters. It is on the disk
@@ -55,10 +51,10 @@ enum lq_status lq_audit_write(struct lq_audit *audit,
                               const struct lq_brief *briefs, bool now) LQ_CHECK;
 
 /*
- * Notes in the journal each outcome that the audit could not be told, and that
- * the audit lacks it. As lq_journal_note().
+ * Writes to the journal each outcome that the audit could not be told, and that
+ * the audit lacks it, and waits for the disk. A failure adds its error.
  */
-enum lq_status lq_audit_save_outcomes(const struct lq_audit *audit,
-                                      struct lq_journal *journal) LQ_CHECK;
+void lq_audit_save_outcomes(const struct lq_audit *audit,
+                            struct lq_journal *journal);
 
 #endif

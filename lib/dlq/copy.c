@@ -7,8 +7,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PENDING_MAX_BYTES ((size_t)256 * 1024)
-
 const char *lq_copy_path(const char *journal, const struct lq_run *run,
                          struct lq_arena *arena)
 {
@@ -36,38 +34,6 @@ static const char *opening_of(const struct lq_run *run, struct lq_arena *arena)
     return *text ? lq_strndup(arena, text, strlen(text) - 1) : text;
 }
 
-enum lq_status lq_copy_open(struct lq_copy_file *copy, const char *path,
-                            const struct lq_run *run, struct lq_diags *diags)
-{
-    struct stat file;
-    /* anything else of that name, such as a link, is reported as existing */
-    const bool appends = lstat(path, &file) == 0 && S_ISREG(file.st_mode) &&
-                         file.st_uid == geteuid();
-    enum lq_status status = LQ_OK;
-
-    *copy = (struct lq_copy_file){
-        .path = path, .start = -1, .opening = opening_of(run, diags->arena)};
-    lq_arena_init(&copy->arena);
-    lq_buffer_init(&copy->pending, &copy->arena);
-    status = lq_log_open(&copy->log, path, appends ? LQ_LOG_MORE : LQ_LOG_NEW,
-                         diags);
-    if (status != LQ_OK) {
-        return status;
-    }
-    copy->start = appends ? file.st_size : 0;
-    return appends && fchmod(copy->log.file, S_IRUSR | S_IWUSR) != 0
-               ? lq_log_fail(&copy->log, "protect")
-               : lq_log_end_line(&copy->log);
-}
-
-static enum lq_status flush(struct lq_copy_file *copy)
-{
-    const size_t length = copy->pending.length;
-
-    copy->pending.length = 0;
-    return lq_log_write(&copy->log, copy->pending.bytes, length);
-}
-
 /* Base64 needs no escaping, which is what makes an export slow. */
 static void add_bytes(struct lq_buffer *line, const char *before,
                       struct lq_bytes bytes, struct lq_arena *scratch)
@@ -78,9 +44,11 @@ static void add_bytes(struct lq_buffer *line, const char *before,
     lq_buffer_add(line, "\"}");
 }
 
-enum lq_status lq_copy_add(struct lq_copy_file *copy,
-                           const struct lq_message *message,
-                           struct lq_arena *scratch)
+/* `opening` is from opening_of(). `scratch` provides memory, and gets it back.
+ */
+static enum lq_status add_message(struct lq_log *copy, const char *opening,
+                                  const struct lq_message *message,
+                                  struct lq_arena *scratch)
 {
     const struct lq_arena_mark mark = lq_arena_mark(scratch);
     struct lq_buffer *const line = &copy->pending;
@@ -90,7 +58,7 @@ enum lq_status lq_copy_add(struct lq_copy_file *copy,
     if (lq_digest(message, scratch, digest) != LQ_OK) {
         return LQ_NOMEM;
     }
-    lq_buffer_add(line, copy->opening);
+    lq_buffer_add(line, opening);
     lq_buffer_add(line, ",\"digest\":\"");
     lq_buffer_add(line, digest);
     add_bytes(line, "\",\"message\":{\"exchange\":", message->exchange,
@@ -100,34 +68,50 @@ enum lq_status lq_copy_add(struct lq_copy_file *copy,
     add_bytes(line, ",\"body\":", message->body, scratch);
     lq_buffer_add(line, "}}\n");
     lq_arena_release(scratch, &mark);
-    if (line->failed || scratch->failed) {
-        return LQ_NOMEM;
-    }
-    if (line->length - start > LQ_LINE_MAX_BYTES) {
-        (void)lq_error(
-            copy->log.diags, NULL,
-            "cannot write '%s': a message needs a line of more than %zu MiB",
-            copy->log.shown, LQ_LINE_MAX_BYTES >> 20);
-        return LQ_IO;
-    }
-    return line->length > PENDING_MAX_BYTES ? flush(copy) : LQ_OK;
+    return scratch->failed ? LQ_NOMEM : lq_log_accept(copy, start);
 }
 
-enum lq_status lq_copy_close(struct lq_copy_file *copy, enum lq_status status)
+enum lq_status lq_copy_write(struct lq_dlq_job *job, const char *path)
 {
-    if (status == LQ_OK) {
-        status = flush(copy);
+    struct lq_diags *const diags = job->session.diags;
+    const char *const opening = opening_of(&job->run, diags->arena);
+    struct stat file;
+    /* anything else of that name, such as a link, is reported as existing */
+    const bool appends = lstat(path, &file) == 0 && S_ISREG(file.st_mode) &&
+                         file.st_uid == geteuid();
+    const off_t start = appends ? file.st_size : 0;
+    struct lq_log copy;
+    struct lq_message message;
+    enum lq_status status =
+        lq_log_open(&copy, path, appends ? LQ_LOG_MORE : LQ_LOG_NEW, diags);
+
+    if (status != LQ_OK) {
+        lq_log_close(&copy);
+        return status;
+    }
+    status = appends && fchmod(copy.file, S_IRUSR | S_IWUSR) != 0
+                 ? lq_log_fail(&copy, "protect")
+                 : lq_log_end_line(&copy);
+    for (size_t i = 0; i < job->tasks.count && status == LQ_OK; ++i) {
+        if (start > 0 && job->tasks.items[i].noted < job->resume.recorded) {
+            continue;
+        }
+        lq_consumer_heartbeat(job->session.consumer);
+        status = lq_task_read(&job->tasks, i, &message);
+        if (status == LQ_OK) {
+            status = add_message(&copy, opening, &message, &job->scratch);
+        }
     }
     if (status == LQ_OK) {
-        status = lq_log_sync(&copy->log);
+        status = lq_log_sync(&copy);
     }
-    if (status != LQ_OK && copy->start == 0) {
-        (void)unlink(copy->path);
-    } else if (status != LQ_OK && copy->start > 0 &&
-               ftruncate(copy->log.file, (off_t)copy->start) != 0) {
-        (void)lq_log_fail(&copy->log, "truncate");
+    if (status == LQ_OK) {
+        job->result->copy = copy.shown;
+    } else if (start == 0) {
+        (void)unlink(path);
+    } else if (ftruncate(copy.file, start) != 0) {
+        (void)lq_log_fail(&copy, "truncate");
     }
-    lq_log_close(&copy->log);
-    lq_arena_free(&copy->arena);
+    lq_log_close(&copy);
     return status;
 }

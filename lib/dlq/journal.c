@@ -15,8 +15,8 @@
 #define FORMAT "lilyq-journal"
 #define FORMAT_VERSION 1
 
-/* More than this is not kept in memory. */
-#define FRESH_MOST ((size_t)256 * 1024)
+/* A saved selection has the lines of a journal, without any outcome. */
+#define SELECTION_FORMAT "lilyq-selection"
 
 static const char *const words[] = {
     [LQ_FATE_WAITING] = "waiting",     [LQ_FATE_INTENDED] = "intended",
@@ -57,43 +57,13 @@ static const char **member_of(struct lq_run *run, size_t index)
     return (const char **)((char *)run + members[index].offset);
 }
 
-void lq_journal_forget(struct lq_journal *journal)
-{
-    lq_arena_free(&journal->arena);
-    lq_buffer_init(&journal->fresh, &journal->arena);
-}
-
-/* Writes what is fresh to the file, and frees its memory. */
-static enum lq_status flush(struct lq_journal *journal)
-{
-    struct lq_buffer *const fresh = &journal->fresh;
-    enum lq_status status = lq_arena_status(&journal->arena, LQ_OK);
-
-    if (status == LQ_OK && fresh->length > 0) {
-        status = lq_log_write(&journal->log, fresh->bytes, fresh->length);
-    }
-    lq_journal_forget(journal);
-    return status;
-}
-
 /* Adds a line, and takes the reference. */
 static enum lq_status add_line(struct lq_journal *journal, json_t *line)
 {
-    const size_t start = journal->fresh.length;
+    const size_t start = journal->log.pending.length;
 
-    lq_json_dump_line(&journal->fresh, line);
-    if (journal->fresh.length > start + LQ_LINE_MAX_BYTES) {
-        /* it could not be read again, so the message must not be deleted */
-        journal->fresh.length = start;
-        (void)lq_error(
-            journal->log.diags, NULL,
-            "cannot write '%s': a message needs a line of more than %zu MiB",
-            journal->log.shown, LQ_LINE_MAX_BYTES >> 20);
-        return LQ_IO;
-    }
-    return journal->fresh.failed                ? LQ_NOMEM
-           : journal->fresh.length > FRESH_MOST ? flush(journal)
-                                                : LQ_OK;
+    lq_json_dump_line(&journal->log.pending, line);
+    return lq_log_accept(&journal->log, start);
 }
 
 static json_t *pack_now(void)
@@ -104,56 +74,31 @@ static json_t *pack_now(void)
     return json_string(time);
 }
 
-json_t *lq_journal_with_run(json_t *line, const struct lq_run *run)
+enum lq_status lq_journal_create(struct lq_journal *journal, const char *path,
+                                 const struct lq_run *run, json_t *options,
+                                 size_t messages, struct lq_diags *diags)
 {
     struct lq_run copy = *run;
+    json_t *header = json_pack(
+        "{s:s, s:i, s:o}", "format", options ? SELECTION_FORMAT : FORMAT,
+        "format_version", FORMAT_VERSION, options ? "messages" : "started",
+        options ? lq_json_unsigned(messages) : pack_now());
+    enum lq_status status = lq_log_open(&journal->log, path, LQ_LOG_NEW, diags);
 
-    for (size_t i = 0; i < MEMBER_COUNT; ++i) {
-        line = lq_json_with(line, members[i].key,
-                            lq_json_string(*member_of(&copy, i)));
-    }
-    return line;
-}
-
-static enum lq_status start(struct lq_journal *journal, const char *path,
-                            enum lq_log_start how, struct lq_diags *diags)
-{
     journal->letters = 0;
-    lq_arena_init(&journal->arena);
-    lq_buffer_init(&journal->fresh, &journal->arena);
-    return lq_log_open(&journal->log, path, how, diags);
-}
-
-enum lq_status lq_journal_create_with(struct lq_journal *journal,
-                                      const char *path, json_t *header,
-                                      struct lq_diags *diags)
-{
-    enum lq_status status = start(journal, path, LQ_LOG_NEW, diags);
-
+    for (size_t i = 0; i < MEMBER_COUNT; ++i) {
+        header = lq_json_with(header, members[i].key,
+                              lq_json_string(*member_of(&copy, i)));
+    }
+    if (options) {
+        header = lq_json_with(header, "options", options);
+    }
     if (status != LQ_OK) {
         json_decref(header);
         return status;
     }
     status = add_line(journal, header);
-    return status == LQ_OK ? flush(journal) : status;
-}
-
-enum lq_status lq_journal_create(struct lq_journal *journal, const char *path,
-                                 const struct lq_run *run,
-                                 struct lq_diags *diags)
-{
-    json_t *const header =
-        json_pack("{s:s, s:i, s:o}", "format", FORMAT, "format_version",
-                  FORMAT_VERSION, "started", pack_now());
-
-    return lq_journal_create_with(journal, path,
-                                  lq_journal_with_run(header, run), diags);
-}
-
-void lq_journal_close(struct lq_journal *journal)
-{
-    lq_log_close(&journal->log);
-    lq_arena_free(&journal->arena);
+    return status == LQ_OK ? lq_log_flush(&journal->log) : status;
 }
 
 enum lq_status lq_journal_add(struct lq_journal *journal,
@@ -178,13 +123,6 @@ enum lq_status lq_journal_note(struct lq_journal *journal, enum lq_fate fate,
                                    (json_int_t)last, "time", pack_now());
 
     return add_line(journal, line);
-}
-
-enum lq_status lq_journal_sync(struct lq_journal *journal)
-{
-    const enum lq_status status = flush(journal);
-
-    return status == LQ_OK ? lq_log_sync(&journal->log) : status;
 }
 
 /* The text of a member; "" when it is null, NULL when there is none. */
@@ -212,8 +150,7 @@ static bool take_run(struct lq_past *past, const json_t *line,
     const char *const format = text_of(line, "format");
 
     if (!format ||
-        !lq_str_equal(format,
-                      past->is_selection ? LQ_SELECTION_FORMAT : FORMAT) ||
+        !lq_str_equal(format, past->is_selection ? SELECTION_FORMAT : FORMAT) ||
         count_of(line, "format_version") != FORMAT_VERSION) {
         return false;
     }
@@ -337,7 +274,8 @@ enum lq_status lq_journal_resume(struct lq_journal *journal, const char *path,
                                  const struct lq_past *past,
                                  struct lq_diags *diags)
 {
-    const enum lq_status status = start(journal, path, LQ_LOG_MORE, diags);
+    const enum lq_status status =
+        lq_log_open(&journal->log, path, LQ_LOG_MORE, diags);
 
     journal->letters = past->letters.count;
     if (status == LQ_OK && ftruncate(journal->log.file, (off_t)past->end)) {

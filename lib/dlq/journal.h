@@ -5,13 +5,9 @@
 #ifndef LQ_DLQ_JOURNAL_H
 #define LQ_DLQ_JOURNAL_H
 
-#include "base/buffer.h"
 #include "dlq/fate.h"
 #include "dlq/log.h"
 #include "letter/line.h"
-
-/* A saved selection has the lines of a journal, without any outcome. */
-#define LQ_SELECTION_FORMAT "lilyq-selection"
 
 /* What a run does, and where. */
 struct lq_run {
@@ -27,31 +23,23 @@ struct lq_run {
     const char *broker_user; /* NULL: the user of the client's certificate */
 };
 
-/* A journal that is being written. Letters are counted from 0. */
+/* A journal that is being written. Letters are counted from 0. Its `log` is
+ * synced and closed by the caller. */
 struct lq_journal {
     struct lq_log log;
-    struct lq_arena arena; /* of what is not in the file yet */
-    struct lq_buffer fresh;
+
     size_t letters;
 };
 
 /*
- * Begins the journal of a run in a new file. LQ_OK, LQ_IO with an error (the
+ * Begins the journal of a run in a new file; with `options`, whose reference it
+ * takes, a selection of so many `messages`. LQ_OK, LQ_IO with an error (the
  * file is there already, for one), or LQ_NOMEM. Close it in any case.
  */
 enum lq_status lq_journal_create(struct lq_journal *journal, const char *path,
-                                 const struct lq_run *run,
+                                 const struct lq_run *run, json_t *options,
+                                 size_t messages,
                                  struct lq_diags *diags) LQ_CHECK;
-
-/* The same with that first line. Takes the reference. */
-enum lq_status lq_journal_create_with(struct lq_journal *journal,
-                                      const char *path, json_t *header,
-                                      struct lq_diags *diags) LQ_CHECK;
-
-/* Sets the members that describe a run, as lq_json_with() sets one. */
-json_t *lq_journal_with_run(json_t *line, const struct lq_run *run);
-
-void lq_journal_close(struct lq_journal *journal);
 
 /*
  * Adds the next letter, and with `whole` all of it. LQ_OK, LQ_IO with an error,
@@ -64,12 +52,6 @@ enum lq_status lq_journal_add(struct lq_journal *journal,
 /* Notes what happened, or is about to happen, to letters. The same returns. */
 enum lq_status lq_journal_note(struct lq_journal *journal, enum lq_fate fate,
                                size_t first, size_t count) LQ_CHECK;
-
-/* Forgets what was added and is not in the file yet. */
-void lq_journal_forget(struct lq_journal *journal);
-
-/* Waits until everything that was added is on the disk. The same returns. */
-enum lq_status lq_journal_sync(struct lq_journal *journal) LQ_CHECK;
 
 /* The word of a fate: "intended", "confirmed", ... A constant. */
 const char *lq_fate_word(enum lq_fate fate);

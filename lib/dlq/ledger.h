@@ -16,23 +16,20 @@ struct lq_ledger_files {
 };
 
 /*
- * Opens both, and finds out whether they can be written. `run` must live as
- * long as the ledger. LQ_OK; LQ_INVALID when the audit is another file; LQ_IO;
- * each with an error; or LQ_NOMEM.
+ * Opens both, and finds out whether they can be written. `past` is NULL
+ * for a new run; of one that goes on, the outcomes that the audit lacks are
+ * noted once more. It and `run` must live as long as the ledger, which is in
+ * the arena of `diags`. LQ_OK; LQ_INVALID when the audit is another file;
+ * LQ_IO; each with an error; or LQ_NOMEM.
  *
  * Once a function of the ledger has failed, all later calls fail too: the run
  * must stop.
  */
 enum lq_status lq_ledger_open(const struct lq_run *run,
+                              const struct lq_past *past,
                               const struct lq_ledger_files *files,
                               struct lq_diags *diags,
                               struct lq_ledger **out) LQ_CHECK;
-
-/* The same for a run that goes on, with its letters; `past` must live on. */
-enum lq_status lq_ledger_resume(const struct lq_past *past,
-                                const struct lq_ledger_files *files,
-                                struct lq_diags *diags,
-                                struct lq_ledger **out) LQ_CHECK;
 
 /*
  * Adds a letter that the run will act on; `destination`, as in struct lq_brief,
@@ -58,10 +55,6 @@ enum lq_status lq_ledger_sync(struct lq_ledger *ledger) LQ_CHECK;
 
 /* Notes LQ_FATE_SETTLED, in the journal only. The same returns. */
 enum lq_status lq_ledger_settle(struct lq_ledger *ledger) LQ_CHECK;
-
-/* What is written down of a letter. */
-const struct lq_brief *lq_ledger_brief(const struct lq_ledger *ledger,
-                                       size_t letter);
 
 /*
  * Writes what was noted, waits until both are on the disk, and closes them. The

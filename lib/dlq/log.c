@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #define OWNER_ONLY (S_IRUSR | S_IWUSR)
+#define PENDING_MAX_BYTES ((size_t)256 * 1024)
 
 static enum lq_status fail(struct lq_diags *diags, const char *what,
                            const char *shown)
@@ -73,6 +74,8 @@ enum lq_status lq_log_open(struct lq_log *log, const char *path,
         .diags = diags,
         .shown = lq_shown(diags->arena, path),
     };
+    lq_arena_init(&log->arena);
+    lq_buffer_init(&log->pending, &log->arena);
     log->file =
         open(path, flags[start] | O_RDWR | O_APPEND | O_CLOEXEC, OWNER_ONLY);
     if (log->file < 0) {
@@ -88,6 +91,7 @@ void lq_log_close(struct lq_log *log)
 {
     if (log->file >= 0) {
         (void)close(log->file);
+        lq_arena_free(&log->arena);
         log->file = -1;
     }
 }
@@ -125,6 +129,33 @@ enum lq_status lq_log_write(const struct lq_log *log, const char *bytes,
     return LQ_OK;
 }
 
+enum lq_status lq_log_flush(struct lq_log *log)
+{
+    const size_t length = log->pending.length;
+
+    log->pending.length = 0;
+    if (log->arena.failed) {
+        return LQ_NOMEM;
+    }
+    return length > 0 ? lq_log_write(log, log->pending.bytes, length) : LQ_OK;
+}
+
+enum lq_status lq_log_accept(struct lq_log *log, size_t start)
+{
+    if (log->pending.length > start + LQ_LINE_MAX_BYTES) {
+        /* it could not be read again, so the message must not be deleted */
+        log->pending.length = start;
+        (void)lq_error(
+            log->diags, NULL,
+            "cannot write '%s': a message needs a line of more than %zu MiB",
+            log->shown, LQ_LINE_MAX_BYTES >> 20);
+        return LQ_IO;
+    }
+    return log->pending.length > PENDING_MAX_BYTES
+               ? lq_log_flush(log)
+               : lq_arena_status(&log->arena, LQ_OK);
+}
+
 /* macOS has no fdatasync(), and its fsync() stops at the drive's cache. */
 static int sync_data(int file)
 {
@@ -135,12 +166,15 @@ static int sync_data(int file)
 #endif
 }
 
-enum lq_status lq_log_sync(const struct lq_log *log)
+enum lq_status lq_log_sync(struct lq_log *log)
 {
+    const enum lq_status status = lq_log_flush(log);
+
     /* what is no file, such as a pipe, has no disk */
-    return sync_data(log->file) && errno != EINVAL && errno != EROFS
+    return status == LQ_OK && sync_data(log->file) && errno != EINVAL &&
+                   errno != EROFS
                ? lq_log_fail(log, "write")
-               : LQ_OK;
+               : status;
 }
 
 void lq_log_lines_open(struct lq_log_lines *lines, const char *path,

@@ -2,6 +2,7 @@
 #ifndef LQ_DLQ_LOG_H
 #define LQ_DLQ_LOG_H
 
+#include "base/buffer.h"
 #include "base/diag.h"
 #include "base/encoding.h"
 #include "letter/line.h"
@@ -12,11 +13,14 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* A file that lines are added to. Only its owner may read it. */
+/* A file that lines are added to. Only its owner may read it. Once open, it
+ * must not move. */
 struct lq_log {
     struct lq_diags *diags;
-    const char *shown; /* its path, printable */
-    int file;          /* -1: not open */
+    const char *shown;        /* its path, printable */
+    int file;                 /* -1: not open */
+    struct lq_arena arena;    /* of `pending` */
+    struct lq_buffer pending; /* lines that are not in the file yet */
 };
 
 /* Whether the file may be there already. */
@@ -34,7 +38,7 @@ enum lq_status lq_log_open(struct lq_log *log, const char *path,
                            enum lq_log_start start,
                            struct lq_diags *diags) LQ_CHECK;
 
-/* Does nothing when it is not open. */
+/* Drops the pending lines. Does nothing when it is not open. */
 void lq_log_close(struct lq_log *log);
 
 /*
@@ -44,8 +48,18 @@ void lq_log_close(struct lq_log *log);
 enum lq_status lq_log_write(const struct lq_log *log, const char *bytes,
                             size_t length) LQ_CHECK;
 
-/* Waits until everything is on the disk. LQ_OK, or LQ_IO with an error. */
-enum lq_status lq_log_sync(const struct lq_log *log) LQ_CHECK;
+/*
+ * Accepts the line that the caller has added to `pending` from byte `start` on,
+ * and writes the pending lines if they are many. LQ_OK; LQ_NOMEM; or LQ_IO with
+ * an error, also for a line that is too long to be read again.
+ */
+enum lq_status lq_log_accept(struct lq_log *log, size_t start) LQ_CHECK;
+
+/* Writes the pending lines. The same returns. */
+enum lq_status lq_log_flush(struct lq_log *log) LQ_CHECK;
+
+/* The same, and waits until everything is on the disk. */
+enum lq_status lq_log_sync(struct lq_log *log) LQ_CHECK;
 
 /* Reports errno: "cannot WHAT 'path': reason". LQ_IO or LQ_NOMEM. */
 enum lq_status lq_log_fail(const struct lq_log *log, const char *what);

@@ -140,40 +140,6 @@ const char *lq_record_destination(const struct lq_dlq_job *job, size_t index)
     return route ? route->queue : NULL;
 }
 
-static bool is_in_journal(const struct lq_dlq_job *job, size_t index)
-{
-    return job->tasks.items[index].noted < job->resume.recorded;
-}
-
-/* Comes before the journal's lines: what those list is already in the copy. */
-static enum lq_status write_copy(struct lq_dlq_job *job)
-{
-    struct lq_copy_file copy;
-    struct lq_message message;
-    enum lq_status status =
-        lq_copy_open(&copy, copy_path(job), &job->run, job->session.diags);
-
-    for (size_t i = 0; i < job->tasks.count && status == LQ_OK; ++i) {
-        if (copy.start > 0 && is_in_journal(job, i)) {
-            continue;
-        }
-        lq_consumer_heartbeat(job->session.consumer);
-        status = lq_task_read(&job->tasks, i, &message);
-        if (status == LQ_OK) {
-            status = lq_copy_add(&copy, &message, &job->scratch);
-        }
-    }
-    status = lq_copy_close(&copy, status);
-    if (status == LQ_OK) {
-        job->result->copy = copy.log.shown;
-    } else if (status == LQ_IO) {
-        (void)lq_error(job->session.diags, NULL,
-                       "the copy goes beside the journal: name another place "
-                       "with '--journal', or use '--no-copy'");
-    }
-    return status;
-}
-
 /* Adds the messages that the journal lacks, and gives them their numbers. */
 static enum lq_status add_messages(struct lq_dlq_job *job)
 {
@@ -182,7 +148,7 @@ static enum lq_status add_messages(struct lq_dlq_job *job)
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < job->tasks.count && status == LQ_OK; ++i) {
-        if (is_in_journal(job, i)) {
+        if (job->tasks.items[i].noted < job->resume.recorded) {
             continue;
         }
         job->tasks.items[i].noted = next++;
@@ -207,39 +173,52 @@ static void link_journal(const struct lq_dlq_job *job)
         lq_warning(job->session.diags, NULL,
                    "cannot create '%s': %s; repeat this selection only with "
                    "the same '--journal'",
-                   lq_job_shown(job, link), reason);
+                   link, reason);
     }
-}
-
-static enum lq_status open_files(struct lq_dlq_job *job)
-{
-    struct lq_diags *const diags = job->session.diags;
-    enum lq_status status =
-        is_continued(job)
-            ? lq_resume_ledger(&job->resume, &job->files, diags,
-                               &job->tasks.ledger)
-            : lq_ledger_open(&job->run, &job->files, diags, &job->tasks.ledger);
-
-    if (status != LQ_OK || job->verb != LQ_VERB_REPLAY || job->no_copy ||
-        job->tasks.count == 0) {
-        return status;
-    }
-    status = write_copy(job);
-    if (status != LQ_OK && !is_continued(job)) {
-        /* it lists nothing, and would be in the way of the next attempt */
-        (void)unlink(job->files.journal);
-    }
-    return status;
 }
 
 enum lq_status lq_record_begin(struct lq_dlq_job *job)
 {
-    enum lq_status status = lq_tasks_list(
-        &job->tasks, &job->browse,
-        lq_job_has_list(job) ? job->noted.items : NULL, arena_of(job));
+    struct lq_diags *const diags = job->session.diags;
+    struct lq_tasks *const tasks = &job->tasks;
+    const size_t *const noted = lq_job_has_list(job) ? job->noted.items : NULL;
 
-    if (status == LQ_OK) {
-        status = open_files(job);
+    enum lq_status status = LQ_OK;
+
+    tasks->browse = &job->browse;
+    tasks->count = job->browse.chosen.count;
+    tasks->items =
+        lq_alloc_array(diags->arena, tasks->count, sizeof(*tasks->items));
+    if (!tasks->items) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < tasks->count; ++i) {
+        tasks->items[i] = (struct lq_task){i, noted ? noted[i] : i};
+    }
+    if (is_continued(job)) {
+        job->resume.past.letters.count =
+            job->resume.recorded; /* not those only selected */
+        status = lq_ledger_open(&job->resume.past.run, &job->resume.past,
+                                &job->files, diags, &tasks->ledger);
+    } else {
+        status =
+            lq_ledger_open(&job->run, NULL, &job->files, diags, &tasks->ledger);
+    }
+
+    /* before the journal's lines: what those list is already in the copy */
+    if (status == LQ_OK && job->verb == LQ_VERB_REPLAY && !job->no_copy &&
+        tasks->count > 0) {
+        status = lq_copy_write(job, copy_path(job));
+        if (status == LQ_IO) {
+            (void)lq_error(
+                diags, NULL,
+                "the copy goes beside the journal: name another place "
+                "with '--journal', or use '--no-copy'");
+        }
+        if (status != LQ_OK && !is_continued(job)) {
+            /* it lists nothing, and would be in the way of the next attempt */
+            (void)unlink(job->files.journal);
+        }
     }
     if (status != LQ_OK) {
         return status;
@@ -247,11 +226,11 @@ enum lq_status lq_record_begin(struct lq_dlq_job *job)
     if (job->selection && job->options.journal) {
         link_journal(job);
     }
-    if (job->source.copy && job->tasks.count > 0) {
-        lq_source_settle(&job->source, job->session.diags);
+    if (job->source.copy && tasks->count > 0) {
+        lq_source_settle(&job->source, diags);
     }
     job->report->journal = lq_job_shown(job, job->files.journal);
     job->report->audit = lq_job_shown(job, job->files.audit);
     status = add_messages(job);
-    return status == LQ_OK ? lq_ledger_sync(job->tasks.ledger) : status;
+    return status == LQ_OK ? lq_ledger_sync(tasks->ledger) : status;
 }

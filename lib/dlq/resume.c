@@ -226,25 +226,6 @@ bool lq_resume_is_unaudited(const struct lq_resume *resume)
     return letter < count;
 }
 
-enum lq_status lq_resume_ledger(struct lq_resume *resume,
-                                const struct lq_ledger_files *files,
-                                struct lq_diags *diags, struct lq_ledger **out)
-{
-    enum lq_status status = LQ_OK;
-
-    resume->past.letters.count = resume->recorded;
-    status = lq_ledger_resume(&resume->past, files, diags, out);
-    for (size_t i = 0; i < resume->recorded && status == LQ_OK; ++i) {
-        const struct lq_past_letter *const letter =
-            lq_past_letter(&resume->past, i);
-
-        if (letter->unaudited) {
-            status = lq_ledger_note(*out, letter->fate, i, 1);
-        }
-    }
-    return status;
-}
-
 /* Waits until the queue has as many letters, but no longer than so long. */
 static enum lq_status await(struct lq_session *session,
                             struct lq_queue_info *queue, size_t count,

@@ -4,7 +4,6 @@
 
 #include "base/map.h"
 #include "dlq/journal.h"
-#include "dlq/ledger.h"
 #include "transfer/queue.h"
 
 #include <stdbool.h>
@@ -65,15 +64,6 @@ size_t lq_resume_count(const struct lq_resume *resume,
 
 /* Whether the audit lacks an outcome that the journal has. */
 bool lq_resume_is_unaudited(const struct lq_resume *resume);
-
-/*
- * Reopens the files, notes those outcomes once more, and drops the messages
- * that are only selected. As lq_ledger_resume().
- */
-enum lq_status lq_resume_ledger(struct lq_resume *resume,
-                                const struct lq_ledger_files *files,
-                                struct lq_diags *diags,
-                                struct lq_ledger **out) LQ_CHECK;
 
 /*
  * Checks that the session is in the virtual host of the earlier run. Then waits

@@ -99,11 +99,9 @@ static bool set_option(struct lq_dlq_job *job, const struct saved_option *row,
     return lq_json_as_text(value) != NULL;
 }
 
-static json_t *pack_header(const struct lq_dlq_job *job)
+/* Returns a new object with the options that are set. */
+static json_t *pack_options(const struct lq_dlq_job *job)
 {
-    json_t *const header = json_pack(
-        "{s:s, s:i, s:I}", "format", LQ_SELECTION_FORMAT, "format_version", 1,
-        "messages", (json_int_t)job->browse.chosen.count);
     json_t *options = json_object();
 
     for (size_t i = 0; i < SAVED_COUNT; ++i) {
@@ -113,8 +111,7 @@ static json_t *pack_header(const struct lq_dlq_job *job)
             options = lq_json_with(options, saved_options[i].key, value);
         }
     }
-    return lq_json_with(lq_journal_with_run(header, &job->run), "options",
-                        options);
+    return options;
 }
 
 static enum lq_status add_message(struct lq_dlq_job *job, size_t index,
@@ -164,31 +161,13 @@ static bool is_replaceable(const char *path)
     return is_selection;
 }
 
-static enum lq_status write_file(struct lq_dlq_job *job)
-{
-    struct lq_journal file;
-    enum lq_status status = lq_journal_create_with(
-        &file, job->save_selection, pack_header(job), job->session.diags);
-
-    for (size_t i = 0; i < job->browse.chosen.count && status == LQ_OK; ++i) {
-        status = add_message(job, i, &file);
-    }
-    if (status == LQ_OK) {
-        status = lq_journal_sync(&file);
-    }
-    if (status == LQ_OK) {
-        job->result->selection = file.log.shown;
-        job->result->selected = file.letters;
-    } else if (file.log.file >= 0) {
-        (void)unlink(job->save_selection);
-    }
-    lq_journal_close(&file);
-    return status;
-}
-
 enum lq_status lq_selection_save(struct lq_dlq_job *job)
 {
     const char *const headers = job->options.set_headers;
+    const size_t count = job->browse.chosen.count;
+    json_t *options = NULL;
+    struct lq_journal file;
+    enum lq_status status = LQ_OK;
 
     if (headers && !lq_utf8_valid(headers, strlen(headers))) {
         return lq_error(job->session.diags, NULL,
@@ -197,10 +176,29 @@ enum lq_status lq_selection_save(struct lq_dlq_job *job)
     if (!is_replaceable(job->save_selection)) {
         return lq_error(job->session.diags, NULL,
                         "'%s' exists and is not a selection: name another file",
-                        lq_job_shown(job, job->save_selection));
+                        job->save_selection);
+    }
+    options = pack_options(job);
+    if (!options) {
+        return LQ_NOMEM;
     }
     (void)unlink(job->save_selection);
-    return write_file(job);
+    status = lq_journal_create(&file, job->save_selection, &job->run, options,
+                               count, job->session.diags);
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        status = add_message(job, i, &file);
+    }
+    if (status == LQ_OK) {
+        status = lq_log_sync(&file.log);
+    }
+    if (status == LQ_OK) {
+        job->result->selection = file.log.shown;
+        job->result->selected = count;
+    } else if (file.log.file >= 0) {
+        (void)unlink(job->save_selection);
+    }
+    lq_log_close(&file.log);
+    return status;
 }
 
 static enum lq_status load_option(struct lq_dlq_job *job,
@@ -249,7 +247,7 @@ static enum lq_status load_options(struct lq_dlq_job *job,
     for (void *at = json_object_iter(unknown); at;
          at = json_object_iter_next(unknown, at)) {
         status = lq_error(diags, place, "unknown option '%s'",
-                          lq_job_shown(job, json_object_iter_key(at)));
+                          json_object_iter_key(at));
     }
     return status;
 }

@@ -322,12 +322,12 @@ void lq_source_settle(const struct lq_source *source, struct lq_diags *diags)
         lq_journal_resume(&journal, source->path, &past, &ignored) != LQ_OK ||
         lq_journal_note(&journal, LQ_FATE_SETTLED, 0, journal.letters) !=
             LQ_OK ||
-        lq_journal_sync(&journal) != LQ_OK) {
+        lq_log_sync(&journal.log) != LQ_OK) {
         lq_warning(
             diags, NULL,
             "cannot write '%s': do not resume that replay, which would remove "
             "the restored messages",
             source->path);
     }
-    lq_journal_close(&journal);
+    lq_log_close(&journal.log);
 }

@@ -1,17 +1,5 @@
 #include "dlq/task.h"
 
-enum lq_status lq_tasks_list(struct lq_tasks *tasks, struct lq_browse *browse,
-                             const size_t *noted, struct lq_arena *arena)
-{
-    tasks->browse = browse;
-    tasks->count = browse->chosen.count;
-    tasks->items = lq_alloc_array(arena, tasks->count, sizeof(*tasks->items));
-    for (size_t i = 0; tasks->items && i < tasks->count; ++i) {
-        tasks->items[i] = (struct lq_task){i, noted ? noted[i] : i};
-    }
-    return tasks->items ? LQ_OK : LQ_NOMEM;
-}
-
 enum lq_status lq_task_read(const struct lq_tasks *tasks, size_t index,
                             struct lq_message *out)
 {

@@ -18,14 +18,6 @@ struct lq_tasks {
     size_t count;
 };
 
-/*
- * Lists all letters in hand. `noted` has their numbers in the journal; NULL:
- * the same as in hand. LQ_OK or LQ_NOMEM.
- */
-enum lq_status lq_tasks_list(struct lq_tasks *tasks, struct lq_browse *browse,
-                             const size_t *noted,
-                             struct lq_arena *arena) LQ_CHECK;
-
 /* As lq_browse_read(), lq_browse_ack() and lq_ledger_note() for these letters.
  */
 enum lq_status lq_task_read(const struct lq_tasks *tasks, size_t index,

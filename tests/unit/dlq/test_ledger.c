@@ -50,8 +50,8 @@ static void add_letter(struct fixture *fixture, const char *body)
 
 static void open_ledger(struct fixture *fixture, size_t letters)
 {
-    assert_int_equal(lq_ledger_open(&run, &fixture->files, &fixture->diags,
-                                    &fixture->ledger),
+    assert_int_equal(lq_ledger_open(&run, NULL, &fixture->files,
+                                    &fixture->diags, &fixture->ledger),
                      LQ_OK);
     for (size_t i = 0; i < letters; ++i) {
         add_letter(fixture, "secret body");
@@ -209,8 +209,8 @@ static void runs_share_an_audit(void **state)
     open_ledger(fixture, 2);
     note(fixture, LQ_FATE_INTENDED, 0, 2);
     assert_int_equal(lq_ledger_sync(fixture->ledger), LQ_OK);
-    assert_int_equal(lq_ledger_open(&run, &others, &fixture->diags, &other),
-                     LQ_OK);
+    assert_int_equal(
+        lq_ledger_open(&run, NULL, &others, &fixture->diags, &other), LQ_OK);
     assert_int_equal(lq_ledger_note(other, LQ_FATE_INTENDED, 0, 9), LQ_OK);
     assert_int_equal(lq_ledger_sync(other), LQ_OK);
     add_to_file(fixture->files.audit, "{\"time\":\"2026");
@@ -231,7 +231,7 @@ static void write_for_ever(struct fixture *fixture, size_t number)
     };
 
     (void)unlink(files.journal);
-    if (lq_ledger_open(&run, &files, &fixture->diags, &fixture->ledger) !=
+    if (lq_ledger_open(&run, NULL, &files, &fixture->diags, &fixture->ledger) !=
         LQ_OK) {
         _exit(1);
     }
@@ -286,12 +286,14 @@ static void a_journal_goes_on_behind_what_is_whole(void **state)
     assert_int_equal(
         lq_journal_read(fixture->files.journal, false, &fixture->diags, &past),
         LQ_OK);
-    assert_int_equal(lq_ledger_resume(&past, &fixture->files, &fixture->diags,
-                                      &fixture->ledger),
+    assert_int_equal(lq_ledger_open(&past.run, &past, &fixture->files,
+                                    &fixture->diags, &fixture->ledger),
                      LQ_OK);
-    assert_string_equal(lq_ledger_brief(fixture->ledger, 1)->event_id, EVENT);
     note(fixture, LQ_FATE_LEFT, 1, 1);
     close_ledger(fixture);
+    assert_non_null(strstr(
+        content(fixture, fixture->files.audit),
+        "\"result\":\"left\",\"first\":2,\"last\":2,\"event_id\":\"" EVENT));
     assert_int_equal(
         lq_journal_read(fixture->files.journal, false, &fixture->diags, &past),
         LQ_OK);
@@ -343,23 +345,25 @@ static void nothing_begins_without_its_record(void **state)
 
     add_to_file(files.journal, "precious");
     assert_int_equal(
-        lq_ledger_open(&run, &files, &fixture->diags, &fixture->ledger), LQ_IO);
+        lq_ledger_open(&run, NULL, &files, &fixture->diags, &fixture->ledger),
+        LQ_IO);
     assert_null(fixture->ledger);
     says(fixture, "cannot write ", files.journal, ": File exists");
     files.audit = files.journal;
     assert_int_equal(
-        lq_ledger_open(&run, &files, &fixture->diags, &fixture->ledger),
+        lq_ledger_open(&run, NULL, &files, &fixture->diags, &fixture->ledger),
         LQ_INVALID);
     says(fixture, "", files.audit, " is not an audit");
     files.audit = "/dev/null";
     assert_int_equal(
-        lq_ledger_open(&run, &files, &fixture->diags, &fixture->ledger),
+        lq_ledger_open(&run, NULL, &files, &fixture->diags, &fixture->ledger),
         LQ_INVALID);
     says(fixture, "", files.audit,
          " cannot be an audit: it is not a regular file");
     files.audit = "/nowhere/audit";
     assert_int_equal(
-        lq_ledger_open(&run, &files, &fixture->diags, &fixture->ledger), LQ_IO);
+        lq_ledger_open(&run, NULL, &files, &fixture->diags, &fixture->ledger),
+        LQ_IO);
     says(fixture, "cannot write ", files.audit, ": No such file or directory");
     assert_string_equal(content(fixture, files.journal), "precious");
 }
