@@ -115,7 +115,7 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_DESTINATIONS:
         return text(targets ? targets->summary : NULL);
     case LILYQ_INFO_NOT_RETURNED_COUNT:
-        return number(targets, targets ? targets->not_returned : 0);
+        return number(targets, targets ? targets->left.count : 0);
     case LILYQ_INFO_NO_CONSUMER_COUNT:
         return number(targets, dlq->job.no_consumer);
     case LILYQ_INFO_COPY:

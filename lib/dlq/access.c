@@ -14,6 +14,15 @@ enum lq_status lq_access_request(struct lq_session *session,
     return lq_stages_run(&session->stages, false);
 }
 
+enum lq_status lq_access_check_queue(struct lq_session *session,
+                                     const char *name, struct lq_answer *out)
+{
+    const struct lq_queue queue = {.name = name};
+
+    return lq_access_request(
+        session, (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queue}}, out);
+}
+
 /*
  * RabbitMQ checks the permission, and then rejects an expiration that is not a
  * number, before it routes the message.

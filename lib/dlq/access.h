@@ -35,4 +35,9 @@ enum lq_status lq_access_request(struct lq_session *session,
                                  struct lq_request request,
                                  struct lq_answer *out) LQ_CHECK;
 
+/* The same for a passive declare of a queue. */
+enum lq_status lq_access_check_queue(struct lq_session *session,
+                                     const char *name,
+                                     struct lq_answer *out) LQ_CHECK;
+
 #endif

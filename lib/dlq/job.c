@@ -7,12 +7,12 @@
 #include "dlq/queue.h"
 #include "dlq/read_audit.h"
 #include "dlq/reading.h"
-#include "dlq/reasons.h"
 #include "dlq/record.h"
 #include "dlq/replay.h"
 #include "dlq/selection.h"
 #include "dlq/work_queue.h"
 #include "letter/digest.h"
+#include "letter/reason.h"
 #include "transfer/inspect.h"
 #include "transfer/members.h"
 
@@ -24,17 +24,14 @@
 #define MAX_REPLAYS 3
 #define HANDLING_MILLIS 1000 /* of a letter by its consumer, each time */
 #define ASK_MILLIS 100 /* between two questions to the person who decides */
+/* More of a reason than its key shows, in any characters. */
+#define REASON_BYTES (4 * (LQ_GROUP_KEY_COLUMNS + 1))
 
 static const struct lilyq_letters all_messages;
 
 const char *lq_job_shown(const struct lq_dlq_job *job, const char *name)
 {
-    return lq_printable(job->session.diags->arena, name, strlen(name));
-}
-
-static size_t window_of(const struct lq_dlq_job *job)
-{
-    return job->options.window > 0 ? job->options.window : WINDOW;
+    return lq_shown(job->session.diags->arena, name);
 }
 
 uint64_t lq_job_max_replays(const struct lq_dlq_job *job)
@@ -89,12 +86,7 @@ static void read_message(const struct lq_dlq_job *job,
                          const struct lq_message *message,
                          struct lq_letter *out)
 {
-    lq_letter_read(message, job->logical->entry->name, out);
-    if (!out->malformed) {
-        lq_origin_use_header(&out->origin, out->properties.parts[LQ_HEADERS],
-                             job->origin_header);
-    }
-    lq_routing_complete(job->graph, job->queue.name, out);
+    lq_routing_read(job->graph, job->logical, job->origin_header, message, out);
 }
 
 /* Chooses the letters that match. */
@@ -192,7 +184,7 @@ static enum lq_status choose_again(void *data, const struct lq_message *message,
     char digest[LQ_SHA256_TEXT];
     enum lq_status status = LQ_OK;
     size_t noted = 0;
-    size_t *slot = NULL;
+
     bool admitted = false;
 
     *out = LQ_CHOICE_PASS;
@@ -212,12 +204,11 @@ static enum lq_status choose_again(void *data, const struct lq_message *message,
     if (status != LQ_OK || !admitted) {
         return lq_arena_status(&job->scratch, status);
     }
-    slot = lq_array_push(&job->noted, job->session.diags->arena);
-    if (slot) {
-        *slot = noted;
-        *out = job->sought > 0 ? LQ_CHOICE_TAKE : LQ_CHOICE_ENOUGH;
+    if (!lq_array_add(&job->noted, &noted, job->session.diags->arena)) {
+        return LQ_NOMEM;
     }
-    return lq_arena_status(&job->scratch, slot ? LQ_OK : LQ_NOMEM);
+    *out = job->sought > 0 ? LQ_CHOICE_TAKE : LQ_CHOICE_ENOUGH;
+    return lq_arena_status(&job->scratch, LQ_OK);
 }
 
 static enum lq_status check_options(const struct lq_dlq_job *job)
@@ -299,18 +290,6 @@ static enum lq_status read_rewrite(struct lq_dlq_job *job)
     return status;
 }
 
-/* Counts again: the last holder of the lock may have requeued messages. */
-static enum lq_status lock(struct lq_dlq_job *job)
-{
-    const char *const actor = job->options.actor;
-    const enum lq_status status = lq_session_lock(
-        &job->session, job->queue.name, actor ? actor : "lilyq");
-
-    return status == LQ_OK ? lq_queue_stats_read(&job->session, job->queue.name,
-                                                 &job->queue.stats)
-                           : status;
-}
-
 static enum lq_status open_targets(struct lq_dlq_job *job)
 {
     const struct lq_entry *const entry = job->logical->entry;
@@ -319,7 +298,7 @@ static enum lq_status open_targets(struct lq_dlq_job *job)
     if (!job->targets) {
         return LQ_OK;
     }
-    lq_targets_init(job->targets, &job->session, job->session.graph,
+    lq_targets_init(job->targets, &job->session,
                     replays ? job->queue.name : NULL);
     if (lq_dlq_has_entry(job->logical)) {
         return lq_targets_plan(job->targets,
@@ -398,10 +377,17 @@ static enum lq_status open_queue(struct lq_dlq_job *job)
     enum lq_status status = lq_dlq_open(session, job->logical, &job->queue);
     const bool was_empty = job->queue.stats.ready == 0;
 
-    if (status == LQ_OK) {
-        status = job->options.no_lock
-                     ? lq_session_identify(session, job->queue.name)
-                     : lock(job);
+    if (status == LQ_OK && job->options.no_lock) {
+        status = lq_session_identify(session, job->queue.name);
+    } else if (status == LQ_OK) {
+        status =
+            lq_session_lock(session, job->queue.name,
+                            job->options.actor ? job->options.actor : "lilyq");
+        /* the last holder of the lock may have requeued messages */
+        if (status == LQ_OK) {
+            status = lq_queue_stats_read(session, job->queue.name,
+                                         &job->queue.stats);
+        }
     }
     if (status == LQ_OK) {
         status = lq_record_find(job);
@@ -501,7 +487,7 @@ struct lq_pace lq_job_pace(const struct lq_dlq_job *job)
 
     return (struct lq_pace){
         .per_second = options->per_second,
-        .window = window_of(job),
+        .window = options->window > 0 ? options->window : WINDOW,
         .canary = options->canary,
         .canary_millis = job->canary_millis > 0 ? job->canary_millis
                                                 : job->report->retry_millis,
@@ -514,10 +500,7 @@ struct lq_pace lq_job_pace(const struct lq_dlq_job *job)
 /* Checks that the broker accepts the messages, now or in a later restore. */
 static enum lq_status check_sizes(struct lq_dlq_job *job)
 {
-    const struct lq_replay replay = {
-        .targets = job->targets,
-        .how = &job->how,
-        .restores = job->verb == LQ_VERB_REPLAY ? NULL : job->logical};
+
     const char *const source =
         job->verb == LQ_VERB_RESTORE ? job->source.path : job->queue.name;
     const struct lq_arena_mark mark = lq_arena_mark(&job->scratch);
@@ -531,7 +514,7 @@ static enum lq_status check_sizes(struct lq_dlq_job *job)
         if (status != LQ_OK) {
             return status;
         }
-        if (lq_replay_build(&replay, i, &message, &job->scratch, &published)) {
+        if (lq_replay_build(job, i, &message, &job->scratch, &published)) {
             lq_inspect_message(&job->session, &published, &inspection);
         }
         lq_arena_release(&job->scratch, &mark);
@@ -584,7 +567,7 @@ static enum lq_status ask(struct lq_dlq_job *job)
         .refused = job->report->refused,
         .from = job->report->from,
         .to = job->report->to,
-        .window = window_of(job),
+        .window = pace.window,
         .millis = lq_pace_millis(&pace, job->report->chosen),
         .unproven = job->verb == LQ_VERB_REPLAY
                         ? lq_pace_unproven(&pace, job->report->chosen)
@@ -612,129 +595,18 @@ static enum lq_status ask(struct lq_dlq_job *job)
     return status;
 }
 
-/*
- * Lets go of the letters that the earlier run moved, and whose acknowledgement
- * was lost; the tasks that are left are those to replay.
- */
-static enum lq_status finish_moved(struct lq_dlq_job *job)
-{
-    struct lq_tasks *const tasks = &job->tasks;
-    const size_t count = tasks->count;
-    enum lq_status status = LQ_OK;
-
-    tasks->count = 0;
-    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
-        if (lq_resume_is_moved(&job->resume, tasks->items[i].noted)) {
-            status = lq_browse_ack(&job->browse, tasks->items[i].held, 1);
-            ++job->report->done;
-        } else {
-            tasks->items[tasks->count++] = tasks->items[i];
-        }
-    }
-    return status;
-}
-
-static void take_counts(struct lq_dlq_job *job, const struct lq_mover *move)
-{
-    struct lilyq_dlq_report *const report = job->report;
-
-    report->stop = move->stop;
-    report->words = move->reason;
-    report->done += move->counts.acked;
-    report->doubtful = move->counts.doubtful;
-    report->doubled = move->counts.confirmed - move->counts.acked;
-    report->bounces = move->counts.bounces;
-}
-
-/*
- * A confirm does not say which queue took a message. Where the bindings are not
- * known, a target without consumers shows it by its length.
- */
-static enum lq_status replay_and_count(struct lq_dlq_job *job,
-                                       struct lq_replay *replay)
-{
-    struct lq_session *const session = &job->session;
-    const char *const target =
-        replay->restores ? job->queue.name : job->logical->entry->name;
-    struct lq_queue_stats before;
-    struct lq_queue_stats after = {.exists = false};
-    enum lq_status status = lq_queue_stats_read(session, target, &before);
-
-    if (status == LQ_OK) {
-        status = lq_replay_run(replay);
-    }
-    if (status == LQ_OK && before.consumers == 0) {
-        status = lq_queue_stats_read(session, target, &after);
-    }
-    if (after.exists && after.consumers == 0 && after.ready <= before.ready &&
-        replay->move.counts.confirmed > 0) {
-        lq_warning(
-            session->diags, NULL,
-            "queue '%s' has not grown, and has no consumer: the messages "
-            "probably went to another queue or an alternate exchange instead",
-            lq_job_shown(job, target));
-        job->report->to = lq_format(session->diags->arena, "exchange '%s'",
-                                    lq_job_shown(job, job->run.exchange));
-    }
-    return status;
-}
-
-static enum lq_status replay(struct lq_dlq_job *job)
-{
-    const struct lilyq_dlq_options *const options = &job->options;
-    struct lq_replay replay = {
-        .session = &job->session,
-        .tasks = &job->tasks,
-        .how = &job->how,
-        .restores = job->verb == LQ_VERB_RESTORE ? job->logical : NULL,
-        .targets = job->targets,
-        .resumes = job->resume.recorded > 0,
-        .move.pace = lq_job_pace(job),
-    };
-    const bool finishes = lq_job_has_list(job) && job->verb == LQ_VERB_REPLAY;
-    enum lq_status status = finishes ? finish_moved(job) : LQ_OK;
-
-    if (status == LQ_OK) {
-        status = lq_targets_declare(job->targets);
-    }
-    if (status == LQ_OK) {
-        status = job->session.surveyed || !job->targets->planned ||
-                         options->continues
-                     ? lq_replay_run(&replay)
-                     : replay_and_count(job, &replay);
-        take_counts(job, &replay.move);
-    }
-    return status;
-}
-
-static enum lq_status discard(struct lq_dlq_job *job)
-{
-    struct lq_discard discard = {
-        .tasks = &job->tasks,
-        .window = window_of(job),
-    };
-    const enum lq_status status = lq_discard_run(&discard);
-
-    job->report->stop = discard.stop;
-    job->report->done = discard.done;
-    job->report->doubtful = discard.doubtful;
-    return status;
-}
-
 /* Waits until the broker has taken the last acknowledgement. */
 static enum lq_status prove(struct lq_dlq_job *job)
 {
-    struct lq_answer answer;
-    const enum lq_status status =
-        lq_consumer_sync(job->session.consumer, &answer);
+    const enum lq_status status = lq_task_confirm_acks(&job->tasks);
 
-    if (status == LQ_OK && answer.kind == LQ_DONE) {
-        return job->selection && job->verb == LQ_VERB_REPLAY
-                   ? lq_ledger_settle(job->tasks.ledger)
-                   : LQ_OK;
+    if (status != LQ_OK) {
+        job->report->stop = LILYQ_DLQ_LOST;
+        return status;
     }
-    job->report->stop = LILYQ_DLQ_LOST;
-    return status == LQ_OK ? LQ_REFUSED : status;
+    return job->selection && job->verb == LQ_VERB_REPLAY
+               ? lq_ledger_settle(job->tasks.ledger)
+               : LQ_OK;
 }
 
 /* Acts on the letters, and finds out how that ended. */
@@ -742,7 +614,7 @@ static enum lq_status act(struct lq_dlq_job *job)
 {
     struct lilyq_dlq_report *const report = job->report;
     enum lq_status status =
-        job->verb == LQ_VERB_DISCARD ? discard(job) : replay(job);
+        job->verb == LQ_VERB_DISCARD ? lq_discard_run(job) : lq_replay_run(job);
 
     if (status == LQ_OK) {
         status = prove(job);
@@ -772,7 +644,7 @@ static void count_selection(struct lq_dlq_job *job)
     }
     result->missing = job->resume.past.letters.count - result->done_before -
                       job->noted.count -
-                      (job->targets ? job->targets->not_returned : 0);
+                      (job->targets ? job->targets->left.count : 0);
     if (result->missing > 0) {
         lq_warning(
             job->session.diags, NULL, "%s of the selection not found in %s",
@@ -803,8 +675,44 @@ static void summarize(struct lq_dlq_job *job)
                    "duplicate of a message that this run has handled, or a "
                    "separate message with the same content",
                    lq_counted(diags->arena, job->lookalikes, "message"),
-                   lq_job_shown(job, job->queue.name));
+                   job->queue.name);
     }
+}
+
+/* Sets the `reasons` of the result, unless it fails. */
+static enum lq_status count_reasons(struct lq_dlq_job *job)
+{
+    struct lq_arena *const scratch = &job->scratch;
+    const struct lq_arena_mark mark = lq_arena_mark(scratch);
+    struct lq_histogram reasons;
+
+    lq_histogram_init(&reasons, job->session.diags->arena);
+    for (size_t i = 0; i < job->browse.chosen.count; ++i) {
+        struct lq_letter letter;
+        struct lq_bytes pattern;
+        const enum lq_status status = lq_record_read(job, i, &letter);
+
+        if (status != LQ_OK) {
+            return status;
+        }
+        pattern = lq_reason_pattern(&letter, scratch);
+        pattern.length =
+            pattern.length < REASON_BYTES ? pattern.length : REASON_BYTES;
+        if (!lq_histogram_add(&reasons,
+                              pattern.length > 0
+                                  ? lq_printable(scratch,
+                                                 (const char *)pattern.at,
+                                                 pattern.length)
+                                  : "",
+                              sizeof(struct lq_histogram_row)) ||
+            scratch->failed) {
+            return LQ_NOMEM;
+        }
+        lq_arena_release(scratch, &mark);
+    }
+    lq_histogram_sort(&reasons);
+    job->result->reasons = reasons;
+    return LQ_OK;
 }
 
 /* Decides whether to act on the letters in hand. */
@@ -827,7 +735,7 @@ static enum lq_status decide(struct lq_dlq_job *job)
         return status;
     }
     if (job->options.dry_run) {
-        status = job->verb == LQ_VERB_RESTORE ? LQ_OK : lq_reasons_count(job);
+        status = job->verb == LQ_VERB_RESTORE ? LQ_OK : count_reasons(job);
         report->ending = status == LQ_OK ? LILYQ_DLQ_DRY : report->ending;
         return status;
     }

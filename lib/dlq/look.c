@@ -43,18 +43,6 @@ static const struct look_result *result_at(const struct lq_look *look,
     return (const struct look_result *)look->results.items + index;
 }
 
-static void read_letter(const struct lq_look *look,
-                        const struct lq_queue_graph *graph,
-                        const struct lq_message *message, struct lq_letter *out)
-{
-    lq_letter_read(message, look->logical->entry->name, out);
-    if (!out->malformed) {
-        lq_origin_use_header(&out->origin, out->properties.parts[LQ_HEADERS],
-                             look->origin_header);
-    }
-    lq_routing_complete(graph, look->queue.name, out);
-}
-
 static enum lq_status choose(void *data, const struct lq_message *message,
                              enum lq_choice *out)
 {
@@ -63,7 +51,8 @@ static enum lq_status choose(void *data, const struct lq_message *message,
     struct lq_letter letter;
 
     ++look->examined;
-    read_letter(look, look->graph, message, &letter);
+    lq_routing_read(look->graph, look->logical, look->origin_header, message,
+                    &letter);
     if (!lq_select_takes(&look->select, &letter, &look->scratch)) {
         return lq_arena_status(&look->scratch, LQ_OK);
     }
@@ -326,7 +315,8 @@ enum lq_status lq_look_read(struct lq_look *look, size_t index,
         lq_browse_read(&look->browse, index, &message);
 
     if (status == LQ_OK) {
-        read_letter(look, NULL, &message, out);
+        lq_routing_read(NULL, look->logical, look->origin_header, &message,
+                        out);
         if (look->graph) {
             out->origin.queue = result_at(look, index)->routed_queue;
             out->origin.inferred = result_at(look, index)->inferred;

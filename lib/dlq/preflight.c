@@ -136,8 +136,7 @@ static void report_fan_out(struct lq_dlq_job *job,
         lq_warning(
             job->session.diags, NULL,
             "'%s' gets the messages as well: it is bound to exchange '%s'",
-            lq_job_shown(job, other->queue->name),
-            lq_job_shown(job, other->binding->source));
+            other->queue->name, other->binding->source);
     } else if (!job->options.allow_fan_out) {
         REFUSE(
             job, "--allow-fan-out",
@@ -212,8 +211,7 @@ static void check_second_failure(struct lq_dlq_job *job,
         lq_warning(job->session.diags, NULL,
                    "messages for queue '%s' cannot keep their routing key, "
                    "which its dead-letter exchange may need: %s",
-                   lq_job_shown(job, target->queue),
-                   lq_job_shown(job, target->denial));
+                   target->queue, target->denial);
     }
     if (target->unroutable == 0 || job->allow_unroutable) {
         return;
@@ -222,9 +220,8 @@ static void check_second_failure(struct lq_dlq_job *job,
         lq_warning(job->session.diags, NULL,
                    "exchange '%s' would drop messages that are rejected in "
                    "queue '%s' with the key '%s'",
-                   lq_job_shown(job, target->node->exchange),
-                   lq_job_shown(job, target->queue),
-                   lq_job_shown(job, target->unroutable_key));
+                   target->node->exchange, target->queue,
+                   target->unroutable_key);
     } else {
         REFUSE(job, "--allow-unroutable",
                "of %s for queue '%s', exchange '%s' would drop those that fail "
@@ -417,7 +414,7 @@ enum lq_status lq_preflight(struct lq_dlq_job *job)
     enum lq_status status = LQ_OK;
 
     if (count == 0 && job->targets &&
-        job->targets->not_returned + job->refused > 0) {
+        job->targets->left.count + job->refused > 0) {
         return refuse_unreturned(job);
     }
     if (job->verb == LQ_VERB_REPLAY && job->result->missing > 0 &&

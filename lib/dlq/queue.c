@@ -51,7 +51,7 @@ enum lq_status lq_queue_name_check(const char *name, struct lq_diags *diags)
                : lq_error(diags, NULL,
                           "a queue name must be 1 to 255 bytes of UTF-8 on one "
                           "line, not '%s'",
-                          lq_printable(diags->arena, name, strlen(name)));
+                          name);
 }
 
 /* A policy's pattern that matches this name alone. */
@@ -255,18 +255,14 @@ enum lq_status lq_dlq_open(struct lq_session *session,
 enum lq_status lq_queue_find(struct lq_session *session, const char *name,
                              bool *found)
 {
-    const struct lq_queue queue = {.name = name};
-    struct lq_answer answer = {.kind = LQ_UNSENT};
+    struct lq_answer answer;
     enum lq_status status = LQ_OK;
 
     if (session->surveyed) {
         *found = lq_live_queue(&session->live, name) != NULL;
         return LQ_OK;
     }
-    lq_stages_add(&session->stages,
-                  (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queue}},
-                  &answer);
-    status = lq_stages_run(&session->stages, false);
+    status = lq_access_check_queue(session, name, &answer);
     *found = answer.kind == LQ_DONE;
     return status;
 }

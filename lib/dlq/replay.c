@@ -1,5 +1,6 @@
 #include "dlq/replay.h"
 
+#include "transfer/mover.h"
 #include "transfer/republish.h"
 
 #define FEW 100 /* letters that go at once */
@@ -7,30 +8,33 @@
    processor's time for each letter, and none is faster. */
 #define FLIGHT 256
 
-static bool rewrite(const struct lq_replay *replay,
-                    const struct lq_message *message, struct lq_arena *arena,
-                    struct lq_message *out)
-{
-    const struct lq_republish how = {.user = replay->how->user,
-                                     .drop_expiration = true};
+/* A replay or restore under way. */
+struct replaying {
+    struct lq_dlq_job *job;
+    struct lq_mover move;
+    struct lq_browse watcher; /* sees what comes back */
+    size_t bounces;
+    uint64_t earlier; /* messages ahead of those that can come back now */
+};
 
-    if (!replay->restores) {
-        return lq_replay_message(replay->how, message, arena, out);
-    }
-    *out = *message;
-    out->exchange = lq_bytes_of(replay->restores->dead_letter_exchange);
-    out->routing_key = lq_bytes_of(replay->restores->dead_letter_routing_key);
-    return lq_republish(&how, out, arena);
-}
-
-bool lq_replay_build(const struct lq_replay *replay, size_t held,
+bool lq_replay_build(const struct lq_dlq_job *job, size_t held,
                      const struct lq_message *message, struct lq_arena *arena,
                      struct lq_message *out)
 {
-    const bool built = rewrite(replay, message, arena, out);
+    const struct lq_republish how = {.user = job->how.user,
+                                     .drop_expiration = true};
     const struct lq_target_route *const route =
-        lq_targets_route(replay->targets, held);
+        lq_targets_route(job->targets, held);
+    bool built = false;
 
+    if (job->verb == LQ_VERB_REPLAY) {
+        built = lq_replay_message(&job->how, message, arena, out);
+    } else {
+        *out = *message;
+        out->exchange = lq_bytes_of(job->logical->dead_letter_exchange);
+        out->routing_key = lq_bytes_of(job->logical->dead_letter_routing_key);
+        built = lq_republish(&how, out, arena);
+    }
     if (route) {
         out->exchange = lq_bytes_of(route->exchange);
         out->routing_key = lq_bytes_of(route->key);
@@ -41,9 +45,10 @@ bool lq_replay_build(const struct lq_replay *replay, size_t held,
 static enum lq_status make(void *data, size_t letter, struct lq_arena *scratch,
                            struct lq_message *out)
 {
-    const struct lq_replay *const replay = data;
+    const struct replaying *const replay = data;
     struct lq_message held;
-    const enum lq_status status = lq_task_read(replay->tasks, letter, &held);
+    const enum lq_status status =
+        lq_task_read(&replay->job->tasks, letter, &held);
 
     if (status != LQ_OK) {
         return status;
@@ -55,8 +60,8 @@ static enum lq_status make(void *data, size_t letter, struct lq_arena *scratch,
         return LQ_NOMEM;
     }
     /* what is malformed was refused before */
-    return lq_replay_build(replay, replay->tasks->items[letter].held, &held,
-                           scratch, out)
+    return lq_replay_build(replay->job, replay->job->tasks.items[letter].held,
+                           &held, scratch, out)
                ? LQ_OK
                : LQ_NOMEM;
 }
@@ -72,34 +77,34 @@ static enum lq_status note(void *data, enum lq_outcome outcome, size_t first,
         [LQ_OUTCOME_DOUBTFUL] = LQ_FATE_DOUBTFUL,
         [LQ_OUTCOME_UNPUBLISHED] = LQ_FATE_LEFT,
     };
-    const struct lq_replay *const replay = data;
+    const struct replaying *const replay = data;
 
-    return lq_task_note(replay->tasks, fates[outcome], first, count);
+    return lq_task_note(&replay->job->tasks, fates[outcome], first, count);
 }
 
 static enum lq_status sync(void *data)
 {
-    const struct lq_replay *const replay = data;
+    const struct replaying *const replay = data;
 
-    return lq_ledger_sync(replay->tasks->ledger);
+    return lq_ledger_sync(replay->job->tasks.ledger);
 }
 
 static enum lq_status acknowledge(void *data, size_t first, size_t count)
 {
-    const struct lq_replay *const replay = data;
+    const struct replaying *const replay = data;
 
-    return lq_task_ack(replay->tasks, first, count);
+    return lq_task_ack(&replay->job->tasks, first, count);
 }
 
 static enum lq_status count_bounce(void *data, const struct lq_message *message,
                                    enum lq_choice *out)
 {
-    struct lq_replay *const replay = data;
+    struct replaying *const replay = data;
 
     if (replay->earlier > 0) {
         --replay->earlier;
     } else {
-        replay->bounces += lq_replay_is_of_run(message, replay->how->run_id);
+        replay->bounces += lq_replay_is_of_run(message, replay->job->run.id);
     }
     *out = LQ_CHOICE_PASS;
     return LQ_OK;
@@ -108,8 +113,8 @@ static enum lq_status count_bounce(void *data, const struct lq_message *message,
 /* Reads new dead letters, and counts those of this run. */
 static enum lq_status watch(void *data, size_t *bounces)
 {
-    struct lq_replay *const replay = data;
-    enum lq_status status = lq_browse_keepalive(replay->tasks->browse);
+    struct replaying *const replay = data;
+    enum lq_status status = lq_browse_keepalive(&replay->job->browse);
 
     if (status == LQ_OK && replay->watcher.consumer) {
         status = lq_browse_keepalive(&replay->watcher);
@@ -119,14 +124,15 @@ static enum lq_status watch(void *data, size_t *bounces)
 }
 
 /* Follows the dead-letter queue on a connection of its own. */
-static enum lq_status begin_watch(struct lq_replay *replay)
+static enum lq_status begin_watch(struct replaying *replay)
 {
-    struct lq_session *const session = replay->session;
+    struct lq_dlq_job *const job = replay->job;
+    struct lq_session *const session = &job->session;
     struct lq_queue_stats unread = {.ready = 0};
+    /* earlier runs had the same id, and may have left bounces */
     enum lq_status status =
-        replay->resumes
-            ? lq_queue_stats_read(session, replay->tasks->browse->queue->name,
-                                  &unread)
+        job->resume.recorded > 0
+            ? lq_queue_stats_read(session, job->queue.name, &unread)
             : LQ_OK;
 
     if (status != LQ_OK) {
@@ -134,7 +140,7 @@ static enum lq_status begin_watch(struct lq_replay *replay)
     }
     replay->earlier = unread.ready;
     replay->watcher = (struct lq_browse){.session = session,
-                                         .queue = replay->tasks->browse->queue,
+                                         .queue = &job->queue,
                                          .choose = count_bounce,
                                          .data = replay};
     status = lq_consumer_open(&session->connection, session->diags,
@@ -142,41 +148,111 @@ static enum lq_status begin_watch(struct lq_replay *replay)
     return status == LQ_OK ? lq_browse_follow(&replay->watcher) : status;
 }
 
-/* Whether letters can be back before the last one has gone. */
-static bool takes_time(const struct lq_replay *replay)
-{
-    const struct lq_pace *const pace = &replay->move.pace;
-
-    return !replay->restores &&
-           (pace->per_second > 0 || pace->canary > 0 || pace->wait_for_room ||
-            replay->tasks->count > FEW);
-}
-
-enum lq_status lq_replay_run(struct lq_replay *replay)
+static enum lq_status move(struct lq_dlq_job *job, struct lq_mover_counts *out)
 {
     static const struct lq_mover_callbacks replays = {make, note, sync,
                                                       acknowledge, watch};
     static const struct lq_mover_callbacks restores = {make, note, sync, NULL,
                                                        watch};
-    enum lq_status status = takes_time(replay) ? begin_watch(replay) : LQ_OK;
+    struct lq_session *const session = &job->session;
+    struct lilyq_dlq_report *const report = job->report;
+    const struct lq_pace pace = lq_job_pace(job);
+    struct replaying replay = {.job = job,
+                               .move = {.callbacks = job->verb == LQ_VERB_REPLAY
+                                                         ? &replays
+                                                         : &restores,
+                                        .data = &replay,
+                                        .hooks = session->hooks,
+                                        .arena = session->diags->arena,
+                                        .count = job->tasks.count,
+                                        .pace = pace}};
+    enum lq_status status = LQ_OK;
 
-    replay->move.pace.flight = FLIGHT;
-    replay->move.callbacks = replay->restores ? &restores : &replays;
-    replay->move.data = replay;
-    replay->move.hooks = replay->session->hooks;
-    replay->move.arena = replay->session->diags->arena;
-    replay->move.count = replay->tasks->count;
-    if (status == LQ_OK) {
-        status =
-            lq_publisher_open(&replay->session->connection,
-                              replay->session->diags, &replay->move.publisher);
+    replay.move.pace.flight = FLIGHT;
+    /* only then can messages be back before the last one has gone */
+    if (job->verb == LQ_VERB_REPLAY &&
+        (pace.per_second > 0 || pace.canary > 0 || pace.wait_for_room ||
+         job->tasks.count > FEW)) {
+        status = begin_watch(&replay);
     }
     if (status == LQ_OK) {
-        status = lq_mover_run(&replay->move);
+        status = lq_publisher_open(&session->connection, session->diags,
+                                   &replay.move.publisher);
     }
-    lq_publisher_close(replay->move.publisher);
-    return replay->watcher.consumer
-               ? lq_worse(status, lq_browse_adopt(replay->tasks->browse,
-                                                  &replay->watcher))
+    if (status == LQ_OK) {
+        status = lq_mover_run(&replay.move);
+    }
+    lq_publisher_close(replay.move.publisher);
+    *out = replay.move.counts;
+    report->stop = replay.move.stop;
+    report->words = replay.move.reason;
+    report->done += out->acked;
+    report->doubtful = out->doubtful;
+    report->doubled = out->confirmed - out->acked;
+    report->bounces = out->bounces;
+    return replay.watcher.consumer
+               ? lq_worse(status,
+                          lq_browse_adopt(&job->browse, &replay.watcher))
                : status;
+}
+
+/*
+ * Lets go of the letters that the earlier run moved, and whose acknowledgement
+ * was lost; the tasks that are left are those to replay.
+ */
+static enum lq_status finish_moved(struct lq_dlq_job *job)
+{
+    struct lq_tasks *const tasks = &job->tasks;
+    const size_t count = tasks->count;
+    enum lq_status status = LQ_OK;
+
+    tasks->count = 0;
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        if (lq_resume_is_moved(&job->resume, tasks->items[i].noted)) {
+            status = lq_browse_ack(&job->browse, tasks->items[i].held, 1);
+            ++job->report->done;
+        } else {
+            tasks->items[tasks->count++] = tasks->items[i];
+        }
+    }
+    return status;
+}
+
+enum lq_status lq_replay_run(struct lq_dlq_job *job)
+{
+    struct lq_session *const session = &job->session;
+    const struct lq_target_queue *const target = job->targets->planned;
+    /* A confirm does not say which queue took a message. Where the bindings are
+       not known, a target without consumers shows it by its length. */
+    const bool counts = target && !session->surveyed && !job->options.continues;
+    struct lq_queue_stats before = {.exists = false};
+    struct lq_queue_stats after = {.exists = false};
+    struct lq_mover_counts moved = {0};
+    enum lq_status status = lq_job_has_list(job) && job->verb == LQ_VERB_REPLAY
+                                ? finish_moved(job)
+                                : LQ_OK;
+
+    if (status == LQ_OK) {
+        status = lq_targets_declare(job->targets);
+    }
+    if (status == LQ_OK && counts) {
+        status = lq_queue_stats_read(session, target->queue, &before);
+    }
+    if (status == LQ_OK) {
+        status = move(job, &moved);
+    }
+    if (status == LQ_OK && counts && before.consumers == 0) {
+        status = lq_queue_stats_read(session, target->queue, &after);
+    }
+    if (counts && after.exists && after.consumers == 0 &&
+        after.ready <= before.ready && moved.confirmed > 0) {
+        lq_warning(
+            session->diags, NULL,
+            "queue '%s' has not grown, and has no consumer: the messages "
+            "probably went to another queue or an alternate exchange instead",
+            target->queue);
+        job->report->to = lq_format(session->diags->arena, "exchange '%s'",
+                                    lq_job_shown(job, job->run.exchange));
+    }
+    return status;
 }

@@ -4,16 +4,11 @@
 #define LQ_DLQ_RESULT_H
 
 #include "base/diag.h"
+#include "dlq/histogram.h"
 #include "dlq/verify.h"
 #include "transfer/session.h"
 
 #include <stddef.h>
-
-/* The chosen messages that failed for one reason. */
-struct lq_reason_count {
-    const char *pattern; /* of lq_reason_pattern(), printable; "": unknown */
-    size_t messages;
-};
 
 struct lq_look;
 struct lq_stock_list;
@@ -23,14 +18,15 @@ struct lq_targets;
 struct lq_dlq_result {
     struct lilyq_dlq_report report;   /* its `run` is NULL if none began */
     const struct lq_targets *targets; /* of a replay; else NULL */
-    const char *copy;        /* the file with a replay's messages; or NULL */
-    const char *selection;   /* the file that was saved or given; or NULL */
-    size_t selected;         /* messages in that file */
-    size_t done_before;      /* those of them that earlier runs have handled */
-    size_t missing;          /* those neither handled nor found */
-    size_t no_consumer;      /* destinations of a replay without a consumer */
-    size_t replaced;         /* messages that reading has replaced by copies */
-    struct lq_array reasons; /* struct lq_reason_count *, of a dry run */
+    const char *copy;      /* the file with a replay's messages; or NULL */
+    const char *selection; /* the file that was saved or given; or NULL */
+    size_t selected;       /* messages in that file */
+    size_t done_before;    /* those of them that earlier runs have handled */
+    size_t missing;        /* those neither handled nor found */
+    size_t no_consumer;    /* destinations of a replay without a consumer */
+    size_t replaced;       /* messages that reading has replaced by copies */
+    /* Of a dry run, by lq_reason_pattern(), printable; "": unknown. */
+    struct lq_histogram reasons;
     /* The run's problems are those from `first_diag` up to `end_diag`. */
     const struct lq_diags *diags;
     size_t first_diag;

@@ -12,32 +12,12 @@
 #define GLANCE_MILLIS 1000 /* for letters that may be gone for good */
 #define ASK_MILLIS 100     /* between two questions to the broker */
 
-/* A letter, and the next one with the same digest. */
+/* A message among those with the same digest. Numbers count from 1; 0: none. */
 struct lq_twin {
-    size_t letter;
-    struct lq_twin *head; /* of the list that this one is in the map for */
-    struct lq_twin *next;
+    size_t
+        head; /* the first that is not found yet, if this one is in the map */
+    size_t next;
 };
-
-/* Puts a letter in front of those that have the same digest. */
-static enum lq_status push(struct lq_resume *resume, size_t letter)
-{
-    struct lq_twin *const link = &resume->links[letter];
-    void *held = NULL;
-    struct lq_twin *owner = NULL;
-    const enum lq_status status = lq_map_add(
-        &resume->first, lq_past_letter(&resume->past, letter)->brief.digest,
-        link, &held);
-
-    if (status != LQ_OK) {
-        return status;
-    }
-    owner = held;
-    link->letter = letter;
-    link->next = owner->head;
-    owner->head = link;
-    return LQ_OK;
-}
 
 bool lq_resume_may_be_gone(const struct lq_resume *resume, size_t letter)
 {
@@ -59,26 +39,30 @@ static bool comes_last(const struct lq_resume *resume, size_t letter)
            (run->queue || !lq_str_equal(run->verb, "restore"));
 }
 
-static enum lq_status push_all(struct lq_resume *resume, bool last)
+/* Puts the messages that come `last`, or the others, in front of their twins.
+ */
+static void push_all(struct lq_resume *resume, bool last)
 {
-    enum lq_status status = LQ_OK;
+    for (size_t i = resume->past.letters.count; i-- > 0;) {
+        struct lq_twin *const owner =
+            comes_last(resume, i) == last
+                ? lq_map_keep(&resume->first,
+                              lq_past_letter(&resume->past, i)->brief.digest,
+                              &resume->links[i])
+                : NULL;
 
-    for (size_t i = resume->past.letters.count; i-- > 0 && status == LQ_OK;) {
-        if (comes_last(resume, i) == last) {
-            status = push(resume, i);
+        if (owner) {
+            resume->links[i].next = owner->head;
+            owner->head = i + 1;
         }
     }
-    return status;
 }
 
-/* What a run works on, as the user names it; printable. */
+/* What a run works on, as the user names it. */
 static const char *subject_of(const struct lq_run *run, struct lq_arena *arena)
 {
-    const char *const name =
-        run->queue ? run->queue
-                   : lq_format(arena, "--dlq %s", run->dead_letter_queue);
-
-    return lq_printable(arena, name, strlen(name));
+    return run->queue ? run->queue
+                      : lq_format(arena, "--dlq %s", run->dead_letter_queue);
 }
 
 static bool is_same_subject(const struct lq_run *a, const struct lq_run *b)
@@ -93,19 +77,18 @@ enum lq_status lq_resume_check_run(const struct lq_past *past,
                                    struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
-    const char *const file = lq_printable(arena, path, strlen(path));
+
     const char *const kind = past->is_selection ? "selection" : "journal";
     const char *const verb = past->run.verb;
 
     if (!lq_str_equal(verb, run->verb)) {
         return lq_error(diags, NULL, "'%s' is the %s of a %s, not of a %s",
-                        file, kind, lq_printable(arena, verb, strlen(verb)),
-                        run->verb);
+                        path, kind, verb, run->verb);
     }
     return is_same_subject(&past->run, run)
                ? LQ_OK
                : lq_error(diags, NULL,
-                          "'%s' is the %s of a run on '%s', not on '%s'", file,
+                          "'%s' is the %s of a run on '%s', not on '%s'", path,
                           kind, subject_of(&past->run, arena),
                           subject_of(run, arena));
 }
@@ -113,15 +96,15 @@ enum lq_status lq_resume_check_run(const struct lq_past *past,
 enum lq_status lq_resume_index(struct lq_resume *resume, struct lq_arena *arena)
 {
     const size_t count = resume->past.letters.count;
-    enum lq_status status = LQ_OK;
 
     lq_map_init(&resume->first, arena);
     resume->links = lq_alloc_array(arena, count + 1, sizeof(*resume->links));
-    status = resume->links ? lq_map_reserve(&resume->first, count) : LQ_NOMEM;
-    if (status == LQ_OK) {
-        status = push_all(resume, true);
+    if (!resume->links || lq_map_reserve(&resume->first, count) != LQ_OK) {
+        return LQ_NOMEM;
     }
-    return status == LQ_OK ? push_all(resume, false) : status;
+    push_all(resume, true);
+    push_all(resume, false);
+    return lq_arena_status(arena, LQ_OK);
 }
 
 enum lq_status lq_resume_open(struct lq_resume *resume, const char *path,
@@ -143,17 +126,13 @@ static enum lq_status add_unrecorded(struct lq_resume *resume,
 {
     for (size_t i = 0; i < selected->letters.count; ++i) {
         const struct lq_past_letter *const letter = lq_past_letter(selected, i);
-        struct lq_past_letter *slot = NULL;
+
         size_t noted = 0;
 
-        if (lq_resume_find(resume, letter->brief.digest, &noted)) {
-            continue;
-        }
-        slot = lq_array_push(&resume->past.letters, arena);
-        if (!slot) {
+        if (!lq_resume_find(resume, letter->brief.digest, &noted) &&
+            !lq_array_add(&resume->past.letters, letter, arena)) {
             return LQ_NOMEM;
         }
-        *slot = *letter;
     }
     return lq_resume_index(resume, arena);
 }
@@ -174,8 +153,7 @@ enum lq_status lq_resume_select(struct lq_resume *resume, const char *path,
         !lq_str_equal(resume->past.run.id, selected->run.id)) {
         return lq_error(
             diags, NULL,
-            "'%s' is the journal of another run than this selection's",
-            lq_printable(diags->arena, path, strlen(path)));
+            "'%s' is the journal of another run than this selection's", path);
     }
     resume->past.is_selection = true;
     return status == LQ_OK && resume->recorded < selected->letters.count
@@ -204,13 +182,12 @@ size_t lq_resume_count(const struct lq_resume *resume,
 bool lq_resume_find(struct lq_resume *resume, const char *digest, size_t *out)
 {
     struct lq_twin *const owner = lq_map_get(&resume->first, digest);
-    const struct lq_twin *const link = owner ? owner->head : NULL;
 
-    if (!link) {
+    if (!owner || owner->head == 0) {
         return false;
     }
-    owner->head = link->next;
-    *out = link->letter;
+    *out = owner->head - 1;
+    owner->head = resume->links[*out].next;
     return true;
 }
 
@@ -226,16 +203,37 @@ bool lq_resume_is_unaudited(const struct lq_resume *resume)
     return letter < count;
 }
 
-/* Waits until the queue has as many letters, but no longer than so long. */
-static enum lq_status await(struct lq_session *session,
-                            struct lq_queue_info *queue, size_t count,
-                            uint64_t millis)
+enum lq_status lq_resume_await(const struct lq_resume *resume,
+                               struct lq_session *session,
+                               struct lq_queue_info *queue)
 {
-    const uint64_t until = lq_now_millis() + millis;
+    const struct lq_run *const run = &resume->past.run;
+    const size_t left =
+        resume->recorded - lq_resume_count(resume, lq_resume_may_be_gone);
+    uint64_t until = lq_now_millis();
     struct lq_delivery delivery;
     enum lq_status status = LQ_OK;
 
-    while (status == LQ_OK && queue->stats.ready < count &&
+    /* elsewhere, messages that look the same may never have been moved */
+    if (!lq_str_equal(run->vhost, session->connection.vhost)) {
+        return lq_session_refuse(
+            session, "the %s is of a run on vhost '%s', not on '%s'",
+            resume->past.is_selection ? "selection" : "journal", run->vhost,
+            session->connection.vhost);
+    }
+    if (lq_str_equal(run->verb, "restore") ||
+        lq_resume_count(resume, lq_resume_is_gone) == resume->recorded) {
+        return LQ_OK;
+    }
+    if (queue->rules.type == LQ_QUORUM &&
+        (left > 0 || !lq_str_equal(run->verb, "discard"))) {
+        until += RECOVERY_MILLIS;
+    } else {
+        until += left > 0 ? RETURN_MILLIS : GLANCE_MILLIS;
+    }
+    /* even a message that was moved, or was to be deleted, may still be there
+     */
+    while (status == LQ_OK && queue->stats.ready < (left > 0 ? left : 1) &&
            lq_now_millis() < until && !lq_session_is_cancelled(session)) {
         status = lq_consumer_next(session->consumer,
                                   lq_now_millis() + ASK_MILLIS, &delivery);
@@ -243,44 +241,6 @@ static enum lq_status await(struct lq_session *session,
             status = lq_queue_stats_read(session, queue->name, &queue->stats);
         }
     }
-    return status;
-}
-
-/* How long letters may take to be in their queue again. */
-static uint64_t patience(const struct lq_queue_info *queue, size_t left,
-                         bool discards)
-{
-    if (queue->rules.type == LQ_QUORUM && (left > 0 || !discards)) {
-        return RECOVERY_MILLIS;
-    }
-    return left > 0 ? RETURN_MILLIS : GLANCE_MILLIS;
-}
-
-/* Elsewhere, letters that look the same may never have been moved. */
-static enum lq_status check_vhost(const struct lq_resume *resume,
-                                  struct lq_session *session)
-{
-    const char *const vhost = resume->past.run.vhost;
-
-    return lq_str_equal(vhost, session->connection.vhost)
-               ? LQ_OK
-               : lq_session_refuse(
-                     session, "the %s is of a run on vhost '%s', not on '%s'",
-                     resume->past.is_selection ? "selection" : "journal", vhost,
-                     session->connection.vhost);
-}
-
-static enum lq_status await_letters(const struct lq_resume *resume,
-                                    struct lq_session *session,
-                                    struct lq_queue_info *queue)
-{
-    const bool discards = lq_str_equal(resume->past.run.verb, "discard");
-    const size_t left =
-        resume->recorded - lq_resume_count(resume, lq_resume_may_be_gone);
-    /* even a letter that was moved, or was to be deleted, may still be there */
-    const enum lq_status status = await(session, queue, left > 0 ? left : 1,
-                                        patience(queue, left, discards));
-
     return status == LQ_OK && left > 0 && queue->stats.ready == 0
                ? lq_session_refuse(
                      session,
@@ -289,17 +249,5 @@ static enum lq_status await_letters(const struct lq_resume *resume,
                      "somebody else has taken them",
                      queue->name,
                      lq_counted(session->diags->arena, left, "message"))
-               : status;
-}
-
-enum lq_status lq_resume_await(const struct lq_resume *resume,
-                               struct lq_session *session,
-                               struct lq_queue_info *queue)
-{
-    const enum lq_status status = check_vhost(resume, session);
-
-    return status == LQ_OK && !lq_str_equal(resume->past.run.verb, "restore") &&
-                   lq_resume_count(resume, lq_resume_is_gone) < resume->recorded
-               ? await_letters(resume, session, queue)
                : status;
 }

@@ -124,8 +124,8 @@ static bool came_from(const struct origin_search *search,
     const struct lq_short_text key =
         lq_short_text_of(search->message->routing_key);
     /* a restore keeps the key, and may change the exchange */
-    const bool restored = strncmp(exchange.text, LQ_REPLAY_EXCHANGE_PREFIX,
-                                  strlen(LQ_REPLAY_EXCHANGE_PREFIX)) == 0;
+    const bool restored =
+        lq_has_prefix(exchange.text, LQ_REPLAY_EXCHANGE_PREFIX);
 
     if (!node || !node->exchange ||
         !(restored || lq_str_equal(node->exchange, exchange.text))) {
@@ -346,8 +346,8 @@ static bool has_lily_headers(const struct lq_letter *letter)
            letter->attempt > 0;
 }
 
-void lq_routing_complete(const struct lq_queue_graph *graph, const char *dlq,
-                         struct lq_letter *letter)
+static void complete_origin(const struct lq_queue_graph *graph, const char *dlq,
+                            struct lq_letter *letter)
 {
     struct lq_origin *const origin = &letter->origin;
     const struct origin_search search = {
@@ -374,6 +374,19 @@ void lq_routing_complete(const struct lq_queue_graph *graph, const char *dlq,
             lq_origin_use_queue(origin, origin->routing_key);
         }
     }
+}
+
+void lq_routing_read(const struct lq_queue_graph *graph,
+                     const struct lq_logical *logical,
+                     const char *origin_header,
+                     const struct lq_message *message, struct lq_letter *out)
+{
+    lq_letter_read(message, logical->entry->name, out);
+    if (!out->malformed) {
+        lq_origin_use_header(&out->origin, out->properties.parts[LQ_HEADERS],
+                             origin_header);
+    }
+    complete_origin(graph, logical->dead_letter_queue, out);
 }
 
 const struct lq_queue_node *lq_routing_guess(const struct lq_queue_graph *graph,

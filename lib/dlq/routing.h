@@ -18,14 +18,17 @@ bool lq_routing_reaches_only(const struct lq_queue_graph *graph,
                              const char *queue);
 
 /*
- * Completes and checks a message's origin by the topology: follows a recorded
- * route or a waiting queue, and compares how the message got into `dlq`. The
- * queue may remain unknown, or become so by a conflict. Lily records nothing:
- * its messages in "Q.dlq.v2" are from Q. The origin may then point into `dlq`
+ * Reads a message of a dead-letter queue; `origin_header` may be NULL. Then
+ * completes and checks its origin by the topology: follows a recorded route or
+ * a waiting queue, and compares how the message got into that queue. The queue
+ * may remain unknown, or become so by a conflict. Lily records nothing: its
+ * messages in "Q.dlq.v2" are from Q. The origin may then point into `logical`
  * or into `graph`, which may be NULL.
  */
-void lq_routing_complete(const struct lq_queue_graph *graph, const char *dlq,
-                         struct lq_letter *letter);
+void lq_routing_read(const struct lq_queue_graph *graph,
+                     const struct lq_logical *logical,
+                     const char *origin_header,
+                     const struct lq_message *message, struct lq_letter *out);
 
 /*
  * A queue to suggest for messages without an origin: the one that `dlq` is

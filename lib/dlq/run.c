@@ -31,31 +31,23 @@ static const char *new_id(struct lq_arena *arena)
 struct lq_run lq_run_new(enum lq_verb verb, const struct lq_logical *logical,
                          struct lq_arena *arena)
 {
-    struct lq_run run = {
-        .id = new_id(arena),
-        .queue = logical->entry->name,
-        .dead_letter_queue = logical->dead_letter_queue,
-    };
+    static const char *const verbs[] = {[LQ_VERB_REPLAY] = "replay",
+                                        [LQ_VERB_DISCARD] = "discard",
+                                        [LQ_VERB_RESTORE] = "restore"};
+    struct lq_run run = {.id = new_id(arena),
+                         .verb = verbs[verb],
+                         .dead_letter_queue = logical->dead_letter_queue};
 
-    switch (verb) {
-    case LQ_VERB_REPLAY:
-        run.verb = "replay";
+    if (!lq_dlq_has_entry(logical)) {
+        return run;
+    }
+    run.queue = logical->entry->name;
+    if (verb == LQ_VERB_REPLAY) {
         run.exchange = logical->entry->exchange_name;
         run.routing_key = logical->entry->routing_key;
-        break;
-    case LQ_VERB_DISCARD:
-        run.verb = "discard";
-        break;
-    case LQ_VERB_RESTORE:
-        run.verb = "restore";
+    } else if (verb == LQ_VERB_RESTORE) {
         run.exchange = logical->dead_letter_exchange;
         run.routing_key = logical->dead_letter_routing_key;
-        break;
-    }
-    if (!lq_dlq_has_entry(logical)) {
-        run.queue = NULL;
-        run.exchange = NULL;
-        run.routing_key = NULL;
     }
     return run;
 }

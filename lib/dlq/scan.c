@@ -1,98 +1,42 @@
 #include "dlq/scan.h"
 
-#include "base/map.h"
 #include "base/text.h"
 #include "dlq/access.h"
 #include "dlq/queue.h"
 #include "dlq/routing.h"
 #include "dlq/stock.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #define RESOURCE_LOCKED 405
-
-static int by_count(const void *a, const void *b)
-{
-    const struct lq_reason *const one = *(const struct lq_reason *const *)a;
-    const struct lq_reason *const other = *(const struct lq_reason *const *)b;
-
-    return one->count == other->count  ? strcmp(one->text, other->text)
-           : one->count < other->count ? 1
-                                       : -1;
-}
-
-static void note_age(const struct lq_letter *letter, struct lq_scan *out)
-{
-    if (letter->malformed || letter->age_source == LQ_AGE_UNKNOWN) {
-        ++out->undated;
-        return;
-    }
-    if (out->source == LQ_AGE_UNKNOWN ||
-        letter->died_millis < out->oldest_millis) {
-        out->source = letter->age_source;
-        out->oldest_millis = letter->died_millis;
-    }
-}
-
-/* The reason of that text, which is new or not; NULL when out of memory. */
-static struct lq_reason *reason_of(struct lq_map *known, const char *text,
-                                   struct lq_array *reasons)
-{
-    struct lq_reason *reason = lq_map_get(known, text);
-    struct lq_reason **item = NULL;
-
-    if (reason) {
-        return reason;
-    }
-    reason = lq_alloc(known->arena, sizeof(*reason));
-    item = lq_array_push(reasons, known->arena);
-    if (!reason || !item || !lq_map_keep(known, text, reason)) {
-        return NULL;
-    }
-    reason->text = text;
-    *item = reason;
-    return reason;
-}
-
-static enum lq_status note(const struct lq_letter *letter, struct lq_map *known,
-                           struct lq_scan *out)
-{
-    const bool told = !letter->malformed && letter->reason.length > 0;
-    const char *const text =
-        told ? lq_printable(known->arena, (const char *)letter->reason.at,
-                            letter->reason.length)
-             : "unknown";
-    struct lq_reason *const reason = reason_of(known, text, &out->reasons);
-
-    if (!reason) {
-        return LQ_NOMEM;
-    }
-    ++reason->count;
-    ++out->looked;
-    note_age(letter, out);
-    return LQ_OK;
-}
 
 static enum lq_status sum_up(struct lq_look *look, struct lq_scan *out)
 {
-    struct lq_map known;
-    enum lq_status status = LQ_OK;
+    struct lq_arena *const arena = look->session.diags->arena;
 
-    lq_map_init(&known, look->session.diags->arena);
-    for (size_t i = 0; i < lq_look_count(look) && status == LQ_OK; ++i) {
+    lq_histogram_init(&out->reasons, arena);
+    for (; out->looked < lq_look_count(look); ++out->looked) {
         struct lq_letter letter;
+        const enum lq_status status = lq_look_read(look, out->looked, &letter);
 
-        status = lq_look_read(look, i, &letter);
-        if (status == LQ_OK) {
-            status = note(&letter, &known, out);
+        if (status != LQ_OK) {
+            return status;
+        }
+        (void)lq_histogram_add(
+            &out->reasons,
+            !letter.malformed && letter.reason.length > 0
+                ? lq_printable(arena, (const char *)letter.reason.at,
+                               letter.reason.length)
+                : "unknown",
+            sizeof(struct lq_histogram_row));
+        if (letter.malformed || letter.age_source == LQ_AGE_UNKNOWN) {
+            ++out->undated;
+        } else if (out->source == LQ_AGE_UNKNOWN ||
+                   letter.died_millis < out->oldest_millis) {
+            out->source = letter.age_source;
+            out->oldest_millis = letter.died_millis;
         }
     }
-    if (out->reasons.count > 0) {
-        qsort(out->reasons.items, out->reasons.count,
-              sizeof(struct lq_reason *), by_count);
-    }
-    return status;
+    lq_histogram_sort(&out->reasons);
+    return lq_arena_status(arena, LQ_OK);
 }
 
 /* Whether a look was refused as a precaution, and has cost no message. */
@@ -123,15 +67,6 @@ static const char *keep_errors(const struct lq_diags *diags,
     return first ? first : "";
 }
 
-/* Keeps the commands that lift the limits of earlier queues, too. */
-static void add_policies(struct lq_session *session, const char *earlier)
-{
-    if (earlier && session->remedy.policy != earlier) {
-        session->remedy.policy = lq_format(session->diags->arena, "%s\n  %s",
-                                           earlier, session->remedy.policy);
-    }
-}
-
 static enum lq_status read_queue(struct lq_look *look, struct lq_array *errors,
                                  struct lq_scan *out)
 {
@@ -141,7 +76,11 @@ static enum lq_status read_queue(struct lq_look *look, struct lq_array *errors,
     const char *const policies = session->remedy.policy;
     enum lq_status status = lq_look_at(look);
 
-    add_policies(session, policies);
+    /* keep the commands that lift the limits of earlier queues, too */
+    if (policies && session->remedy.policy != policies) {
+        session->remedy.policy = lq_format(session->diags->arena, "%s\n  %s",
+                                           policies, session->remedy.policy);
+    }
     out->incomplete = look->incomplete;
     if (status == LQ_OK) {
         status = sum_up(look, out);
@@ -161,20 +100,6 @@ static enum lq_status read_queue(struct lq_look *look, struct lq_array *errors,
     return status == LQ_OK ? lq_session_unlock(session) : status;
 }
 
-/* A classic queue does not show over AMQP that a run holds its messages. */
-static enum lq_status is_locked(struct lq_session *session, const char *queue,
-                                bool *locked)
-{
-    const struct lq_queue lock = {.name = lq_session_lock_name(session, queue)};
-    struct lq_answer answer;
-    const enum lq_status status = lq_access_request(
-        session, (struct lq_request){LQ_CHECK_QUEUE, {.queue = &lock}},
-        &answer);
-
-    *locked = answer.code == RESOURCE_LOCKED;
-    return status;
-}
-
 static enum lq_status scan_queue(struct lq_look *look, struct lq_stock *row,
                                  struct lq_array *errors)
 {
@@ -189,11 +114,16 @@ static enum lq_status scan_queue(struct lq_look *look, struct lq_stock *row,
     if (!scan || !look->logical) {
         return LQ_NOMEM;
     }
-    scan->source = LQ_AGE_UNKNOWN;
-    lq_array_init(&scan->reasons, sizeof(struct lq_reason *));
+
     if (row->ready.value == 0 && !row->unacked.known) {
-        status =
-            is_locked(&look->session, lq_stock_queue(row), &scan->incomplete);
+        struct lq_answer answer;
+
+        /* a classic queue does not show over AMQP that a run holds its messages
+         */
+        status = lq_access_check_queue(
+            &look->session,
+            lq_session_lock_name(&look->session, lq_stock_queue(row)), &answer);
+        scan->incomplete = answer.code == RESOURCE_LOCKED;
         if (!scan->incomplete && row->consumers.value > 0) {
             lq_warn_of_consumers(&look->session, lq_stock_queue(row));
         }

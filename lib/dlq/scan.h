@@ -4,12 +4,6 @@
 
 #include "dlq/look.h"
 
-/* Letters that died for one reason. */
-struct lq_reason {
-    const char *text; /* printable; "unknown": they do not say */
-    size_t count;
-};
-
 struct lq_scan {
     size_t looked; /* letters */
     size_t undated;
@@ -17,7 +11,8 @@ struct lq_scan {
     int64_t oldest_millis;     /* the earliest death, since 1970 */
     bool incomplete;           /* others held messages, or the read failed */
     const char *refusal; /* why the queue was not read, printable; or NULL */
-    struct lq_array reasons; /* struct lq_reason *, the most frequent first */
+    struct lq_histogram
+        reasons; /* sorted, printable; "unknown": they do not say */
 };
 
 struct lq_stock_list;

@@ -43,10 +43,10 @@ static struct lq_arena *arena_of(const struct lq_targets *targets)
 }
 
 void lq_targets_init(struct lq_targets *targets, struct lq_session *session,
-                     const struct lq_queue_graph *graph, const char *source)
+                     const char *source)
 {
     *targets = (struct lq_targets){.session = session,
-                                   .graph = graph,
+                                   .graph = session->graph,
                                    .source = source,
                                    .end = &targets->first};
     lq_map_init(&targets->by_name, arena_of(targets));
@@ -92,22 +92,20 @@ append(struct lq_targets *targets, const char *queue, enum lq_obstacle obstacle)
 static enum lq_status examine(const struct lq_targets *targets,
                               struct lq_target_queue *target)
 {
-    const struct lq_queue queue = {.name = target->queue};
+    const char *const queue = target->queue;
     struct lq_answer answer;
-    enum lq_status status = lq_access_request(
-        targets->session,
-        (struct lq_request){LQ_CHECK_QUEUE, {.queue = &queue}}, &answer);
+    enum lq_status status =
+        lq_access_check_queue(targets->session, queue, &answer);
 
-    if (targets->source && lq_str_equal(queue.name, targets->source)) {
+    if (targets->source && lq_str_equal(queue, targets->source)) {
         target->obstacle = LQ_OBSTACLE_SOURCE;
     } else if (answer.code == RESOURCE_LOCKED) {
         target->obstacle = LQ_OBSTACLE_EXCLUSIVE;
     } else if (lq_is_missing_queue(&answer) ||
-               strncmp(queue.name, DIRECT_REPLY_TO, strlen(DIRECT_REPLY_TO)) ==
-                   0) {
+               lq_has_prefix(queue, DIRECT_REPLY_TO)) {
         target->obstacle = LQ_OBSTACLE_MISSING;
     } else if (status == LQ_OK) {
-        status = lq_queue_info_read(targets->session, queue.name, LQ_QUORUM,
+        status = lq_queue_info_read(targets->session, queue, LQ_QUORUM,
                                     &target->info);
     }
     return status;
@@ -280,23 +278,6 @@ static enum lq_status try_exchange(struct lq_targets *targets,
     return status;
 }
 
-/* Without the permission for a replay exchange, the routing key is lost. */
-static enum lq_status route_by_name(struct lq_targets *targets,
-                                    struct lq_target_route *route)
-{
-    const char *denial = NULL;
-    enum lq_status status = LQ_OK;
-
-    route->exchange = "";
-    route->key = route->queue;
-    status = check_access(targets, route, &denial);
-    return status == LQ_OK && denial
-               ? lq_session_refuse(targets->session,
-                                   "no permission to publish to queue '%s': %s",
-                                   route->queue, denial)
-               : status;
-}
-
 /*
  * Returns the key with which the target would dead-letter a message of that
  * key, if it is known to reach no queue; else NULL.
@@ -361,6 +342,7 @@ static enum lq_status find_route(struct lq_targets *targets,
     const struct lq_origin *const origin = &letter->origin;
     /* Lily's consumers refuse deliveries from the default exchange */
     const bool needs_exchange = targets->source && letter->event_id.length > 0;
+    const char *denial = NULL;
     enum lq_status status = LQ_OK;
     bool found = false;
 
@@ -380,12 +362,17 @@ static enum lq_status find_route(struct lq_targets *targets,
         return status;
     }
     route->exchange = target->exchange;
-    if (target->denial && needs_exchange) {
-        return lq_session_refuse(targets->session,
-                                 "no permission to publish to queue '%s': %s",
-                                 route->queue, target->denial);
+    denial = target->denial;
+    if (denial && !needs_exchange) { /* by name, which loses the routing key */
+        route->exchange = "";
+        route->key = route->queue;
+        status = check_access(targets, route, &denial);
     }
-    return target->denial ? route_by_name(targets, route) : LQ_OK;
+    return status == LQ_OK && denial
+               ? lq_session_refuse(targets->session,
+                                   "no permission to publish to queue '%s': %s",
+                                   route->queue, denial)
+               : status;
 }
 
 static void count_key(const struct lq_targets *targets,
@@ -418,7 +405,6 @@ static enum lq_status leave(struct lq_targets *targets,
         lq_array_push(&targets->left, arena_of(targets));
     char *const digest = lq_alloc(arena_of(targets), LQ_SHA256_TEXT);
 
-    ++targets->not_returned;
     if (!left || !digest) {
         return LQ_NOMEM;
     }
@@ -464,14 +450,10 @@ enum lq_status lq_targets_add(struct lq_targets *targets,
 
 enum lq_status lq_targets_skip(struct lq_targets *targets)
 {
-    struct lq_target_route *const route =
-        lq_array_push(&targets->routes, arena_of(targets));
+    static const struct lq_target_route none = {"", "", ""};
 
-    if (!route) {
-        return LQ_NOMEM;
-    }
-    *route = (struct lq_target_route){"", "", ""};
-    return LQ_OK;
+    return lq_array_add(&targets->routes, &none, arena_of(targets)) ? LQ_OK
+                                                                    : LQ_NOMEM;
 }
 
 const struct lq_target_route *lq_targets_route(const struct lq_targets *targets,
@@ -521,12 +503,6 @@ enum lq_status lq_targets_declare(const struct lq_targets *targets)
     return status;
 }
 
-static const char *name_of(const struct lq_target_queue *target,
-                           struct lq_arena *arena)
-{
-    return lq_printable(arena, target->queue, strlen(target->queue));
-}
-
 static const char *describe(const struct lq_target_queue *target,
                             struct lq_arena *arena)
 {
@@ -534,7 +510,8 @@ static const char *describe(const struct lq_target_queue *target,
 
     return lq_format(
         arena, "%s to queue '%s'%s%s%s%s\n",
-        lq_counted(arena, target->messages, "message"), name_of(target, arena),
+        lq_counted(arena, target->messages, "message"),
+        lq_shown(arena, target->queue),
         target->inferred > 0
             ? lq_format(arena, " (%zu by an inferred origin)", target->inferred)
             : "",
@@ -551,7 +528,7 @@ static const char *describe(const struct lq_target_queue *target,
 static void warn_not_returned(const struct lq_targets *targets)
 {
     struct lq_arena *const arena = arena_of(targets);
-    size_t rest = targets->not_returned;
+    size_t rest = targets->left.count;
     size_t warnings = 0;
 
     for (const struct lq_target_queue *at = targets->first;
@@ -561,13 +538,9 @@ static void warn_not_returned(const struct lq_targets *targets)
         }
         lq_warning(targets->session->diags, NULL, "%s not returned: %s%s%s%s",
                    lq_counted(arena, at->messages, "message"),
-                   at->queue
-                       ? lq_format(arena, "queue '%s' ", name_of(at, arena))
-                       : "",
+                   at->queue ? lq_format(arena, "queue '%s' ", at->queue) : "",
                    obstacles[at->obstacle].text,
-                   at->conflict
-                       ? lq_printable(arena, at->conflict, strlen(at->conflict))
-                       : "",
+                   at->conflict ? at->conflict : "",
                    !at->queue && at->obstacle != LQ_OBSTACLE_MALFORMED &&
                            !targets->graph
                        ? "; with '--management-url', lilyq follows the bindings"
@@ -582,21 +555,6 @@ static void warn_not_returned(const struct lq_targets *targets)
     }
 }
 
-static void warn_inferred(const struct lq_targets *targets,
-                          const struct lq_target_queue *target)
-{
-    struct lq_arena *const arena = arena_of(targets);
-
-    if (target->inferred > 0) {
-        lq_warning(targets->session->diags, NULL,
-                   "the origin of %zu of %s for queue '%s' is inferred from "
-                   "the topology: no header names that queue",
-                   target->inferred,
-                   lq_counted(arena, target->messages, "message"),
-                   name_of(target, arena));
-    }
-}
-
 const char *lq_targets_summarize(struct lq_targets *targets)
 {
     struct lq_arena *const arena = arena_of(targets);
@@ -608,14 +566,21 @@ const char *lq_targets_summarize(struct lq_targets *targets)
     for (const struct lq_target_queue *at = targets->first; at; at = at->next) {
         if (lq_target_is_used(at)) {
             lq_buffer_add(&lines, describe(at, arena));
-            warn_inferred(targets, at);
             last = at;
             ++count;
+        }
+        if (at->inferred > 0) {
+            lq_warning(
+                targets->session->diags, NULL,
+                "the origin of %zu of %s for queue '%s' is inferred from "
+                "the topology: no header names that queue",
+                at->inferred, lq_counted(arena, at->messages, "message"),
+                at->queue);
         }
     }
     targets->summary = lq_buffer_text(&lines);
     warn_not_returned(targets);
-    return count == 1 ? name_of(last, arena)
+    return count == 1 ? lq_shown(arena, last->queue)
                       : lq_counted(arena, count, "queue");
 }
 

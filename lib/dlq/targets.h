@@ -68,9 +68,8 @@ struct lq_targets {
     const char *source;                 /* the queue that is read; or NULL */
     struct lq_target_queue *first;
     struct lq_target_queue *planned; /* the only one, of an entry; or NULL */
-    size_t not_returned;             /* messages with an obstacle */
-    struct lq_array left;            /* struct lq_left_message: the same */
-    const char *summary;             /* set by lq_targets_summarize() */
+    struct lq_array left; /* struct lq_left_message: those with an obstacle */
+    const char *summary;  /* set by lq_targets_summarize() */
     /* Private. */
     struct lq_target_queue **end;
     struct lq_target_queue *unnamed[LQ_OBSTACLE_CONFLICT]; /* by obstacle */
@@ -83,7 +82,7 @@ struct lq_targets {
 
 /* Allocates in the arena of the session, which must be open. */
 void lq_targets_init(struct lq_targets *targets, struct lq_session *session,
-                     const struct lq_queue_graph *graph, const char *source);
+                     const char *source);
 
 /* Makes a queue of an entry the target of all messages. It may be missing. */
 enum lq_status lq_targets_plan(struct lq_targets *targets, const char *queue,

@@ -44,3 +44,12 @@ enum lq_status lq_task_note(const struct lq_tasks *tasks, enum lq_fate fate,
     }
     return status;
 }
+
+enum lq_status lq_task_confirm_acks(const struct lq_tasks *tasks)
+{
+    struct lq_answer answer;
+    const enum lq_status status =
+        lq_consumer_sync(tasks->browse->session->consumer, &answer);
+
+    return status == LQ_OK && answer.kind != LQ_DONE ? LQ_REFUSED : status;
+}

@@ -27,4 +27,10 @@ enum lq_status lq_task_ack(const struct lq_tasks *tasks, size_t first,
 enum lq_status lq_task_note(const struct lq_tasks *tasks, enum lq_fate fate,
                             size_t first, size_t count) LQ_CHECK;
 
+/*
+ * Waits until the broker has taken all acknowledgements. As lq_consumer_sync();
+ * LQ_REFUSED if it has closed the channel.
+ */
+enum lq_status lq_task_confirm_acks(const struct lq_tasks *tasks) LQ_CHECK;
+
 #endif

@@ -1,5 +1,6 @@
 #include "render/dlq_cell.h"
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "explain/figure.h"
 #include "render/grid.h"
@@ -34,6 +35,16 @@ const char *lq_cell_age(enum lq_age_source source, int64_t age_millis,
                            lq_duration_about(
                                age_millis > 0 ? (uint64_t)age_millis : 0)
                                .text);
+}
+
+void lq_json_time(struct lq_json *json, const char *key,
+                  enum lq_age_source source, int64_t millis)
+{
+    char text[LQ_TIME_TEXT];
+
+    lq_json_text_or_null(
+        json, key,
+        source != LQ_AGE_UNKNOWN && lq_time_text(millis, text) ? text : NULL);
 }
 
 struct lq_bytes lq_origin_label(const struct lq_letter *letter,

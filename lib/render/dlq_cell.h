@@ -3,6 +3,7 @@
 #define LQ_RENDER_DLQ_CELL_H
 
 #include "letter/letter.h"
+#include "json/write.h"
 
 #define LQ_SCREEN_COLUMNS ((size_t)80)
 
@@ -16,6 +17,10 @@ const char *lq_cell_text(struct lq_bytes text, size_t columns,
 /* "3 h"; "~3 h" if the time is not that of the failure; or "unknown". */
 const char *lq_cell_age(enum lq_age_source source, int64_t age_millis,
                         struct lq_arena *arena);
+
+/* Writes a time in millis since 1970; null if its source is unknown. */
+void lq_json_time(struct lq_json *json, const char *key,
+                  enum lq_age_source source, int64_t millis);
 
 /* The queue that a message failed in, else "EXCHANGE/KEY", else empty. */
 struct lq_bytes lq_origin_label(const struct lq_letter *letter,

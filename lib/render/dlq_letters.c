@@ -1,6 +1,6 @@
-#include "base/clock.h"
 #include "base/text.h"
 #include "dlq/queue.h"
+#include "letter/digest.h"
 #include "letter/line.h"
 #include "render/dlq.h"
 #include "render/dlq_cell.h"
@@ -174,26 +174,6 @@ static void write_details(struct lq_writer *writer, const struct lq_grid *grid,
     lq_write_text(writer, used > 0 ? "\n" : "");
 }
 
-static enum lq_status measure(const struct lq_letters *letters,
-                              struct lq_arena *arena, struct lq_grid *grid)
-{
-    const struct lq_arena_mark mark = lq_arena_mark(arena);
-    enum lq_status status = LQ_OK;
-
-    for (size_t i = 0; i < lq_look_count(letters->look) && status == LQ_OK;
-         ++i) {
-        const char *cells[COLUMNS];
-        struct lq_letter letter;
-
-        status = fill_row(letters, i, arena, &letter, cells);
-        if (status == LQ_OK) {
-            lq_grid_measure(grid, cells);
-        }
-        lq_arena_release(arena, &mark);
-    }
-    return status;
-}
-
 /* Each line of it behind a margin. */
 static void write_lines(struct lq_writer *writer, const char *text,
                         size_t length, struct lq_arena *arena)
@@ -207,16 +187,6 @@ static void write_lines(struct lq_writer *writer, const char *text,
         text += line + (end != NULL);
         length -= line + (end != NULL);
     }
-}
-
-static void write_bytes(struct lq_writer *writer, struct lq_bytes bytes,
-                        struct lq_arena *arena)
-{
-    lq_write_text(writer, MARGIN "hex");
-    for (size_t i = 0; i < bytes.length; ++i) {
-        lq_write_text(writer, lq_format(arena, " %02x", bytes.at[i]));
-    }
-    lq_write_text(writer, "\n");
 }
 
 static bool is_utf8(struct lq_bytes body)
@@ -239,37 +209,34 @@ static size_t head_of(struct lq_bytes body, size_t most)
     return most;
 }
 
-static void write_body(struct lq_writer *writer, struct lq_bytes body,
-                       size_t most, struct lq_arena *arena)
+static enum lq_body_state write_body(struct lq_writer *writer,
+                                     const struct lq_letter *letter,
+                                     size_t most, struct lq_arena *arena)
 {
+    struct lq_bytes body;
+    const enum lq_body_state state = lq_body_read(letter, arena, &body);
     const bool is_text = is_utf8(body);
     const size_t preset = is_text ? BODY_MOST : HEX_MOST;
     const size_t shown = head_of(body, most > 0 ? most : preset);
 
+    if (state != LQ_BODY_PLAIN) {
+        lq_write_texts(writer, DETAIL_MARGIN "body, ",
+                       lq_body_state_text(state), ":\n", NULL);
+    }
     if (is_text) {
         write_lines(writer, (const char *)body.at, shown, arena);
     } else {
-        write_bytes(writer, (struct lq_bytes){body.at, shown}, arena);
+        lq_write_text(writer, MARGIN "hex");
+        for (size_t i = 0; i < shown; ++i) {
+            lq_write_text(writer, lq_format(arena, " %02x", body.at[i]));
+        }
+        lq_write_text(writer, "\n");
     }
     if (shown < body.length) {
         lq_write_text(writer,
                       lq_format(arena, MARGIN "... and %zu more bytes\n",
                                 body.length - shown));
     }
-}
-
-static enum lq_body_state write_decoded(struct lq_writer *writer,
-                                        const struct lq_letter *letter,
-                                        size_t most, struct lq_arena *arena)
-{
-    struct lq_bytes body;
-    const enum lq_body_state state = lq_body_read(letter, arena, &body);
-
-    if (state != LQ_BODY_PLAIN) {
-        lq_write_texts(writer, DETAIL_MARGIN "body, ",
-                       lq_body_state_text(state), ":\n", NULL);
-    }
-    write_body(writer, body, most, arena);
     return state;
 }
 
@@ -284,36 +251,38 @@ static void warn_unreadable(const struct lq_letters *letters,
     }
 }
 
-/* The grid points into `own`. An entry's table always has the event id. */
-static struct lq_grid grid_for(const struct lq_look *look,
-                               struct lq_column own[COLUMNS])
-{
-    memcpy(own, columns, sizeof(columns));
-    if (lq_dlq_has_entry(look->logical)) {
-        own[ID] = (struct lq_column){"EVENT ID", .stays = true};
-        own[VERDICT].stays = true;
-    }
-    return lq_grid_of(own, COLUMNS);
-}
-
 static enum lq_status write_table(const struct lq_letters *letters,
                                   struct lq_arena *arena,
                                   const struct lilyq_sink *sink)
 {
     const struct lq_arena_mark mark = lq_arena_mark(arena);
     struct lq_column own[COLUMNS];
-    struct lq_grid grid = grid_for(letters->look, own);
-    enum lq_status status = measure(letters, arena, &grid);
+    struct lq_grid grid;
+    const char *cells[COLUMNS];
+    struct lq_letter letter;
+    enum lq_status status = LQ_OK;
     struct lq_body_tally tally = {{0}};
     struct lq_writer writer;
 
+    memcpy(own, columns, sizeof(columns));
+    if (lq_dlq_has_entry(letters->look->logical)) {
+        own[ID] = (struct lq_column){"EVENT ID", .stays = true};
+        own[VERDICT].stays = true;
+    }
+    grid = lq_grid_of(own, COLUMNS);
+    for (size_t i = 0; i < lq_look_count(letters->look) && status == LQ_OK;
+         ++i) {
+        status = fill_row(letters, i, arena, &letter, cells);
+        if (status == LQ_OK) {
+            lq_grid_measure(&grid, cells);
+        }
+        lq_arena_release(arena, &mark);
+    }
     fit(&grid, letters->columns);
     lq_writer_init(&writer, sink);
     lq_grid_begin(&grid, &writer);
     for (size_t i = 0; i < lq_look_count(letters->look) && status == LQ_OK;
          ++i) {
-        const char *cells[COLUMNS];
-        struct lq_letter letter;
 
         status = fill_row(letters, i, arena, &letter, cells);
         if (status == LQ_OK) {
@@ -321,37 +290,14 @@ static enum lq_status write_table(const struct lq_letters *letters,
             write_details(&writer, &grid, cells);
         }
         if (status == LQ_OK && letters->bodies) {
-            ++tally.counts[write_decoded(&writer, &letter, letters->max_body,
-                                         arena)];
+            ++tally.counts[write_body(&writer, &letter, letters->max_body,
+                                      arena)];
         }
         lq_arena_release(arena, &mark);
     }
     warn_unreadable(letters, &tally);
     lq_writer_fail(&writer, status);
     return lq_writer_end(&writer);
-}
-
-static void write_text(struct lq_json *json, const char *key,
-                       struct lq_bytes text, struct lq_arena *arena)
-{
-    lq_json_text_or_null(
-        json, key,
-        text.length > 0 ? lq_strndup(arena, (const char *)text.at, text.length)
-                        : NULL);
-}
-
-static void write_death(struct lq_json *json, const struct lq_letter *letter)
-{
-    const bool known =
-        !letter->malformed && letter->age_source != LQ_AGE_UNKNOWN;
-    char time[LQ_TIME_TEXT];
-
-    lq_json_text_or_null(
-        json, "died_at",
-        known && lq_time_text(letter->died_millis, time) ? time : NULL);
-    lq_json_text(
-        json, "died_at_source",
-        lq_age_source_word(known ? letter->age_source : LQ_AGE_UNKNOWN));
 }
 
 /* An empty exchange is the default one, and an empty routing key is valid. */
@@ -363,17 +309,12 @@ static void write_route(struct lq_json *json, const char *key,
         name.at ? lq_strndup(arena, (const char *)name.at, name.length) : NULL);
 }
 
-static void write_origin(struct lq_json *json, const struct lq_letter *letter,
-                         struct lq_arena *arena)
+/* Empty text is null. */
+static void write_text(struct lq_json *json, const char *key,
+                       struct lq_bytes text, struct lq_arena *arena)
 {
-    lq_json_object_begin(json, "origin");
-    lq_json_text_or_null(json, "source", letter->origin.source);
-    write_text(json, "queue", letter->origin.queue, arena);
-    lq_json_bool(json, "inferred", letter->origin.inferred);
-    write_route(json, "exchange", letter->origin.exchange, arena);
-    write_route(json, "routing_key", letter->origin.routing_key, arena);
-    write_text(json, "error_type", letter->origin.type, arena);
-    lq_json_object_end(json);
+    text.at = text.length > 0 ? text.at : NULL;
+    write_route(json, key, text, arena);
 }
 
 /* "message" keeps the bytes that are in the queue. */
@@ -399,48 +340,62 @@ static enum lq_body_state write_inflated(struct lq_json *json,
     return state;
 }
 
-static const char *verdict_code(const struct lq_look *look, size_t index)
+/* Writes the members of chosen message `index`, and counts its body. */
+static enum lq_status write_letter(struct lq_json *json,
+                                   const struct lq_letters *letters,
+                                   size_t index, struct lq_body_tally *tally,
+                                   struct lq_arena *arena)
 {
-    return lq_dlq_has_entry(look->logical)
-               ? lq_admission_code(lq_look_verdict(look, index))
-               : "none";
-}
+    struct lq_look *const look = letters->look;
+    struct lq_letter letter;
+    const struct lq_origin *const origin = &letter.origin;
+    struct lq_message message;
+    char digest[LQ_SHA256_TEXT];
+    enum lq_status status = lq_look_read(look, index, &letter);
 
-static void write_letter(struct lq_json *json, const struct lq_letter *letter,
-                         const char *verdict, struct lq_arena *arena)
-{
-    write_text(json, "event_id", letter->event_id, arena);
-    write_death(json, letter);
-    write_text(json, "reason", letter->reason, arena);
-    write_text(json, "code", letter->code, arena);
-    lq_json_count_or_null(json, "attempt", (uint64_t)letter->attempt);
-    write_text(json, "schema_version", letter->schema_version, arena);
-    write_text(json, "content_kind", letter->content_kind, arena);
-    lq_json_count(json, "bytes", letter->message.body.length);
-    lq_json_count(json, "replays", (uint64_t)letter->replays);
-    lq_json_text(json, "verdict", verdict);
-    write_text(json, "message_id", letter->message_id, arena);
-    write_origin(json, letter, arena);
-}
-
-/* Its digest, and the message itself. */
-static enum lq_status write_message(struct lq_json *json,
-                                    const struct lq_letters *letters,
-                                    const struct lq_letter *letter,
-                                    struct lq_arena *arena)
-{
-    struct lq_message message = letter->message;
-    struct lq_brief brief;
-    const enum lq_status status = lq_brief_of(letter, arena, &brief);
-
+    if (status == LQ_OK) {
+        status = lq_digest(&letter.message, arena, digest);
+    }
     if (status != LQ_OK) {
         return status;
     }
+    lq_json_object_begin(json, NULL);
+    write_text(json, "event_id", letter.event_id, arena);
+    lq_json_time(json, "died_at", letter.age_source, letter.died_millis);
+    lq_json_text(json, "died_at_source", lq_age_source_word(letter.age_source));
+    write_text(json, "reason", letter.reason, arena);
+    write_text(json, "code", letter.code, arena);
+    lq_json_count_or_null(json, "attempt", (uint64_t)letter.attempt);
+    write_text(json, "schema_version", letter.schema_version, arena);
+    write_text(json, "content_kind", letter.content_kind, arena);
+    lq_json_count(json, "bytes", letter.message.body.length);
+    lq_json_count(json, "replays", (uint64_t)letter.replays);
+    lq_json_text(json, "verdict",
+                 lq_dlq_has_entry(look->logical)
+                     ? lq_admission_code(lq_look_verdict(look, index))
+                     : "none");
+    write_text(json, "message_id", letter.message_id, arena);
+
+    lq_json_object_begin(json, "origin");
+    lq_json_text_or_null(json, "source", origin->source);
+    write_text(json, "queue", origin->queue, arena);
+    lq_json_bool(json, "inferred", origin->inferred);
+    write_route(json, "exchange", origin->exchange, arena);
+    write_route(json, "routing_key", origin->routing_key, arena);
+    write_text(json, "error_type", origin->type, arena);
+    lq_json_object_end(json);
+
+    message = letter.message;
     message.body.length = head_of(message.body, letters->max_body);
-    lq_json_text(json, "digest", brief.digest);
+    lq_json_text(json, "digest", digest);
     lq_json_value(json, "message",
                   letters->bodies ? lq_line_message(&message)
                                   : lq_line_envelope(&message));
+    if (letters->bodies) {
+        ++tally
+              ->counts[write_inflated(json, &letter, letters->max_body, arena)];
+    }
+    lq_json_object_end(json);
     return LQ_OK;
 }
 
@@ -475,19 +430,7 @@ static enum lq_status write_json(const struct lq_letters *letters,
     lq_json_lines_begin(&json, "letters");
     for (size_t i = 0; i < lq_look_count(letters->look) && status == LQ_OK;
          ++i) {
-        struct lq_letter letter;
-
-        status = lq_look_read(letters->look, i, &letter);
-        if (status == LQ_OK) {
-            lq_json_object_begin(&json, NULL);
-            write_letter(&json, &letter, verdict_code(letters->look, i), arena);
-            status = write_message(&json, letters, &letter, arena);
-            if (letters->bodies) {
-                ++tally.counts[write_inflated(&json, &letter, letters->max_body,
-                                              arena)];
-            }
-            lq_json_object_end(&json);
-        }
+        status = write_letter(&json, letters, i, &tally, arena);
         lq_arena_release(arena, &mark);
     }
     warn_unreadable(letters, &tally);

@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "explain/figure.h"
 #include "render/dlq.h"
+#include "render/dlq_cell.h"
 #include "render/grid.h"
 #include "render/text.h"
 #include "json/write.h"
@@ -128,37 +129,22 @@ static const char *note_text(struct lq_arena *arena, const struct lq_stock *row)
     return share_of(row) >= 100 ? "full: the broker refuses more messages" : "";
 }
 
-/* "3 d", or with "~" when it is not from the broker */
-static const char *oldest_text(struct lq_arena *arena,
-                               const struct lq_stock_list *list,
-                               const struct lq_scan *scan)
-{
-    const int64_t age = scan ? list->now_millis - scan->oldest_millis : 0;
-
-    if (!scan || scan->looked == 0) {
-        return LQ_CELL_UNKNOWN;
-    }
-    return scan->source == LQ_AGE_UNKNOWN
-               ? "unknown"
-               : lq_format(arena, "%s%s",
-                           lq_age_is_exact(scan->source) ? "" : "~",
-                           lq_duration_about(age > 0 ? (uint64_t)age : 0).text);
-}
-
 /* "CARD_DECLINED 12, expired 3" */
 static const char *reasons_text(struct lq_arena *arena,
                                 const struct lq_scan *scan)
 {
-    const struct lq_reason *const *const reasons =
-        scan ? scan->reasons.items : NULL;
+
     const char *text = "";
 
-    for (size_t i = 0; scan && i < scan->reasons.count; ++i) {
+    for (size_t i = 0; scan && i < scan->reasons.rows.count; ++i) {
+        const struct lq_histogram_row *const row =
+            lq_histogram_at(&scan->reasons, i);
+
         if (i == REASONS) {
             return lq_format(arena, "%s, ...", text);
         }
         text = lq_format(arena, "%s%s%s %zu", text, i > 0 ? ", " : "",
-                         reasons[i]->text, reasons[i]->count);
+                         row->text, row->count);
     }
     return text;
 }
@@ -176,7 +162,7 @@ static const char *feeders_text(struct lq_arena *arena,
                              row->fed_by.count - i);
         }
         text = lq_format(arena, "%s%s%s", text, i > 0 ? ", " : "",
-                         lq_printable(arena, names[i], strlen(names[i])));
+                         lq_shown(arena, names[i]));
     }
     if (row->by_name) {
         return *text ? lq_format(arena, "%s (by name)", text) : "unknown";
@@ -204,17 +190,21 @@ static const struct lq_column columns[COLUMNS] = {
 static void fill_row(struct lq_arena *arena, const struct lq_stock_list *list,
                      const struct lq_stock *row, const char **cells)
 {
-    cells[0] = lq_printable(arena, name_of(row), strlen(name_of(row)));
+    cells[0] = lq_shown(arena, name_of(row));
     cells[1] = row->logical
                    ? lq_queue_type_word(row->logical->entry->queue_type)
-                   : lq_printable(arena, type_of(row), strlen(type_of(row)));
+                   : lq_shown(arena, type_of(row));
     cells[2] = figure_text(arena, row->ready);
     cells[3] = figure_text(arena, row->unacked);
     cells[4] = figure_text(arena, row->bytes);
     cells[5] = share_text(arena, row);
     cells[6] = limit_text(arena, row);
     cells[7] = figure_text(arena, row->consumers);
-    cells[8] = oldest_text(arena, list, row->scan);
+    cells[8] =
+        row->scan && row->scan->looked > 0
+            ? lq_cell_age(row->scan->source,
+                          list->now_millis - row->scan->oldest_millis, arena)
+            : LQ_CELL_UNKNOWN;
     cells[9] = reasons_text(arena, row->scan);
     cells[10] = feeders_text(arena, row);
     cells[11] = note_text(arena, row);
@@ -302,9 +292,6 @@ static void write_limit(struct lq_json *json, const struct lq_stock *row)
 /* What was seen of its letters, or null. */
 static void write_scan(struct lq_json *json, const struct lq_scan *scan)
 {
-    const struct lq_reason *const *const reasons =
-        scan ? scan->reasons.items : NULL;
-    char time[LQ_TIME_TEXT];
 
     if (scan && scan->refusal) {
         lq_json_text(json, "scan_refusal", scan->refusal);
@@ -319,18 +306,17 @@ static void write_scan(struct lq_json *json, const struct lq_scan *scan)
         lq_json_bool(json, "incomplete", true);
     }
     lq_json_count(json, "undated", scan->undated);
-    lq_json_text_or_null(json, "oldest_died_at",
-                         scan->source != LQ_AGE_UNKNOWN &&
-                                 lq_time_text(scan->oldest_millis, time)
-                             ? time
-                             : NULL);
+    lq_json_time(json, "oldest_died_at", scan->source, scan->oldest_millis);
     lq_json_text(json, "oldest_died_at_source",
                  lq_age_source_word(scan->source));
     lq_json_array_begin(json, "reasons");
-    for (size_t i = 0; i < scan->reasons.count; ++i) {
+    for (size_t i = 0; i < scan->reasons.rows.count; ++i) {
+        const struct lq_histogram_row *const row =
+            lq_histogram_at(&scan->reasons, i);
+
         lq_json_object_begin(json, NULL);
-        lq_json_text(json, "reason", reasons[i]->text);
-        lq_json_count(json, "letters", reasons[i]->count);
+        lq_json_text(json, "reason", row->text);
+        lq_json_count(json, "letters", row->count);
         lq_json_object_end(json);
     }
     lq_json_array_end(json);
@@ -462,21 +448,6 @@ static void write_label(struct lq_writer *writer, const char *name,
     lq_write_text(writer, "\"");
 }
 
-static void write_sample(struct lq_writer *writer, const char *name,
-                         const struct lq_stock_list *list,
-                         const struct lq_stock *row, struct lq_count figure)
-{
-    lq_write_texts(writer, name, "{", NULL);
-    write_label(writer, "vhost", list->vhost);
-    lq_write_text(writer, ",");
-    write_label(writer, "queue", name_of(row));
-    lq_write_text(writer, ",");
-    write_label(writer, "dead_letter_queue", lq_stock_queue(row));
-    lq_write_text(writer, "} ");
-    lq_write_number(writer, figure.value);
-    lq_write_text(writer, "\n");
-}
-
 static enum lq_status write_metrics(const struct lq_stock_list *list,
                                     const struct lilyq_sink *sink)
 {
@@ -489,16 +460,23 @@ static enum lq_status write_metrics(const struct lq_stock_list *list,
         for (size_t i = 0; i < list->count; ++i) {
             const struct lq_count figure = metrics[m].of(&list->rows[i]);
 
-            if (figure.known && !begun) {
+            if (!figure.known) {
+                continue;
+            }
+            if (!begun) {
                 lq_write_texts(&writer, "# HELP ", metrics[m].name, " ",
                                metrics[m].help, "\n# TYPE ", metrics[m].name,
                                " gauge\n", NULL);
                 begun = true;
             }
-            if (figure.known) {
-                write_sample(&writer, metrics[m].name, list, &list->rows[i],
-                             figure);
-            }
+            lq_write_text(&writer, metrics[m].name);
+            write_label(&writer, "{vhost", list->vhost);
+            write_label(&writer, ",queue", name_of(&list->rows[i]));
+            write_label(&writer, ",dead_letter_queue",
+                        lq_stock_queue(&list->rows[i]));
+            lq_write_text(&writer, "} ");
+            lq_write_number(&writer, figure.value);
+            lq_write_text(&writer, "\n");
         }
     }
     return lq_writer_end(&writer);

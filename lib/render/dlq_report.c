@@ -103,19 +103,19 @@ static void write_left_messages(struct lq_json *json,
 static void write_reasons(struct lq_json *json,
                           const struct lq_dlq_result *result)
 {
-    const struct lq_reason_count *const *const reasons = result->reasons.items;
 
     lq_json_array_begin(json, "reasons");
-    for (size_t i = 0; i < result->reasons.count; ++i) {
-        const struct lq_bytes pattern = lq_bytes_of(reasons[i]->pattern);
+    for (size_t i = 0; i < result->reasons.rows.count; ++i) {
+        const struct lq_histogram_row *const row =
+            lq_histogram_at(&result->reasons, i);
 
         lq_json_object_begin(json, NULL);
         lq_json_text_or_null(json, "reason",
-                             pattern.length > 0
-                                 ? lq_cell_text(pattern, LQ_GROUP_KEY_COLUMNS,
-                                                result->diags->arena)
-                                 : NULL);
-        lq_json_count(json, "messages", reasons[i]->messages);
+                             *row->text ? lq_cell_text(lq_bytes_of(row->text),
+                                                       LQ_GROUP_KEY_COLUMNS,
+                                                       result->diags->arena)
+                                        : NULL);
+        lq_json_count(json, "messages", row->count);
         lq_json_object_end(json);
     }
     lq_json_array_end(json);
@@ -169,7 +169,7 @@ enum lq_status lq_dlq_report_render(const struct lq_dlq_result *result,
     write_counts(&json, report);
     lq_json_count(&json, "left", report->chosen - report->done);
     lq_json_count(&json, "replaced", result->replaced);
-    if (result->reasons.count > 0) {
+    if (result->reasons.rows.count > 0) {
         write_reasons(&json, result);
     }
     if (targets) {
