@@ -62,7 +62,6 @@ static enum exit_code count(struct invocation *invocation,
         .scan = option_number(invocation, &scan_option),
         .spend_delivery =
             option_text(invocation, &option_spend_delivery) != NULL};
-
     struct target target;
     struct watch watch;
     enum lilyq_status status = LILYQ_OK;

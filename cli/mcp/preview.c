@@ -48,7 +48,6 @@ const char *mcp_preview_create(struct mcp_call *call)
 /* The arguments of the preview; NULL if this tool made none of that name. */
 static json_t *load_arguments(const struct mcp_call *call)
 {
-
     json_t *saved = NULL;
 
     if (lq_has_prefix(call->handle, call->tool->verb) &&

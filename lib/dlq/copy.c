@@ -44,8 +44,7 @@ static void add_bytes(struct lq_buffer *line, const char *before,
     lq_buffer_add(line, "\"}");
 }
 
-/* `opening` is from opening_of(). `scratch` provides memory, and gets it back.
- */
+/* `opening` is from opening_of(). `scratch` gets its memory back. */
 static enum lq_status add_message(struct lq_log *copy, const char *opening,
                                   const struct lq_message *message,
                                   struct lq_arena *scratch)

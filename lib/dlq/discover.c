@@ -41,7 +41,6 @@ static void add_former(struct lq_map *known, const char *name,
 }
 
 void lq_discover_planned(const struct lq_topology *plan,
-
                          const struct lq_array *former, struct lq_arena *arena,
                          struct lq_array *rows)
 {

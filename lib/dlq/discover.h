@@ -15,7 +15,6 @@ extern const char *const lq_former_suffixes[];
  * except those named after an entry that '--only' leaves out.
  */
 void lq_discover_planned(const struct lq_topology *plan,
-
                          const struct lq_array *former, struct lq_arena *arena,
                          struct lq_array *rows);
 

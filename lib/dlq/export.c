@@ -77,7 +77,8 @@ static enum lq_status read_known(const struct lq_log *log, const char *path,
     return status == LQ_OK ? lq_log_end_line(log) : status;
 }
 
-/* Leaves out each message as often as it is `known`: a queue may have twins. */
+/* Leaves out each message as often as it is `known`: a queue may have it twice.
+ */
 static enum lq_status write_lines(struct lq_look *look,
                                   const struct lq_map *known,
                                   const struct lilyq_sink *sink,

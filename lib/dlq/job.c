@@ -184,7 +184,6 @@ static enum lq_status choose_again(void *data, const struct lq_message *message,
     char digest[LQ_SHA256_TEXT];
     enum lq_status status = LQ_OK;
     size_t noted = 0;
-
     bool admitted = false;
 
     *out = LQ_CHOICE_PASS;
@@ -500,7 +499,6 @@ struct lq_pace lq_job_pace(const struct lq_dlq_job *job)
 /* Checks that the broker accepts the messages, now or in a later restore. */
 static enum lq_status check_sizes(struct lq_dlq_job *job)
 {
-
     const char *const source =
         job->verb == LQ_VERB_RESTORE ? job->source.path : job->queue.name;
     const struct lq_arena_mark mark = lq_arena_mark(&job->scratch);

@@ -34,7 +34,6 @@ struct lq_dlq_job {
     const char *to_queue;   /* in place of each message's origin; or NULL */
     bool allow_refused;     /* the consumer does not use Lily */
     uint64_t canary_millis; /* 0: as long as the retries take */
-
     enum lq_status (*before_consent)(void *data); /* lets warnings be shown */
     void *data;
     /* Set by the run, unless noted. */

@@ -169,7 +169,6 @@ static bool take_run(struct lq_past *past, const json_t *line,
 static bool take_letter(struct lq_past *past, const json_t *line,
                         struct lq_arena *arena)
 {
-
     struct lq_array *const letters = &past->letters;
     const char *const event_id = text_of(line, "event_id");
     const char *const reason = text_of(line, "reason");

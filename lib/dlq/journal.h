@@ -23,11 +23,12 @@ struct lq_run {
     const char *broker_user; /* NULL: the user of the client's certificate */
 };
 
-/* A journal that is being written. Letters are counted from 0. Its `log` is
- * synced and closed by the caller. */
+/*
+ * A journal that is being written. Letters are counted from 0. The caller syncs
+ * and closes its `log`.
+ */
 struct lq_journal {
     struct lq_log log;
-
     size_t letters;
 };
 

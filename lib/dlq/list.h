@@ -8,8 +8,7 @@
 struct lq_list_job {
     bool all_queues; /* of the virtual host, in place of those of the plan */
     const struct lq_topology *plan; /* the chosen entries; NULL: no plan */
-
-    const struct lq_array *former; /* const char *: their queues before v2 */
+    const struct lq_array *former;  /* const char *: their queues before v2 */
     const struct lilyq_dlq_list_options *options; /* may be NULL */
     bool partial; /* a queue that is not scanned in full is no failure */
     const char *rescue_directory;

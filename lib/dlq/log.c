@@ -207,7 +207,6 @@ enum lq_status lq_log_lines_close(struct lq_log_lines *lines)
 /* Makes room for a longer line, up to the limit and a NUL. */
 static enum lq_status grow(struct lq_log_lines *lines)
 {
-
     const size_t doubled = lines->room > 0 ? 2 * lines->room : BUFSIZ;
     const size_t room = doubled < lines->limit ? doubled : lines->limit + 1;
     char *text = NULL;

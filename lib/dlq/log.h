@@ -13,8 +13,10 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* A file that lines are added to. Only its owner may read it. Once open, it
- * must not move. */
+/*
+ * A file that lines are added to. Only its owner may read it. The struct must
+ * not move while it is open.
+ */
 struct lq_log {
     struct lq_diags *diags;
     const char *shown;        /* its path, printable */

@@ -57,8 +57,7 @@ enum lq_status lq_dlq_look(struct lq_client *client,
 /* Closes the `look` of the results, if any, and clears it and the `remedy`. */
 void lq_look_forget(struct lq_dlq_results *results);
 
-/* LQ_INVALID, with an error, if `look` is NULL or lacks `bodies` that are
- * needed. */
+/* LQ_INVALID, with an error, if `look` is NULL or lacks needed `bodies`. */
 enum lq_status lq_look_check(const struct lq_look *look, bool bodies,
                              struct lq_diags *diags) LQ_CHECK;
 

@@ -448,7 +448,6 @@ enum lq_status lq_preflight(struct lq_dlq_job *job)
 /* How many messages will match; 0 if only reading them shows that. */
 static size_t predict_count(const struct lq_dlq_job *job)
 {
-
     static const struct lq_filters none;
     const struct lilyq_letters *const asked = job->options.letters;
     const size_t ready = (size_t)job->queue.stats.ready;

@@ -48,8 +48,7 @@ enum lq_status lq_read_audit_search(const struct lq_session *session,
         return status;
     }
     text = lq_format(arena, "'--match' could not read %s", text);
-    /* a notice reaches the user before a prompt, a warning only after the run
-     */
+    /* a notice is shown before a prompt, a warning only after the run */
     if (session->hooks->notice) {
         session->hooks->notice(session->hooks->data, text);
     } else {

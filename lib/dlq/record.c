@@ -182,7 +182,6 @@ enum lq_status lq_record_begin(struct lq_dlq_job *job)
     struct lq_diags *const diags = job->session.diags;
     struct lq_tasks *const tasks = &job->tasks;
     const size_t *const noted = lq_job_has_list(job) ? job->noted.items : NULL;
-
     enum lq_status status = LQ_OK;
 
     tasks->browse = &job->browse;

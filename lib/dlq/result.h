@@ -1,5 +1,4 @@
-/* What the commands on dead letters leave behind, to be rendered or asked for.
- */
+/* The results of the commands on dead letters. */
 #ifndef LQ_DLQ_RESULT_H
 #define LQ_DLQ_RESULT_H
 

@@ -39,8 +39,7 @@ static bool comes_last(const struct lq_resume *resume, size_t letter)
            (run->queue || !lq_str_equal(run->verb, "restore"));
 }
 
-/* Puts the messages that come `last`, or the others, in front of their twins.
- */
+/* Links the messages that come `last`, or the others, ahead of equal ones. */
 static void push_all(struct lq_resume *resume, bool last)
 {
     for (size_t i = resume->past.letters.count; i-- > 0;) {
@@ -77,7 +76,6 @@ enum lq_status lq_resume_check_run(const struct lq_past *past,
                                    struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
-
     const char *const kind = past->is_selection ? "selection" : "journal";
     const char *const verb = past->run.verb;
 
@@ -126,7 +124,6 @@ static enum lq_status add_unrecorded(struct lq_resume *resume,
 {
     for (size_t i = 0; i < selected->letters.count; ++i) {
         const struct lq_past_letter *const letter = lq_past_letter(selected, i);
-
         size_t noted = 0;
 
         if (!lq_resume_find(resume, letter->brief.digest, &noted) &&
@@ -231,8 +228,7 @@ enum lq_status lq_resume_await(const struct lq_resume *resume,
     } else {
         until += left > 0 ? RETURN_MILLIS : GLANCE_MILLIS;
     }
-    /* even a message that was moved, or was to be deleted, may still be there
-     */
+    /* even what was moved, or was to be deleted, may still be there */
     while (status == LQ_OK && queue->stats.ready < (left > 0 ? left : 1) &&
            lq_now_millis() < until && !lq_session_is_cancelled(session)) {
         status = lq_consumer_next(session->consumer,

@@ -114,12 +114,10 @@ static enum lq_status scan_queue(struct lq_look *look, struct lq_stock *row,
     if (!scan || !look->logical) {
         return LQ_NOMEM;
     }
-
     if (row->ready.value == 0 && !row->unacked.known) {
         struct lq_answer answer;
 
-        /* a classic queue does not show over AMQP that a run holds its messages
-         */
+        /* over AMQP, only the lock shows a run that holds messages */
         status = lq_access_check_queue(
             &look->session,
             lq_session_lock_name(&look->session, lq_stock_queue(row)), &answer);

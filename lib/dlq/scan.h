@@ -11,8 +11,8 @@ struct lq_scan {
     int64_t oldest_millis;     /* the earliest death, since 1970 */
     bool incomplete;           /* others held messages, or the read failed */
     const char *refusal; /* why the queue was not read, printable; or NULL */
-    struct lq_histogram
-        reasons; /* sorted, printable; "unknown": they do not say */
+    /* Sorted and printable; "unknown": the messages do not say. */
+    struct lq_histogram reasons;
 };
 
 struct lq_stock_list;

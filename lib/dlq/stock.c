@@ -38,7 +38,6 @@ static enum lq_status read_page(const struct reading *reading,
         reading->filter, query);
     struct lq_response response;
     struct lq_json_check check = {.diags = client->diags};
-
     enum lq_status status =
         lq_management_get(client->management, path, &response);
 

@@ -39,7 +39,6 @@ struct lq_stock_list {
     int64_t now_millis; /* since 1970; ages are counted up to it */
     const char *source; /* printable */
     const char *vhost;
-
     /* Set by lq_scan_all(). */
     size_t unscanned;       /* rows whose scan has a `refusal` */
     size_t incomplete;      /* rows whose scan is `incomplete` */

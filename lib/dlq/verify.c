@@ -23,7 +23,6 @@ static const char hash_begin[] = ",\"previous\":\"";
 struct audit_reading {
     struct lq_log_lines lines;
     struct lq_verdict *verdict;
-
     bool is_audit;                       /* a line of it is one of an audit */
     char hashes[MEMORY][LQ_SHA256_TEXT]; /* of the lines before, in a ring */
 };

@@ -81,20 +81,18 @@ static struct lq_bytes settle_headers(struct lq_bytes table, size_t count,
         lq_alloc_array(arena, count + 1, sizeof(*headers));
     uint8_t *const bytes = lq_alloc(arena, table.length);
     const size_t kept = headers && bytes ? sort_headers(table, headers) : 0;
-    size_t length = 4;
+    uint8_t *end = NULL;
+    size_t length = 0;
 
     if (kept == 0) {
         return (struct lq_bytes){NULL, 0};
     }
+    end = bytes + 4;
     for (size_t i = 0; i < kept; ++i) {
-        const struct lq_bytes whole = headers[i].field.whole;
-
-        memcpy(bytes + length, whole.at, whole.length);
-        length += whole.length;
+        end = lq_put_bytes(end, headers[i].field.whole);
     }
-    for (size_t i = 0; i < 4; ++i) {
-        bytes[i] = (uint8_t)((length - 4) >> (24 - 8 * i));
-    }
+    length = (size_t)(end - bytes);
+    (void)lq_put_u32(bytes, (uint32_t)length - 4);
     sign_integers(bytes, length);
     return (struct lq_bytes){bytes, length};
 }

@@ -1,6 +1,7 @@
 #include "letter/header_filter.h"
 
 #include "base/text.h"
+#include "letter/properties.h"
 #include "model/table.h"
 
 #include <inttypes.h>
@@ -27,8 +28,8 @@ enum lq_status lq_header_filter_read(const char *lines, struct lq_diags *diags,
         if (name == 0) {
             return lq_error(
                 diags, NULL,
-                "a header to select by must be NAME or NAME=VALUE, not '%s'",
-                lq_printable(diags->arena, lines, length));
+                "a header to select by must be NAME or NAME=VALUE, not '%.*s'",
+                (int)length, lines);
         }
         condition->name = (struct lq_bytes){(const uint8_t *)lines, name};
         if (name < length) {
@@ -40,40 +41,24 @@ enum lq_status lq_header_filter_read(const char *lines, struct lq_diags *diags,
     return lq_arena_status(diags->arena, LQ_OK);
 }
 
-/* The last eight bytes of a value, or all of a shorter one. */
-static uint64_t big_endian(struct lq_bytes value)
-{
-    uint64_t bits = 0;
-
-    for (size_t i = 0; i < value.length; ++i) {
-        bits = bits << 8 | value.at[i];
-    }
-    return bits;
-}
-
 static bool equals_fraction(const struct lq_field *field, const char *text)
 {
-    const uint64_t bits = big_endian(field->value);
-    const uint32_t low_bits = (uint32_t)bits;
     double wanted = 0;
     double found = 0;
-    double divisor = 1;
-    float single = 0;
 
     if (lq_parse_double(text, &wanted) != LQ_NUMBER_OK) {
         return false;
     }
-    if (field->type == LQ_FIELD_FLOAT) {
-        memcpy(&single, &low_bits, sizeof(single));
-        found = (double)single;
-        wanted = (double)(float)wanted;
-    } else if (field->type == LQ_FIELD_DOUBLE) {
-        memcpy(&found, &bits, sizeof(found));
-    } else {
-        for (uint64_t scale = bits >> 32; scale > 0; --scale) {
+    if (field->type == LQ_FIELD_DECIMAL) {
+        double divisor = 1;
+
+        for (uint8_t scale = field->value.at[0]; scale > 0; --scale) {
             divisor *= 10;
         }
-        found = low_bits / divisor;
+        found = (uint32_t)lq_big_endian(field->value) / divisor;
+    } else {
+        found = lq_big_endian_real(field->value);
+        wanted = field->type == LQ_FIELD_FLOAT ? (double)(float)wanted : wanted;
     }
     return found >= wanted && found <= wanted;
 }
@@ -95,7 +80,8 @@ static bool equals_value(const struct lq_field *field, const char *text)
         return lq_str_equal(text, "null");
     case LQ_FIELD_TIMESTAMP:
     case LQ_FIELD_UINT64:
-        return lq_str_equal(text, lq_digits(big_endian(field->value), digits));
+        return lq_str_equal(text,
+                            lq_digits(lq_big_endian(field->value), digits));
     case LQ_FIELD_FLOAT:
     case LQ_FIELD_DOUBLE:
     case LQ_FIELD_DECIMAL:

@@ -2,6 +2,7 @@
 
 #include "model/names.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define VERSION_AT 14 /* of a UUID's text */
@@ -19,15 +20,6 @@ const char *lq_age_source_word(enum lq_age_source source)
     return words[source];
 }
 
-/* A header that is a short or long text. */
-static struct lq_bytes text_of(struct lq_bytes headers, const char *name)
-{
-    struct lq_field field;
-
-    return lq_fields_find(headers, name, &field) ? lq_field_text(&field)
-                                                 : (struct lq_bytes){NULL, 0};
-}
-
 /* A header that is an integer from 0 on; 0 for anything else. */
 static int64_t count_of(struct lq_bytes headers, const char *name)
 {
@@ -40,16 +32,6 @@ static int64_t count_of(struct lq_bytes headers, const char *name)
                : 0;
 }
 
-static uint64_t read_u64(const uint8_t *at)
-{
-    uint64_t value = 0;
-
-    for (size_t i = 0; i < 8; ++i) {
-        value = value << 8 | at[i];
-    }
-    return value;
-}
-
 /* Seconds since 1970 as millis; false when they are no time. */
 static bool millis_of(uint64_t seconds, int64_t *out)
 {
@@ -60,81 +42,56 @@ static bool millis_of(uint64_t seconds, int64_t *out)
     return true;
 }
 
-static void note_death(struct lq_letter *letter, int64_t millis)
-{
-    if (letter->age_source != LQ_AGE_X_DEATH || millis > letter->died_millis) {
-        letter->age_source = LQ_AGE_X_DEATH;
-        letter->died_millis = millis;
-    }
-}
-
-/* Takes one entry of x-death. The newest comes first. */
-static void take_death(struct lq_letter *letter, const struct lq_field *entry,
-                       bool newest, const char *main_queue)
-{
-    struct lq_field field;
-    int64_t millis = 0;
-
-    if (lq_fields_find(entry->value, "time", &field) &&
-        field.type == LQ_FIELD_TIMESTAMP &&
-        millis_of(read_u64(field.value.at), &millis)) {
-        note_death(letter, millis);
-    }
-    if (newest && *main_queue &&
-        lq_bytes_equal(text_of(entry->value, "queue"),
-                       lq_bytes_of(main_queue))) {
-        letter->origin.queue = text_of(entry->value, "queue");
-        letter->reason = text_of(entry->value, "reason");
-    }
-}
-
+/* Takes the latest time, and the newest reason if it is the main queue's. */
 static void take_deaths(struct lq_letter *letter, struct lq_bytes headers,
                         const char *main_queue)
 {
     struct lq_field deaths;
     struct lq_field entry;
     struct lq_fields list;
-    bool newest = true;
 
     if (!lq_fields_find(headers, "x-death", &deaths) ||
         deaths.type != LQ_FIELD_ARRAY) {
         return;
     }
     list = lq_fields_of(deaths.value, false);
-    while (lq_fields_next(&list, &entry)) {
-        if (entry.type == LQ_FIELD_TABLE) {
-            take_death(letter, &entry, newest, main_queue);
+    for (bool newest = true; lq_fields_next(&list, &entry); newest = false) {
+        struct lq_field time;
+        int64_t millis = 0;
+
+        if (entry.type != LQ_FIELD_TABLE) {
+            continue;
         }
-        newest = false;
+        if (lq_fields_find(entry.value, "time", &time) &&
+            time.type == LQ_FIELD_TIMESTAMP &&
+            millis_of(lq_big_endian(time.value), &millis) &&
+            (letter->age_source != LQ_AGE_X_DEATH ||
+             millis > letter->died_millis)) {
+            letter->age_source = LQ_AGE_X_DEATH;
+            letter->died_millis = millis;
+        }
+        if (newest && *main_queue &&
+            lq_bytes_equal(lq_header_text(entry.value, "queue"),
+                           lq_bytes_of(main_queue))) {
+            letter->origin.queue = lq_header_text(entry.value, "queue");
+            letter->reason = lq_header_text(entry.value, "reason");
+        }
     }
-}
-
-static int hex_value(uint8_t digit)
-{
-    static const char digits[] = "0123456789abcdef";
-    const char *const at = digit ? strchr(digits, digit) : NULL;
-
-    return at ? (int)(at - digits) : -1;
 }
 
 /* The time in a UUID of version 7: its first 48 bits, in millis. */
 static bool time_of_event(struct lq_bytes id, int64_t *out)
 {
-    int64_t millis = 0;
-    size_t digits = 0;
+    char digits[13] = "";
 
     if (!id.at || !lq_event_id_valid((const char *)id.at, id.length) ||
         id.at[VERSION_AT] != '7') {
         return false;
     }
-    for (size_t i = 0; digits < 12; ++i) {
-        if (id.at[i] != '-') {
-            millis = millis * 16 + hex_value(id.at[i]);
-            ++digits;
-        }
-    }
-    *out = millis;
-    return (uint64_t)millis / 1000 <= LAST_SECOND;
+    memcpy(digits, id.at, 8);
+    memcpy(digits + 8, id.at + 9, 4); /* behind the first dash */
+    *out = strtoll(digits, NULL, 16);
+    return (uint64_t)*out / 1000 <= LAST_SECOND;
 }
 
 /* What tells the age where x-death does not. */
@@ -146,7 +103,7 @@ static void find_age(struct lq_letter *letter)
         return;
     }
     if (stamp.length > 0 &&
-        millis_of(read_u64(stamp.at), &letter->died_millis)) {
+        millis_of(lq_big_endian(stamp), &letter->died_millis)) {
         letter->age_source = LQ_AGE_TIMESTAMP;
     } else if (time_of_event(letter->event_id, &letter->died_millis)) {
         letter->age_source = LQ_AGE_EVENT_ID;
@@ -194,14 +151,13 @@ void lq_letter_read(const struct lq_message *message, const char *main_queue,
         out->malformed = true;
         return;
     }
-    out->event_id = text_of(headers, LQ_EVENT_ID);
-    out->schema_version = text_of(headers, LQ_SCHEMA_VERSION);
-    out->content_kind = text_of(headers, LQ_CONTENT_KIND);
-    out->code = text_of(headers, LQ_REJECTION_CODE);
-    out->replay_id = text_of(headers, LQ_REPLAY_ID);
+    out->event_id = lq_header_text(headers, LQ_EVENT_ID);
+    out->schema_version = lq_header_text(headers, LQ_SCHEMA_VERSION);
+    out->content_kind = lq_header_text(headers, LQ_CONTENT_KIND);
+    out->code = lq_header_text(headers, LQ_REJECTION_CODE);
+    out->replay_id = lq_header_text(headers, LQ_REPLAY_ID);
     out->attempt = count_of(headers, LQ_FAILED_ATTEMPT);
     out->replays = count_of(headers, LQ_REPLAY_COUNT);
-    out->expires = out->properties.parts[LQ_EXPIRATION].length > 0;
     lq_origin_read(headers, message->exchange, &out->origin);
     take_deaths(out, headers, main_queue);
     apply_origin(out, main_queue);

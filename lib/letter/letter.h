@@ -57,7 +57,6 @@ struct lq_letter {
     struct lq_bytes reason;
     enum lq_age_source age_source;
     int64_t died_millis; /* since 1970, unless the source is unknown */
-    bool expires;        /* it has an `expiration` */
     /* its queue is the main queue for a rejection by Lily */
     struct lq_origin origin;
     struct lq_bytes message_id; /* the property, else the framework's id */

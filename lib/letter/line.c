@@ -82,36 +82,17 @@ static json_t *pack_text(struct lq_bytes bytes)
                : pack_base64(bytes);
 }
 
-/* The number that a few bytes are, the first with the sign if there is one. */
-static uint64_t number_of(struct lq_bytes bytes, bool is_signed)
+static json_int_t signed_of(struct lq_bytes bytes)
 {
-    uint64_t value = is_signed && (bytes.at[0] & 0x80) != 0 ? UINT64_MAX : 0;
+    const uint64_t sign = UINT64_C(1) << (8 * bytes.length - 1);
 
-    for (size_t i = 0; i < bytes.length; ++i) {
-        value = value << 8 | bytes.at[i];
-    }
-    return value;
-}
-
-static double real_of(struct lq_bytes bytes)
-{
-    const uint64_t bits = number_of(bytes, false);
-    const uint32_t half = (uint32_t)bits;
-    double value = 0;
-    float narrow = 0;
-
-    if (bytes.length == sizeof(narrow)) {
-        memcpy(&narrow, &half, sizeof(narrow));
-        return narrow;
-    }
-    memcpy(&value, &bits, sizeof(value));
-    return value;
+    return (json_int_t)((lq_big_endian(bytes) ^ sign) - sign);
 }
 
 /* Writes enough digits to read the same number back, whatever the locale. */
 static json_t *pack_real(struct lq_bytes bytes)
 {
-    const double value = real_of(bytes);
+    const double value = lq_big_endian_real(bytes);
     char text[40];
     char *to = text;
 
@@ -136,8 +117,8 @@ static json_t *pack_decimal(struct lq_bytes bytes)
     const struct lq_bytes digits = {bytes.at + 1, 4};
     char text[24];
 
-    (void)snprintf(text, sizeof(text), "%" PRIu64 "e-%u",
-                   number_of(digits, false), (unsigned)bytes.at[0]);
+    (void)snprintf(text, sizeof(text), "%" PRIu64 "e-%u", lq_big_endian(digits),
+                   (unsigned)bytes.at[0]);
     return lq_json_literal(text, strlen(text));
 }
 
@@ -151,9 +132,9 @@ static json_t *pack_value(enum lq_kind kind, struct lq_bytes bytes)
     case LQ_KIND_TRUTH:
         return bytes.at[0] > 1 ? pack_base64(bytes) : json_boolean(bytes.at[0]);
     case LQ_KIND_SIGNED:
-        return json_integer((json_int_t)number_of(bytes, true));
+        return json_integer(signed_of(bytes));
     case LQ_KIND_UNSIGNED:
-        return lq_json_unsigned(number_of(bytes, false));
+        return lq_json_unsigned(lq_big_endian(bytes));
     case LQ_KIND_REAL:
         return pack_real(bytes);
     case LQ_KIND_DECIMAL:

@@ -177,8 +177,9 @@ static void end_list(struct building *building)
     const size_t start = building->levels[--building->depth].start;
     const size_t length = building->bytes.length - start;
 
-    for (size_t i = 0; i < 4 && !building->bytes.failed; ++i) {
-        building->bytes.bytes[start - 4 + i] = (char)(length >> (24 - 8 * i));
+    if (!building->bytes.failed) {
+        (void)lq_put_u32((uint8_t *)building->bytes.bytes + start - 4,
+                         (uint32_t)length);
     }
 }
 
@@ -211,17 +212,11 @@ static bool put_value(struct building *building, const struct lq_field_row *row,
     return true;
 }
 
-static bool put_name(struct building *building, json_t *field)
+static bool put_short_string(struct building *building, struct lq_bytes text)
 {
-    struct lq_bytes bytes;
-
-    if (!take_member(building, field, "name", &bytes) ||
-        bytes.length > UINT8_MAX) {
-        return false;
-    }
-    put_number(building, bytes.length, 1);
-    put(building, bytes);
-    return true;
+    put_number(building, text.length, 1);
+    put(building, text);
+    return text.length <= UINT8_MAX;
 }
 
 static bool put_field(struct building *building, json_t *field, bool named)
@@ -229,8 +224,11 @@ static bool put_field(struct building *building, json_t *field, bool named)
     json_t *const type = json_object_get(field, "type");
     json_t *const value = json_object_get(field, "value");
     const struct lq_field_row *row = NULL;
+    struct lq_bytes name;
 
-    if (!lq_json_as_text(type) || (named && !put_name(building, field))) {
+    if (!lq_json_as_text(type) ||
+        (named && !(take_member(building, field, "name", &name) &&
+                    put_short_string(building, name)))) {
         return false;
     }
     row = lq_field_row_named(lq_json_as_text(type));
@@ -290,12 +288,9 @@ static bool take_property(struct building *building, size_t property,
             return false;
         }
         put_number(building, number, width);
-    } else {
-        if (!take_bytes(building, node, &text) || text.length > UINT8_MAX) {
-            return false;
-        }
-        put_number(building, text.length, 1);
-        put(building, text);
+    } else if (!take_bytes(building, node, &text) ||
+               !put_short_string(building, text)) {
+        return false;
     }
     *out = built(building);
     return true;
@@ -367,49 +362,19 @@ static const char *text_of(const json_t *line, const char *key,
     return strlen(text) == length ? text : lq_printable(arena, text, length);
 }
 
-/* Whether the message is still the one that the digest was made of. */
-static enum lq_status check_digest(const struct lq_letter_line *line,
-                                   const struct lq_place *place,
-                                   struct lq_diags *diags)
-{
-    char digest[LQ_SHA256_TEXT];
-    const enum lq_status status =
-        lq_digest(&line->message, diags->arena, digest);
-
-    if (status != LQ_OK || !*line->brief.digest ||
-        lq_str_equal(line->brief.digest, digest)) {
-        return status;
-    }
-    return lq_error(diags, place,
-                    "the message was changed: its 'digest' does not match; "
-                    "remove the 'digest' if the change is intended");
-}
-
-static enum lq_status read_message(json_t *line, const struct lq_place *place,
-                                   struct lq_diags *diags,
-                                   struct lq_letter_line *out)
-{
-    struct building building = {.arena = diags->arena,
-                                .check = {.diags = diags, .document = line}};
-
-    if (!take_message(&building, json_object_get(line, "message"),
-                      &out->message)) {
-        return lq_arena_status(
-            diags->arena,
-            lq_error(diags, place, "'%s' is not as lilyq writes it",
-                     building.fault ? building.fault : "message"));
-    }
-    return lq_arena_status(diags->arena, check_digest(out, place, diags));
-}
-
 enum lq_status lq_line_read(struct lq_bytes text, const struct lq_place *place,
                             struct lq_diags *diags, struct lq_letter_line *out)
 {
     json_t *const line =
         lq_json_try((const char *)text.at, text.length,
                     LQ_JSON_EXACT | LQ_JSON_BINARY, diags->arena);
+    json_t *const message = json_object_get(line, "message");
+    struct building building = {.arena = diags->arena,
+                                .check = {.diags = diags, .document = line}};
+    char digest[LQ_SHA256_TEXT];
+    enum lq_status status = LQ_OK;
 
-    *out = (struct lq_letter_line){.has_message = false};
+    *out = (struct lq_letter_line){.has_message = message != NULL};
     if (!json_is_object(line)) {
         return lq_arena_status(
             diags->arena,
@@ -420,6 +385,19 @@ enum lq_status lq_line_read(struct lq_bytes text, const struct lq_place *place,
     out->brief = (struct lq_brief){text_of(line, "event_id", diags->arena),
                                    text_of(line, "reason", diags->arena),
                                    text_of(line, "digest", diags->arena), NULL};
-    out->has_message = json_object_get(line, "message") != NULL;
-    return out->has_message ? read_message(line, place, diags, out) : LQ_OK;
+    if (!message) {
+        return LQ_OK;
+    }
+    status = take_message(&building, message, &out->message)
+                 ? lq_digest(&out->message, diags->arena, digest)
+                 : lq_error(diags, place, "'%s' is not as lilyq writes it",
+                            building.fault ? building.fault : "message");
+    if (status == LQ_OK && *out->brief.digest &&
+        !lq_str_equal(out->brief.digest, digest)) {
+        status =
+            lq_error(diags, place,
+                     "the message was changed: its 'digest' does not match; "
+                     "remove the 'digest' if the change is intended");
+    }
+    return lq_arena_status(diags->arena, status);
 }

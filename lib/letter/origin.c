@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "graph/naming.h"
+#include "letter/properties.h"
 
 #include <string.h>
 
@@ -349,7 +350,6 @@ void lq_origin_use_death(struct lq_origin *origin, const struct lq_death *death)
     lq_origin_use_queue(origin, death->queue);
     clear_route(origin);
     set_route(origin, death->exchange, death->routing_key);
-    origin->broker_reason = death->reason;
     origin->from_death = true;
 }
 
@@ -367,12 +367,9 @@ void lq_origin_use_header(struct lq_origin *origin, struct lq_bytes headers,
 /* Whether an x-death entry is surely later than the framework's failure. */
 static bool is_later(const struct lq_origin *origin, struct lq_bytes entry)
 {
-    const struct lq_bytes time = find_value(entry, "time", LQ_FIELD_TIMESTAMP);
-    uint64_t seconds = 0;
+    const uint64_t seconds =
+        lq_big_endian(find_value(entry, "time", LQ_FIELD_TIMESTAMP));
 
-    for (size_t i = 0; i < time.length; ++i) {
-        seconds = seconds << 8 | time.at[i];
-    }
     return seconds > (uint64_t)origin->failed_millis / 1000 &&
            !(hints_of(entry) & LQ_HINT_DEAD);
 }
@@ -417,6 +414,7 @@ static void read_deaths(struct lq_bytes deaths, struct lq_origin *out)
     const struct lq_bytes entry = find_work_entry(deaths);
     const struct lq_field newest = first_element(deaths);
     const bool is_newest = entry.at == newest.value.at;
+    struct lq_bytes broker_reason = absent;
 
     out->work = read_death(entry);
     if (newest.type == LQ_FIELD_TABLE) {
@@ -425,7 +423,7 @@ static void read_deaths(struct lq_bytes deaths, struct lq_origin *out)
     if (entry.at && is_current(out, entry, is_newest)) {
         out->from_death = out->queue.length == 0 && !out->has_route;
         out->queue = out->work.queue;
-        out->broker_reason = out->work.reason;
+        broker_reason = out->work.reason;
         if (!out->has_route) {
             set_route(out, out->work.exchange, out->work.routing_key);
         }
@@ -436,10 +434,10 @@ static void read_deaths(struct lq_bytes deaths, struct lq_origin *out)
     if (newest.type == LQ_FIELD_TABLE &&
         ((!entry.at && out->reason.length == 0) ||
          lq_bytes_equal(find_text(newest.value, "queue"), out->queue))) {
-        out->broker_reason = find_text(newest.value, "reason");
+        broker_reason = find_text(newest.value, "reason");
     }
     if (out->reason.length == 0) {
-        out->reason = out->broker_reason;
+        out->reason = broker_reason;
     }
     if (!out->source) {
         out->source = "x-death";
@@ -466,14 +464,25 @@ void lq_origin_read(struct lq_bytes headers, struct lq_bytes exchange,
     }
 }
 
+/* A final '*' of the pattern is any text. */
+static bool matches(struct lq_bytes name, const char *pattern)
+{
+    const size_t length = strcspn(pattern, "*");
+
+    return (pattern[length] ? name.length >= length : name.length == length) &&
+           memcmp(name.at, pattern, length) == 0;
+}
+
+bool lq_is_death_header(struct lq_bytes name)
+{
+    return matches(name, "x-death") || matches(name, "x-first-death-*") ||
+           matches(name, "x-last-death-*");
+}
+
 static bool is_removed(const struct framework *row, struct lq_bytes name)
 {
     for (size_t i = 0; i < REMOVED_MAX && row->removed[i]; ++i) {
-        const char *const pattern = row->removed[i];
-        const size_t length = strcspn(pattern, "*");
-
-        if ((pattern[length] ? name.length >= length : name.length == length) &&
-            memcmp(name.at, pattern, length) == 0) {
+        if (matches(name, row->removed[i])) {
             return true;
         }
     }

@@ -28,11 +28,10 @@ struct lq_origin {
     struct lq_bytes routing_key;
     struct lq_bytes reason; /* the exception's text, else x-death's reason */
     struct lq_bytes type;   /* the exception's class, or an error code */
-    struct lq_bytes broker_reason; /* from x-death, such as "rejected" */
-    struct lq_bytes id;            /* the framework's id of the message */
-    bool has_time;                 /* a framework recorded the time */
-    int64_t failed_millis;         /* since 1970 */
-    unsigned frameworks;           /* for lq_origin_copy_header() */
+    struct lq_bytes id;     /* the framework's id of the message */
+    bool has_time;          /* a framework recorded the time */
+    int64_t failed_millis;  /* since 1970 */
+    unsigned frameworks;    /* for lq_origin_copy_header() */
     /* A message keeps x-death when a service passes it on to the next. */
     struct lq_death newest;
     struct lq_death work; /* the newest that seems to be of a work queue */
@@ -51,6 +50,9 @@ struct lq_origin {
  */
 void lq_origin_read(struct lq_bytes headers, struct lq_bytes exchange,
                     struct lq_origin *out);
+
+/* Whether a header is one that a broker adds when it dead-letters. */
+bool lq_is_death_header(struct lq_bytes name);
 
 /* Makes an entry of x-death the origin, with its route. */
 void lq_origin_use_death(struct lq_origin *origin,

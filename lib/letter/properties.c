@@ -46,10 +46,9 @@ static size_t length_of(enum kind kind, struct lq_bytes rest)
         length = rest.length < 1 ? 1 : 1 + (size_t)rest.at[0];
         break;
     case TABLE:
-        length = rest.length < 4 ? 4
-                                 : 4 + ((size_t)rest.at[0] << 24 |
-                                        (size_t)rest.at[1] << 16 |
-                                        (size_t)rest.at[2] << 8 | rest.at[3]);
+        length = rest.length < 4
+                     ? 4
+                     : 4 + (size_t)lq_big_endian((struct lq_bytes){rest.at, 4});
         break;
     case OCTET:
         length = 1;
@@ -105,12 +104,7 @@ struct lq_bytes lq_properties_write(const struct lq_properties *properties,
     bytes[1] = (uint8_t)flags;
     to = bytes + 2;
     for (size_t i = 0; i < LQ_PROPERTY_COUNT; ++i) {
-        const struct lq_bytes part = properties->parts[i];
-
-        if (part.length > 0) {
-            memcpy(to, part.at, part.length);
-            to += part.length;
-        }
+        to = lq_put_bytes(to, properties->parts[i]);
     }
     return (struct lq_bytes){bytes, length};
 }
@@ -122,4 +116,46 @@ struct lq_bytes lq_property_text(const struct lq_properties *properties,
 
     return part.length > 0 ? (struct lq_bytes){part.at + 1, part.length - 1}
                            : part;
+}
+
+bool lq_header_find(const struct lq_message *message, const char *name,
+                    struct lq_field *out)
+{
+    struct lq_properties properties;
+
+    return lq_properties_read(message->properties, &properties) &&
+           lq_fields_find(properties.parts[LQ_HEADERS], name, out);
+}
+
+struct lq_bytes lq_header_text(struct lq_bytes headers, const char *name)
+{
+    struct lq_field field;
+
+    return lq_fields_find(headers, name, &field) ? lq_field_text(&field)
+                                                 : (struct lq_bytes){NULL, 0};
+}
+
+uint64_t lq_big_endian(struct lq_bytes bytes)
+{
+    uint64_t value = 0;
+
+    for (size_t i = 0; i < bytes.length; ++i) {
+        value = value << 8 | bytes.at[i];
+    }
+    return value;
+}
+
+double lq_big_endian_real(struct lq_bytes bytes)
+{
+    const uint64_t bits = lq_big_endian(bytes);
+    const uint32_t half = (uint32_t)bits;
+    double value = 0;
+    float narrow = 0;
+
+    if (bytes.length == sizeof(narrow)) {
+        memcpy(&narrow, &half, sizeof(narrow));
+        return narrow;
+    }
+    memcpy(&value, &bits, sizeof(value));
+    return value;
 }

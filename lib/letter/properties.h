@@ -4,6 +4,8 @@
 
 #include "base/arena.h"
 #include "base/bytes.h"
+#include "model/message.h"
+#include "model/table.h"
 
 /* In the order in which they are written. */
 enum lq_property {
@@ -46,5 +48,18 @@ struct lq_bytes lq_property_text(const struct lq_properties *properties,
 
 /* The name of a property as AMQP has it: "content_type". A constant. */
 const char *lq_property_name(enum lq_property property);
+
+/* Finds a header; false if there is none, or the properties are malformed. */
+bool lq_header_find(const struct lq_message *message, const char *name,
+                    struct lq_field *out);
+
+/* The text of a header that is a long string; no bytes for anything else. */
+struct lq_bytes lq_header_text(struct lq_bytes headers, const char *name);
+
+/* An unsigned integer as it is on the wire, of at most eight bytes. */
+uint64_t lq_big_endian(struct lq_bytes bytes);
+
+/* The same for a float or a double. */
+double lq_big_endian_real(struct lq_bytes bytes);
 
 #endif

@@ -10,46 +10,25 @@
 #define VALUE_MOST ((size_t)8192)
 
 /* The framework's of a failure, which a letter that continues keeps. */
-static const char *const of_failure[] = {
-    LQ_RETRY_COUNT,
-    LQ_FAILED_ATTEMPT,
-    LQ_REJECTION_CODE,
-};
+static const char *const of_failure[] = {LQ_RETRY_COUNT, LQ_FAILED_ATTEMPT,
+                                         LQ_REJECTION_CODE, NULL};
 
 static const char *const removed[] = {
-    "x-death", "x-delivery-count", "x-acquired-count", "CC",
-    "BCC",     LQ_REPLAY_ID,       LQ_REPLAY_COUNT,
-};
+    "x-delivery-count", "x-acquired-count", "CC", "BCC",
+    LQ_REPLAY_ID,       LQ_REPLAY_COUNT,    NULL};
 
-static const char *const removed_prefixes[] = {"x-first-death-",
-                                               "x-last-death-"};
-
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-
-static bool begins_with(struct lq_bytes name, const char *prefix)
+static bool is_one_of(struct lq_bytes name, const char *const *names)
 {
-    const size_t length = strlen(prefix);
-
-    return name.length >= length && memcmp(name.at, prefix, length) == 0;
-}
-
-static bool is_one_of(struct lq_bytes name, const char *const *names,
-                      size_t count)
-{
-    for (size_t i = 0; i < count; ++i) {
-        if (lq_bytes_equal(name, lq_bytes_of(names[i]))) {
-            return true;
-        }
+    while (*names && !lq_bytes_equal(name, lq_bytes_of(*names))) {
+        ++names;
     }
-    return false;
+    return *names != NULL;
 }
 
 /* Whether no replay keeps a header. */
 static bool is_removed(struct lq_bytes name)
 {
-    return is_one_of(name, removed, COUNT(removed)) ||
-           begins_with(name, removed_prefixes[0]) ||
-           begins_with(name, removed_prefixes[1]);
+    return is_one_of(name, removed) || lq_is_death_header(name);
 }
 
 static bool is_mended(const struct lq_replay_how *how, struct lq_bytes name)
@@ -65,14 +44,14 @@ static bool is_mended(const struct lq_replay_how *how, struct lq_bytes name)
 static bool stays(const struct lq_replay_how *how, struct lq_bytes name)
 {
     return !is_removed(name) && !is_mended(how, name) &&
-           (how->continues || !is_one_of(name, of_failure, COUNT(of_failure)));
+           (how->continues || !is_one_of(name, of_failure));
 }
 
 static enum lq_status refuse(struct lq_diags *diags, const char *text,
                              const char *why)
 {
     return lq_error(diags, NULL, "a header to set must %s, not '%s'", why,
-                    lq_printable(diags->arena, text, strlen(text)));
+                    text);
 }
 
 static bool is_name(struct lq_bytes name)
@@ -96,7 +75,7 @@ enum lq_status lq_mend_read(const char *text, struct lq_diags *diags,
                       "be NAME=VALUE, with a name of 1 to 128 visible ASCII "
                       "characters");
     }
-    if (is_removed(name) || is_one_of(name, of_failure, COUNT(of_failure))) {
+    if (is_removed(name) || is_one_of(name, of_failure)) {
         return refuse(diags, text,
                       "not be one that a replay sets or removes itself");
     }
@@ -217,12 +196,6 @@ static const struct lq_bucket *find_bucket(const struct lq_logical *logical,
     return NULL;
 }
 
-static bool is_own(const struct lq_properties *properties, const char *user)
-{
-    return user && lq_bytes_equal(lq_property_text(properties, LQ_USER_ID),
-                                  lq_bytes_of(user));
-}
-
 bool lq_replay_message(const struct lq_replay_how *how,
                        const struct lq_message *letter, struct lq_arena *arena,
                        struct lq_message *out)
@@ -238,7 +211,8 @@ bool lq_replay_message(const struct lq_replay_how *how,
         make_headers(how, properties.parts[LQ_HEADERS], arena);
     properties.parts[LQ_DELIVERY_MODE] = (struct lq_bytes){&persistent, 1};
     properties.parts[LQ_EXPIRATION] = (struct lq_bytes){NULL, 0};
-    if (!is_own(&properties, how->user)) {
+    if (!how->user || !lq_bytes_equal(lq_property_text(&properties, LQ_USER_ID),
+                                      lq_bytes_of(how->user))) {
         properties.parts[LQ_USER_ID] = (struct lq_bytes){NULL, 0};
     }
     if (how->continues) {
@@ -280,10 +254,8 @@ bool lq_replay_names(const struct lq_replay_how *how,
 
 bool lq_replay_is_of_run(const struct lq_message *message, const char *run_id)
 {
-    struct lq_properties properties;
     struct lq_field field;
 
-    return lq_properties_read(message->properties, &properties) &&
-           lq_fields_find(properties.parts[LQ_HEADERS], LQ_REPLAY_ID, &field) &&
+    return lq_header_find(message, LQ_REPLAY_ID, &field) &&
            lq_bytes_equal(lq_field_text(&field), lq_bytes_of(run_id));
 }

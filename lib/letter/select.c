@@ -28,68 +28,47 @@ static void refuse(struct condition_reading *reading, const char *what,
                           wanted, text));
 }
 
-static size_t word_length(const char *text, bool prose)
-{
-    size_t length = strcspn(text, ",");
-
-    while (prose && text[length] && text[length + 1] == ' ') {
-        length += 1 + strcspn(text + length + 1, ",");
-    }
-    return length;
-}
-
-static size_t count_words(const char *list, bool prose)
-{
-    size_t count = 1;
-
-    while (list[word_length(list, prose)]) {
-        list += word_length(list, prose) + 1;
-        ++count;
-    }
-    return count;
-}
-
 /* Takes a list apart. The whole list counts too: a text may have commas. */
 static void read_words(struct condition_reading *reading, const char *what,
-                       const char *list, struct lq_words *out)
+                       const char *list, struct lq_array *out)
 {
     struct lq_arena *const arena = reading->diags->arena;
-    const size_t count = list ? count_words(list, reading->prose) : 0;
-    const char **const items = lq_alloc_array(arena, count + 1, sizeof(*items));
-    const char *from = list;
 
-    *out = (struct lq_words){.items = items};
-    if (!items) {
-        reading->status = LQ_NOMEM;
-        return;
-    }
-    while (out->count < count) {
-        const size_t length = word_length(from, reading->prose);
+    lq_array_init(out, sizeof(const char *));
+    for (const char *from = list; from;) {
+        size_t length = strcspn(from, ",");
+        const char *word = NULL;
 
-        items[out->count++] = lq_strndup(arena, from, length);
+        while (reading->prose && from[length] && from[length + 1] == ' ') {
+            length += 1 + strcspn(from + length + 1, ",");
+        }
         if (length == 0) {
             refuse(reading, what, "texts with commas between them", list);
             return;
         }
-        from += length + 1;
+        word = lq_strndup(arena, from, length);
+        (void)lq_array_add(out, &word, arena);
+        from = from[length] ? from + length + 1 : NULL;
     }
-    if (count > 1) {
-        items[out->count++] = list;
+    if (out->count > 1) {
+        (void)lq_array_add(out, &list, arena);
     }
+}
+
+static const char *word_at(const struct lq_array *words, size_t index)
+{
+    return ((const char *const *)words->items)[index];
 }
 
 static void read_set(struct condition_reading *reading, const char *what,
                      const char *list, struct lq_map *out)
 {
-    struct lq_words words;
-    void *kept = NULL;
+    struct lq_array words;
 
     read_words(reading, what, list, &words);
     lq_map_init(out, reading->diags->arena);
-    for (size_t i = 0; i < words.count && reading->status != LQ_NOMEM; ++i) {
-        if (lq_map_add(out, words.items[i], out, &kept) != LQ_OK) {
-            reading->status = LQ_NOMEM;
-        }
+    for (size_t i = 0; i < words.count; ++i) {
+        (void)lq_map_keep(out, word_at(&words, i), out);
     }
 }
 
@@ -186,10 +165,10 @@ enum lq_status lq_select_read(const struct lilyq_letters *asked,
     return lq_arena_status(diags->arena, reading.status);
 }
 
-static bool has_one(const struct lq_words *words, struct lq_bytes text)
+static bool has_one(const struct lq_array *words, struct lq_bytes text)
 {
     for (size_t i = 0; i < words->count; ++i) {
-        if (lq_bytes_equal(text, lq_bytes_of(words->items[i]))) {
+        if (lq_bytes_equal(text, lq_bytes_of(word_at(words, i)))) {
             return true;
         }
     }
@@ -197,11 +176,11 @@ static bool has_one(const struct lq_words *words, struct lq_bytes text)
 }
 
 /* A final '*' is any text: exception messages often end in an id. */
-static bool has_reason(const struct lq_words *words,
+static bool has_reason(const struct lq_array *words,
                        const struct lq_letter *letter, struct lq_arena *arena)
 {
     for (size_t i = 0; i < words->count; ++i) {
-        const char *const word = words->items[i];
+        const char *const word = word_at(words, i);
         const size_t length = strlen(word) - 1;
 
         if (lq_reason_has_key(letter, word, arena)) {
@@ -242,22 +221,6 @@ static bool has_digest(const struct lq_map *set, const struct lq_letter *letter,
     return set->count == 0 ||
            (lq_digest(&letter->message, arena, digest) == LQ_OK &&
             lq_map_get(set, digest));
-}
-
-/* Whether a time is asked for that the letter does not have. */
-static bool lacks_time(const struct lq_select *select,
-                       const struct lq_letter *letter)
-{
-    return (select->has_before || select->has_after) &&
-           (letter->malformed || letter->age_source == LQ_AGE_UNKNOWN);
-}
-
-static bool is_of_time(const struct lq_select *select,
-                       const struct lq_letter *letter)
-{
-    return (!select->has_before ||
-            letter->died_millis < select->before_millis) &&
-           (!select->has_after || letter->died_millis >= select->after_millis);
 }
 
 /* The next key of a JSON pointer, without its escapes, which `*at` passes. */
@@ -310,12 +273,14 @@ static json_t *follow(json_t *node, const char *pointer, struct lq_arena *arena)
     return node;
 }
 
-static bool has_value(struct lq_select *select, const struct lq_letter *letter,
+static bool has_match(struct lq_select *select, const struct lq_letter *letter,
                       struct lq_arena *arena)
 {
+    const struct lq_arena_mark mark = lq_arena_mark(arena);
     struct lq_bytes body;
     enum lq_body_state state = lq_body_read(letter, arena, &body);
     json_t *node = NULL;
+    bool found = false;
 
     if (state < LQ_BODY_CORRUPT) {
         node = lq_json_try((const char *)body.at, body.length, LQ_JSON_EXACT,
@@ -324,24 +289,12 @@ static bool has_value(struct lq_select *select, const struct lq_letter *letter,
     }
     ++select->bodies.counts[state];
     node = follow(node, select->pointer, arena);
-    return node &&
-           lq_str_equal(lq_json_as_text(node) ? lq_json_as_text(node)
-                                              : lq_json_canonical(node, arena),
-                        select->value);
-}
-
-static bool has_match(struct lq_select *select, const struct lq_letter *letter,
-                      struct lq_arena *arena)
-{
-    const struct lq_arena_mark mark = lq_arena_mark(arena);
-    bool found = false;
-
-    if (!select->pointer) {
-        return true;
-    }
-    found = has_value(select, letter, arena) && !arena->failed;
+    found = node &&
+            lq_str_equal(lq_json_as_text(node) ? lq_json_as_text(node)
+                                               : lq_json_canonical(node, arena),
+                         select->value);
     lq_arena_release(arena, &mark);
-    return found;
+    return found && !arena->failed;
 }
 
 static bool is_meant(struct lq_select *select, const struct lq_letter *letter,
@@ -361,16 +314,19 @@ static bool is_meant(struct lq_select *select, const struct lq_letter *letter,
            has_one(&select->schema_versions, letter->schema_version) &&
            (uint64_t)letter->attempt >= select->min_attempt &&
            has_digest(&select->digests, letter, arena) &&
-           has_match(select, letter, arena);
+           (!select->pointer || has_match(select, letter, arena));
 }
 
 bool lq_select_takes(struct lq_select *select, const struct lq_letter *letter,
                      struct lq_arena *arena)
 {
-    const bool undated = lacks_time(select, letter);
+    const bool undated = (select->has_before || select->has_after) &&
+                         letter->age_source == LQ_AGE_UNKNOWN;
+    const bool in_time =
+        (!select->has_before || letter->died_millis < select->before_millis) &&
+        (!select->has_after || letter->died_millis >= select->after_millis);
 
-    if ((!undated && !is_of_time(select, letter)) ||
-        !is_meant(select, letter, arena)) {
+    if ((!undated && !in_time) || !is_meant(select, letter, arena)) {
         return false;
     }
     select->undated += undated && !select->include_undated;

@@ -12,12 +12,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Texts of which a letter must have one; none: any will do. */
-struct lq_words {
-    const char *const *items;
-    size_t count;
-};
-
 /* The conditions of a struct lilyq_letters, but for its limit. */
 struct lq_select {
     struct lq_map event_ids; /* what they map to means nothing */
@@ -26,10 +20,11 @@ struct lq_select {
     struct lq_map from_queues;
     struct lq_header_filter headers;
     struct lq_body_tally bodies; /* searched so far */
-    struct lq_words codes;
-    struct lq_words reasons;
-    struct lq_words kinds;
-    struct lq_words schema_versions;
+    /* const char *: a message must have one of each list that has any */
+    struct lq_array codes;
+    struct lq_array reasons;
+    struct lq_array kinds;
+    struct lq_array schema_versions;
     bool has_before;
     bool has_after;
     bool include_undated;

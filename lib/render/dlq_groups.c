@@ -21,12 +21,11 @@ struct group_time {
 
 /* Texts are printable, and empty if unknown. */
 struct message_group {
-    struct lq_histogram_row
-        row;             /* their text if it is the same, else `pattern` */
+    /* Its text is that of the messages if they agree, else `pattern`. */
+    struct lq_histogram_row row;
     const char *pattern; /* that all its messages have */
-    const char
-        *other;      /* the origin of a reason, or the reverse; NULL: varies */
-    size_t inferred; /* messages whose origin no header names */
+    const char *other;   /* a reason's origin, or the reverse; NULL: varies */
+    size_t inferred;     /* messages whose origin no header names */
     struct group_time oldest;
     struct group_time newest;
 };

@@ -283,7 +283,6 @@ static enum lq_status write_table(const struct lq_letters *letters,
     lq_grid_begin(&grid, &writer);
     for (size_t i = 0; i < lq_look_count(letters->look) && status == LQ_OK;
          ++i) {
-
         status = fill_row(letters, i, arena, &letter, cells);
         if (status == LQ_OK) {
             lq_grid_write(&grid, &writer, cells);

@@ -133,7 +133,6 @@ static const char *note_text(struct lq_arena *arena, const struct lq_stock *row)
 static const char *reasons_text(struct lq_arena *arena,
                                 const struct lq_scan *scan)
 {
-
     const char *text = "";
 
     for (size_t i = 0; scan && i < scan->reasons.rows.count; ++i) {
@@ -292,7 +291,6 @@ static void write_limit(struct lq_json *json, const struct lq_stock *row)
 /* What was seen of its letters, or null. */
 static void write_scan(struct lq_json *json, const struct lq_scan *scan)
 {
-
     if (scan && scan->refusal) {
         lq_json_text(json, "scan_refusal", scan->refusal);
     }

@@ -103,7 +103,6 @@ static void write_left_messages(struct lq_json *json,
 static void write_reasons(struct lq_json *json,
                           const struct lq_dlq_result *result)
 {
-
     lq_json_array_begin(json, "reasons");
     for (size_t i = 0; i < result->reasons.rows.count; ++i) {
         const struct lq_histogram_row *const row =

@@ -38,12 +38,6 @@ static const struct lq_held *held_at(const struct lq_browse *browse,
     return (const struct lq_held *)browse->chosen.items + index;
 }
 
-static const char *queue_shown(const struct lq_browse *browse)
-{
-    return lq_printable(browse->session->diags->arena, browse->queue->name,
-                        strlen(browse->queue->name));
-}
-
 static enum lq_status keep(struct lq_browse *browse,
                            const struct lq_delivery *delivery)
 {
@@ -129,7 +123,7 @@ static enum lq_status receive(struct lq_browse *browse, uint64_t until)
     if (!browse->revoked) {
         (void)lq_error(browse->session->diags, NULL,
                        "the broker took back the messages of queue '%s': %s",
-                       queue_shown(browse),
+                       browse->queue->name,
                        delivery.shown ? delivery.shown
                                       : "the queue was deleted, or the "
                                         "consumer timeout has passed");
@@ -319,7 +313,7 @@ static enum lq_status confirm_empty(struct lq_browse *browse)
             (void)lq_error(browse->session->diags, NULL,
                            "cannot count the messages of queue '%s': it has no "
                            "leader that answers",
-                           queue_shown(browse));
+                           browse->queue->name);
             status = LQ_REFUSED;
         }
     }
@@ -338,7 +332,7 @@ static enum lq_status check_empty(struct lq_browse *browse)
     lq_warning(browse->session->diags, NULL,
                "queue '%s' is empty or has no leader: for this user, only "
                "'--management-url' can tell",
-               queue_shown(browse));
+               browse->queue->name);
     return LQ_OK;
 }
 
@@ -582,13 +576,13 @@ static void report_cost(const struct lq_browse *browse, size_t held,
         lq_warning(diags, NULL,
                    "this read counts as a delivery for %s%s of queue '%s', "
                    "whose delivery limit is %" PRId64 "%s",
-                   forced ? "up to " : "", messages, queue_shown(browse),
+                   forced ? "up to " : "", messages, browse->queue->name,
                    queue->rules.delivery_limit,
                    queue->rules.limit_known ? "" : " unless configured");
     } else if (forced) {
         lq_warning(diags, NULL,
                    "the broker requeues up to %s of queue '%s'; %s", messages,
-                   queue_shown(browse),
+                   browse->queue->name,
                    queue->cost.kind == LQ_COST_SPENT
                        ? "that counts towards its delivery limit, if it has one"
                        : "no delivery limit applies");
@@ -907,7 +901,7 @@ static enum lq_status finish(struct lq_browse *browse)
         lq_warning(browse->session->diags, NULL,
                    "the order of the messages in queue '%s' may have changed: "
                    "select them by id or digest, not by '--limit'",
-                   queue_shown(browse));
+                   browse->queue->name);
     }
     end = end == LQ_REQUEUE_FORCED ? check_forced(browse) : end;
     browse->looked = looked; /* without what was held for the copies */

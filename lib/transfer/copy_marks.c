@@ -194,14 +194,8 @@ void lq_copy_mark(const struct lq_copy_marks *marks, struct lq_message *copy,
 static bool find_text(struct lq_bytes marks, const char *name,
                       struct lq_bytes *out)
 {
-    struct lq_field field;
-
-    if (!lq_fields_find(marks, name, &field) ||
-        field.type != LQ_FIELD_LONG_STRING) {
-        return false;
-    }
-    *out = lq_field_text(&field);
-    return out->length <= UINT8_MAX;
+    *out = lq_header_text(marks, name);
+    return out->at && out->length <= UINT8_MAX;
 }
 
 /* Returns `expires_at`. Dead-lettering removes an expiration, and so ends it.

@@ -5,6 +5,7 @@
 #include "letter/properties.h"
 #include "model/table.h"
 #include "transfer/browse.h"
+#include "transfer/copy_marks.h"
 #include "transfer/republish.h"
 
 #include <inttypes.h>
@@ -29,23 +30,6 @@ bool lq_is_amqp10(const struct lq_message *message)
                            &field));
 }
 
-static bool expires_soon(const struct lq_message *message)
-{
-    struct lq_properties properties;
-    struct lq_bytes text = {NULL, 0};
-    char digits[UINT8_MAX + 1] = "";
-    uint64_t millis = 0;
-
-    if (lq_properties_read(message->properties, &properties)) {
-        text = lq_property_text(&properties, LQ_EXPIRATION);
-    }
-    if (text.length > 0) {
-        memcpy(digits, text.at, text.length); /* a short string */
-    }
-    return lq_parse_u64(digits, &millis) == LQ_NUMBER_OK &&
-           millis <= LQ_EXPIRY_HORIZON_MILLIS;
-}
-
 void lq_inspect_message(const struct lq_session *session,
                         const struct lq_message *message,
                         struct lq_inspection *inspection)
@@ -57,7 +41,8 @@ void lq_inspect_message(const struct lq_session *session,
         inspection->largest_body = message->body.length;
     }
     inspection->oversized += !lq_consumer_fits(session->consumer, message);
-    inspection->expiring += expires_soon(message);
+    inspection->expiring +=
+        lq_message_ttl(message, UINT64_MAX) <= LQ_EXPIRY_HORIZON_MILLIS;
     inspection->amqp10 += lq_is_amqp10(message);
 }
 
@@ -194,13 +179,10 @@ enum lq_status lq_probe_write(struct lq_session *session, const char *exchange)
 static void report(struct lq_session *session, const char *source, bool refuses,
                    const char *what)
 {
-    const char *const name =
-        lq_printable(session->diags->arena, source, strlen(source));
-
     if (refuses) {
         (void)lq_session_refuse(session, "'%s' has %s", source, what);
     } else {
-        lq_warning(session->diags, NULL, "'%s' has %s", name, what);
+        lq_warning(session->diags, NULL, "'%s' has %s", source, what);
     }
 }
 

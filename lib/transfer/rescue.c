@@ -42,22 +42,13 @@ struct rescue_run {
     struct lq_array declared; /* const char *: those exchanges */
 };
 
-static const char *shown(const struct lq_rescue *rescue, const char *text)
-{
-    return lq_printable(rescue->session->diags->arena, text, strlen(text));
-}
-
 static int64_t count_in(const struct lq_delivery *delivery, const char *header)
 {
-    struct lq_properties properties;
     struct lq_field field;
     int64_t count = 0;
 
     return delivery->redelivered &&
-                   lq_properties_read(delivery->message.properties,
-                                      &properties) &&
-                   lq_fields_find(properties.parts[LQ_HEADERS], header,
-                                  &field) &&
+                   lq_header_find(&delivery->message, header, &field) &&
                    lq_field_integer(&field, &count)
                ? count
                : 0;
@@ -530,7 +521,6 @@ static bool is_altered(struct lq_rescue *rescue,
                        const struct lq_rescue_item *item)
 {
     const char *const user = rescue->session->connection.username;
-    struct lq_inspection inspection = {.messages = 0};
     struct lq_properties properties;
     struct lq_message message;
     struct lq_field field;
@@ -539,8 +529,7 @@ static bool is_altered(struct lq_rescue *rescue,
         !lq_properties_read(message.properties, &properties)) {
         return false;
     }
-    lq_inspect_message(rescue->session, &message, &inspection);
-    return inspection.amqp10 > 0 ||
+    return lq_is_amqp10(&message) ||
            lq_fields_find(properties.parts[LQ_HEADERS], "CC", &field) ||
            (properties.parts[LQ_USER_ID].length > 0 &&
             !lq_bytes_equal(lq_property_text(&properties, LQ_USER_ID),
@@ -555,12 +544,10 @@ static enum lq_status ack(void *data, size_t first, size_t count)
 
     for (size_t i = first; i < first + count; ++i) {
         struct lq_rescue_item *const item = run->items[i];
-        size_t *const slot =
-            lq_array_push(&rescue->copies, rescue->session->diags->arena);
+        const size_t index = (size_t)(item - lq_rescue_item(rescue, 0));
 
-        if (slot) {
-            *slot = (size_t)(item - lq_rescue_item(rescue, 0));
-        }
+        (void)lq_array_add(&rescue->copies, &index,
+                           rescue->session->diags->arena);
         item->settled = true;
         item->replaced = true;
         rescue->growth_due -= item->growth;
@@ -807,16 +794,12 @@ static bool declare_exchange(struct rescue_run *run, const char *name)
     const struct lq_binding binding = {.source = name,
                                        .destination = run->rescue->queue->name,
                                        .routing_key = ""};
-    const char **slot = NULL;
 
     if (!request(session, (struct lq_request){LQ_DECLARE_EXCHANGE,
                                               {.exchange = &exchange}})) {
         return false;
     }
-    slot = lq_array_push(&run->declared, run->mover.arena);
-    if (slot) {
-        *slot = name;
-    }
+    (void)lq_array_add(&run->declared, &name, run->mover.arena);
     if (!request(session,
                  (struct lq_request){LQ_BIND_QUEUE, {.binding = &binding}})) {
         return false;
@@ -966,7 +949,7 @@ static void report_copies(const struct lq_rescue *rescue)
             rescue->scope == LQ_RESCUE_NEAR_LIMIT || rescue->at_tail
                 ? "the end of "
                 : "",
-            shown(rescue, rescue->queue->name));
+            rescue->queue->name);
     }
     if (rescue->altered > 0) {
         lq_warning(diags, NULL,
@@ -998,7 +981,7 @@ static void report_copies(const struct lq_rescue *rescue)
             diags, NULL,
             "cannot protect %s of queue '%s' from the delivery limit: %s",
             lq_counted(diags->arena, rescue->uncopied, "message"),
-            shown(rescue, rescue->queue->name),
+            rescue->queue->name,
             rescue->reason ? rescue->reason : "the broker accepts no copy");
     }
 }
@@ -1085,7 +1068,7 @@ static const char *loss_text(const struct lq_rescue *rescue,
                              enum lq_requeue_end end)
 {
     struct lq_arena *const arena = rescue->session->diags->arena;
-    const char *const queue = shown(rescue, rescue->queue->name);
+    const char *const queue = rescue->queue->name;
     const bool sure = rescue->queue->rules.limit_known && !rescue->incomplete;
 
     if (end == LQ_REQUEUE_DISPLACED) {
@@ -1124,8 +1107,7 @@ static void report_deleted(struct lq_rescue *rescue, enum lq_requeue_end end)
     if (file->count > 0) {
         (void)lq_error(
             session->diags, NULL, "'%s' has %s for 'lilyq dlq restore'%s",
-            shown(rescue, file->path),
-            lq_counted(arena, file->count, "message"),
+            file->path, lq_counted(arena, file->count, "message"),
             exact ? ""
                   : ", which duplicates those that are still in the queue");
         if (end == LQ_REQUEUE_SHORT && rescue->by_zero) {
@@ -1194,7 +1176,7 @@ static void warn_of_uncopyable(struct lq_rescue *rescue)
         lq_warning(diags, NULL,
                    "queue '%s' has a message that is too large to be "
                    "republished, and survives only %s: lift the delivery limit",
-                   shown(rescue, rescue->queue->name),
+                   rescue->queue->name,
                    lq_counted(diags->arena, (uint64_t)(limit - highest - 1),
                               "more read"));
     }
@@ -1218,14 +1200,13 @@ enum lq_status lq_rescue_finish(struct lq_rescue *rescue,
         lq_warning(rescue->session->diags, NULL,
                    "could not check that the messages are back in queue '%s': "
                    "if they are, delete their copy '%s'",
-                   shown(rescue, rescue->queue->name),
-                   shown(rescue, rescue->file.path));
+                   rescue->queue->name, rescue->file.path);
     }
     if (!failed && end == LQ_REQUEUE_UNSEEN && rescue->file.failed) {
         lq_warning(rescue->session->diags, NULL,
                    "not all messages of queue '%s' could be saved to a rescue "
                    "file, nor seen back in the queue",
-                   shown(rescue, rescue->queue->name));
+                   rescue->queue->name);
     }
     lq_rescue_file_close(&rescue->file, failed || unseen);
     lq_spill_free(&rescue->spill);

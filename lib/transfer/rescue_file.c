@@ -39,7 +39,6 @@ static bool write_line(const struct lq_rescue_file *file,
                        const struct lq_message *message,
                        struct lq_arena *scratch)
 {
-
     struct lq_letter letter;
     struct lq_brief brief;
     const char *line = NULL;

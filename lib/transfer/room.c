@@ -1,11 +1,10 @@
 #include "transfer/room.h"
 
 #include "base/clock.h"
+#include "letter/origin.h"
 #include "letter/properties.h"
 #include "live/status.h"
 #include "model/table.h"
-
-#include <string.h>
 
 /* A queue reports every 5 seconds, and the API collects that as often. */
 #define STATISTICS_MILLIS 12000
@@ -17,12 +16,6 @@ struct lq_count lq_room_used(uint64_t ready, uint64_t messages, uint64_t bytes)
         return (struct lq_count){true, bytes};
     }
     return (struct lq_count){ready == 0, 0};
-}
-
-static bool begins_with(struct lq_bytes name, const char *prefix)
-{
-    return name.length >= strlen(prefix) &&
-           memcmp(name.at, prefix, strlen(prefix)) == 0;
 }
 
 uint64_t lq_copy_growth(const struct lq_message *message)
@@ -37,9 +30,7 @@ uint64_t lq_copy_growth(const struct lq_message *message)
     }
     headers = lq_fields_of(properties.parts[LQ_HEADERS], true);
     while (lq_fields_next(&headers, &header)) {
-        if (lq_bytes_equal(header.name, lq_bytes_of("x-death")) ||
-            begins_with(header.name, "x-first-death-") ||
-            begins_with(header.name, "x-last-death-")) {
+        if (lq_is_death_header(header.name)) {
             bytes += header.whole.length;
         }
     }

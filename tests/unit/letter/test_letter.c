@@ -50,7 +50,6 @@ static void reads_what_the_framework_wrote(void **state)
     assert_int_equal(letter.attempt, 4);
     assert_int_equal(letter.replays, 2);
     assert_int_equal(letter.age_source, LQ_AGE_UNKNOWN);
-    assert_false(letter.expires);
 }
 
 static void the_newest_death_tells_why_if_it_was_in_the_main_queue(void **state)
