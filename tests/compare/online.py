@@ -46,15 +46,18 @@ def with_only(names, files):
 
 
 def add_drift(copies, exchange, queue):
-    """Add what no file has, and a policy and an operator policy that apply to a queue."""
+    """Add what no file has, and a policy that applies to a queue."""
     policy = {"pattern": f"^{queue}$", "apply-to": "queues", "priority": 9}
     copies.api("PUT", f"queues/{VHOST}/stray", {"durable": True})
     copies.api("PUT", f"exchanges/{VHOST}/stray", {"type": "fanout", "durable": True})
     for source, destination in (exchange, "stray"), ("stray", queue), (exchange, queue):
         copies.api("POST", f"bindings/{VHOST}/e/{source}/q/{destination}", {"routing_key": "x"})
     copies.api("PUT", f"policies/{VHOST}/stray", {**policy, "definition": {"max-length": 30}})
-    copies.api("PUT", f"operator-policies/{VHOST}/cap",
-               {**policy, "definition": {"max-length-bytes": 10**6}})
+
+
+def add_operator_policy(copies, queue):
+    copies.api("PUT", f"operator-policies/{VHOST}/cap", {
+        "pattern": f"^{queue}$", "apply-to": "queues", "definition": {"max-length-bytes": 10**6}})
 
 
 def entries(seed, change, queue_type, options):
@@ -75,6 +78,7 @@ def entries(seed, change, queue_type, options):
             copies.publish(queue)
         if "drift" in options:
             add_drift(copies, "shop", "mail")
+            add_operator_policy(copies, "mail")
             copies.api("DELETE", f"queues/{VHOST}/{first.dlq}")
         yield from copies.read(*survey("new.ini"), *with_only(["mail", "orders"], "new.ini"),
                                "diff API old.ini", "prune -n --against old.ini API new.ini")
@@ -151,6 +155,9 @@ def guards(_):
             ["limit.json", "-o json external.ini"]), f"export API {tenant}")
         yield from copies.change("dlq list --scan 2 -o json API", "apply API limit.json",
                                  "migrate API limit.json", "apply --expect 2 API limit.json")
+        add_operator_policy(copies, "more")
+        copies.write("capped.json", {"queues": [edits.queue("more", None)]})
+        yield from copies.read("diff -o json API capped.json")
 
 
 def failures(_):
