@@ -95,15 +95,9 @@ static amqp_table_entry_t entry_of(const struct lq_argument *argument,
     return (amqp_table_entry_t){amqp_cstring_bytes(argument->key), field};
 }
 
-/* Makes room for `count` arguments in the link's scratch space. */
-static bool reserve(struct lq_link *link, size_t count)
+amqp_table_entry_t lq_amqp_text_entry(const char *key, const char *value)
 {
-    if (count > link->entry_capacity) {
-        link->entries = lq_alloc_array(link->diags->arena, count * 2,
-                                       sizeof(*link->entries));
-        link->entry_capacity = link->entries ? count * 2 : 0;
-    }
-    return count <= link->entry_capacity;
+    return entry_of(&(struct lq_argument){key, LQ_LONGSTR, value, 0}, NULL);
 }
 
 bool lq_amqp_arguments(struct lq_link *link,
@@ -112,8 +106,13 @@ bool lq_amqp_arguments(struct lq_link *link,
 {
     struct lq_arena *const arena = link->diags->arena;
 
-    if (!reserve(link, count + (barrier != NULL))) {
-        return false;
+    if (count + (barrier != NULL) > link->entry_capacity) {
+        link->entries =
+            lq_alloc_array(arena, 2 * count + 2, sizeof(*link->entries));
+        link->entry_capacity = link->entries ? 2 * count + 2 : 0;
+        if (!link->entries) {
+            return false;
+        }
     }
     *out = (amqp_table_t){0, link->entries};
     for (size_t i = 0; i < count; ++i) {

@@ -3,7 +3,6 @@
 #include "base/version.h"
 #include "broker/amqp/link.h"
 
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -29,48 +28,39 @@ static bool is_reported(size_t alarms)
     return alarms <= ALARMS_REPORTED;
 }
 
-static void take_blocked(const struct lq_flight *flight, amqp_bytes_t reason)
+/* Takes connection.blocked, or with NULL connection.unblocked. */
+static enum lq_status take_alarm(const struct lq_flight *flight,
+                                 const amqp_connection_blocked_t *alarm)
 {
     const struct lq_batch *const batch = flight->batch;
     struct lq_link *const link = flight->link;
-    struct lq_arena *const arena = link->diags->arena;
     const char *text = NULL;
 
-    if (link->blocked) {
-        return;
+    /* alarms come and go, but not for ever without a single answer */
+    if (++link->talk > TALK_MOST) {
+        return lq_amqp_fail(link, LQ_LOST,
+                            "the peer said %d times that it is blocked or "
+                            "no longer is, and answered nothing meanwhile",
+                            TALK_MOST);
     }
-    link->blocked = true;
-    ++link->alarms;
+    if (link->blocked == (alarm != NULL)) {
+        return LQ_OK;
+    }
+    link->blocked = alarm != NULL;
+    link->alarms += link->blocked;
     if (!batch->blocked || !is_reported(link->alarms)) {
-        return;
+        return LQ_OK;
     }
-    text = lq_diags_shown(link->diags, reason.bytes, reason.len);
-    if (link->alarms > ALARMS_REPORTED) {
-        text = lq_format(arena, "%s, for the %zuth time", text, link->alarms);
+    if (alarm) {
+        text =
+            lq_diags_shown(link->diags, alarm->reason.bytes, alarm->reason.len);
+    }
+    if (alarm && link->alarms > ALARMS_REPORTED) {
+        text = lq_format(link->diags->arena, "%s, for the %zuth time", text,
+                         link->alarms);
     }
     batch->blocked(batch->data, text);
-}
-
-static void take_unblocked(const struct lq_flight *flight)
-{
-    const struct lq_batch *const batch = flight->batch;
-    const bool was_blocked = flight->link->blocked;
-
-    flight->link->blocked = false;
-    if (was_blocked && batch->blocked && is_reported(flight->link->alarms)) {
-        batch->blocked(batch->data, NULL);
-    }
-}
-
-/* Alarms come and go, but not for ever without a single answer. */
-static enum lq_status check_talk(struct lq_link *link)
-{
-    return ++link->talk <= TALK_MOST
-               ? LQ_OK
-               : lq_amqp_fail(link, LQ_LOST,
-                              "the peer said %d times that it is blocked or "
-                              "no longer is, and answered nothing meanwhile",
-                              TALK_MOST);
+    return LQ_OK;
 }
 
 /* The last number in a text; 0 if there is none. */
@@ -85,21 +75,6 @@ static size_t last_number(const char *text)
         --end;
     }
     return strtoul(end, NULL, 10);
-}
-
-/* Whether one channel too many ended it, and fewer may be enough. */
-static bool may_do_with_fewer(struct lq_link *link,
-                              const amqp_connection_close_t *close,
-                              const char *text)
-{
-    if (close->reply_code != AMQP_NOT_ALLOWED || !strstr(text, CHANNELS) ||
-        strstr(text, "limit of 0") || strstr(text, "limit of (0)") ||
-        link->reopened >= REOPEN_MOST) {
-        return false;
-    }
-    link->short_of_channels = true;
-    link->channel_limit = last_number(text);
-    return true;
 }
 
 /*
@@ -132,48 +107,26 @@ static enum lq_status take_close(struct lq_flight *flight,
 {
     struct lq_link *const link = flight->link;
     amqp_connection_close_ok_t ok = {0};
-    const char *const text =
-        lq_amqp_text(link->diags->arena, close->reply_text);
+    const struct lq_answer denial =
+        lq_amqp_denial(link, close->reply_code, close->reply_text);
+    const char *const text = denial.text;
 
     (void)amqp_send_method(link->state, 0, AMQP_CONNECTION_CLOSE_OK_METHOD,
                            &ok);
-    if (may_do_with_fewer(link, close, text)) {
+    /* one channel too many may have ended it, and fewer may be enough */
+    if (denial.code == AMQP_NOT_ALLOWED && strstr(text, CHANNELS) &&
+        !strstr(text, "limit of 0") && !strstr(text, "limit of (0)") &&
+        link->reopened < REOPEN_MOST) {
+        link->short_of_channels = true;
+        link->channel_limit = last_number(text);
         return LQ_LOST;
     }
     link->unspeakable = find_unspeakable(flight);
     (void)lq_amqp_closed(link, close);
     if (link->broker.refused && !strstr(text, CHANNELS)) {
-        lq_flight_blame(flight, close);
+        lq_flight_blame(flight, denial);
     }
     return LQ_LOST;
-}
-
-/* A method on channel 0. */
-static enum lq_status take_connection_method(struct lq_flight *flight,
-                                             const amqp_method_t *method)
-{
-    struct lq_link *const link = flight->link;
-    const amqp_connection_blocked_t *const blocked = method->decoded;
-
-    switch (method->id) {
-    case AMQP_CONNECTION_CLOSE_METHOD:
-        return take_close(flight, method->decoded);
-    case AMQP_CONNECTION_BLOCKED_METHOD:
-        if (check_talk(link) != LQ_OK) {
-            return LQ_LOST;
-        }
-        take_blocked(flight, blocked->reason);
-        return LQ_OK;
-    case AMQP_CONNECTION_UNBLOCKED_METHOD:
-        if (check_talk(link) != LQ_OK) {
-            return LQ_LOST;
-        }
-        take_unblocked(flight);
-        return LQ_OK;
-    default:
-        return lq_amqp_fail(link, LQ_LOST, "%s",
-                            lq_amqp_words(AMQP_STATUS_WRONG_METHOD));
-    }
 }
 
 /* Takes an incoming method, on whatever channel. LQ_LOST, with an error. */
@@ -181,16 +134,22 @@ static enum lq_status take_method(struct lq_flight *flight,
                                   const struct lq_incoming *in)
 {
     struct lq_link *const link = flight->link;
+    const size_t channel = in->frame.channel;
 
-    if (in->frame.channel == 0) {
-        return take_connection_method(flight, &in->method);
-    }
-    if (in->frame.channel <= flight->channel_count) {
-        return lq_channel_take(flight, &link->channels[in->frame.channel - 1],
+    if (channel > 0 && channel <= flight->channel_count) {
+        return lq_channel_take(flight, &link->channels[channel - 1],
                                &in->method);
     }
-    return lq_amqp_fail(link, LQ_LOST, "%s",
-                        lq_amqp_words(AMQP_STATUS_WRONG_METHOD));
+    switch (in->method.id) { /* the reader allows these on channel 0 only */
+    case AMQP_CONNECTION_CLOSE_METHOD:
+        return take_close(flight, in->method.decoded);
+    case AMQP_CONNECTION_BLOCKED_METHOD:
+        return take_alarm(flight, in->method.decoded);
+    case AMQP_CONNECTION_UNBLOCKED_METHOD:
+        return take_alarm(flight, NULL);
+    default:
+        return lq_amqp_status(link, AMQP_STATUS_WRONG_METHOD);
+    }
 }
 
 /* Times of a batch under way: lq_now_millis(). */
@@ -201,21 +160,9 @@ struct timing {
     uint64_t looked;    /* when the clock was last read */
 };
 
-/* Whether a denial, which closes the channel, is likely. */
-static bool is_check(enum lq_request_kind kind)
-{
-    return kind == LQ_CHECK_EXCHANGE || kind == LQ_CHECK_QUEUE ||
-           kind == LQ_COMPARE_EXCHANGE;
-}
-
 static size_t least(size_t a, size_t b)
 {
     return a < b ? a : b;
-}
-
-static size_t greatest(size_t a, size_t b)
-{
-    return a > b ? a : b;
 }
 
 /*
@@ -225,7 +172,10 @@ static size_t greatest(size_t a, size_t b)
 static bool can_be_quiet(const struct lq_batch *batch)
 {
     for (size_t i = 0; i < batch->count; ++i) {
-        if (!lq_request_can_be_quiet(&batch->requests[i])) {
+        const enum lq_request_kind kind = batch->requests[i].kind;
+
+        if (kind != LQ_DECLARE_QUEUE && kind != LQ_COMPARE_QUEUE &&
+            kind != LQ_BIND_QUEUE) {
             return false;
         }
     }
@@ -242,7 +192,9 @@ static enum lq_status share_out(struct lq_flight *flight)
 {
     struct lq_link *const link = flight->link;
     const struct lq_batch *const batch = flight->batch;
-    const bool careful = is_check(batch->requests[0].kind);
+    const enum lq_request_kind kind = batch->requests[0].kind;
+    const bool careful = kind == LQ_CHECK_EXCHANGE || kind == LQ_CHECK_QUEUE ||
+                         kind == LQ_COMPARE_EXCHANGE;
     const size_t most =
         batch->max_in_flight ? batch->max_in_flight : LQ_IN_FLIGHT;
     size_t wanted = careful ? (batch->count + 1) / 2 : link->channel_count;
@@ -254,8 +206,8 @@ static enum lq_status share_out(struct lq_flight *flight)
     flight->max_in_flight = most;
     flight->channel_count = least(least(wanted, most), link->channel_count);
     window = (most - 1) / flight->channel_count + 1;
-    if (!batch->writes) {
-        window = greatest(window, least(most, READ_WINDOW));
+    if (!batch->writes && window < READ_WINDOW) {
+        window = least(most, READ_WINDOW);
     }
     flight->quiet = can_be_quiet(batch);
     for (size_t i = 0; i < flight->channel_count; ++i) {
@@ -267,53 +219,34 @@ static enum lq_status share_out(struct lq_flight *flight)
     return LQ_OK;
 }
 
-/* Whether a request can be written without waiting for the peer to read. */
-static bool is_writable(const struct lq_link *link)
-{
-    struct pollfd fd = {.fd = amqp_get_sockfd(link->state), .events = POLLOUT};
-
-    return poll(&fd, 1, 0) == 1;
-}
-
 /*
- * Sends what the channels have room for, up to a burst. When writing, the
- * channels take turns, one request each.
+ * Sends what the channels have room for, up to a burst, and asks for the
+ * answers. When writing, the channels take turns, one request each.
  */
 static enum lq_status send_some(struct lq_flight *flight, size_t *sent)
 {
+    struct lq_link *const link = flight->link;
+    enum lq_status status = LQ_OK;
     size_t idle = 0;
     size_t at = 0;
 
-    while (idle < flight->channel_count && *sent < BURST) {
-        struct lq_channel *const channel = &flight->link->channels[at];
-        const bool sends = lq_channel_can_send(flight, channel);
-        enum lq_status status = LQ_OK;
+    while (status == LQ_OK && idle < flight->channel_count && *sent < BURST) {
+        const bool sends = lq_channel_can_send(flight, &link->channels[at]);
 
-        if (sends && !is_writable(flight->link)) {
+        if (sends && !lq_amqp_is_writable(link)) {
             break;
         }
         if (sends) {
-            status = lq_channel_send(flight, channel);
+            status = lq_channel_send(flight, &link->channels[at]);
             ++*sent;
-        }
-        if (status != LQ_OK) {
-            return status;
         }
         idle = sends ? 0 : idle + 1;
         if (!sends || flight->batch->writes) {
             at = (at + 1) % flight->channel_count;
         }
     }
-    return LQ_OK;
-}
-
-/* Sends what the channels have room for, and asks for the answers. */
-static enum lq_status send_all(struct lq_flight *flight, size_t *sent)
-{
-    enum lq_status status = send_some(flight, sent);
-
     for (size_t i = 0; status == LQ_OK && i < flight->channel_count; ++i) {
-        status = lq_channel_ask(flight, &flight->link->channels[i]);
+        status = lq_channel_ask(flight, &link->channels[i]);
     }
     return status;
 }
@@ -337,13 +270,8 @@ static enum lq_status receive(struct lq_flight *flight, uint64_t wait,
         if (result == AMQP_STATUS_TIMEOUT) {
             return LQ_OK;
         }
-        if (result == AMQP_STATUS_NO_MEMORY) {
-            return LQ_NOMEM;
-        }
-        if (result != AMQP_STATUS_OK) {
-            return lq_amqp_fail(link, LQ_LOST, "%s", lq_amqp_words(result));
-        }
-        status = take_method(flight, &in);
+        status = result == AMQP_STATUS_OK ? take_method(flight, &in)
+                                          : lq_amqp_status(link, result);
         if (flight->answered > answered) {
             timing->heard = lq_now_millis();
         }
@@ -365,7 +293,7 @@ static enum lq_status check_time(struct lq_flight *flight,
 
     if (now >= link->deadline) {
         return lq_amqp_late(
-            link, "not done", link->timeout_millis,
+            link, "not done", link->connection.timeout_millis,
             lq_format(arena, ", the time for the whole run%s", blocked));
     }
     if (now - timing->heard >= link->connection.answer_timeout_millis) {
@@ -379,33 +307,25 @@ static enum lq_status check_time(struct lq_flight *flight,
     return LQ_OK;
 }
 
-static void tick(struct lq_flight *flight, struct timing *timing, uint64_t now)
-{
-    const struct lq_batch *const batch = flight->batch;
-
-    if (now < timing->next_tick || !batch->tick) {
-        return;
-    }
-    timing->next_tick = now + TICK_MILLIS;
-    if (batch->tick(batch->data, flight->answered) && flight->sending) {
-        flight->sending = false;
-        timing->stopped = now;
-    }
-}
-
 static bool is_over(const struct lq_flight *flight)
 {
     return flight->in_flight == 0 && flight->doubts == 0 &&
            (!flight->sending || flight->answered == flight->batch->count);
 }
 
-static enum lq_status fly(struct lq_flight *flight)
+/* Sends all that has no answer yet, and takes the answers. */
+static enum lq_status run_flight(struct lq_flight *flight)
 {
+    const struct lq_batch *const batch = flight->batch;
     const uint64_t start = lq_now_millis();
     struct timing timing = {
         .heard = start, .stopped = LQ_NEVER, .looked = start};
     enum lq_status status = LQ_OK;
 
+    flight->in_flight = 0;
+    flight->doubts = 0;
+    flight->next = lq_flight_unanswered(flight, 0);
+    status = share_out(flight);
     while (status == LQ_OK && !is_over(flight)) {
         const uint64_t now = lq_now_millis();
         size_t sent = 0;
@@ -416,40 +336,24 @@ static enum lq_status fly(struct lq_flight *flight)
             timing.heard = timing.heard < now ? timing.heard : now;
         }
         timing.looked = now;
-        tick(flight, &timing, now);
+        if (batch->tick && now >= timing.next_tick) {
+            timing.next_tick = now + TICK_MILLIS;
+            if (batch->tick(batch->data, flight->answered) && flight->sending) {
+                flight->sending = false;
+                timing.stopped = now;
+            }
+        }
         status = check_time(flight, &timing, now);
         if (status == LQ_OK) {
-            status = send_all(flight, &sent);
+            status = send_some(flight, &sent);
         }
         if (status == LQ_OK && !is_over(flight)) {
             status = receive(flight, sent == BURST ? 0 : TICK_MILLIS, &timing);
         }
     }
-    return status;
-}
-
-static void abandon(struct lq_flight *flight)
-{
-    flight->link->open = false;
-    for (size_t i = 0; i < flight->channel_count; ++i) {
+    flight->link->open = status == LQ_OK;
+    for (size_t i = 0; status != LQ_OK && i < flight->channel_count; ++i) {
         lq_channel_abandon(flight, &flight->link->channels[i]);
-    }
-}
-
-/* Sends all that has no answer yet. */
-static enum lq_status take_off(struct lq_flight *flight)
-{
-    enum lq_status status = LQ_OK;
-
-    flight->in_flight = 0;
-    flight->doubts = 0;
-    flight->next = lq_flight_unanswered(flight, 0);
-    status = share_out(flight);
-    if (status == LQ_OK) {
-        status = fly(flight);
-    }
-    if (status != LQ_OK) {
-        abandon(flight);
     }
     return status;
 }
@@ -486,12 +390,12 @@ enum lq_status lq_amqp_run(struct lq_broker *broker,
                             "comparing arguments over AMQP is not safe on %s",
                             broker->foreign);
     }
-    status = take_off(&flight);
+    status = run_flight(&flight);
     while (status == LQ_LOST && link->short_of_channels) {
         /* declaring something twice does no harm */
         status = lq_amqp_reopen(link);
         if (status == LQ_OK) {
-            status = take_off(&flight);
+            status = run_flight(&flight);
         }
     }
     return status;

@@ -9,12 +9,6 @@
 
 /* carrier_io.c: what comes in, and what goes out */
 
-/*
- * Makes room for `size` bytes in all, and more to come, in memory that the
- * caller frees with free(). False when out of memory.
- */
-bool lq_grow(uint8_t **bytes, size_t *room, size_t size) LQ_CHECK;
-
 enum lq_parcel_state {
     LQ_PARCEL_WHOLE, /* no message is coming in */
     LQ_PARCEL_BEGUN, /* its method has come */
@@ -54,8 +48,6 @@ struct lq_output {
     uint64_t wrote; /* when something last was: lq_now_millis() */
 };
 
-bool lq_output_is_empty(const struct lq_output *output);
-
 /*
  * Where the next `size` bytes go; NULL when out of memory. The caller fills
  * them and adds what it filled to `end`.
@@ -84,6 +76,7 @@ struct lq_carrier {
     struct lq_answer closed; /* why the channel is not, if the broker did it */
     struct lq_output output;
     struct lq_parcel parcel;
+    const void *reply; /* of lq_carrier_ask(); valid until the next call */
     uint64_t last_tag; /* of the deliveries on this channel; 0: none */
     size_t surplus;    /* deliveries that came in while something was asked */
     bool cancelled;    /* by the broker */
@@ -137,22 +130,15 @@ void lq_carrier_heartbeat(struct lq_carrier *carrier);
 /* Opens the channel, for the first time or again. */
 enum lq_status lq_carrier_open_channel(struct lq_carrier *carrier) LQ_CHECK;
 
-/* A method that the broker answers. */
-struct lq_question {
-    amqp_method_number_t id;
-    void *method;               /* NULL: it has been sent already */
-    amqp_method_number_t reply; /* the method that grants it */
-    const char *about;          /* " about queue 'x'", or "" */
-};
-
 /*
- * Opens the channel, unless it is open, asks and waits for the answer.
- * `*reply` is valid until the next call.
+ * Opens the channel, unless it is open, sends a method (NULL: it has been sent
+ * already) and waits for its answer, which is the method `id` + 1. `about` is
+ * as " about queue 'x'". The answer's arguments are then in `carrier->reply`.
  */
 enum lq_status lq_carrier_ask(struct lq_carrier *carrier,
-                              const struct lq_question *question,
-                              struct lq_answer *answer,
-                              amqp_method_t *reply) LQ_CHECK;
+                              amqp_method_number_t id, void *method,
+                              const char *about,
+                              struct lq_answer *answer) LQ_CHECK;
 
 /* The peer sent what it must not. LQ_LOST or LQ_NOMEM. */
 enum lq_status lq_carrier_confused(struct lq_carrier *carrier) LQ_CHECK;

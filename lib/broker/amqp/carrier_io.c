@@ -1,6 +1,7 @@
 #include "broker/amqp/carrier.h"
 
 #include "base/clock.h"
+#include "model/table.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -53,34 +54,23 @@ static size_t missing(const struct lq_parcel *parcel)
            parcel->body_length - parcel->length;
 }
 
-static int add_header(struct lq_parcel *parcel, struct lq_bytes payload)
-{
-    struct lq_content content = {0};
-
-    if (!lq_content_read(payload, &content)) {
-        return AMQP_STATUS_BAD_AMQP_DATA;
-    }
-    parcel->state = LQ_PARCEL_HEADED;
-    parcel->properties_length = content.properties.length;
-    parcel->body_length = (size_t)content.body_length;
-    return add(parcel, content.properties);
-}
-
 int lq_parcel_add(struct lq_parcel *parcel, const struct lq_frame *frame)
 {
     const bool is_header = frame->type == LQ_FRAME_HEADER;
-    int result = AMQP_STATUS_OK;
+    struct lq_content content;
+    int result = AMQP_STATUS_BAD_AMQP_DATA;
 
     if (parcel->state != (is_header ? LQ_PARCEL_BEGUN : LQ_PARCEL_HEADED)) {
         return AMQP_STATUS_BAD_AMQP_DATA;
     }
-    if (is_header) {
-        result = add_header(parcel, frame->arguments);
-    } else if (frame->arguments.length > 0 &&
+    if (is_header && lq_content_read(frame->arguments, &content)) {
+        parcel->state = LQ_PARCEL_HEADED;
+        parcel->properties_length = content.properties.length;
+        parcel->body_length = (size_t)content.body_length;
+        result = add(parcel, content.properties);
+    } else if (!is_header && frame->arguments.length > 0 &&
                frame->arguments.length <= missing(parcel)) {
         result = add(parcel, frame->arguments);
-    } else {
-        result = AMQP_STATUS_BAD_AMQP_DATA;
     }
     if (result == AMQP_STATUS_OK && missing(parcel) == 0) {
         parcel->state = LQ_PARCEL_WHOLE;
@@ -98,11 +88,7 @@ struct lq_message lq_parcel_message(const struct lq_parcel *parcel)
 }
 
 #define METHOD_SIZE 4 /* class and method */
-
-bool lq_output_is_empty(const struct lq_output *output)
-{
-    return output->end == output->start;
-}
+#define CLASS_CONNECTION 10
 
 uint8_t *lq_output_reserve(struct lq_output *output, size_t size)
 {
@@ -118,31 +104,6 @@ uint8_t *lq_output_reserve(struct lq_output *output, size_t size)
                : NULL;
 }
 
-static uint8_t *put_number(uint8_t *at, size_t number, size_t size)
-{
-    while (size-- > 0) {
-        *at++ = (uint8_t)(number >> (8 * size));
-    }
-    return at;
-}
-
-/* Puts a frame around a payload that stands there already. */
-static void add_frame(struct lq_output *output, uint8_t *frame,
-                      enum lq_frame_type type, unsigned channel, size_t length)
-{
-    uint8_t *at = put_number(frame, type, 1);
-
-    at = put_number(at, channel, 2);
-    at = put_number(at, length, 4);
-    (void)put_number(at + length, AMQP_FRAME_END, 1);
-    output->end += length + LQ_FRAME_OVERHEAD;
-}
-
-static bool is_of_connection(amqp_method_number_t id)
-{
-    return id >> 16 == 10;
-}
-
 int lq_output_method(struct lq_output *output, const struct lq_link *link,
                      amqp_method_number_t id, void *method)
 {
@@ -154,14 +115,15 @@ int lq_output_method(struct lq_output *output, const struct lq_link *link,
     if (!frame) {
         return AMQP_STATUS_NO_MEMORY;
     }
-    room.bytes = put_number(frame + LQ_FRAME_OVERHEAD - 1, id, METHOD_SIZE);
+    room.bytes = lq_put_u32(frame + LQ_FRAME_OVERHEAD - 1, id);
     length = amqp_encode_method(id, method, room);
     if (length < 0) {
         return length;
     }
-    add_frame(output, frame, LQ_FRAME_METHOD,
-              is_of_connection(id) ? 0 : LQ_CARRIER_CHANNEL,
-              (size_t)length + METHOD_SIZE);
+    (void)lq_frame_put(frame, LQ_FRAME_METHOD,
+                       id >> 16 == CLASS_CONNECTION ? 0 : LQ_CARRIER_CHANNEL,
+                       (size_t)length + METHOD_SIZE);
+    output->end += (size_t)length + METHOD_SIZE + LQ_FRAME_OVERHEAD;
     return AMQP_STATUS_OK;
 }
 
@@ -170,7 +132,8 @@ bool lq_output_heartbeat(struct lq_output *output)
     uint8_t *const frame = lq_output_reserve(output, LQ_FRAME_OVERHEAD);
 
     if (frame) {
-        add_frame(output, frame, LQ_FRAME_HEARTBEAT, 0, 0);
+        (void)lq_frame_put(frame, LQ_FRAME_HEARTBEAT, 0, 0);
+        output->end += LQ_FRAME_OVERHEAD;
     }
     return frame;
 }
@@ -179,7 +142,7 @@ int lq_output_write(struct lq_output *output, struct lq_link *link,
                     short *events)
 {
     *events = 0;
-    while (!lq_output_is_empty(output)) {
+    while (output->start < output->end) {
         const struct lq_bytes bytes = {output->bytes + output->start,
                                        output->end - output->start};
         size_t count = 0;

@@ -10,11 +10,6 @@
 /* After this wait for a quorum queue's leader, the broker counts 0. */
 #define COUNT_TIMEOUT_MILLIS 250
 
-static amqp_bytes_t bytes_of(const char *text)
-{
-    return amqp_cstring_bytes(text);
-}
-
 /*
  * The argument that keeps a declaration from creating anything. Only streams
  * compare it, so they cannot be compared this way.
@@ -26,20 +21,32 @@ static const struct lq_argument queue_barrier = {LQ_QUEUE_BARRIER, LQ_INT64,
 static const struct lq_argument exchange_barrier = {LQ_EXCHANGE_BARRIER,
                                                     LQ_INT64, NULL, 0};
 
+/* Like the other functions that send, it returns an AMQP_STATUS. */
 static int send_queue(struct lq_link *link, amqp_channel_t channel,
-                      const struct lq_queue *queue, bool creates, bool quiet)
+                      const struct lq_queue *queue, enum lq_request_kind kind,
+                      bool quiet)
 {
-    amqp_queue_declare_t method = {
-        .queue = bytes_of(queue->name),
-        .durable = queue->durable,
-        .auto_delete = queue->auto_delete,
-        .nowait = quiet,
-    };
+    amqp_queue_declare_t method = {.queue = amqp_cstring_bytes(queue->name),
+                                   .passive = kind == LQ_CHECK_QUEUE};
 
-    if (!lq_amqp_arguments(link, queue->arguments, queue->argument_count,
-                           creates ? NULL : &queue_barrier,
-                           &method.arguments)) {
-        return AMQP_STATUS_NO_MEMORY;
+    if (kind == LQ_DELETE_QUEUE || kind == LQ_DELETE_IDLE_QUEUE) {
+        amqp_queue_delete_t deletion = {
+            .queue = method.queue,
+            .if_unused = kind == LQ_DELETE_IDLE_QUEUE,
+            .if_empty = kind == LQ_DELETE_IDLE_QUEUE};
+
+        return amqp_send_method(link->state, channel, AMQP_QUEUE_DELETE_METHOD,
+                                &deletion);
+    }
+    if (!method.passive) {
+        method.durable = queue->durable;
+        method.auto_delete = queue->auto_delete;
+        method.nowait = quiet;
+        if (!lq_amqp_arguments(link, queue->arguments, queue->argument_count,
+                               kind == LQ_COMPARE_QUEUE ? &queue_barrier : NULL,
+                               &method.arguments)) {
+            return AMQP_STATUS_NO_MEMORY;
+        }
     }
     return amqp_send_method(link->state, channel, AMQP_QUEUE_DECLARE_METHOD,
                             &method);
@@ -50,14 +57,20 @@ static int send_exchange(struct lq_link *link, amqp_channel_t channel,
                          enum lq_request_kind kind)
 {
     amqp_exchange_declare_t method = {
-        .exchange = bytes_of(exchange->name),
-        .type = bytes_of(lq_exchange_type(exchange)),
+        .exchange = amqp_cstring_bytes(exchange->name),
+        .type = amqp_cstring_bytes(lq_exchange_type(exchange)),
         .passive = kind == LQ_CHECK_EXCHANGE,
         .durable = !exchange->transient,
         .auto_delete = exchange->auto_delete || exchange->for_replay,
         .internal = exchange->internal,
     };
 
+    if (kind == LQ_DELETE_EXCHANGE) {
+        amqp_exchange_delete_t deletion = {.exchange = method.exchange};
+
+        return amqp_send_method(link->state, channel,
+                                AMQP_EXCHANGE_DELETE_METHOD, &deletion);
+    }
     if (!lq_amqp_arguments(link, exchange->arguments, exchange->argument_count,
                            kind == LQ_COMPARE_EXCHANGE ? &exchange_barrier
                                                        : NULL,
@@ -68,105 +81,49 @@ static int send_exchange(struct lq_link *link, amqp_channel_t channel,
                             &method);
 }
 
-static int send_check(struct lq_link *link, amqp_channel_t channel,
-                      const struct lq_queue *queue)
+static int send_binding(struct lq_link *link, amqp_channel_t channel,
+                        const struct lq_binding *binding,
+                        enum lq_request_kind kind, bool quiet)
 {
-    amqp_queue_declare_t method = {
-        .queue = bytes_of(queue->name),
-        .passive = true,
-    };
-
-    return amqp_send_method(link->state, channel, AMQP_QUEUE_DECLARE_METHOD,
-                            &method);
-}
-
-static int send_bind(struct lq_link *link, amqp_channel_t channel,
-                     const struct lq_binding *binding, bool quiet)
-{
-    amqp_queue_bind_t method = {
-        .queue = bytes_of(binding->destination),
-        .exchange = bytes_of(binding->source),
-        .routing_key = bytes_of(binding->routing_key),
-        .nowait = quiet,
-    };
+    amqp_queue_unbind_t ends = lq_unbind_method(binding);
 
     if (!lq_amqp_arguments(link, binding->arguments, binding->argument_count,
-                           NULL, &method.arguments)) {
+                           NULL, &ends.arguments)) {
         return AMQP_STATUS_NO_MEMORY;
     }
-    return amqp_send_method(link->state, channel, AMQP_QUEUE_BIND_METHOD,
-                            &method);
-}
+    if (kind == LQ_UNBIND_QUEUE && binding->to_exchange) {
+        amqp_exchange_unbind_t method = {.destination = ends.queue,
+                                         .source = ends.exchange,
+                                         .routing_key = ends.routing_key,
+                                         .arguments = ends.arguments};
 
-static int send_exchange_bind(struct lq_link *link, amqp_channel_t channel,
-                              const struct lq_binding *binding, bool quiet)
-{
-    amqp_exchange_bind_t method = {
-        .destination = bytes_of(binding->destination),
-        .source = bytes_of(binding->source),
-        .routing_key = bytes_of(binding->routing_key),
-        .nowait = quiet,
-    };
-
-    if (!lq_amqp_arguments(link, binding->arguments, binding->argument_count,
-                           NULL, &method.arguments)) {
-        return AMQP_STATUS_NO_MEMORY;
+        return amqp_send_method(link->state, channel,
+                                AMQP_EXCHANGE_UNBIND_METHOD, &method);
     }
-    return amqp_send_method(link->state, channel, AMQP_EXCHANGE_BIND_METHOD,
-                            &method);
-}
+    if (binding->to_exchange) {
+        amqp_exchange_bind_t method = {.destination = ends.queue,
+                                       .source = ends.exchange,
+                                       .routing_key = ends.routing_key,
+                                       .nowait = quiet,
+                                       .arguments = ends.arguments};
 
-static int send_unbind(struct lq_link *link, amqp_channel_t channel,
-                       const struct lq_binding *binding)
-{
-    amqp_queue_unbind_t method = lq_unbind_method(binding);
-    amqp_exchange_unbind_t between = {.destination = method.queue,
-                                      .source = method.exchange,
-                                      .routing_key = method.routing_key};
-
-    if (!lq_amqp_arguments(link, binding->arguments, binding->argument_count,
-                           NULL, &method.arguments)) {
-        return AMQP_STATUS_NO_MEMORY;
+        return amqp_send_method(link->state, channel, AMQP_EXCHANGE_BIND_METHOD,
+                                &method);
     }
-    between.arguments = method.arguments;
-    return binding->to_exchange
-               ? amqp_send_method(link->state, channel,
-                                  AMQP_EXCHANGE_UNBIND_METHOD, &between)
-               : amqp_send_method(link->state, channel,
-                                  AMQP_QUEUE_UNBIND_METHOD, &method);
+    if (kind == LQ_BIND_QUEUE) {
+        amqp_queue_bind_t method = {.queue = ends.queue,
+                                    .exchange = ends.exchange,
+                                    .routing_key = ends.routing_key,
+                                    .nowait = quiet,
+                                    .arguments = ends.arguments};
+
+        return amqp_send_method(link->state, channel, AMQP_QUEUE_BIND_METHOD,
+                                &method);
+    }
+    return amqp_send_method(link->state, channel, AMQP_QUEUE_UNBIND_METHOD,
+                            &ends);
 }
 
-static int send_queue_deletion(struct lq_link *link, amqp_channel_t channel,
-                               const struct lq_queue *queue, bool idle)
-{
-    amqp_queue_delete_t method = {
-        .queue = bytes_of(queue->name),
-        .if_unused = idle,
-        .if_empty = idle,
-    };
-
-    return amqp_send_method(link->state, channel, AMQP_QUEUE_DELETE_METHOD,
-                            &method);
-}
-
-static int send_exchange_deletion(struct lq_link *link, amqp_channel_t channel,
-                                  const struct lq_exchange *exchange)
-{
-    amqp_exchange_delete_t method = {
-        .exchange = bytes_of(exchange->name),
-    };
-
-    return amqp_send_method(link->state, channel, AMQP_EXCHANGE_DELETE_METHOD,
-                            &method);
-}
-
-bool lq_request_can_be_quiet(const struct lq_request *request)
-{
-    return request->kind == LQ_DECLARE_QUEUE ||
-           request->kind == LQ_COMPARE_QUEUE || request->kind == LQ_BIND_QUEUE;
-}
-
-/* Sends a request. Returns an AMQP_STATUS. */
 static int send_request(struct lq_link *link, amqp_channel_t channel,
                         const struct lq_request *request, bool quiet)
 {
@@ -174,27 +131,20 @@ static int send_request(struct lq_link *link, amqp_channel_t channel,
     case LQ_DECLARE_EXCHANGE:
     case LQ_COMPARE_EXCHANGE:
     case LQ_CHECK_EXCHANGE:
+    case LQ_DELETE_EXCHANGE:
         return send_exchange(link, channel, request->of.exchange,
                              request->kind);
     case LQ_DECLARE_QUEUE:
-        return send_queue(link, channel, request->of.queue, true, quiet);
     case LQ_COMPARE_QUEUE:
-        return send_queue(link, channel, request->of.queue, false, quiet);
     case LQ_CHECK_QUEUE:
-        return send_check(link, channel, request->of.queue);
-    case LQ_BIND_QUEUE:
-        return request->of.binding->to_exchange
-                   ? send_exchange_bind(link, channel, request->of.binding,
-                                        quiet)
-                   : send_bind(link, channel, request->of.binding, quiet);
-    case LQ_UNBIND_QUEUE:
-        return send_unbind(link, channel, request->of.binding);
     case LQ_DELETE_QUEUE:
-        return send_queue_deletion(link, channel, request->of.queue, false);
     case LQ_DELETE_IDLE_QUEUE:
-        return send_queue_deletion(link, channel, request->of.queue, true);
-    case LQ_DELETE_EXCHANGE:
-        return send_exchange_deletion(link, channel, request->of.exchange);
+        return send_queue(link, channel, request->of.queue, request->kind,
+                          quiet);
+    case LQ_BIND_QUEUE:
+    case LQ_UNBIND_QUEUE:
+        return send_binding(link, channel, request->of.binding, request->kind,
+                            quiet);
     }
     return AMQP_STATUS_INVALID_PARAMETER;
 }
@@ -281,15 +231,6 @@ static size_t *slot(const struct lq_channel *channel, size_t position)
     return &channel->ring[position % channel->capacity];
 }
 
-static int open_channel(struct lq_link *link, struct lq_channel *channel)
-{
-    amqp_channel_open_t method = {.out_of_band = amqp_empty_bytes};
-
-    channel->state = LQ_CHANNEL_OPENING;
-    return amqp_send_method(link->state, channel->number,
-                            AMQP_CHANNEL_OPEN_METHOD, &method);
-}
-
 enum lq_status lq_channel_send(struct lq_flight *flight,
                                struct lq_channel *channel)
 {
@@ -298,7 +239,11 @@ enum lq_status lq_channel_send(struct lq_flight *flight,
     size_t index = 0;
 
     if (channel->state == LQ_CHANNEL_CLOSED) {
-        result = open_channel(link, channel);
+        amqp_channel_open_t method = {0};
+
+        channel->state = LQ_CHANNEL_OPENING;
+        result = amqp_send_method(link->state, channel->number,
+                                  AMQP_CHANNEL_OPEN_METHOD, &method);
     }
     if (channel->sent == channel->tail) {
         *slot(channel, channel->tail++) = flight->next;
@@ -312,30 +257,22 @@ enum lq_status lq_channel_send(struct lq_flight *flight,
             send_request(link, channel->number, &flight->batch->requests[index],
                          flight->quiet && channel->doubt == 0);
     }
-    if (result == AMQP_STATUS_NO_MEMORY) {
-        return LQ_NOMEM;
-    }
-    return result == AMQP_STATUS_OK
-               ? LQ_OK
-               : lq_amqp_fail(link, LQ_LOST, "%s", lq_amqp_words(result));
+    return lq_amqp_status(link, result);
 }
 
 enum lq_status lq_channel_ask(const struct lq_flight *flight,
                               struct lq_channel *channel)
 {
     amqp_basic_qos_t method = {0}; /* any method that changes nothing */
-    int result = AMQP_STATUS_OK;
 
     if (!flight->quiet || channel->doubt > 0 ||
         channel->asked > channel->head || channel->sent == channel->head) {
         return LQ_OK;
     }
     channel->asked = channel->sent;
-    result = amqp_send_method(flight->link->state, channel->number,
-                              AMQP_BASIC_QOS_METHOD, &method);
-    return result == AMQP_STATUS_OK ? LQ_OK
-                                    : lq_amqp_fail(flight->link, LQ_LOST, "%s",
-                                                   lq_amqp_words(result));
+    return lq_amqp_status(flight->link,
+                          amqp_send_method(flight->link->state, channel->number,
+                                           AMQP_BASIC_QOS_METHOD, &method));
 }
 
 /* Ends the doubt of a channel, if there is any. */
@@ -372,23 +309,6 @@ static void widen(struct lq_channel *channel)
     }
 }
 
-/* Denies the oldest request in flight. */
-static void deny(struct lq_flight *flight, struct lq_channel *channel,
-                 const amqp_channel_close_t *close)
-{
-    struct lq_diags *const diags = flight->link->diags;
-    struct lq_answer *const no = answer(flight, channel, LQ_DENIED);
-
-    no->code = close->reply_code;
-    no->text = lq_amqp_text(diags->arena, close->reply_text);
-    no->shown =
-        lq_diags_shown(diags, close->reply_text.bytes, close->reply_text.len);
-    settle(flight, channel);
-    if (flight->batch->writes) {
-        flight->sending = false;
-    }
-}
-
 /*
  * The peer closes the channel to deny the oldest request in flight or, if they
  * ask for no answers, any of them: these are then sent again.
@@ -399,14 +319,19 @@ static enum lq_status denied(struct lq_flight *flight,
 {
     struct lq_link *const link = flight->link;
     amqp_channel_close_ok_t method = {0};
-    int result = AMQP_STATUS_OK;
 
     if (flight->quiet && channel->doubt == 0 &&
         channel->sent - channel->head > 1) {
         channel->doubt = channel->sent;
         ++flight->doubts;
     } else {
-        deny(flight, channel, close);
+        struct lq_answer *const no = answer(flight, channel, LQ_DENIED);
+        const uint64_t sent_at = no->sent_at;
+
+        *no = lq_amqp_denial(link, close->reply_code, close->reply_text);
+        no->sent_at = sent_at;
+        settle(flight, channel);
+        flight->sending &= !flight->batch->writes;
     }
     /* the broker dropped what was sent behind the denied request */
     flight->in_flight -= channel->sent - channel->head;
@@ -415,52 +340,24 @@ static enum lq_status denied(struct lq_flight *flight,
     channel->window = 1;
     channel->state = LQ_CHANNEL_CLOSED;
     channel->shut = lq_now_millis();
-    result = amqp_send_method(link->state, channel->number,
-                              AMQP_CHANNEL_CLOSE_OK_METHOD, &method);
-    return result == AMQP_STATUS_OK
-               ? LQ_OK
-               : lq_amqp_fail(link, LQ_LOST, "%s", lq_amqp_words(result));
-}
-
-/* The peer is done with what it was asked for last. */
-static void done(struct lq_flight *flight, struct lq_channel *channel)
-{
-    while (channel->head < channel->asked) {
-        (void)answer(flight, channel, LQ_DONE);
-    }
-    widen(channel);
-}
-
-static bool answers_head(const struct lq_flight *flight,
-                         struct lq_channel *channel, amqp_method_number_t id)
-{
-    const struct lq_request *const requests = flight->batch->requests;
-
-    return channel->state == LQ_CHANNEL_OPEN && channel->head < channel->sent &&
-           id == reply_to(&requests[*slot(channel, channel->head)]);
-}
-
-/* Half the timeout is left as a margin for a round trip that varies. */
-static bool may_have_timed_out(const struct lq_link *link, uint64_t sent_at)
-{
-    const uint64_t took = lq_now_millis() - sent_at;
-
-    return took >= COUNT_TIMEOUT_MILLIS &&
-           took >= link->broker.round_trip_millis + COUNT_TIMEOUT_MILLIS / 2;
+    return lq_amqp_status(link, amqp_send_method(link->state, channel->number,
+                                                 AMQP_CHANNEL_CLOSE_OK_METHOD,
+                                                 &method));
 }
 
 /* Notes what the declaration of a queue tells. */
 static void count_messages(const struct lq_link *link, struct lq_answer *yes,
-                           const amqp_method_t *method)
+                           const amqp_queue_declare_ok_t *declared)
 {
-    const amqp_queue_declare_ok_t *const declared = method->decoded;
+    const uint64_t took = lq_now_millis() - yes->sent_at;
 
-    if (method->id == AMQP_QUEUE_DECLARE_OK_METHOD) {
-        yes->messages = declared->message_count;
-        yes->consumers = declared->consumer_count;
-        yes->uncounted = yes->messages == 0 && yes->consumers == 0 &&
-                         may_have_timed_out(link, yes->sent_at);
-    }
+    yes->messages = declared->message_count;
+    yes->consumers = declared->consumer_count;
+    /* half the timeout is left as a margin for a round trip that varies */
+    yes->uncounted =
+        yes->messages == 0 && yes->consumers == 0 &&
+        took >= COUNT_TIMEOUT_MILLIS &&
+        took >= link->broker.round_trip_millis + COUNT_TIMEOUT_MILLIS / 2;
 }
 
 enum lq_status lq_channel_take(struct lq_flight *flight,
@@ -478,11 +375,20 @@ enum lq_status lq_channel_take(struct lq_flight *flight,
     }
     if (method->id == AMQP_BASIC_QOS_OK_METHOD &&
         channel->head < channel->asked) {
-        done(flight, channel);
+        while (channel->head < channel->asked) {
+            (void)answer(flight, channel, LQ_DONE);
+        }
+        widen(channel);
         return LQ_OK;
     }
-    if (answers_head(flight, channel, method->id)) {
-        count_messages(flight->link, answer(flight, channel, LQ_DONE), method);
+    if (channel->state == LQ_CHANNEL_OPEN && channel->head < channel->sent &&
+        method->id ==
+            reply_to(&flight->batch->requests[*slot(channel, channel->head)])) {
+        struct lq_answer *const yes = answer(flight, channel, LQ_DONE);
+
+        if (method->id == AMQP_QUEUE_DECLARE_OK_METHOD) {
+            count_messages(flight->link, yes, method->decoded);
+        }
         widen(channel);
         return LQ_OK;
     }
@@ -504,31 +410,9 @@ size_t lq_flight_unanswered(const struct lq_flight *flight, size_t index)
     return index;
 }
 
-/* Whether the broker's text names the subject of a request: "queue 'x'". */
-static bool is_named(const struct lq_request *request, const char *text,
-                     struct lq_arena *arena)
+void lq_flight_blame(struct lq_flight *flight, struct lq_answer denial)
 {
-    return strstr(text, lq_request_subject(request, arena)) != NULL;
-}
-
-/* Denies one request; those before it on the channel stay unknown. */
-static void deny_at(struct lq_flight *flight, struct lq_channel *channel,
-                    size_t position, struct lq_answer denial)
-{
-    flight->batch->answers[*slot(channel, position)] = denial;
-    for (size_t at = channel->head; at < position; ++at) {
-        flight->batch->answers[*slot(channel, at)].kind = LQ_UNKNOWN;
-    }
-    channel->head = channel->sent;
-}
-
-void lq_flight_blame(struct lq_flight *flight,
-                     const amqp_connection_close_t *close)
-{
-    struct lq_arena *const arena = flight->link->diags->arena;
-    const char *const text = lq_amqp_text(arena, close->reply_text);
-    const char *const shown = lq_diags_shown(
-        flight->link->diags, close->reply_text.bytes, close->reply_text.len);
+    const struct lq_batch *const batch = flight->batch;
 
     for (size_t i = 0; i < flight->channel_count; ++i) {
         struct lq_channel *const channel = &flight->link->channels[i];
@@ -537,12 +421,15 @@ void lq_flight_blame(struct lq_flight *flight,
             const size_t index = *slot(channel, at);
 
             if (flight->in_flight == 1 ||
-                is_named(&flight->batch->requests[index], text, arena)) {
-                deny_at(flight, channel, at,
-                        (struct lq_answer){.kind = LQ_DENIED,
-                                           .code = close->reply_code,
-                                           .text = text,
-                                           .shown = shown});
+                strstr(denial.text,
+                       lq_request_subject(&batch->requests[index],
+                                          flight->link->diags->arena))) {
+                batch->answers[index] = denial;
+                for (; channel->head < at; ++channel->head) {
+                    batch->answers[*slot(channel, channel->head)].kind =
+                        LQ_UNKNOWN;
+                }
+                channel->head = channel->sent;
                 return;
             }
         }

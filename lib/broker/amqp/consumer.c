@@ -10,9 +10,8 @@
 struct lq_consumer {
     struct lq_carrier carrier;
     const char *queue; /* started last; NULL: none */
-    const char *tag;   /* "" when not started */
-    uint8_t raw_tag[NAME_MAX_BYTES];
-    size_t raw_tag_length; /* 0: not started */
+    amqp_bytes_t tag;  /* in `tag_bytes`; empty when not started */
+    uint8_t tag_bytes[NAME_MAX_BYTES];
     unsigned starts;
     bool cancelling; /* basic.cancel is sent, and not answered */
 };
@@ -26,7 +25,6 @@ enum lq_status lq_consumer_open(const struct lq_connection *connection,
     enum lq_status status = LQ_NOMEM;
 
     if (consumer) {
-        consumer->tag = "";
         status = lq_carrier_open(&consumer->carrier, connection, diags);
     }
     if (status == LQ_OK && !consumer->carrier.channel_open) {
@@ -57,11 +55,6 @@ const char *lq_consumer_version(const struct lq_consumer *consumer)
     return consumer->carrier.link->version;
 }
 
-const char *lq_consumer_tag(const struct lq_consumer *consumer)
-{
-    return consumer->tag;
-}
-
 /* A method has no room for more. */
 static enum lq_status check_name(const struct lq_consumer *consumer,
                                  const char *queue)
@@ -75,52 +68,36 @@ static enum lq_status check_name(const struct lq_consumer *consumer,
                               NAME_MAX_BYTES, length);
 }
 
-/* " about queue 'x'". */
-static const char *about(const struct lq_consumer *consumer, const char *queue)
-{
-    return lq_format(consumer->carrier.link->diags->arena, " about queue '%s'",
-                     queue);
-}
-
-/* Asks about a queue; without an interest in the reply itself. */
+/* As lq_carrier_ask(), about a queue. */
 static enum lq_status ask(struct lq_consumer *consumer, const char *queue,
-                          struct lq_question question, struct lq_answer *answer)
+                          amqp_method_number_t id, void *method,
+                          struct lq_answer *answer)
 {
     const enum lq_status status = check_name(consumer, queue);
-    amqp_method_t reply;
 
     *answer = (struct lq_answer){.kind = LQ_UNSENT};
-    question.about = about(consumer, queue);
     return status == LQ_OK
-               ? lq_carrier_ask(&consumer->carrier, &question, answer, &reply)
+               ? lq_carrier_ask(&consumer->carrier, id, method,
+                                lq_format(consumer->carrier.link->diags->arena,
+                                          " about queue '%s'", queue),
+                                answer)
                : status;
-}
-
-static amqp_table_entry_t text(const char *key, const char *value)
-{
-    return (amqp_table_entry_t){
-        .key = amqp_cstring_bytes(key),
-        .value = {.kind = AMQP_FIELD_KIND_UTF8,
-                  .value.bytes = amqp_cstring_bytes(value)}};
 }
 
 enum lq_status lq_consumer_lock(struct lq_consumer *consumer, const char *name,
                                 const char *holder, struct lq_answer *answer)
 {
     /* whatever type the virtual host prefers, only a classic queue can do it */
-    amqp_table_entry_t entries[] = {text("x-lilyq-holder", holder),
-                                    text("x-queue-type", "classic")};
+    amqp_table_entry_t entries[] = {
+        lq_amqp_text_entry("x-lilyq-holder", holder),
+        lq_amqp_text_entry("x-queue-type", "classic")};
     amqp_queue_declare_t method = {
         .queue = amqp_cstring_bytes(name),
         .exclusive = true,
         .arguments = {.num_entries = 2, .entries = entries},
     };
 
-    return ask(consumer, name,
-               (struct lq_question){.id = AMQP_QUEUE_DECLARE_METHOD,
-                                    .method = &method,
-                                    .reply = AMQP_QUEUE_DECLARE_OK_METHOD},
-               answer);
+    return ask(consumer, name, AMQP_QUEUE_DECLARE_METHOD, &method, answer);
 }
 
 enum lq_status lq_consumer_unlock(struct lq_consumer *consumer,
@@ -128,11 +105,7 @@ enum lq_status lq_consumer_unlock(struct lq_consumer *consumer,
 {
     amqp_queue_delete_t method = {.queue = amqp_cstring_bytes(name)};
 
-    return ask(consumer, name,
-               (struct lq_question){.id = AMQP_QUEUE_DELETE_METHOD,
-                                    .method = &method,
-                                    .reply = AMQP_QUEUE_DELETE_OK_METHOD},
-               answer);
+    return ask(consumer, name, AMQP_QUEUE_DELETE_METHOD, &method, answer);
 }
 
 enum lq_status lq_consumer_catch_up(struct lq_consumer *consumer,
@@ -141,68 +114,13 @@ enum lq_status lq_consumer_catch_up(struct lq_consumer *consumer,
     amqp_queue_unbind_t method = lq_unbind_method(barrier);
     struct lq_answer answer;
 
-    return ask(consumer, barrier->destination,
-               (struct lq_question){.id = AMQP_QUEUE_UNBIND_METHOD,
-                                    .method = &method,
-                                    .reply = AMQP_QUEUE_UNBIND_OK_METHOD},
-               &answer);
-}
-
-static enum lq_status limit(struct lq_consumer *consumer, const char *queue,
-                            unsigned prefetch, struct lq_answer *answer)
-{
-    amqp_basic_qos_t method = {.prefetch_count = (uint16_t)prefetch};
-
-    return ask(consumer, queue,
-               (struct lq_question){.id = AMQP_BASIC_QOS_METHOD,
-                                    .method = &method,
-                                    .reply = AMQP_BASIC_QOS_OK_METHOD},
-               answer);
-}
-
-/* Keeps the tag: raw to cancel with it, and printable. */
-static enum lq_status note_tag(struct lq_consumer *consumer, amqp_bytes_t tag)
-{
-    struct lq_diags *const diags = consumer->carrier.link->diags;
-    const char *const shown = lq_diags_shown(diags, tag.bytes, tag.len);
-
-    if (tag.len == 0 || tag.len > NAME_MAX_BYTES) {
-        return lq_carrier_confused(&consumer->carrier);
-    }
-    memcpy(consumer->raw_tag, tag.bytes, tag.len);
-    consumer->raw_tag_length = tag.len;
-    consumer->tag = shown;
-    consumer->carrier.link->content_at = consumer->carrier.link->heard;
-    return LQ_OK;
-}
-
-static enum lq_status consume(struct lq_consumer *consumer, const char *queue,
-                              bool alone, struct lq_answer *answer)
-{
-    /* a closed channel puts back what its consumers hold in their order */
-    const char *const tag = lq_format(consumer->carrier.link->diags->arena,
-                                      "lilyq-%06u", ++consumer->starts);
-    amqp_basic_consume_t method = {.queue = amqp_cstring_bytes(queue),
-                                   .consumer_tag = amqp_cstring_bytes(tag),
-                                   .exclusive = alone};
-    const struct lq_question question = {.id = AMQP_BASIC_CONSUME_METHOD,
-                                         .method = &method,
-                                         .reply = AMQP_BASIC_CONSUME_OK_METHOD,
-                                         .about = about(consumer, queue)};
-    amqp_method_t reply = {0};
-    const enum lq_status status =
-        lq_carrier_ask(&consumer->carrier, &question, answer, &reply);
-    const amqp_basic_consume_ok_t *const consumed = reply.decoded;
-
-    return status == LQ_OK && answer->kind == LQ_DONE && consumed
-               ? note_tag(consumer, consumed->consumer_tag)
-               : status;
+    return ask(consumer, barrier->destination, AMQP_QUEUE_UNBIND_METHOD,
+               &method, &answer);
 }
 
 static void forget(struct lq_consumer *consumer)
 {
-    consumer->tag = "";
-    consumer->raw_tag_length = 0;
+    consumer->tag.len = 0;
     consumer->cancelling = false;
     consumer->carrier.cancelled = false;
     consumer->carrier.surplus = 0;
@@ -212,22 +130,47 @@ static enum lq_status start(struct lq_consumer *consumer, const char *queue,
                             unsigned prefetch, bool alone,
                             struct lq_answer *answer)
 {
+    struct lq_link *const link = consumer->carrier.link;
+    struct lq_arena *const arena = link->diags->arena;
+    amqp_basic_consume_t method = {.queue = amqp_cstring_bytes(queue),
+                                   .exclusive = alone};
+    const amqp_basic_consume_ok_t *consumed = NULL;
     enum lq_status status = LQ_OK;
 
     if (prefetch < 1 || prefetch > LQ_PREFETCH_MAX) {
-        return lq_amqp_fail(consumer->carrier.link, LQ_INVALID,
+        return lq_amqp_fail(link, LQ_INVALID,
                             "a prefetch is 1 to %d messages, not %u",
                             LQ_PREFETCH_MAX, prefetch);
     }
     forget(consumer);
-    consumer->queue = lq_strdup(consumer->carrier.link->diags->arena, queue);
-    if (consumer->carrier.link->diags->arena->failed) {
+    consumer->queue = lq_strdup(arena, queue);
+    if (arena->failed) {
         return LQ_NOMEM;
     }
-    status = limit(consumer, queue, prefetch, answer);
-    return status == LQ_OK && answer->kind == LQ_DONE
-               ? consume(consumer, queue, alone, answer)
-               : status;
+    status =
+        ask(consumer, queue, AMQP_BASIC_QOS_METHOD,
+            &(amqp_basic_qos_t){.prefetch_count = (uint16_t)prefetch}, answer);
+    if (status == LQ_OK && answer->kind == LQ_DONE) {
+        /* a closed channel puts back what its consumers hold in their order */
+        method.consumer_tag = amqp_cstring_bytes(
+            lq_format(arena, "lilyq-%06u", ++consumer->starts));
+        status =
+            ask(consumer, queue, AMQP_BASIC_CONSUME_METHOD, &method, answer);
+    }
+    if (status != LQ_OK || answer->kind != LQ_DONE) {
+        return status;
+    }
+    consumed = consumer->carrier.reply;
+    if (consumed->consumer_tag.len == 0) {
+        return lq_carrier_confused(&consumer->carrier);
+    }
+    /* a short string has NAME_MAX_BYTES at most */
+    consumer->tag = (amqp_bytes_t){.len = consumed->consumer_tag.len,
+                                   .bytes = memcpy(consumer->tag_bytes,
+                                                   consumed->consumer_tag.bytes,
+                                                   consumed->consumer_tag.len)};
+    link->content_at = link->heard;
+    return LQ_OK;
 }
 
 enum lq_status lq_consumer_start(struct lq_consumer *consumer,
@@ -242,18 +185,6 @@ enum lq_status lq_consumer_start_alone(struct lq_consumer *consumer,
                                        struct lq_answer *answer)
 {
     return start(consumer, queue, prefetch, true, answer);
-}
-
-static void hand_out(struct lq_delivery *out, const struct lq_carried *in)
-{
-    const amqp_basic_deliver_t *const deliver = in->method.decoded;
-
-    *out =
-        (struct lq_delivery){.kind = LQ_DELIVERY,
-                             .tag = deliver->delivery_tag,
-                             .consumer = lq_amqp_bytes(deliver->consumer_tag),
-                             .redelivered = deliver->redelivered,
-                             .message = in->message};
 }
 
 static void tell_closed(const struct lq_consumer *consumer,
@@ -271,22 +202,28 @@ static void tell_closed(const struct lq_consumer *consumer,
 static enum lq_status take(struct lq_consumer *consumer,
                            const struct lq_carried *in, struct lq_delivery *out)
 {
+    const amqp_basic_deliver_t *const deliver = in->method.decoded;
+
     switch (in->kind) {
     case LQ_CARRIED_DELIVERY:
-        hand_out(out, in);
-        return LQ_OK;
+        *out = (struct lq_delivery){.kind = LQ_DELIVERY,
+                                    .tag = deliver->delivery_tag,
+                                    .consumer =
+                                        lq_amqp_bytes(deliver->consumer_tag),
+                                    .redelivered = deliver->redelivered,
+                                    .message = in->message};
+        break;
     case LQ_CARRIED_CLOSED:
         tell_closed(consumer, out);
-        return LQ_OK;
+        break;
     case LQ_CARRIED_METHOD:
         if (in->method.id == AMQP_BASIC_CANCEL_OK_METHOD &&
             consumer->cancelling) {
             forget(consumer);
-            return LQ_OK;
+        } else if (in->method.id != AMQP_BASIC_CANCEL_METHOD) {
+            return lq_carrier_confused(&consumer->carrier);
         }
-        return in->method.id == AMQP_BASIC_CANCEL_METHOD
-                   ? LQ_OK
-                   : lq_carrier_confused(&consumer->carrier);
+        break;
     case LQ_CARRIED_RETURN:
         return lq_carrier_confused(&consumer->carrier);
     case LQ_CARRIED_NOTHING:
@@ -344,7 +281,7 @@ bool lq_consumer_fits(const struct lq_consumer *consumer,
 
 bool lq_consumer_is_active(const struct lq_consumer *consumer)
 {
-    return consumer->raw_tag_length > 0 && consumer->carrier.channel_open &&
+    return consumer->tag.len > 0 && consumer->carrier.channel_open &&
            !consumer->carrier.cancelled;
 }
 
@@ -353,21 +290,15 @@ enum lq_status lq_consumer_stop(struct lq_consumer *consumer,
                                 struct lq_answer *answer)
 {
     struct lq_carrier *const carrier = &consumer->carrier;
-    amqp_basic_cancel_t method = {
-        .consumer_tag = {.len = consumer->raw_tag_length,
-                         .bytes = consumer->raw_tag}};
+    amqp_basic_cancel_t method = {.consumer_tag = consumer->tag};
     enum lq_status status = carrier->link->open ? LQ_OK : LQ_LOST;
 
     *answer = (struct lq_answer){.kind = LQ_DONE};
     if (!carrier->channel_open) {
         *answer = carrier->closed;
     } else if (status == LQ_OK && lq_consumer_is_active(consumer)) {
-        status = ask(consumer, consumer->queue,
-                     (struct lq_question){
-                         .id = AMQP_BASIC_CANCEL_METHOD,
-                         .method = consumer->cancelling ? NULL : &method,
-                         .reply = AMQP_BASIC_CANCEL_OK_METHOD},
-                     answer);
+        status = ask(consumer, consumer->queue, AMQP_BASIC_CANCEL_METHOD,
+                     consumer->cancelling ? NULL : &method, answer);
     }
     *surplus = (struct lq_surplus){
         .count = carrier->surplus,
@@ -397,9 +328,7 @@ static enum lq_status tell(struct lq_consumer *consumer,
 
 enum lq_status lq_consumer_cancel(struct lq_consumer *consumer)
 {
-    amqp_basic_cancel_t method = {
-        .consumer_tag = {.len = consumer->raw_tag_length,
-                         .bytes = consumer->raw_tag}};
+    amqp_basic_cancel_t method = {.consumer_tag = consumer->tag};
 
     if (consumer->cancelling || !lq_consumer_is_active(consumer)) {
         return LQ_OK;
@@ -445,16 +374,13 @@ enum lq_status lq_consumer_let_go(struct lq_consumer *consumer,
 {
     struct lq_carrier *const carrier = &consumer->carrier;
     amqp_channel_close_t method = {.reply_code = AMQP_REPLY_SUCCESS};
-    const struct lq_question question = {.id = AMQP_CHANNEL_CLOSE_METHOD,
-                                         .method = &method,
-                                         .reply = AMQP_CHANNEL_CLOSE_OK_METHOD,
-                                         .about = " about a channel"};
-    amqp_method_t reply;
+
     enum lq_status status = carrier->link->open ? LQ_OK : LQ_LOST;
 
     *answer = (struct lq_answer){.kind = LQ_DONE};
     if (status == LQ_OK && carrier->channel_open) {
-        status = lq_carrier_ask(carrier, &question, answer, &reply);
+        status = lq_carrier_ask(carrier, AMQP_CHANNEL_CLOSE_METHOD, &method,
+                                " about a channel", answer);
         carrier->channel_open = false;
         carrier->closed = *answer;
     }
@@ -467,11 +393,7 @@ enum lq_status lq_consumer_sync(struct lq_consumer *consumer,
 {
     struct lq_carrier *const carrier = &consumer->carrier;
     amqp_queue_declare_t method = {.passive = true};
-    struct lq_question question = {.id = AMQP_QUEUE_DECLARE_METHOD,
-                                   .method = &method,
-                                   .reply = AMQP_QUEUE_DECLARE_OK_METHOD};
-    const amqp_queue_declare_ok_t *declared = NULL;
-    amqp_method_t reply = {0};
+
     enum lq_status status = carrier->link->open ? LQ_OK : LQ_LOST;
 
     *answer = (struct lq_answer){.kind = LQ_DONE};
@@ -483,10 +405,11 @@ enum lq_status lq_consumer_sync(struct lq_consumer *consumer,
         return LQ_OK;
     }
     method.queue = amqp_cstring_bytes(consumer->queue);
-    question.about = about(consumer, consumer->queue);
-    status = lq_carrier_ask(carrier, &question, answer, &reply);
-    declared = reply.decoded;
-    if (status == LQ_OK && answer->kind == LQ_DONE && declared) {
+    status = ask(consumer, consumer->queue, AMQP_QUEUE_DECLARE_METHOD, &method,
+                 answer);
+    if (status == LQ_OK && answer->kind == LQ_DONE) {
+        const amqp_queue_declare_ok_t *const declared = carrier->reply;
+
         answer->messages = declared->message_count;
         answer->consumers = declared->consumer_count;
     }

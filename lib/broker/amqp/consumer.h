@@ -101,9 +101,6 @@ enum lq_status lq_consumer_start_alone(struct lq_consumer *consumer,
 enum lq_status lq_consumer_join(struct lq_consumer *consumer, const char *queue,
                                 const char *tag) LQ_CHECK;
 
-/* The consumer's tag, printable; "" when not started. */
-const char *lq_consumer_tag(const struct lq_consumer *consumer);
-
 enum lq_delivery_kind {
     LQ_NO_DELIVERY, /* none by that moment, or a stop ended the wait */
     LQ_DELIVERY,

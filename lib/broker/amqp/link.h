@@ -76,6 +76,7 @@ struct lq_link {
     const char *version;
     const char *cluster_name; /* not printable */
     bool only_greets;         /* it does not log in */
+    bool greeted;             /* connection.start has come */
     bool is_rabbitmq;
     const char *unspeakable; /* what the peer may be unable to name, or NULL */
     bool carries;            /* messages; once open, not for lq_amqp_run() */
@@ -88,9 +89,9 @@ struct lq_link {
     uint64_t connect_millis; /* limit on connecting and logging in, as errors
                                 quote it */
     uint64_t connect_deadline; /* the moment at which that limit ends */
-    unsigned timeout_millis;   /* where `deadline` comes from */
-    bool needs_passphrase;     /* a key file turned out to */
-    int verify_error;          /* X509_V_ERR_* of the TLS handshake */
+
+    bool needs_passphrase; /* a key file turned out to */
+    int verify_error;      /* X509_V_ERR_* of the TLS handshake */
     struct lq_channel channels[LQ_CHANNELS];
     size_t channel_count;        /* usable ones */
     bool short_of_channels;      /* the peer closed it: too many channels */
@@ -103,10 +104,7 @@ struct lq_link {
 
 /* connect.c */
 
-/*
- * As lq_amqp_open(), but for a link that carries messages. lq_amqp_close() must
- * not say goodbye on it: set `open` to false before.
- */
+/* As lq_amqp_open(), but for a link that carries messages. */
 enum lq_status lq_amqp_open_carrier(const struct lq_connection *connection,
                                     struct lq_diags *diags,
                                     struct lq_link **out) LQ_CHECK;
@@ -122,14 +120,21 @@ enum lq_status lq_amqp_reopen(struct lq_link *link) LQ_CHECK;
 /* The method borrows the binding's strings. */
 amqp_queue_unbind_t lq_unbind_method(const struct lq_binding *binding);
 
+/* carrier_io.c */
+
+/*
+ * Makes room for `size` bytes in all, and more to come, in memory that the
+ * caller frees with free(). False when out of memory.
+ */
+bool lq_grow(uint8_t **bytes, size_t *room, size_t size) LQ_CHECK;
+
 /* login.c */
 
 /*
  * Logs in, from the protocol header to connection.open-ok; the caller cleans
  * up. As lq_amqp_open().
  */
-enum lq_status lq_amqp_log_in(struct lq_link *link,
-                              const struct lq_connection *connection) LQ_CHECK;
+enum lq_status lq_amqp_log_in(struct lq_link *link) LQ_CHECK;
 
 /* server.c */
 
@@ -140,13 +145,10 @@ void lq_amqp_recognise(struct lq_link *link, const char *platform);
 
 /* Makes a TLS socket with its certificates and checks set up. */
 enum lq_status lq_amqp_tls_socket(struct lq_link *link,
-                                  const struct lq_connection *connection,
                                   amqp_socket_t **out) LQ_CHECK;
 
 /* Reports why a TLS handshake failed. */
-enum lq_status
-lq_amqp_tls_failed(struct lq_link *link,
-                   const struct lq_connection *connection) LQ_CHECK;
+enum lq_status lq_amqp_tls_failed(struct lq_link *link) LQ_CHECK;
 
 /*
  * Reads what there is; without any, AMQP_STATUS_TIMEOUT, and `events` are what
@@ -212,6 +214,15 @@ int lq_amqp_take(struct lq_link *link, struct lq_incoming *out,
 int lq_amqp_write(struct lq_link *link, struct lq_bytes bytes, size_t *count,
                   short *events) LQ_CHECK;
 
+/* Waits up to `millis` for some of poll's `events`. Returns an AMQP_STATUS. */
+int lq_amqp_await(const struct lq_link *link, short events, uint64_t millis);
+
+/* Whether a method can be written without waiting for the peer to read. */
+bool lq_amqp_is_writable(const struct lq_link *link);
+
+/* Whether the connection's `stop` asks to end the run. */
+bool lq_amqp_is_stopped(const struct lq_link *link);
+
 /* Reports "NAME: ..." and returns `status`. */
 enum lq_status lq_amqp_fail(struct lq_link *link, enum lq_status status,
                             const char *format, ...)
@@ -231,8 +242,16 @@ enum lq_status lq_amqp_unanswered(struct lq_link *link,
 /* What a negative status of rabbitmq-c means, to follow NAME. */
 const char *lq_amqp_words(int status);
 
-/* The bytes as text. */
-const char *lq_amqp_text(struct lq_arena *arena, amqp_bytes_t bytes);
+/* LQ_OK or LQ_NOMEM for such a status of rabbitmq-c; else reports it, LQ_LOST.
+ */
+enum lq_status lq_amqp_status(struct lq_link *link, int status) LQ_CHECK;
+
+/* The broker's code and reason as an answer, whose texts the arena owns. */
+struct lq_answer lq_amqp_denial(const struct lq_link *link, int code,
+                                amqp_bytes_t reason);
+
+/* An entry of a table; it borrows both texts. */
+amqp_table_entry_t lq_amqp_text_entry(const char *key, const char *value);
 
 /*
  * Reports that the peer closed the connection, and why; notes whether it would
@@ -279,9 +298,6 @@ bool lq_channel_can_send(const struct lq_flight *flight,
 enum lq_status lq_channel_send(struct lq_flight *flight,
                                struct lq_channel *channel) LQ_CHECK;
 
-/* Whether a request can do without an answer of its own. */
-bool lq_request_can_be_quiet(const struct lq_request *request);
-
 /*
  * Asks the channel, if need be, to say when it is done with requests that ask
  * for no answer of their own.
@@ -316,7 +332,6 @@ size_t lq_flight_unanswered(const struct lq_flight *flight, size_t index);
  * its channel still had to answer before it is unknown. Does nothing if there
  * is no such request.
  */
-void lq_flight_blame(struct lq_flight *flight,
-                     const amqp_connection_close_t *close);
+void lq_flight_blame(struct lq_flight *flight, struct lq_answer denial);
 
 #endif

@@ -38,32 +38,13 @@ struct lq_publisher {
     size_t unsent; /* bytes, when that was last updated */
 };
 
-static enum lq_status select_confirms(struct lq_publisher *publisher)
-{
-    struct lq_carrier *const carrier = &publisher->carrier;
-    amqp_confirm_select_t method = {0};
-    const struct lq_question question = {.id = AMQP_CONFIRM_SELECT_METHOD,
-                                         .method = &method,
-                                         .reply = AMQP_CONFIRM_SELECT_OK_METHOD,
-                                         .about = " about confirms"};
-    struct lq_answer answer = {0};
-    amqp_method_t reply;
-    const enum lq_status status =
-        lq_carrier_ask(carrier, &question, &answer, &reply);
-
-    return status == LQ_OK && answer.kind != LQ_DONE
-               ? lq_amqp_fail(carrier->link, LQ_REFUSED,
-                              "the broker confirms nothing: %s (%d)",
-                              answer.shown, answer.code)
-               : status;
-}
-
 enum lq_status lq_publisher_open(const struct lq_connection *connection,
                                  struct lq_diags *diags,
                                  struct lq_publisher **out)
 {
     struct lq_publisher *const publisher =
         lq_alloc(diags->arena, sizeof(*publisher));
+    struct lq_answer answer;
     enum lq_status status = LQ_NOMEM;
 
     if (publisher) {
@@ -73,7 +54,14 @@ enum lq_status lq_publisher_open(const struct lq_connection *connection,
         status = lq_carrier_open(&publisher->carrier, connection, diags);
     }
     if (status == LQ_OK) {
-        status = select_confirms(publisher);
+        status = lq_carrier_ask(&publisher->carrier, AMQP_CONFIRM_SELECT_METHOD,
+                                &(amqp_confirm_select_t){0}, " about confirms",
+                                &answer);
+    }
+    if (status == LQ_OK && answer.kind != LQ_DONE) {
+        status = lq_amqp_fail(publisher->carrier.link, LQ_REFUSED,
+                              "the broker confirms nothing: %s (%d)",
+                              answer.shown, answer.code);
     }
     if (status == LQ_OK) {
         *out = publisher;
@@ -90,16 +78,6 @@ void lq_publisher_close(struct lq_publisher *publisher)
         free(publisher->slots);
         publisher->slots = NULL;
     }
-}
-
-const char *lq_publisher_product(const struct lq_publisher *publisher)
-{
-    return publisher->carrier.link->product;
-}
-
-const char *lq_publisher_version(const struct lq_publisher *publisher)
-{
-    return publisher->carrier.link->version;
 }
 
 static struct slot *slot(const struct lq_publisher *publisher, uint64_t number)
@@ -169,18 +147,6 @@ static bool grow_slots(struct lq_publisher *publisher)
     return true;
 }
 
-static enum lq_status refuse(const struct lq_publisher *publisher,
-                             const struct lq_message *message)
-{
-    return lq_amqp_fail(publisher->carrier.link, LQ_INVALID,
-                        "a message cannot be published: its properties have "
-                        "%zu bytes, its body %zu, and its exchange and key "
-                        "%zu and %zu; a frame takes %zu bytes",
-                        message->properties.length, message->body.length,
-                        message->exchange.length, message->routing_key.length,
-                        publisher->carrier.link->frame_max);
-}
-
 /* Adds the message to what is to be written. */
 static enum lq_status take_message(struct lq_publisher *publisher,
                                    const struct lq_message *message)
@@ -190,7 +156,13 @@ static enum lq_status take_message(struct lq_publisher *publisher,
     uint8_t *at = NULL;
 
     if (!lq_publish_fits(message, most)) {
-        return refuse(publisher, message);
+        return lq_amqp_fail(
+            publisher->carrier.link, LQ_INVALID,
+            "a message cannot be published: its properties have "
+            "%zu bytes, its body %zu, and its exchange and key "
+            "%zu and %zu; a frame takes %zu bytes",
+            message->properties.length, message->body.length,
+            message->exchange.length, message->routing_key.length, most);
     }
     at = lq_output_reserve(output, lq_publish_size(message, most));
     if (!at || !grow_slots(publisher)) {
@@ -203,14 +175,6 @@ static enum lq_status take_message(struct lq_publisher *publisher,
     ++publisher->next;
     ++publisher->in_flight;
     return LQ_OK;
-}
-
-static bool has_room(const struct lq_publisher *publisher)
-{
-    const struct lq_output *const output = &publisher->carrier.output;
-
-    return !publisher->carrier.link->blocked &&
-           output->end - output->start < OUTPUT_MOST;
 }
 
 enum lq_status lq_publisher_send(struct lq_publisher *publisher,
@@ -227,7 +191,8 @@ enum lq_status lq_publisher_send(struct lq_publisher *publisher,
     if (!carrier->channel_open) {
         return LQ_REFUSED;
     }
-    while (status == LQ_OK && *taken < count && has_room(publisher)) {
+    while (status == LQ_OK && *taken < count && !carrier->link->blocked &&
+           carrier->output.end - carrier->output.start < OUTPUT_MOST) {
         status = take_message(publisher, &messages[*taken]);
         *taken += status == LQ_OK;
     }
@@ -253,18 +218,13 @@ enum lq_status lq_publisher_catch_up(struct lq_publisher *publisher,
                : LQ_OK;
 }
 
-static bool is_same(struct lq_print a, struct lq_print b, bool properties)
-{
-    return a.content == b.content &&
-           (!properties || a.properties == b.properties);
-}
-
 /* Whether the message may be the one that came back. */
 static bool may_be_it(const struct slot *slot, struct lq_print print,
                       bool properties)
 {
     return slot->fate == IN_FLIGHT && !slot->returned &&
-           is_same(slot->print, print, properties);
+           slot->print.content == print.content &&
+           (!properties || slot->print.properties == print.properties);
 }
 
 /* How many may be the one that came back, and the last of them. */
@@ -308,8 +268,7 @@ static void trace_return(struct lq_publisher *publisher, struct lq_print print)
 static enum lq_status note_reason(struct lq_publisher *publisher,
                                   const amqp_basic_return_t *returned)
 {
-    struct lq_diags *const diags = publisher->carrier.link->diags;
-    const char *const text = returned->reply_text.bytes;
+    const struct lq_link *const link = publisher->carrier.link;
     const struct lq_answer *const last = publisher->reason;
     struct lq_answer *reason = NULL;
 
@@ -318,35 +277,13 @@ static enum lq_status note_reason(struct lq_publisher *publisher,
                        lq_amqp_bytes(returned->reply_text))) {
         return LQ_OK;
     }
-    reason = lq_alloc(diags->arena, sizeof(*reason));
+    reason = lq_alloc(link->diags->arena, sizeof(*reason));
     if (!reason) {
         return LQ_NOMEM;
     }
-    reason->code = returned->reply_code;
-    reason->text = lq_strndup(diags->arena, text, returned->reply_text.len);
-    reason->shown = lq_diags_shown(diags, text, returned->reply_text.len);
+    *reason = lq_amqp_denial(link, returned->reply_code, returned->reply_text);
     publisher->reason = reason;
     return LQ_OK;
-}
-
-static enum lq_status take_return(struct lq_publisher *publisher,
-                                  const struct lq_carried *in)
-{
-    const enum lq_status status = note_reason(publisher, in->method.decoded);
-
-    trace_return(publisher, lq_print_of(&in->message));
-    return status;
-}
-
-static void settle(struct lq_publisher *publisher, uint64_t number,
-                   enum fate fate)
-{
-    struct slot *const at = slot(publisher, number);
-
-    if (at->fate == IN_FLIGHT) {
-        at->fate = fate;
-        ++publisher->unreported;
-    }
 }
 
 /* Takes basic.ack or basic.nack: of one message, or of all up to it. */
@@ -364,23 +301,12 @@ static enum lq_status take_settlement(struct lq_publisher *publisher,
     last = tag > 0 ? tag : publisher->next - 1;
     first = multiple ? publisher->oldest : last;
     for (uint64_t n = first; n <= last; ++n) {
-        if (n >= publisher->oldest) {
-            settle(publisher, n, fate);
+        if (n >= publisher->oldest && slot(publisher, n)->fate == IN_FLIGHT) {
+            slot(publisher, n)->fate = fate;
+            ++publisher->unreported;
         }
     }
     return LQ_OK;
-}
-
-static void note_alarm(struct lq_publisher *publisher,
-                       const amqp_method_t *method)
-{
-    struct lq_link *const link = publisher->carrier.link;
-    const amqp_connection_blocked_t *const blocked = method->decoded;
-
-    if (link->blocked) {
-        publisher->alarm = lq_diags_shown(link->diags, blocked->reason.bytes,
-                                          blocked->reason.len);
-    }
 }
 
 static enum lq_status take(struct lq_publisher *publisher,
@@ -388,6 +314,9 @@ static enum lq_status take(struct lq_publisher *publisher,
 {
     const amqp_basic_ack_t *const ack = in->method.decoded;
     const amqp_basic_nack_t *const nack = in->method.decoded;
+    const amqp_connection_blocked_t *const alarm = in->method.decoded;
+    const struct lq_link *const link = publisher->carrier.link;
+    enum lq_status status = LQ_OK;
 
     switch (in->kind) {
     case LQ_CARRIED_METHOD:
@@ -403,9 +332,14 @@ static enum lq_status take(struct lq_publisher *publisher,
                                      nack->multiple, NACKED)
                    : lq_carrier_confused(&publisher->carrier);
     case LQ_CARRIED_RETURN:
-        return take_return(publisher, in);
+        status = note_reason(publisher, in->method.decoded);
+        trace_return(publisher, lq_print_of(&in->message));
+        return status;
     case LQ_CARRIED_BLOCKED:
-        note_alarm(publisher, &in->method);
+        if (link->blocked) {
+            publisher->alarm = lq_diags_shown(link->diags, alarm->reason.bytes,
+                                              alarm->reason.len);
+        }
         return LQ_OK;
     case LQ_CARRIED_DELIVERY:
         return lq_carrier_confused(&publisher->carrier);

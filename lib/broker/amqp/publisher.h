@@ -24,10 +24,6 @@ enum lq_status lq_publisher_open(const struct lq_connection *connection,
 /* Says goodbye, unless something is still to be written, and hangs up. */
 void lq_publisher_close(struct lq_publisher *publisher);
 
-/* As lq_consumer_product() and lq_consumer_version(). */
-const char *lq_publisher_product(const struct lq_publisher *publisher);
-const char *lq_publisher_version(const struct lq_publisher *publisher);
-
 /*
  * Publishes messages, mandatory, without waiting. `*taken` is how many of them
  * were taken: fewer than `count`, perhaps none, when megabytes are still to be

@@ -76,15 +76,30 @@ const char *lq_amqp_words(int status)
     }
 }
 
-const char *lq_amqp_text(struct lq_arena *arena, amqp_bytes_t bytes)
+enum lq_status lq_amqp_status(struct lq_link *link, int status)
 {
-    return lq_strndup(arena, bytes.bytes, bytes.len);
+    if (status == AMQP_STATUS_OK) {
+        return LQ_OK;
+    }
+    return status == AMQP_STATUS_NO_MEMORY
+               ? LQ_NOMEM
+               : lq_amqp_fail(link, LQ_LOST, "%s", lq_amqp_words(status));
 }
 
-/* Whether a connection closed with this code was refused, rather than lost. */
-static bool is_refusal(unsigned code)
+struct lq_answer lq_amqp_denial(const struct lq_link *link, int code,
+                                amqp_bytes_t reason)
 {
-    return code != AMQP_REPLY_SUCCESS && code != AMQP_CONNECTION_FORCED;
+    return (struct lq_answer){
+        .kind = LQ_DENIED,
+        .code = code,
+        .text = lq_strndup(link->diags->arena, reason.bytes, reason.len),
+        .shown = lq_diags_shown(link->diags, reason.bytes, reason.len)};
+}
+
+bool lq_amqp_is_stopped(const struct lq_link *link)
+{
+    return link->connection.stop &&
+           link->connection.stop(link->connection.stop_data);
 }
 
 /* Explains what the broker's own words leave open. */
@@ -123,7 +138,8 @@ enum lq_status lq_amqp_closed(struct lq_link *link,
     const char *const text = lq_printable(
         link->diags->arena, close->reply_text.bytes, close->reply_text.len);
 
-    link->broker.refused = is_refusal(close->reply_code);
+    link->broker.refused = close->reply_code != AMQP_REPLY_SUCCESS &&
+                           close->reply_code != AMQP_CONNECTION_FORCED;
     return lq_amqp_fail(
         link, LQ_LOST, "the broker closed the connection: %s (%u)%s", text,
         (unsigned)close->reply_code, hint(link, close->reply_code, text));
@@ -182,18 +198,6 @@ static int read_some(struct lq_link *link, uint8_t *at, size_t room,
                                                    : AMQP_STATUS_SOCKET_ERROR;
 }
 
-/* Doubles the input, which a large content header has filled. */
-static bool grow_input(struct lq_link *link)
-{
-    uint8_t *const larger = realloc(link->input, 2 * link->input_room);
-
-    if (larger) {
-        link->input = larger;
-        link->input_room *= 2;
-    }
-    return larger != NULL;
-}
-
 /* Reads more into the input, which holds less than a frame. */
 static int fill(struct lq_link *link, short *events)
 {
@@ -203,8 +207,8 @@ static int fill(struct lq_link *link, short *events)
 
     if (link->input_start > 0) {
         memmove(link->input, rest.at, rest.length);
-    } else if (rest.length == link->input_room && !grow_input(link)) {
-        return AMQP_STATUS_NO_MEMORY;
+    } else if (!lq_grow(&link->input, &link->input_room, rest.length + 1)) {
+        return AMQP_STATUS_NO_MEMORY; /* for a large content header */
     }
     link->input_start = 0;
     link->input_end = rest.length;
@@ -221,7 +225,7 @@ static int fill(struct lq_link *link, short *events)
     return result;
 }
 
-static int await(const struct lq_link *link, short events, uint64_t millis)
+int lq_amqp_await(const struct lq_link *link, short events, uint64_t millis)
 {
     struct pollfd fd = {.fd = amqp_get_sockfd(link->state), .events = events};
     const int limit = millis < INT_MAX ? (int)millis : INT_MAX;
@@ -230,8 +234,16 @@ static int await(const struct lq_link *link, short events, uint64_t millis)
                                                      : AMQP_STATUS_OK;
 }
 
-/* Whether a broker may send this method to a client that only declares. */
-static bool is_expected(const struct lq_frame *frame)
+bool lq_amqp_is_writable(const struct lq_link *link)
+{
+    struct pollfd fd = {.fd = amqp_get_sockfd(link->state), .events = POLLOUT};
+
+    return poll(&fd, 1, 0) == 1;
+}
+
+/* Whether a broker may send this method on such a link. */
+static bool is_expected(const struct lq_link *link,
+                        const struct lq_frame *frame)
 {
     switch (frame->method) {
     case AMQP_CONNECTION_START_METHOD:
@@ -254,15 +266,6 @@ static bool is_expected(const struct lq_frame *frame)
     case AMQP_EXCHANGE_DELETE_OK_METHOD:
     case AMQP_BASIC_QOS_OK_METHOD:
         return frame->channel > 0;
-    default:
-        return false;
-    }
-}
-
-/* What a broker may send besides where messages are carried. */
-static bool is_carried(const struct lq_frame *frame)
-{
-    switch (frame->method) {
     case AMQP_CHANNEL_CLOSE_OK_METHOD:
     case AMQP_BASIC_CONSUME_OK_METHOD:
     case AMQP_BASIC_CANCEL_METHOD:
@@ -272,21 +275,10 @@ static bool is_carried(const struct lq_frame *frame)
     case AMQP_BASIC_ACK_METHOD:
     case AMQP_BASIC_NACK_METHOD:
     case AMQP_CONFIRM_SELECT_OK_METHOD:
-        return frame->channel > 0;
+        return frame->channel > 0 && link->carries;
     default:
         return false;
     }
-}
-
-/*
- * wire.c reads connection.start, whose table may nest without limit. A method
- * with content is decoded once that is complete, as the input moves meanwhile.
- */
-static bool is_read_elsewhere(uint32_t method)
-{
-    return method == AMQP_CONNECTION_START_METHOD ||
-           method == AMQP_BASIC_DELIVER_METHOD ||
-           method == AMQP_BASIC_RETURN_METHOD;
 }
 
 /* Whether a text is not ASCII, and has no character that is UTF-8 either. */
@@ -329,63 +321,25 @@ static int read_reason(struct lq_link *link, amqp_bytes_t *text)
     return AMQP_STATUS_OK;
 }
 
-/* Why a channel or the connection is closed; NULL: neither is. */
-static amqp_bytes_t *reason_in(const amqp_method_t *method)
-{
-    amqp_channel_close_t *const channel = method->decoded;
-    amqp_connection_close_t *const connection = method->decoded;
-
-    switch (method->id) {
-    case AMQP_CHANNEL_CLOSE_METHOD:
-        return &channel->reply_text;
-    case AMQP_CONNECTION_CLOSE_METHOD:
-        return &connection->reply_text;
-    default:
-        return NULL;
-    }
-}
-
 int lq_amqp_decode(struct lq_link *link, amqp_bytes_t encoded,
                    amqp_method_t *method)
 {
-    amqp_bytes_t *reason = NULL;
+
     int result = 0;
 
     recycle_amqp_pool(&link->pool);
     result =
         amqp_decode_method(method->id, &link->pool, encoded, &method->decoded);
-    if (result == AMQP_STATUS_OK) {
-        reason = reason_in(method);
+    if (result == AMQP_STATUS_OK && method->id == AMQP_CHANNEL_CLOSE_METHOD) {
+        return read_reason(
+            link, &((amqp_channel_close_t *)method->decoded)->reply_text);
     }
-    return reason ? read_reason(link, reason) : result;
-}
-
-static int decode(struct lq_link *link, struct lq_incoming *out)
-{
-    const struct lq_bytes arguments = out->frame.arguments;
-    const amqp_bytes_t encoded = {.len = arguments.length,
-                                  .bytes = link->input +
-                                           (arguments.at - link->input)};
-
-    out->method.id = out->frame.method;
-    out->method.decoded = NULL;
-    if (!is_expected(&out->frame) &&
-        !(link->carries && is_carried(&out->frame))) {
-        return AMQP_STATUS_WRONG_METHOD;
+    if (result == AMQP_STATUS_OK &&
+        method->id == AMQP_CONNECTION_CLOSE_METHOD) {
+        return read_reason(
+            link, &((amqp_connection_close_t *)method->decoded)->reply_text);
     }
-    if (is_read_elsewhere(out->method.id)) {
-        return AMQP_STATUS_OK;
-    }
-    return lq_amqp_decode(link, encoded, &out->method);
-}
-
-static enum lq_cut cut(const struct lq_link *link, struct lq_frame *out,
-                       size_t *size)
-{
-    const struct lq_bytes input = lq_amqp_input(link);
-
-    return link->carries ? lq_frame_cut_any(input, link->frame_max, out, size)
-                         : lq_frame_cut(input, link->frame_max, out, size);
+    return result;
 }
 
 /*
@@ -394,27 +348,44 @@ static enum lq_cut cut(const struct lq_link *link, struct lq_frame *out,
  */
 static int next_method(struct lq_link *link, struct lq_incoming *out)
 {
-    size_t size = 0;
+    struct lq_frame *const frame = &out->frame;
 
-    for (;;) {
-        switch (cut(link, &out->frame, &size)) {
-        case LQ_CUT_BAD:
-            return AMQP_STATUS_BAD_AMQP_DATA;
-        case LQ_CUT_MORE:
-            return AMQP_STATUS_TIMEOUT;
-        case LQ_CUT_FRAME:
-            link->input_start += size;
-            if (out->frame.type == LQ_FRAME_METHOD) {
-                return decode(link, out);
-            }
-            if (out->frame.type != LQ_FRAME_HEARTBEAT) {
-                link->content_at = link->heard;
-                out->method.id = 0;
-                return AMQP_STATUS_OK;
-            }
-            break;
+    do {
+        size_t size = 0;
+        const enum lq_cut cut =
+            (link->carries ? lq_frame_cut_any : lq_frame_cut)(
+                lq_amqp_input(link), link->frame_max, frame, &size);
+
+        if (cut != LQ_CUT_FRAME) {
+            return cut == LQ_CUT_BAD ? AMQP_STATUS_BAD_AMQP_DATA
+                                     : AMQP_STATUS_TIMEOUT;
         }
+        link->input_start += size;
+    } while (frame->type == LQ_FRAME_HEARTBEAT);
+    out->method = (amqp_method_t){.id = frame->method};
+    if (frame->type != LQ_FRAME_METHOD) {
+        link->content_at = link->heard;
+        return AMQP_STATUS_OK;
     }
+    if (!is_expected(link, frame)) {
+        return AMQP_STATUS_WRONG_METHOD;
+    }
+    /*
+     * wire.c reads connection.start, whose table may nest without limit. A
+     * method with content is decoded once that is complete, as the input moves
+     * meanwhile.
+     */
+    if (frame->method == AMQP_CONNECTION_START_METHOD ||
+        frame->method == AMQP_BASIC_DELIVER_METHOD ||
+        frame->method == AMQP_BASIC_RETURN_METHOD) {
+        return AMQP_STATUS_OK;
+    }
+    return lq_amqp_decode(
+        link,
+        (amqp_bytes_t){.len = frame->arguments.length,
+                       .bytes =
+                           link->input + (frame->arguments.at - link->input)},
+        &out->method);
 }
 
 int lq_amqp_read(struct lq_link *link, uint64_t until, struct lq_incoming *out)
@@ -432,7 +403,7 @@ int lq_amqp_read(struct lq_link *link, uint64_t until, struct lq_incoming *out)
         }
         result = fill(link, &events);
         if (result == AMQP_STATUS_TIMEOUT) {
-            result = await(link, events, lq_millis_until(until));
+            result = lq_amqp_await(link, events, lq_millis_until(until));
         }
         if (result != AMQP_STATUS_OK) {
             return result;

@@ -68,29 +68,11 @@ static enum lq_status not_loaded(struct lq_link *link, const char *what,
                         reason);
 }
 
-static enum lq_status load_authorities(struct lq_link *link,
-                                       const struct lq_connection *connection,
-                                       SSL_CTX *context)
+static enum lq_status load_own(struct lq_link *link, SSL_CTX *context)
 {
-    const char *const file = connection->tls_ca_file;
-
-    ERR_clear_error();
-    if (file) {
-        return SSL_CTX_load_verify_locations(context, file, NULL) == 1
-                   ? LQ_OK
-                   : not_loaded(link, "the CA certificates", file,
-                                "certificate");
-    }
-    return SSL_CTX_set_default_verify_paths(context) == 1 ? LQ_OK : LQ_NOMEM;
-}
-
-static enum lq_status load_own(struct lq_link *link,
-                               const struct lq_connection *connection,
-                               SSL_CTX *context)
-{
-    const char *const cert = connection->tls_cert_file;
+    const char *const cert = link->connection.tls_cert_file;
     const char *const key =
-        connection->tls_key_file ? connection->tls_key_file : cert;
+        link->connection.tls_key_file ? link->connection.tls_key_file : cert;
 
     if (!key) {
         return LQ_OK;
@@ -130,12 +112,20 @@ static bool expect_peer(const char *host, SSL_CTX *context)
     return X509_VERIFY_PARAM_set1_host(param, host, 0) == 1;
 }
 
-static enum lq_status set_up(struct lq_link *link,
-                             const struct lq_connection *connection,
-                             SSL_CTX *context)
+enum lq_status lq_amqp_tls_socket(struct lq_link *link, amqp_socket_t **out)
 {
-    enum lq_status status = LQ_OK;
+    const struct lq_connection *const connection = &link->connection;
+    const char *const authorities = connection->tls_ca_file;
+    SSL_CTX *context = NULL;
 
+    *out = amqp_ssl_socket_new(link->state);
+    if (!*out) {
+        return LQ_NOMEM;
+    }
+    amqp_ssl_socket_set_verify_peer(*out, !connection->insecure);
+    amqp_ssl_socket_set_verify_hostname(*out, false);
+    link->verify_error = X509_V_OK;
+    context = amqp_ssl_socket_get_context(*out);
     /* otherwise an endless stream of empty records would keep a read going */
     (void)SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);
     /* what is to be written moves as more is added */
@@ -150,30 +140,20 @@ static enum lq_status set_up(struct lq_link *link,
     SSL_CTX_set_verify(context,
                        connection->insecure ? SSL_VERIFY_NONE : SSL_VERIFY_PEER,
                        note_trust);
-    if (!connection->insecure) {
-        if (!expect_peer(connection->host, context)) {
-            return LQ_NOMEM;
-        }
-        status = load_authorities(link, connection, context);
+    if (connection->insecure) {
+        return load_own(link, context);
     }
-    if (status == LQ_OK) {
-        status = load_own(link, connection, context);
-    }
-    return status;
-}
-
-enum lq_status lq_amqp_tls_socket(struct lq_link *link,
-                                  const struct lq_connection *connection,
-                                  amqp_socket_t **out)
-{
-    *out = amqp_ssl_socket_new(link->state);
-    if (!*out) {
+    ERR_clear_error();
+    if (!expect_peer(connection->host, context) ||
+        (!authorities && SSL_CTX_set_default_verify_paths(context) != 1)) {
         return LQ_NOMEM;
     }
-    amqp_ssl_socket_set_verify_peer(*out, !connection->insecure);
-    amqp_ssl_socket_set_verify_hostname(*out, false);
-    link->verify_error = X509_V_OK;
-    return set_up(link, connection, amqp_ssl_socket_get_context(*out));
+    if (authorities &&
+        SSL_CTX_load_verify_locations(context, authorities, NULL) != 1) {
+        return not_loaded(link, "the CA certificates", authorities,
+                          "certificate");
+    }
+    return load_own(link, context);
 }
 
 /* What a read or write came to that moved nothing. */
@@ -211,34 +191,25 @@ int lq_amqp_tls_write(struct lq_link *link, struct lq_bytes bytes,
                : not_moved(link, events);
 }
 
-/* Whether the two have no version of TLS in common. */
-static bool is_too_old(unsigned long code)
-{
-    const int reason = ERR_GET_REASON(code);
-
-    return ERR_GET_LIB(code) == ERR_LIB_SSL &&
-           (reason == SSL_R_UNSUPPORTED_PROTOCOL ||
-            reason == SSL_R_TLSV1_ALERT_PROTOCOL_VERSION);
-}
-
-enum lq_status lq_amqp_tls_failed(struct lq_link *link,
-                                  const struct lq_connection *connection)
+enum lq_status lq_amqp_tls_failed(struct lq_link *link)
 {
     const unsigned long code = ERR_peek_last_error();
+    const int cause =
+        ERR_GET_LIB(code) == ERR_LIB_SSL ? ERR_GET_REASON(code) : 0;
     const char *reason = NULL;
 
     if (link->verify_error != X509_V_OK) {
-        reason = lq_tls_untrusted(link->verify_error, connection,
+        reason = lq_tls_untrusted(link->verify_error, &link->connection,
                                   link->diags->arena);
         return lq_amqp_fail(link, LQ_REFUSED, "%s", reason);
     }
-    if (ERR_GET_LIB(code) == ERR_LIB_SSL &&
-        ERR_GET_REASON(code) == SSL_R_WRONG_VERSION_NUMBER) {
+    if (cause == SSL_R_WRONG_VERSION_NUMBER) {
         return lq_amqp_fail(link, LQ_REFUSED,
                             "the peer does not speak TLS (a plain port wants "
                             "amqp://)");
     }
-    if (is_too_old(code)) {
+    if (cause == SSL_R_UNSUPPORTED_PROTOCOL ||
+        cause == SSL_R_TLSV1_ALERT_PROTOCOL_VERSION) {
         return lq_amqp_fail(link, LQ_REFUSED,
                             "the peer speaks no TLS 1.2 or later, and nothing "
                             "older is safe");

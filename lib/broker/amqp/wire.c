@@ -17,9 +17,9 @@
 #define HAS_TYPE 0x8000
 #define HAS_ENCODING 0x4000
 
-static uint32_t read_number(const uint8_t *at, size_t length)
+static uint64_t read_number(const uint8_t *at, size_t length)
 {
-    uint32_t number = 0;
+    uint64_t number = 0;
 
     for (size_t i = 0; i < length; ++i) {
         number = number << 8 | at[i];
@@ -27,40 +27,22 @@ static uint32_t read_number(const uint8_t *at, size_t length)
     return number;
 }
 
-static uint64_t read_long(const uint8_t *at)
-{
-    return (uint64_t)read_number(at, 4) << 32 | read_number(at + 4, 4);
-}
-
-static bool is_type(uint8_t byte, bool any)
-{
-    return byte == LQ_FRAME_METHOD || byte == LQ_FRAME_HEARTBEAT ||
-           (any && (byte == LQ_FRAME_HEADER || byte == LQ_FRAME_BODY));
-}
-
-static enum lq_cut open_method(struct lq_bytes payload, struct lq_frame *out)
-{
-    if (payload.length < 4) {
-        return LQ_CUT_BAD;
-    }
-    out->method = read_number(payload.at, 4);
-    out->arguments = (struct lq_bytes){payload.at + 4, payload.length - 4};
-    return LQ_CUT_FRAME;
-}
-
 static enum lq_cut cut(struct lq_bytes bytes, size_t limit, bool any,
                        struct lq_frame *out, size_t *size)
 {
     struct lq_bytes payload = {0};
 
-    if (bytes.length > 0 && !is_type(bytes.at[0], any)) {
+    if (bytes.length > 0 && bytes.at[0] != LQ_FRAME_METHOD &&
+        bytes.at[0] != LQ_FRAME_HEARTBEAT &&
+        !(any &&
+          (bytes.at[0] == LQ_FRAME_HEADER || bytes.at[0] == LQ_FRAME_BODY))) {
         return LQ_CUT_BAD;
     }
     if (bytes.length < HEADER) {
         return LQ_CUT_MORE;
     }
     payload.at = bytes.at + HEADER;
-    payload.length = read_number(bytes.at + 3, 4);
+    payload.length = (size_t)read_number(bytes.at + 3, 4);
     if (bytes.at[0] == LQ_FRAME_HEADER) {
         limit = LQ_BODY_MAX;
     }
@@ -77,8 +59,14 @@ static enum lq_cut cut(struct lq_bytes bytes, size_t limit, bool any,
     *out = (struct lq_frame){.type = (enum lq_frame_type)bytes.at[0],
                              .channel = (uint16_t)read_number(bytes.at + 1, 2),
                              .arguments = payload};
-    return out->type == LQ_FRAME_METHOD ? open_method(payload, out)
-                                        : LQ_CUT_FRAME;
+    if (out->type == LQ_FRAME_METHOD) {
+        if (payload.length < 4) {
+            return LQ_CUT_BAD;
+        }
+        out->method = (uint32_t)read_number(payload.at, 4);
+        out->arguments = (struct lq_bytes){payload.at + 4, payload.length - 4};
+    }
+    return LQ_CUT_FRAME;
 }
 
 enum lq_cut lq_frame_cut(struct lq_bytes bytes, size_t limit,
@@ -130,7 +118,8 @@ static bool take_long(struct lq_bytes *from, struct lq_bytes *out)
 {
     struct lq_bytes length = {0};
 
-    return take(from, 4, &length) && take(from, read_number(length.at, 4), out);
+    return take(from, 4, &length) &&
+           take(from, (size_t)read_number(length.at, 4), out);
 }
 
 /* The same with a length of one byte. */
@@ -199,7 +188,7 @@ bool lq_content_read(struct lq_bytes payload, struct lq_content *out)
         read_number(start.at, 2) != CLASS_BASIC) {
         return false;
     }
-    out->body_length = read_long(start.at + 4);
+    out->body_length = read_number(start.at + 4, 8);
     out->properties = payload;
     return out->body_length <= LQ_BODY_MAX;
 }
@@ -245,50 +234,19 @@ static uint8_t *put_number(uint8_t *at, uint64_t number, size_t size)
     return at;
 }
 
-static uint8_t *put(uint8_t *at, struct lq_bytes bytes)
-{
-    if (bytes.length > 0) {
-        memcpy(at, bytes.at, bytes.length);
-    }
-    return at + bytes.length;
-}
-
 static uint8_t *put_short(uint8_t *at, struct lq_bytes bytes)
 {
-    return put(put_number(at, bytes.length, 1), bytes);
+    return lq_put_bytes(put_number(at, bytes.length, 1), bytes);
 }
 
-/* Begins a frame with a payload of `size` bytes. */
-static uint8_t *put_frame(uint8_t *at, enum lq_frame_type type,
-                          uint16_t channel, size_t size)
+uint8_t *lq_frame_put(uint8_t *at, enum lq_frame_type type, uint16_t channel,
+                      size_t size)
 {
     at = put_number(at, type, 1);
     at = put_number(at, channel, 2);
-    return put_number(at, size, 4);
-}
-
-static uint8_t *put_publish(uint8_t *at, const struct lq_message *message,
-                            uint16_t channel)
-{
-    at = put_frame(at, LQ_FRAME_METHOD, channel, publish_method_size(message));
-    at = put_number(at, BASIC_PUBLISH, 4);
-    at = put_number(at, 0, 2);
-    at = put_short(at, message->exchange);
-    at = put_short(at, message->routing_key);
-    at = put_number(at, MANDATORY, 1);
-    return put_number(at, END_BYTE, 1);
-}
-
-static uint8_t *put_header(uint8_t *at, const struct lq_message *message,
-                           uint16_t channel)
-{
-    at = put_frame(at, LQ_FRAME_HEADER, channel, header_size(message));
-    at = put_number(at, CLASS_BASIC, 2);
-    at = put_number(at, 0, 2);
-    at = put_number(at, message->body.length, 8);
-    at = message->properties.length > 0 ? put(at, message->properties)
-                                        : put_number(at, 0, 2);
-    return put_number(at, END_BYTE, 1);
+    at = put_number(at, size, 4);
+    at[size] = END_BYTE;
+    return at;
 }
 
 void lq_publish_write(const struct lq_message *message, uint16_t channel,
@@ -297,15 +255,25 @@ void lq_publish_write(const struct lq_message *message, uint16_t channel,
     struct lq_bytes rest = message->body;
     struct lq_bytes part = {0};
 
-    at = put_publish(at, message, channel);
-    at = put_header(at, message, channel);
+    at = lq_frame_put(at, LQ_FRAME_METHOD, channel,
+                      publish_method_size(message));
+    at = put_number(at, BASIC_PUBLISH, 4);
+    at = put_number(at, 0, 2);
+    at = put_short(at, message->exchange);
+    at = put_short(at, message->routing_key);
+    at = put_number(at, MANDATORY, 1);
+    at = lq_frame_put(at + 1, LQ_FRAME_HEADER, channel, header_size(message));
+    at = put_number(at, CLASS_BASIC, 2);
+    at = put_number(at, 0, 2);
+    at = put_number(at, message->body.length, 8);
+    at = message->properties.length > 0 ? lq_put_bytes(at, message->properties)
+                                        : put_number(at, 0, 2);
     while (rest.length > 0) {
         const size_t most = frame_max - OVERHEAD;
 
         (void)take(&rest, rest.length < most ? rest.length : most, &part);
-        at = put_frame(at, LQ_FRAME_BODY, channel, part.length);
-        at = put(at, part);
-        at = put_number(at, END_BYTE, 1);
+        at = lq_frame_put(at + 1, LQ_FRAME_BODY, channel, part.length);
+        at = lq_put_bytes(at, part);
     }
 }
 
@@ -351,7 +319,7 @@ static uint64_t mix_properties(struct lq_bytes properties)
     struct lq_bytes word = {0};
     struct lq_bytes headers = {0};
     uint64_t number = 0;
-    uint32_t set = 0;
+    uint64_t set = 0;
 
     if (!take(&rest, 2, &flags)) {
         return 0;

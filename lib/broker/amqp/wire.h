@@ -53,6 +53,13 @@ enum lq_cut lq_frame_cut(struct lq_bytes bytes, size_t limit,
 enum lq_cut lq_frame_cut_any(struct lq_bytes bytes, size_t limit,
                              struct lq_frame *out, size_t *size);
 
+/*
+ * Begins a frame with a payload of `size` bytes, and writes its last byte.
+ * Returns where the payload goes.
+ */
+uint8_t *lq_frame_put(uint8_t *at, enum lq_frame_type type, uint16_t channel,
+                      size_t size);
+
 /* The protocol of bytes that are no frame, such as "HTTP"; NULL: unknown. */
 const char *lq_wire_guess(struct lq_bytes bytes);
 

@@ -100,7 +100,7 @@ static void takes_messages_as_they_are(void **state)
     say_header(&script, 60, 3, properties, sizeof(properties) - 1);
     say_body(&script, "a\0b", 3);
     consume(*state);
-    assert_string_equal(lq_consumer_tag(consumer), "a tag");
+    assert_true(lq_consumer_is_active(consumer));
     assert_next(LQ_DELIVERY);
     assert_int_equal(delivery.tag, 7);
     assert_true(delivery.redelivered);
@@ -302,7 +302,7 @@ static void tells_when_the_broker_cancels(void **state)
     consume(*state);
     assert_letter(1, "a");
     assert_next(LQ_CONSUMER_CANCELLED);
-    assert_string_equal(lq_consumer_tag(consumer), "");
+    assert_false(lq_consumer_is_active(consumer));
     assert_int_equal(lq_consumer_next(consumer, 0, &delivery), LQ_OK);
     assert_int_equal(delivery.kind, LQ_NO_DELIVERY);
     assert_int_equal(lq_consumer_stop(consumer, &surplus, &answer), LQ_OK);
@@ -391,7 +391,7 @@ static void lets_go_of_all_it_holds(void **state)
     assert_letter(1, "a");
     assert_int_equal(lq_consumer_let_go(consumer, &answer), LQ_OK);
     assert_int_equal(answer.kind, LQ_DONE);
-    assert_string_equal(lq_consumer_tag(consumer), "");
+    assert_false(lq_consumer_is_active(consumer));
     assert_int_equal(lq_consumer_ack(consumer, 1, false), LQ_REFUSED);
     assert_int_equal(lq_consumer_let_go(consumer, &answer), LQ_OK);
     assert_int_equal(answer.kind, LQ_DONE);
@@ -472,7 +472,7 @@ static void has_nothing_to_prove_or_stop_before_it_starts(void **state)
     assert_int_equal(open_consumer(fixture, NULL, 0), LQ_OK);
     assert_string_equal(lq_consumer_product(consumer), "");
     assert_string_equal(lq_consumer_version(consumer), "");
-    assert_string_equal(lq_consumer_tag(consumer), "");
+    assert_false(lq_consumer_is_active(consumer));
     assert_int_equal(lq_consumer_sync(consumer, &answer), LQ_OK);
     assert_int_equal(answer.kind, LQ_DONE);
     assert_int_equal(lq_consumer_stop(consumer, &surplus, &answer), LQ_OK);
