@@ -83,13 +83,10 @@ static const char *counted(struct lq_arena *arena,
                            const struct lilyq_report *report,
                            size_t (*count)(const struct lilyq_counts *counts))
 {
-    const char *const text =
-        lq_format(arena, "%s, %s, %s",
-                  words_count(arena, count(&report->exchanges), "exchange"),
-                  words_count(arena, count(&report->queues), "queue"),
-                  words_count(arena, count(&report->bindings), "binding"));
-
-    return text;
+    return lq_format(arena, "%s, %s, %s",
+                     words_count(arena, count(&report->exchanges), "exchange"),
+                     words_count(arena, count(&report->queues), "queue"),
+                     words_count(arena, count(&report->bindings), "binding"));
 }
 
 static size_t in_place(const struct lilyq_counts *counts)
@@ -137,29 +134,13 @@ static const char *rest(const struct lilyq_report *report)
     return "apply again to resume";
 }
 
-static const char *verb(enum lilyq_apply_mode mode)
-{
-    switch (mode) {
-    case LILYQ_NO_PREFLIGHT:
-        return "declared";
-    case LILYQ_DRY_RUN:
-        return "would create";
-    case LILYQ_PREFLIGHT:
-        break;
-    }
-    return "created";
-}
-
 /* ", set 2 policies", or "" for none */
 static const char *counted_policies(struct lq_arena *arena, const char *words,
                                     size_t count)
 {
-    const char *const text =
-        count > 0 ? lq_format(arena, ", %s%s", words,
-                              words_count(arena, count, "policy"))
-                  : "";
-
-    return text;
+    return count > 0 ? lq_format(arena, ", %s%s", words,
+                                 words_count(arena, count, "policy"))
+                     : "";
 }
 
 /* "created 3 exchanges, 5 queues, 5 bindings, set 2 policies" */
@@ -170,44 +151,14 @@ static const char *achieved(const struct invocation *invocation,
     struct lq_arena *const arena = invocation->arena;
     const size_t records =
         definitions_count(invocation, LILYQ_INFO_SET_RECORD_COUNT);
-    const char *const text = lq_format(
-        arena, "%s %s%s%s%s", verb(mode), counted(arena, report, fresh),
-        counted_policies(arena, "set ", fresh(&report->policies)),
-        records ? ", set " : "",
-        records ? words_count(arena, records, "record") : "");
-
-    return text;
-}
-
-static void report_unverified(const struct invocation *invocation,
-                              const struct lilyq_report *report,
-                              enum lilyq_apply_mode mode)
-{
-    const size_t unverified = report->bindings.unverified;
-
-    if (unverified > 0 && !report->management) {
-        report_note(&invocation->reporter, "AMQP cannot verify %s%s",
-                    words_count(invocation->arena, unverified, "binding"),
-                    mode == LILYQ_DRY_RUN ? "" : " of external entries");
-    }
-}
-
-/* AMQP does not tell whether a binding is new, so apply declares them all. */
-static void report_bindings_only(const struct invocation *invocation,
-                                 const struct lilyq_report *report,
-                                 enum lilyq_apply_mode mode, const char *target)
-{
-    struct lq_arena *const arena = invocation->arena;
-    const char *const done =
-        mode == LILYQ_DRY_RUN
-            ? "would declare any missing binding"
-            : lq_format(
-                  arena, "declared %s, new or not",
-                  words_count(arena, report->bindings.ensured, "binding"));
-
-    report_note(&invocation->reporter, "%s: %s, %s in place on %s", done,
-                words_count(arena, in_place(&report->exchanges), "exchange"),
-                words_count(arena, in_place(&report->queues), "queue"), target);
+    return lq_format(arena, "%s %s%s%s%s",
+                     mode == LILYQ_DRY_RUN        ? "would create"
+                     : mode == LILYQ_NO_PREFLIGHT ? "declared"
+                                                  : "created",
+                     counted(arena, report, fresh),
+                     counted_policies(arena, "set ", fresh(&report->policies)),
+                     records ? ", set " : "",
+                     records ? words_count(arena, records, "record") : "");
 }
 
 static void report_success(const struct invocation *invocation,
@@ -215,22 +166,35 @@ static void report_success(const struct invocation *invocation,
                            enum lilyq_apply_mode mode, const char *target)
 {
     const struct reporter *const reporter = &invocation->reporter;
+    struct lq_arena *const arena = invocation->arena;
+    const bool dry = mode == LILYQ_DRY_RUN;
+    const size_t unverified =
+        report->management ? 0 : report->bindings.unverified;
 
     if (all_fresh(invocation, report) > 0) {
         report_note(reporter, "%s on %s", achieved(invocation, report, mode),
                     target);
-    } else if (report->bindings.ensured > 0 ||
-               (mode == LILYQ_DRY_RUN && report->bindings.unverified > 0 &&
-                !report->management)) {
-        report_bindings_only(invocation, report, mode, target);
+    } else if (report->bindings.ensured > 0 || (dry && unverified > 0)) {
+        /* AMQP does not tell whether a binding is new, so all are declared */
+        report_note(
+            reporter, "%s: %s, %s in place on %s",
+            dry ? "would declare any missing binding"
+                : lq_format(
+                      arena, "declared %s, new or not",
+                      words_count(arena, report->bindings.ensured, "binding")),
+            words_count(arena, in_place(&report->exchanges), "exchange"),
+            words_count(arena, in_place(&report->queues), "queue"), target);
     } else {
         report_note(reporter, "nothing to do: %s%s in place on %s",
-                    counted(invocation->arena, report, in_place),
-                    counted_policies(invocation->arena, "",
-                                     in_place(&report->policies)),
+                    counted(arena, report, in_place),
+                    counted_policies(arena, "", in_place(&report->policies)),
                     target);
     }
-    report_unverified(invocation, report, mode);
+    if (unverified > 0) {
+        report_note(reporter, "AMQP cannot verify %s%s",
+                    words_count(arena, unverified, "binding"),
+                    dry ? "" : " of external entries");
+    }
 }
 
 /* "2 conflicts"; "3 problems" if something also failed or is missing */
@@ -286,14 +250,6 @@ static bool is_untouched(const struct lilyq_counts *counts)
            0;
 }
 
-/* Whether the report says more than that nothing was done. */
-static bool says_something(const struct lilyq_report *report)
-{
-    return report->ending != LILYQ_ENDED_UNTOUCHED ||
-           !is_untouched(&report->exchanges) ||
-           !is_untouched(&report->queues) || !is_untouched(&report->policies);
-}
-
 static enum lilyq_apply_mode mode_of(const struct invocation *invocation)
 {
     if (option_text(invocation, &dry_run_option)) {
@@ -303,85 +259,34 @@ static enum lilyq_apply_mode mode_of(const struct invocation *invocation)
                                                          : LILYQ_PREFLIGHT;
 }
 
-static enum lilyq_status apply(const struct invocation *invocation,
-                               const struct target *target,
-                               const struct lilyq_policy_options *policies,
-                               enum lilyq_apply_mode mode,
-                               struct lilyq_report *out)
-{
-    const struct lilyq_apply_options wanted = {
-        .policies = policies,
-        .mode = mode,
-        .max_in_flight = option_number(invocation, &max_in_flight_option),
-        .fail_when_blocked = option_text(invocation, &fail_option) != NULL,
-    };
-    struct watch watch;
-    enum lilyq_status status = LILYQ_OK;
-
-    interrupt_catch(&invocation->reporter);
-    watch_begin(&watch, invocation);
-    status = lilyq_apply(invocation->run, &target->connection, &wanted,
-                         &watch.hooks, out);
-    watch_end(&watch);
-    return status;
-}
-
-static enum lilyq_report_format format_of(const struct invocation *invocation)
-{
-    const enum lilyq_report_format format =
-        (enum lilyq_report_format)option_number(invocation, &format_option);
-
-    return format == LILYQ_REPORT_TEXT && invocation->reporter.verbose
-               ? LILYQ_REPORT_WHOLE
-               : format;
-}
-
-static int collect(void *buffer, const char *bytes, size_t length)
-{
-    lq_buffer_add_bytes(buffer, bytes, length);
-    return 0;
-}
-
-/* Prints a line, wrapped between words with a hanging indent. */
-static void print_wrapped(struct output *output, const char *line,
-                          size_t columns)
-{
-    for (size_t room = columns; *line; room = columns - strlen(INDENT)) {
-        const size_t length = lq_line_length(line, room);
-
-        output_bytes(output, line, length);
-        line += length;
-        line += strspn(line, " ");
-        output_text(output, *line ? "\n" INDENT : "\n");
-    }
-}
-
+/* On a terminal, text is wrapped between words with a hanging indent. */
 static enum exit_code print_report(struct invocation *invocation)
 {
     const size_t columns = invocation->reporter.output_columns;
-    const enum lilyq_report_format format = format_of(invocation);
-    struct output output = {0};
-    struct lq_buffer text;
-    const struct lilyq_sink sink =
-        format != LILYQ_REPORT_JSON && columns > strlen(INDENT)
-            ? (struct lilyq_sink){collect, &text}
-            : output_sink(&output);
-    enum lilyq_status status = LILYQ_OK;
+    const bool is_json =
+        option_number(invocation, &format_option) == LILYQ_REPORT_JSON;
+    const enum lilyq_report_format of_text =
+        invocation->reporter.verbose ? LILYQ_REPORT_WHOLE : LILYQ_REPORT_TEXT;
+    struct lq_buffer text = {.arena = invocation->arena};
+    const struct lilyq_sink kept = {lq_buffer_write, &text};
+    enum lilyq_status status = lilyq_set_option_number(
+        invocation->run, LILYQ_OPTION_CONFLICTS_SHOWN, 1);
 
-    lq_buffer_init(&text, invocation->arena);
-    status = lilyq_set_option_number(invocation->run,
-                                     LILYQ_OPTION_CONFLICTS_SHOWN, 1);
     if (status == LILYQ_OK) {
-        status = lilyq_render_report(invocation->run, format, &sink);
+        status = lilyq_render_report(
+            invocation->run, is_json ? LILYQ_REPORT_JSON : of_text,
+            !is_json && columns > strlen(INDENT) ? &kept : &invocation->sink);
     }
     for (const char *at = lq_buffer_text(&text); *at; at += *at == '\n') {
-        const size_t length = strcspn(at, "\n");
+        const char *const line =
+            lq_strndup(invocation->arena, at, strcspn(at, "\n"));
 
-        print_wrapped(&output, lq_strndup(invocation->arena, at, length),
-                      columns);
-        at += length;
+        if (*line) {
+            output_within(&invocation->output, columns, "", INDENT, line);
+        }
+        at += strcspn(at, "\n");
     }
-    return rendering_end(invocation, status, &output);
+    return output_rendered(invocation, text.failed ? LILYQ_NOMEM : status);
 }
 
 /* "host:5672 vhost '/' as guest": the broker used, or all that were tried */
@@ -419,59 +324,34 @@ static void report_limits(const struct invocation *invocation,
     report_detail(&invocation->reporter, "%s", text);
 }
 
-/* Says what to know about the policies, if any were set or would be. */
-static void report_policies(const struct invocation *invocation,
-                            const struct lilyq_report *report)
-{
-    const struct lilyq_counts *const counts = &report->policies;
-
-    if ((report->ending == LILYQ_APPLIED ||
-         report->ending == LILYQ_ENDED_DRY) &&
-        (counts->created + counts->updated + counts->pending > 0 ||
-         counts->existing == 0)) {
-        policy_options_tell(invocation, report->version);
-    }
-}
-
 /* Shows how an apply ended, and returns the exit code. */
 static enum exit_code finish(struct invocation *invocation,
                              const struct lilyq_policy_options *policies,
                              enum lilyq_apply_mode mode, const char *target,
                              const struct lilyq_report *report)
 {
+    const struct lilyq_counts *const set = &report->policies;
     enum exit_code printed = EXIT_DONE;
     enum exit_code code = EXIT_DONE;
 
     if (option_number(invocation, &format_option) == LILYQ_REPORT_JSON ||
-        says_something(report)) {
+        report->ending != LILYQ_ENDED_UNTOUCHED ||
+        !is_untouched(&report->exchanges) || !is_untouched(&report->queues) ||
+        !is_untouched(&report->policies)) {
         printed = print_report(invocation);
     }
     code = conclude(invocation, report, mode, target);
     input_tell_left_out(invocation, "applied");
     remedy_report_commands(invocation, false);
-    if (policies && !definitions_only(invocation)) {
-        report_policies(invocation, report);
+    /* what to know about the policies, if any were set or would be */
+    if (policies && !definitions_only(invocation) &&
+        (report->ending == LILYQ_APPLIED ||
+         report->ending == LILYQ_ENDED_DRY) &&
+        (set->created + set->updated + set->pending > 0 ||
+         set->existing == 0)) {
+        policy_options_tell(invocation, report->version);
     }
     return code == EXIT_DONE ? printed : code;
-}
-
-/* Whether an apply would write something, after a dry run found this. */
-static bool would_write(const struct invocation *invocation,
-                        const struct lilyq_report *found)
-{
-    return all_fresh(invocation, found) > 0 || found->bindings.unverified > 0;
-}
-
-/* Asks whether to write what a dry run has found to be missing. */
-static bool ask(const struct invocation *invocation,
-                const struct lilyq_report *found, const char *target)
-{
-    report_paragraph(&invocation->reporter, "This %s on %s.",
-                     all_fresh(invocation, found) > 0
-                         ? achieved(invocation, found, LILYQ_DRY_RUN)
-                         : "would only bind again what AMQP does not show",
-                     target);
-    return interrupt_or_yes("continue");
 }
 
 /* Applies the plan; `asks` wants somebody to agree first. */
@@ -479,7 +359,11 @@ static enum exit_code apply_plan(struct invocation *invocation,
                                  const struct lilyq_policy_options *policies,
                                  bool asks)
 {
-    enum lilyq_apply_mode mode = asks ? LILYQ_DRY_RUN : mode_of(invocation);
+    struct lilyq_apply_options wanted = {
+        .policies = policies,
+        .max_in_flight = option_number(invocation, &max_in_flight_option),
+        .fail_when_blocked = option_text(invocation, &fail_option) != NULL,
+    };
     struct target target;
     const char *name = NULL;
     /* a dry run of definitions may count messages over AMQP */
@@ -492,11 +376,17 @@ static enum exit_code apply_plan(struct invocation *invocation,
         return code;
     }
     report_limits(invocation, &target);
-    for (;;) {
+    interrupt_catch(&invocation->reporter);
+    for (;; asks = false) {
         struct lilyq_report report;
-        const enum lilyq_status status =
-            apply(invocation, &target, policies, mode, &report);
+        struct watch watch;
+        enum lilyq_status status = LILYQ_OK;
 
+        wanted.mode = asks ? LILYQ_DRY_RUN : mode_of(invocation);
+        watch_begin(&watch, invocation);
+        status = lilyq_apply(invocation->run, &target.connection, &wanted,
+                             &watch.hooks, &report);
+        watch_end(&watch);
         input_show_problems(invocation);
         if (status == LILYQ_NOMEM) {
             return command_out_of_memory(invocation);
@@ -506,15 +396,18 @@ static enum exit_code apply_plan(struct invocation *invocation,
         }
         name = where(invocation, &target, &report);
         if (!asks || report.ending != LILYQ_ENDED_DRY ||
-            !would_write(invocation, &report)) {
-            return finish(invocation, policies, mode, name, &report);
+            all_fresh(invocation, &report) + report.bindings.unverified == 0) {
+            return finish(invocation, policies, wanted.mode, name, &report);
         }
-        if (!ask(invocation, &report, name)) {
+        report_paragraph(&invocation->reporter, "This %s on %s.",
+                         all_fresh(invocation, &report) > 0
+                             ? achieved(invocation, &report, LILYQ_DRY_RUN)
+                             : "would only bind again what AMQP does not show",
+                         name);
+        if (!interrupt_or_yes("continue")) {
             report_error(&invocation->reporter, "cancelled, nothing written");
             return EXIT_CONFLICT;
         }
-        asks = false;
-        mode = mode_of(invocation);
     }
 }
 
@@ -535,11 +428,10 @@ static enum exit_code find_consent(struct invocation *invocation, bool *asks)
     if (code != EXIT_DONE || !*asks || report_can_ask(&invocation->reporter)) {
         return code;
     }
-    report_error(&invocation->reporter,
-                 "nobody can confirm without a terminal: save 'lilyq plan', "
-                 "review it, and apply the saved plan, as in 'lilyq apply "
-                 "plan.json'; or use '--no-confirm'");
-    return EXIT_INVALID;
+    return command_refuse(
+        invocation, "nobody can confirm without a terminal: save 'lilyq plan', "
+                    "review it, and apply the saved plan, as in 'lilyq apply "
+                    "plan.json'; or use '--no-confirm'");
 }
 
 /* Refuses a saved plan that is not what the entries plan now. */
@@ -597,41 +489,36 @@ static bool is_consistent(const struct invocation *invocation)
                               sizeof(pairs) / sizeof(pairs[0]));
 }
 
-/* Policies need a preflight, even if only the file asks for them. */
-static bool allows_preflight(const struct invocation *invocation,
-                             const struct lilyq_policy_options *policies)
-{
-    if (policies && mode_of(invocation) == LILYQ_NO_PREFLIGHT) {
-        report_error(&invocation->reporter,
-                     "'--no-preflight' needs '--no-policies', as the file has "
-                     "[broker] policies");
-        return false;
-    }
-    return true;
-}
-
-static enum exit_code apply_input(struct invocation *invocation,
-                                  const struct lilyq_policy_options *read)
+static enum exit_code run_command(struct invocation *invocation)
 {
     const struct lilyq_policy_options *policies = NULL;
+    struct lilyq_policy_options read;
     bool asks = false;
-    enum exit_code code = policy_options_settle(invocation, read, &policies);
+    enum exit_code code = EXIT_DONE;
 
-    if (code != EXIT_DONE || !allows_preflight(invocation, policies)) {
+    if (!is_consistent(invocation) ||
+        policy_options_read(invocation, &read) != EXIT_DONE) {
         return EXIT_INVALID;
     }
-    if (lilyq_set_option_text(
-            invocation->run, LILYQ_OPTION_EXPECT_DROPPED,
-            option_text(invocation, &option_expect_dropped)) != LILYQ_OK ||
-        lilyq_set_option_number(invocation->run, LILYQ_OPTION_UPDATE,
-                                option_text(invocation, &update_option) !=
-                                    NULL) != LILYQ_OK ||
-        lilyq_set_option_number(invocation->run, LILYQ_OPTION_UPDATE_PASSWORDS,
-                                option_text(invocation, &passwords_option) !=
-                                    NULL) != LILYQ_OK ||
-        lilyq_set_option_number(invocation->run, LILYQ_OPTION_DROP_BACKLOG,
-                                option_text(invocation, &backlog_option) !=
-                                    NULL) != LILYQ_OK) {
+    code = input_plan(invocation);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    if (policy_options_settle(invocation, &read, &policies) != EXIT_DONE) {
+        return EXIT_INVALID;
+    }
+    if (policies && mode_of(invocation) == LILYQ_NO_PREFLIGHT) {
+        return command_refuse(
+            invocation,
+            "'--no-preflight' needs '--no-policies', as the file has "
+            "[broker] policies");
+    }
+    if (!option_pass(invocation, &option_expect_dropped,
+                     LILYQ_OPTION_EXPECT_DROPPED) ||
+        !option_pass(invocation, &update_option, LILYQ_OPTION_UPDATE) ||
+        !option_pass(invocation, &passwords_option,
+                     LILYQ_OPTION_UPDATE_PASSWORDS) ||
+        !option_pass(invocation, &backlog_option, LILYQ_OPTION_DROP_BACKLOG)) {
         return command_out_of_memory(invocation);
     }
     code = find_consent(invocation, &asks);
@@ -639,19 +526,6 @@ static enum exit_code apply_input(struct invocation *invocation,
         code = check_saved_plan(invocation);
     }
     return code == EXIT_DONE ? apply_plan(invocation, policies, asks) : code;
-}
-
-static enum exit_code run_command(struct invocation *invocation)
-{
-    struct lilyq_policy_options policies;
-    enum exit_code code = EXIT_DONE;
-
-    if (!is_consistent(invocation) ||
-        policy_options_read(invocation, &policies) != EXIT_DONE) {
-        return EXIT_INVALID;
-    }
-    code = input_plan(invocation);
-    return code == EXIT_DONE ? apply_input(invocation, &policies) : code;
 }
 
 const struct command cmd_apply = {

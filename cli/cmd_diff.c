@@ -64,35 +64,28 @@ static const struct option_row *const options[] = {
     &option_policies,     &option_no_policies,
     &option_whole_file,   NULL};
 
-static const char *const words[LILYQ_FINDING_COUNT] = {
-    [LILYQ_MISSING] = "missing",       [LILYQ_DIFFERENT] = "different",
-    [LILYQ_UNEXPECTED] = "unexpected", [LILYQ_SHADOWED] = "shadowed",
-    [LILYQ_UNVERIFIED] = "unverified", [LILYQ_NOTE] = "worth a look"};
-
-/* "2 missing, 1 unverified" */
+/* "2 missing, 1 unverified"; "" without findings */
 static const char *counted(struct lq_arena *arena,
-                           const struct lilyq_drift *drift,
-                           const char *const *kinds)
+                           const struct lilyq_drift *drift)
 {
+    static const char *const changes[] = {[LILYQ_MISSING] = "new",
+                                          [LILYQ_DIFFERENT] = "changed",
+                                          [LILYQ_UNEXPECTED] = "left behind"};
     const char *text = "";
 
     for (unsigned i = 0; i < LILYQ_FINDING_COUNT; ++i) {
+        const char *const kind =
+            drift->kind == LILYQ_SOURCE_EARLIER && i <= LILYQ_UNEXPECTED
+                ? changes[i]
+                : findings[i];
+
         if (drift->counts[i] > 0) {
             text = lq_format(arena, "%s%s%zu %s", text, *text ? ", " : "",
-                             drift->counts[i], kinds[i]);
+                             drift->counts[i],
+                             i == LILYQ_NOTE ? "worth a look" : kind);
         }
     }
     return text;
-}
-
-static size_t total(const struct lilyq_drift *drift)
-{
-    size_t sum = 0;
-
-    for (unsigned i = 0; i < LILYQ_FINDING_COUNT; ++i) {
-        sum += drift->counts[i];
-    }
-    return sum;
 }
 
 static bool fails(const struct lilyq_drift *drift, unsigned fail_on)
@@ -104,15 +97,6 @@ static bool fails(const struct lilyq_drift *drift, unsigned fail_on)
     }
     return false;
 }
-
-/* The same for a change from an earlier plan. */
-static const char *const change_words[LILYQ_FINDING_COUNT] = {
-    [LILYQ_MISSING] = "new",
-    [LILYQ_DIFFERENT] = "changed",
-    [LILYQ_UNEXPECTED] = "left behind",
-    [LILYQ_SHADOWED] = "shadowed",
-    [LILYQ_UNVERIFIED] = "unverified",
-    [LILYQ_NOTE] = "worth a look"};
 
 /* The result in a word. */
 static const char *result(const struct lilyq_drift *drift, unsigned chosen)
@@ -135,93 +119,64 @@ static const char *result(const struct lilyq_drift *drift, unsigned chosen)
                : "in sync";
 }
 
-/* What does not count: accepted bindings, and policies that were not compared.
- */
-static const char *left_out(struct lq_arena *arena,
-                            const struct lilyq_drift *drift)
-{
-    const char *const accepted =
-        drift->accepted ? lq_format(arena, "; %zu accepted", drift->accepted)
-                        : "";
-
-    return lq_format(arena, "%s%s", accepted,
-                     drift->policies_left_out
-                         ? "; policies were not compared ('--policies')"
-                         : "");
-}
-
-static void conclude_change(const struct invocation *invocation,
-                            const struct lilyq_drift *drift, unsigned chosen)
-{
-    struct lq_arena *const arena = invocation->arena;
-
-    if (total(drift) > 0) {
-        report_note(&invocation->reporter, "%s: %s, compared with %s%s",
-                    result(drift, chosen), counted(arena, drift, change_words),
-                    drift->source, left_out(arena, drift));
-    } else {
-        report_note(&invocation->reporter, "no change: %s plans the same",
-                    drift->source);
-    }
-}
-
-static void tell_amqp_limits(const struct invocation *invocation,
-                             const struct lilyq_drift *drift)
-{
-    const struct reporter *const reporter = &invocation->reporter;
-
-    if (option_text(invocation, &passive_only_option)) {
-        report_note(
-            reporter,
-            "only existence was checked, not arguments, bindings or policies");
-        return;
-    }
-    report_note(reporter, "AMQP shows no bindings or policies; "
-                          "'--management-url' checks them too");
-    if (drift->counts[LILYQ_DIFFERENT] > 0) {
-        report_note(reporter,
-                    "AMQP shows only the first difference of a resource");
-    }
-}
-
-static void tell_neighbours(const struct invocation *invocation)
-{
-    int64_t count = 0;
-
-    if (lilyq_get_info_number(invocation->run, LILYQ_INFO_NEIGHBOUR_COUNT,
-                              &count) == LILYQ_OK &&
-        count > 0) {
-        report_note(&invocation->reporter,
-                    "%s may belong to another topology; see '--owns-vhost'",
-                    words_count(invocation->arena, (size_t)count, "resource"));
-    }
-}
-
-static void conclude_drift(const struct invocation *invocation,
-                           const struct lilyq_drift *drift, unsigned chosen)
+/* Says how the comparison came out, and what it could not show. */
+static void summarize(const struct invocation *invocation,
+                      const struct lilyq_drift *drift, unsigned chosen)
 {
     const struct reporter *const reporter = &invocation->reporter;
     struct lq_arena *const arena = invocation->arena;
+    const bool is_amqp = drift->kind == LILYQ_SOURCE_AMQP;
+    const size_t neighbours =
+        definitions_count(invocation, LILYQ_INFO_NEIGHBOUR_COUNT);
+    const char *const word = result(drift, chosen);
+    const char *const counts = counted(arena, drift);
     const char *const where =
         drift->vhost
             ? lq_format(arena, "%s vhost '%s'", drift->source, drift->vhost)
             : drift->source;
+    const char *const left_out = lq_format(
+        arena, "%s%s",
+        drift->accepted ? lq_format(arena, "; %zu accepted", drift->accepted)
+                        : "",
+        drift->policies_left_out ? "; policies were not compared ('--policies')"
+                                 : "");
 
-    if (drift->kind == LILYQ_SOURCE_AMQP && !fails(drift, chosen) &&
-        total(drift) == drift->counts[LILYQ_UNVERIFIED]) {
-        report_note(reporter, "%s: %s", result(drift, chosen), where);
-    } else if (total(drift) > 0) {
-        report_note(reporter, "%s: %s; compared with %s%s",
-                    result(drift, chosen), counted(arena, drift, words), where,
-                    left_out(arena, drift));
+    if (drift->kind == LILYQ_SOURCE_EARLIER) {
+        if (*counts) {
+            report_note(reporter, "%s: %s, compared with %s%s", word, counts,
+                        drift->source, left_out);
+        } else {
+            report_note(reporter, "no change: %s plans the same",
+                        drift->source);
+        }
+        return;
+    }
+    if (is_amqp && !fails(drift, chosen | ~(1U << LILYQ_UNVERIFIED))) {
+        report_note(reporter, "%s: %s", word, where);
+    } else if (*counts) {
+        report_note(reporter, "%s: %s; compared with %s%s", word, counts, where,
+                    left_out);
     } else {
-        report_note(reporter, "%s: %s holds what is planned%s",
-                    result(drift, chosen), where, left_out(arena, drift));
+        report_note(reporter, "%s: %s holds what is planned%s", word, where,
+                    left_out);
     }
-    if (drift->kind == LILYQ_SOURCE_AMQP) {
-        tell_amqp_limits(invocation, drift);
+    if (is_amqp && option_text(invocation, &passive_only_option)) {
+        report_note(
+            reporter,
+            "only existence was checked, not arguments, bindings or policies");
+    } else if (is_amqp) {
+        report_note(reporter, "AMQP shows no bindings or policies; "
+                              "'--management-url' checks them too");
+        if (drift->counts[LILYQ_DIFFERENT] > 0) {
+            report_note(reporter,
+                        "AMQP shows only the first difference of a resource");
+        }
     }
-    tell_neighbours(invocation);
+    if (neighbours > 0) {
+        report_note(reporter,
+                    "%s may belong to another topology; see '--owns-vhost'",
+                    words_count(arena, neighbours, "resource"));
+    }
 }
 
 /* The commands that mend findings, and what they do. */
@@ -315,11 +270,7 @@ static enum exit_code conclude(const struct invocation *invocation,
     const unsigned differences = (1U << LILYQ_UNVERIFIED) - 1;
     const unsigned chosen = option_number(invocation, &fail_on_option);
 
-    if (drift->kind == LILYQ_SOURCE_EARLIER) {
-        conclude_change(invocation, drift, chosen);
-    } else {
-        conclude_drift(invocation, drift, chosen);
-    }
+    summarize(invocation, drift, chosen);
     input_tell_left_out(invocation, "compared");
     if (!fails(drift, chosen ? chosen : differences)) {
         return EXIT_DONE;
@@ -330,123 +281,70 @@ static enum exit_code conclude(const struct invocation *invocation,
 
 /* Compares, and shows the problems. Without EXIT_DONE there are no findings. */
 static enum exit_code compare(struct invocation *invocation,
-                              const struct lilyq_source *source,
+                              const struct lilyq_policy_options *policies,
                               struct lilyq_drift *out)
 {
-    struct watch watch;
-    enum lilyq_status status = LILYQ_OK;
-
-    watch_begin(&watch, invocation);
-    status = lilyq_diff(invocation->run, source, &watch.hooks, out);
-    return watch_outcome(invocation, &watch, status, "compared");
-}
-
-static enum exit_code
-compare_definitions(struct invocation *invocation,
-                    const struct lilyq_policy_options *policies,
-                    struct lilyq_drift *out)
-{
-    struct lilyq_definitions definitions;
-    const enum exit_code code = input_definitions(invocation, &definitions);
-    const struct lilyq_source source = {.definitions = &definitions,
-                                        .policies = policies};
-
-    return code == EXIT_DONE ? compare(invocation, &source, out) : code;
-}
-
-static enum exit_code
-compare_earlier(struct invocation *invocation,
-                const struct lilyq_policy_options *policies,
-                struct lilyq_drift *out)
-{
+    struct input_source live;
     struct input_file file;
-    const enum exit_code code = input_file(invocation, &against_option, &file);
-    const struct lilyq_earlier earlier = {file.name, file.text, file.length};
-    const struct lilyq_source source = {.earlier = &earlier,
-                                        .policies = policies};
+    struct lilyq_earlier earlier;
+    struct watch watch;
+    enum exit_code code = EXIT_DONE;
 
-    return code == EXIT_DONE ? compare(invocation, &source, out) : code;
-}
-
-static enum exit_code
-compare_broker(struct invocation *invocation,
-               const struct lilyq_policy_options *policies,
-               struct lilyq_drift *out)
-{
-    struct target target;
-    const struct lilyq_source source = {
-        .connection = &target.connection,
-        .passive_only = option_text(invocation, &passive_only_option) != NULL,
-        .policies = policies,
-    };
-    const enum exit_code code = connection_find_view(invocation, &target);
-
+    if (option_text(invocation, &against_option)) {
+        code = input_file(invocation, &against_option, &file);
+        earlier = (struct lilyq_earlier){file.name, file.text, file.length};
+        live.source = (struct lilyq_source){.earlier = &earlier};
+    } else {
+        code = input_source(invocation, &live);
+    }
     if (code != EXIT_DONE) {
         return code;
     }
-    interrupt_catch(&invocation->reporter);
-    return compare(invocation, &source, out);
-}
-
-static enum exit_code print_findings(struct invocation *invocation)
-{
-    const struct lilyq_diff_style style = {
-        .fail_on = option_number(invocation, &fail_on_option),
-        .whole = invocation->reporter.verbose,
-        .colour = invocation->reporter.output_colour,
-        .columns = invocation->reporter.output_columns,
-    };
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
-    const enum lilyq_status status = lilyq_render_diff(
-        invocation->run,
-        (enum lilyq_diff_format)option_number(invocation, &format_option),
-        &style, &sink);
-
-    return rendering_end(invocation, status, &output);
-}
-
-static enum exit_code set_ownership(struct invocation *invocation)
-{
-    bool owns = option_text(invocation, &owns_vhost_option) != NULL;
-    enum exit_code code = EXIT_DONE;
-
-    if (!owns && !option_text(invocation, &no_owns_vhost_option)) {
-        code = input_answer(invocation, "owns_vhost", &owns);
-    }
-    if (owns && lilyq_set_option_number(
-                    invocation->run, LILYQ_OPTION_OWNS_VHOST, 1) != LILYQ_OK) {
-        return command_out_of_memory(invocation);
-    }
-    return code;
+    live.source.policies = policies;
+    live.source.passive_only =
+        option_text(invocation, &passive_only_option) != NULL;
+    watch_begin(&watch, invocation);
+    return watch_outcome(
+        invocation, &watch,
+        lilyq_diff(invocation->run, &live.source, &watch.hooks, out),
+        "compared");
 }
 
 static enum exit_code diff_plan(struct invocation *invocation,
                                 const struct lilyq_policy_options *read)
 {
     const struct lilyq_policy_options *policies = NULL;
+    const struct lilyq_diff_style style = {
+        .fail_on = option_number(invocation, &fail_on_option),
+        .whole = invocation->reporter.verbose,
+        .colour = invocation->reporter.output_colour,
+        .columns = invocation->reporter.output_columns,
+    };
     struct lilyq_drift drift;
+    bool owns = option_text(invocation, &owns_vhost_option) != NULL;
     enum exit_code code = policy_options_settle(invocation, read, &policies);
 
-    if (code == EXIT_DONE) {
-        code = set_ownership(invocation);
+    if (code == EXIT_DONE && !owns &&
+        !option_text(invocation, &no_owns_vhost_option)) {
+        code = input_answer(invocation, "owns_vhost", &owns);
     }
     if (code != EXIT_DONE) {
         return code;
     }
-    if (option_text(invocation, &against_option)) {
-        code = compare_earlier(invocation, policies, &drift);
-    } else if (option_text(invocation, &option_definitions)) {
-        code = compare_definitions(invocation, policies, &drift);
-    } else {
-        code = compare_broker(invocation, policies, &drift);
+    if (lilyq_set_option_number(invocation->run, LILYQ_OPTION_OWNS_VHOST,
+                                owns) != LILYQ_OK) {
+        return command_out_of_memory(invocation);
     }
-
+    code = compare(invocation, policies, &drift);
     if (code == EXIT_DONE) {
         code = input_check_compared(invocation, &drift);
     }
     if (code == EXIT_DONE) {
-        code = print_findings(invocation);
+        code = output_rendered(
+            invocation, lilyq_render_diff(invocation->run,
+                                          (enum lilyq_diff_format)option_number(
+                                              invocation, &format_option),
+                                          &style, &invocation->sink));
     }
     return code == EXIT_DONE ? conclude(invocation, &drift) : code;
 }

@@ -82,23 +82,20 @@ static enum exit_code print_plan(struct invocation *invocation,
         declares ? connection_vhost(invocation, &vhost_option, &wanted.vhost)
                  : EXIT_DONE;
 
-    if (code == EXIT_DONE && option_text(invocation, &boot_option)) {
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    if (option_text(invocation, &boot_option)) {
         report_note(
             &invocation->reporter,
             "a node that loads definitions at boot creates no default user, "
             "and "
             "this file resets the vhost's description, tags and default queue "
             "type: see lilyq-plan(1)");
-        code = input_conclude(
-            invocation,
-            lilyq_set_option_number(invocation->run, LILYQ_OPTION_AT_BOOT, 1));
     }
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    if (lilyq_set_option_text(invocation->run, LILYQ_OPTION_DELETION_POLICY,
-                              option_text(invocation, &deletion_option)) !=
-        LILYQ_OK) {
+    if (!option_pass(invocation, &boot_option, LILYQ_OPTION_AT_BOOT) ||
+        !option_pass(invocation, &deletion_option,
+                     LILYQ_OPTION_DELETION_POLICY)) {
         return command_out_of_memory(invocation);
     }
     code = output_rendered(invocation,

@@ -76,8 +76,8 @@ static enum exit_code set_scope(struct invocation *invocation)
     if (whole) {
         lilyq_set_variables(invocation->run, environ);
     }
-    return lilyq_set_option_number(invocation->run, LILYQ_OPTION_WHOLE_FILE,
-                                   whole) == LILYQ_OK &&
+    return option_pass(invocation, &option_whole_file,
+                       LILYQ_OPTION_WHOLE_FILE) &&
                    lilyq_set_option_number(invocation->run,
                                            LILYQ_OPTION_ALL_VHOSTS,
                                            offline && !narrowed) == LILYQ_OK
@@ -120,12 +120,10 @@ enum exit_code definitions_prepare(struct invocation *invocation)
     }
     if (code == EXIT_DONE &&
         (lilyq_set_option_text(run, LILYQ_OPTION_VHOST, vhost) != LILYQ_OK ||
-         lilyq_set_option_text(run, LILYQ_OPTION_FROM_VHOST,
-                               option_text(invocation, &from_vhost_option)) !=
-             LILYQ_OK ||
-         lilyq_set_option_number(run, LILYQ_OPTION_SKIP_POLICIES,
-                                 option_text(invocation, &option_no_policies) !=
-                                     NULL) != LILYQ_OK)) {
+         !option_pass(invocation, &from_vhost_option,
+                      LILYQ_OPTION_FROM_VHOST) ||
+         !option_pass(invocation, &option_no_policies,
+                      LILYQ_OPTION_SKIP_POLICIES))) {
         return command_out_of_memory(invocation);
     }
     return code;

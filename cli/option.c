@@ -120,6 +120,17 @@ unsigned option_number(const struct invocation *invocation,
     return value ? value->number : 0;
 }
 
+bool option_pass(const struct invocation *invocation,
+                 const struct option_row *row, enum lilyq_option option)
+{
+    const char *const text = option_text(invocation, row);
+
+    return (row->kind == OPTION_FLAG
+                ? lilyq_set_option_number(invocation->run, option, text != NULL)
+                : lilyq_set_option_text(invocation->run, option, text)) ==
+           LILYQ_OK;
+}
+
 static bool read_choice(const struct invocation *invocation,
                         const struct option_row *row, const char *value,
                         unsigned *out)

@@ -130,6 +130,13 @@ const char *option_named(const struct invocation *invocation, const char *name);
 unsigned option_number(const struct invocation *invocation,
                        const struct option_row *row);
 
+/*
+ * Sets an option of the run: to 0 or 1 for a flag, else to the text or NULL.
+ * False if the library refuses that, or is out of memory.
+ */
+bool option_pass(const struct invocation *invocation,
+                 const struct option_row *row, enum lilyq_option option);
+
 /* Two options that exclude each other. */
 struct option_pair {
     const struct option_row *one;

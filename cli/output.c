@@ -44,15 +44,15 @@ void output_format(struct output *output, const char *format, ...)
     }
 }
 
-void output_wrapped(struct output *output, const char *first, const char *rest,
-                    const char *text)
+void output_within(struct output *output, size_t columns, const char *first,
+                   const char *rest, const char *text)
 {
     const char *lead = first;
 
     do {
         const size_t taken = lq_columns(lead, strlen(lead));
         const size_t length =
-            lq_line_length(text, taken < COLUMNS ? COLUMNS - taken : 0);
+            lq_line_length(text, taken < columns ? columns - taken : 0);
 
         output_text(output, lead);
         output_bytes(output, text, length);
@@ -61,6 +61,12 @@ void output_wrapped(struct output *output, const char *first, const char *rest,
         text += strspn(text, " ");
         lead = rest;
     } while (*text);
+}
+
+void output_wrapped(struct output *output, const char *first, const char *rest,
+                    const char *text)
+{
+    output_within(output, COLUMNS, first, rest, text);
 }
 
 static int write_output(void *data, const char *bytes, size_t length)

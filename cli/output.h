@@ -23,6 +23,10 @@ void output_format(struct output *output, const char *format, ...)
 void output_wrapped(struct output *output, const char *first, const char *rest,
                     const char *text);
 
+/* The same at another width. */
+void output_within(struct output *output, size_t columns, const char *first,
+                   const char *rest, const char *text);
+
 /* What the library writes to; valid as long as `output`. */
 struct lilyq_sink output_sink(struct output *output);
 
