@@ -24,6 +24,7 @@ struct lq_filling {
 
 struct lq_part {
     struct lq_proof *proof;
+    struct lq_arena *arena; /* of its faults */
     char event_id[LQ_EVENT_ID_TEXT];
     uint32_t attempt; /* that the message of a bucket waits for */
     bool last;        /* after which it is dead-lettered */
@@ -45,37 +46,35 @@ static inline void lq_part_take(struct lq_part *part)
     part->awaited -= part->awaited > 0;
 }
 
+/* post.c: where messages of a part wait, or their main queue. */
+struct lq_target lq_target_of(const struct lq_part *part);
+struct lq_target lq_main_target(const struct lq_part *part);
+
 /* judge.c: each adds a fault for what is not as it should be. */
 
-void lq_part_fault(struct lq_part *part, struct lq_arena *arena,
-                   const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+void lq_part_fault(struct lq_part *part, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
 /*
- * A message that came back out of its bucket. `held_up` tells how long any
- * message took at that time.
+ * A message that came back out of its bucket. `held_up_millis` tells how long
+ * any message took at that time.
  */
-struct lq_patience {
-    uint64_t tolerance_millis;
-    uint64_t held_up_millis;
-};
+
 void lq_judge_return(struct lq_part *part, const struct lq_letter *letter,
-                     const struct lq_patience *patience,
-                     struct lq_arena *arena);
+                     uint64_t tolerance_millis, uint64_t held_up_millis);
 
 /* A message in the DLQ; `retries` are those that it must have behind it. */
 void lq_judge_letter(struct lq_part *part, const struct lq_letter *letter,
-                     uint32_t retries, struct lq_arena *arena);
+                     uint32_t retries);
 
 /* A letter that is back in the main queue. */
-void lq_judge_replay(struct lq_part *part, const struct lq_letter *letter,
-                     struct lq_arena *arena);
+void lq_judge_replay(struct lq_part *part, const struct lq_letter *letter);
 
 /* A message that reached a queue that should not get it. */
 void lq_judge_stray(struct lq_part *part, const struct lq_letter *letter,
-                    const char *queue, struct lq_arena *arena);
+                    const char *queue);
 
 /* What was to happen did not, in time. */
-void lq_judge_missing(struct lq_part *part, struct lq_arena *arena);
+void lq_judge_missing(struct lq_part *part);
 
 #endif

@@ -37,11 +37,8 @@ static void join(struct lq_player *player, struct source source)
 {
     const char *const tag =
         lq_format(arena_of(player), "%zu", player->sources.count);
-    struct source *const slot =
-        lq_array_push(&player->sources, arena_of(player));
 
-    if (slot) {
-        *slot = source;
+    if (lq_array_add(&player->sources, &source, arena_of(player))) {
         lq_player_fail(player,
                        lq_consumer_join(player->consumer, source.queue, tag));
     }
@@ -92,14 +89,12 @@ static void hand_off(struct lq_player *player, const struct arrival *arrival,
 static void take_back(struct lq_player *player, const struct arrival *arrival)
 {
     struct lq_part *const part = arrival->part;
-    const struct lq_patience patience = {
-        player->play->tolerance_millis,
-        lq_pulse_longest(&player->pulse, part->sent)};
 
     part->proof->took_millis = lq_now_millis() - part->sent;
     part->proof->returned = true;
     part->state = LQ_PART_BACK;
-    lq_judge_return(part, &arrival->letter, &patience, arena_of(player));
+    lq_judge_return(part, &arrival->letter, player->play->tolerance_millis,
+                    lq_pulse_longest(&player->pulse, part->sent));
     if (part->last) {
         hand_off(player, arrival, LQ_TO_DIE);
     } else {
@@ -108,24 +103,18 @@ static void take_back(struct lq_player *player, const struct arrival *arrival)
     lq_player_settle(player, part);
 }
 
-static void take_replayed(struct lq_player *player,
-                          const struct arrival *arrival)
-{
-    struct lq_part *const letters = lq_letters_of(arrival->part);
-
-    lq_part_take(letters);
-    lq_judge_replay(letters, &arrival->letter, arena_of(player));
-    let_go(player, arrival->tag);
-    lq_player_settle(player, letters);
-}
-
 /* A message in the main queue. */
 static void take_main(struct lq_player *player, const struct arrival *arrival)
 {
     struct lq_part *const part = arrival->part;
 
     if (arrival->letter.replay_id.length > 0) {
-        take_replayed(player, arrival);
+        struct lq_part *const letters = lq_letters_of(part);
+
+        lq_part_take(letters);
+        lq_judge_replay(letters, &arrival->letter);
+        let_go(player, arrival->tag);
+        lq_player_settle(player, letters);
     } else if (arrival->probe.kind == LQ_FILLER) {
         let_go(player, arrival->tag);
         lq_player_take_filler(player, part);
@@ -140,8 +129,7 @@ static void take_main(struct lq_player *player, const struct arrival *arrival)
         take_back(player, arrival);
     } else {
         if (!part->repeated) {
-            lq_part_fault(part, arena_of(player),
-                          "the main queue gets a message more than once");
+            lq_part_fault(part, "the main queue gets a message more than once");
         }
         part->repeated = true;
         let_go(player, arrival->tag);
@@ -162,8 +150,7 @@ static void take_letter(struct lq_player *player, const struct arrival *arrival)
         let_go(player, arrival->tag);
         return;
     }
-    lq_judge_letter(letters, &arrival->letter, arrival->part->attempt,
-                    arena_of(player));
+    lq_judge_letter(letters, &arrival->letter, arrival->part->attempt);
     if (!lq_replay_message(&how, &arrival->letter.message, &player->scratch,
                            &message)) {
         lq_player_fail(player, LQ_NOMEM);
@@ -172,23 +159,6 @@ static void take_letter(struct lq_player *player, const struct arrival *arrival)
     lq_player_publish(
         player, &message,
         (struct lq_sending){LQ_TO_REPLAY, letters, to, arrival->tag, 0});
-}
-
-/*
- * A message in a queue that is not its own. That others get what is published
- * is business as usual, but not that they get it again with each retry.
- */
-static void take_stray(struct lq_player *player, const struct arrival *arrival,
-                       const char *queue)
-{
-    const bool is_new =
-        arrival->letter.replay_id.length == 0 && arrival->letter.attempt == 0;
-
-    if (!is_new) {
-        lq_judge_stray(arrival->part, &arrival->letter, queue,
-                       arena_of(player));
-    }
-    let_go(player, arrival->tag);
 }
 
 static void take_delivery(struct lq_player *player,
@@ -208,7 +178,12 @@ static void take_delivery(struct lq_player *player,
         lq_pulse_take(&player->pulse);
         let_go(player, delivery->tag);
     } else if (source->logical != arrival.part->proof->logical) {
-        take_stray(player, &arrival, source->queue);
+        /* others may get what is published, but not again with each retry */
+        if (arrival.letter.replay_id.length > 0 ||
+            arrival.letter.attempt != 0) {
+            lq_judge_stray(arrival.part, &arrival.letter, source->queue);
+        }
+        let_go(player, delivery->tag);
     } else if (source->role == LQ_ROLE_MAIN) {
         take_main(player, &arrival);
     } else {
@@ -238,31 +213,29 @@ static void consume(struct lq_player *player, uint64_t until)
     } while (player->status == LQ_OK && delivery.kind != LQ_NO_DELIVERY);
 }
 
-static void give_up(struct lq_player *player, struct lq_part *part)
-{
-    const bool is_bucket = part->proof->kind == LQ_PROOF_BUCKET;
-
-    /* what only took up room may find no room in the main queue */
-    if (!is_bucket || part->filling.open || part->state < LQ_PART_BACK) {
-        lq_judge_missing(part, arena_of(player));
-    }
-    if (is_bucket && part->state < LQ_PART_BACK) {
-        lq_player_lose(player, part);
-    }
-    part->awaited = 0;
-    part->filling.open = false;
-    lq_player_settle(player, part);
-}
-
+/* Gives up on what is overdue, and calls the hooks. */
 static void look(struct lq_player *player)
 {
     const struct lilyq_hooks *const hooks = player->play->hooks;
     const uint64_t now = lq_now_millis();
 
     for (size_t i = 0; i < player->play->count; ++i) {
-        if (player->parts[i].open && now >= player->parts[i].deadline) {
-            give_up(player, &player->parts[i]);
+        struct lq_part *const part = &player->parts[i];
+        const bool is_bucket = part->proof->kind == LQ_PROOF_BUCKET;
+
+        if (!part->open || now < part->deadline) {
+            continue;
         }
+        /* what only took up room may find no room in the main queue */
+        if (!is_bucket || part->filling.open || part->state < LQ_PART_BACK) {
+            lq_judge_missing(part);
+        }
+        if (is_bucket && part->state < LQ_PART_BACK) {
+            lq_player_lose(player, part);
+        }
+        part->awaited = 0;
+        part->filling.open = false;
+        lq_player_settle(player, part);
     }
     if (hooks->progress) {
         hooks->progress(hooks->data, player->play->count - player->open,
@@ -289,18 +262,34 @@ static uint32_t attempt_of(const struct lq_logical *logical,
     return attempt;
 }
 
+static int by_delay(const void *a, const void *b)
+{
+    const struct lq_part *const one = *(struct lq_part *const *)a;
+    const struct lq_part *const other = *(struct lq_part *const *)b;
+
+    return (one->proof->ttl_millis < other->proof->ttl_millis) -
+           (one->proof->ttl_millis > other->proof->ttl_millis);
+}
+
 static enum lq_status cast(struct lq_player *player)
 {
     const struct lq_play *const play = player->play;
 
     player->parts =
         lq_alloc_array(arena_of(player), play->count, sizeof(*player->parts));
-    for (size_t i = 0; player->parts && i < play->count; ++i) {
+    player->order =
+        lq_alloc_array(arena_of(player), play->count, sizeof(struct lq_part *));
+    if (!player->order) {
+        return LQ_NOMEM;
+    }
+    for (size_t i = 0; i < play->count; ++i) {
         struct lq_part *const part = &player->parts[i];
         struct lq_proof *const proof = &play->proofs[i];
         const struct lq_logical *const logical = proof->logical;
 
+        player->order[i] = part;
         part->proof = proof;
+        part->arena = arena_of(player);
         if (proof->bucket) {
             part->attempt = attempt_of(logical, proof->bucket);
             part->last =
@@ -312,26 +301,9 @@ static enum lq_status cast(struct lq_player *player)
         lq_probe_event_id(logical, proof->bucket, part->attempt, i,
                           part->event_id);
     }
-    return player->parts ? LQ_OK : LQ_NOMEM;
-}
-
-/* Publishes what no queue wants, to each exchange. */
-static void try_exchanges(struct lq_player *player, struct lq_part *part)
-{
-    const struct lq_logical *const logical = part->proof->logical;
-    const char *const exchanges[] = {logical->entry->exchange_name,
-                                     logical->dead_letter_exchange,
-                                     logical->retry_exchange};
-    const char *const key =
-        lq_format(arena_of(player), UNWANTED_KEY "%s", logical->entry->name);
-
-    for (size_t i = 0; i < sizeof(exchanges) / sizeof(exchanges[0]); ++i) {
-        if (exchanges[i]) {
-            ++part->awaited;
-            lq_player_send(player, part, (struct lq_target){exchanges[i], key},
-                           LQ_TO_RETURN);
-        }
-    }
+    /* those that wait longest begin first */
+    qsort(player->order, play->count, sizeof(struct lq_part *), by_delay);
+    return LQ_OK;
 }
 
 static void begin(struct lq_player *player, struct lq_part *part)
@@ -340,36 +312,46 @@ static void begin(struct lq_player *player, struct lq_part *part)
     const uint64_t longest = logical->bucket_count > 0
                                  ? lq_letters_of(part)[-1].proof->ttl_millis
                                  : 0;
+    const char *const exchanges[] = {logical->entry->exchange_name,
+                                     logical->dead_letter_exchange,
+                                     logical->retry_exchange};
 
     lq_player_open(player, part,
                    part->proof->kind == LQ_PROOF_DEAD_LETTERS
                        ? longest + player->play->tolerance_millis +
                              3 * (uint64_t)PATIENCE_MILLIS
                        : PATIENCE_MILLIS);
-    if (part->proof->kind == LQ_PROOF_MAIN) {
-        try_exchanges(player, part);
+    if (part->proof->kind != LQ_PROOF_MAIN) {
+        lq_player_send(player, part, lq_main_target(part), LQ_TO_BEGIN);
         return;
     }
-    lq_player_send(player, part, lq_main_target(part), LQ_TO_BEGIN);
-}
-
-/* How many are on their way to the main queue, or behind one that is. */
-static size_t count_coming(struct lq_player *player)
-{
-    while (player->arrived < player->begun &&
-           (!player->order[player->arrived]->open ||
-            player->order[player->arrived]->state != LQ_PART_BEGUN)) {
-        ++player->arrived;
+    /* each exchange gets what no queue wants */
+    for (size_t i = 0; i < sizeof(exchanges) / sizeof(exchanges[0]); ++i) {
+        if (exchanges[i]) {
+            ++part->awaited;
+            lq_player_send(
+                player, part,
+                (struct lq_target){exchanges[i],
+                                   lq_format(part->arena, UNWANTED_KEY "%s",
+                                             logical->entry->name)},
+                LQ_TO_RETURN);
+        }
     }
-    return player->begun - player->arrived;
 }
 
 /* Begins as many as the broker takes without making others late. */
 static void begin_more(struct lq_player *player)
 {
     while (player->begun < player->play->count && player->status == LQ_OK &&
-           player->unconfirmed < FLIGHT_MOST &&
-           count_coming(player) < FLIGHT_MOST) {
+           player->unconfirmed < FLIGHT_MOST) {
+        while (player->arrived < player->begun &&
+               (!player->order[player->arrived]->open ||
+                player->order[player->arrived]->state != LQ_PART_BEGUN)) {
+            ++player->arrived;
+        }
+        if (player->begun - player->arrived >= FLIGHT_MOST) {
+            return;
+        }
         begin(player, player->order[player->begun++]);
     }
 }
@@ -406,26 +388,6 @@ static void run(struct lq_player *player)
     }
 }
 
-/* Waits until everything is confirmed, so that nothing is held any more. */
-static void calm_down(struct lq_player *player)
-{
-    const uint64_t until = lq_now_millis() + PATIENCE_MILLIS;
-
-    while (player->status == LQ_OK && lq_now_millis() < until &&
-           player->unconfirmed > 0) {
-        take_in(player, lq_now_millis());
-    }
-}
-
-static int by_delay(const void *a, const void *b)
-{
-    const struct lq_part *const one = *(struct lq_part *const *)a;
-    const struct lq_part *const other = *(struct lq_part *const *)b;
-
-    return (one->proof->ttl_millis < other->proof->ttl_millis) -
-           (one->proof->ttl_millis > other->proof->ttl_millis);
-}
-
 /* Consumes all queues that are to get messages, and waits until that is so. */
 static void join_all(struct lq_player *player)
 {
@@ -445,25 +407,6 @@ static void join_all(struct lq_player *player)
     if (player->status == LQ_OK) {
         lq_player_fail(player, lq_consumer_sync(player->consumer, &joined));
     }
-}
-
-/* Sends messages through all buckets, those that wait longest first. */
-static void retry_all(struct lq_player *player)
-{
-    const struct lq_play *const play = player->play;
-
-    player->order =
-        lq_alloc_array(arena_of(player), play->count, sizeof(struct lq_part *));
-    for (size_t i = 0; player->order && i < play->count; ++i) {
-        player->order[i] = &player->parts[i];
-    }
-    if (!player->order) {
-        lq_player_fail(player, LQ_NOMEM);
-        return;
-    }
-    qsort(player->order, play->count, sizeof(struct lq_part *), by_delay);
-    player->begun = 0;
-    run(player);
 }
 
 /* Fills the queues of one kind. */
@@ -530,7 +473,7 @@ static void replay_all(struct lq_player *player)
             continue;
         }
         if (answers[i].kind != LQ_DONE) {
-            lq_part_fault(part, arena_of(player), "queue '%s' is gone",
+            lq_part_fault(part, "queue '%s' is gone",
                           logical->dead_letter_queue);
             continue;
         }
@@ -543,48 +486,39 @@ static void replay_all(struct lq_player *player)
     run(player);
 }
 
-static void play_all(struct lq_player *player)
-{
-    retry_all(player);
-    if (player->status == LQ_OK) {
-        fill_all(player, LQ_PROOF_DEAD_LETTERS);
-    }
-    if (player->status == LQ_OK) {
-        replay_all(player);
-    }
-    calm_down(player);
-    lq_consumer_close(player->consumer); /* so that main queues fill up */
-    player->consumer = NULL;
-    if (player->status == LQ_OK) {
-        fill_all(player, LQ_PROOF_MAIN);
-    }
-}
-
 enum lq_status lq_play(const struct lq_play *play)
 {
-    struct lq_player player = {.play = play, .begun = play->count};
-    enum lq_status status = cast(&player);
+    struct lq_player player = {.play = play};
 
     lq_arena_init(&player.scratch);
     lq_array_init(&player.sendings, sizeof(struct lq_sending));
     lq_array_init(&player.sources, sizeof(struct source));
-    if (status == LQ_OK) {
-        status =
+    player.status = cast(&player);
+    if (player.status == LQ_OK) {
+        player.status =
             lq_consumer_open(play->connection, play->diags, &player.consumer);
     }
-    if (status == LQ_OK) {
+    if (player.status == LQ_OK) {
         join_all(&player);
-        status = player.status;
     }
-    if (status == LQ_OK) {
-        status = lq_player_connect(&player);
+    if (player.status == LQ_OK) {
+        player.status = lq_player_connect(&player);
     }
-    if (status == LQ_OK) {
-        play_all(&player);
-        status = player.status;
+    run(&player); /* through all buckets; it does nothing after a failure */
+    fill_all(&player, LQ_PROOF_DEAD_LETTERS);
+    if (player.status == LQ_OK) {
+        replay_all(&player);
     }
-    lq_consumer_close(player.consumer);
+    /* once everything is confirmed, nothing is held any more */
+    for (const uint64_t until = lq_now_millis() + PATIENCE_MILLIS;
+         player.status == LQ_OK && lq_now_millis() < until &&
+         player.unconfirmed > 0;) {
+        take_in(&player, lq_now_millis());
+    }
+    lq_consumer_close(player.consumer); /* so that main queues fill up */
+    player.consumer = NULL;
+    fill_all(&player, LQ_PROOF_MAIN);
     lq_player_disconnect(&player);
     lq_arena_free(&player.scratch);
-    return lq_arena_status(play->diags->arena, status);
+    return lq_arena_status(play->diags->arena, player.status);
 }

@@ -74,10 +74,6 @@ void lq_player_lose(struct lq_player *player, struct lq_part *part);
 /* The part about the dead letters of the same logical queue. */
 struct lq_part *lq_letters_of(struct lq_part *part);
 
-/* Where messages of a part wait, or their main queue. */
-struct lq_target lq_target_of(const struct lq_part *part);
-struct lq_target lq_main_target(const struct lq_part *part);
-
 /* Starts the mover. The caller ends with lq_player_disconnect() in any case. */
 enum lq_status lq_player_connect(struct lq_player *player) LQ_CHECK;
 void lq_player_disconnect(struct lq_player *player);

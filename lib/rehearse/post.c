@@ -87,17 +87,15 @@ void lq_player_publish(struct lq_player *player,
                        const struct lq_message *message,
                        struct lq_sending sending)
 {
-    struct lq_sending *const slot =
-        lq_array_push(&player->sendings, player->play->diags->arena);
     struct lq_message *const copy =
-        lq_array_push(&player->messages, &player->outbox);
+        lq_array_add(&player->messages, message, &player->outbox);
 
-    if (!slot || !copy || player->scratch.failed) {
+    if (!lq_array_add(&player->sendings, &sending,
+                      player->play->diags->arena) ||
+        !copy || player->scratch.failed) {
         lq_player_fail(player, LQ_NOMEM);
         return;
     }
-    *slot = sending;
-    *copy = *message;
     lq_message_copy(copy, &player->outbox);
     lq_player_fail(player, lq_arena_status(&player->outbox, LQ_OK));
     ++player->mover.count;
@@ -177,56 +175,16 @@ void lq_player_fill(struct lq_player *player, struct lq_part *part, size_t room,
     add_filler(player, part);
 }
 
-static const char *queue_of(const struct lq_part *part)
-{
-    const struct lq_proof *const proof = part->proof;
-
-    switch (proof->kind) {
-    case LQ_PROOF_MAIN:
-        break;
-    case LQ_PROOF_BUCKET:
-        return proof->bucket->queue_name;
-    case LQ_PROOF_DEAD_LETTERS:
-        return proof->logical->dead_letter_queue;
-    }
-    return proof->logical->entry->name;
-}
-
 /* What the broker did with a message that a queue should have got. */
-static void blame(struct lq_player *player, const struct lq_sending *sending,
-                  enum lq_outcome outcome)
+static void blame(const struct lq_sending *sending, enum lq_outcome outcome)
 {
     lq_part_fault(
-        sending->part, player->play->diags->arena,
+        sending->part,
         outcome == LQ_OUTCOME_NACKED
             ? "the broker refused a message to exchange '%s' with key "
               "'%s', though there is room"
             : "no queue got a message to exchange '%s' with key '%s'",
         sending->to.exchange, sending->to.routing_key);
-}
-
-/* One more is in the queue, which should be full at some time. */
-static void take_filled(struct lq_player *player, struct lq_part *part,
-                        uint64_t sent)
-{
-    struct lq_filling *const filling = &part->filling;
-    const uint64_t ttl = part->proof->ttl_millis;
-
-    if (ttl > 0 && sent + 1 >= filling->newest + ttl) {
-        filling->held = 0; /* those before it have left in time */
-    }
-    filling->newest = sent;
-    if (++filling->held <= filling->room + EXCESS_MOST) {
-        add_filler(player, part);
-        return;
-    }
-    lq_part_fault(
-        part, player->play->diags->arena,
-        "full queue '%s' takes new messages instead of refusing them, "
-        "and drops others",
-        queue_of(part));
-    filling->open = false;
-    part->awaited = 0; /* whatever was dropped never comes */
 }
 
 static void take_filling(struct lq_player *player,
@@ -235,33 +193,34 @@ static void take_filling(struct lq_player *player,
 {
     struct lq_part *const part = sending->part;
     struct lq_filling *const filling = &part->filling;
+    const uint64_t ttl = part->proof->ttl_millis;
 
     if (!filling->open) {
         return;
     }
-    if (outcome == LQ_OUTCOME_CONFIRMED) {
-        take_filled(player, part, sending->at);
+    if (outcome != LQ_OUTCOME_CONFIRMED) {
+        if (outcome != LQ_OUTCOME_NACKED || filling->held < filling->room) {
+            blame(sending, outcome);
+        }
+        filling->open = false;
+        lq_player_take_filler(player, part);
         return;
     }
-    if (outcome != LQ_OUTCOME_NACKED || filling->held < filling->room) {
-        blame(player, sending, outcome);
+    if (ttl > 0 && sending->at + 1 >= filling->newest + ttl) {
+        filling->held = 0; /* those before it have left in time */
     }
+    filling->newest = sending->at;
+    if (++filling->held <= filling->room + EXCESS_MOST) {
+        add_filler(player, part);
+        return;
+    }
+    lq_part_fault(
+        part,
+        "full queue '%s' takes new messages instead of refusing them, "
+        "and drops others",
+        lq_proof_queue(part->proof));
     filling->open = false;
-    lq_player_take_filler(player, part);
-}
-
-/* A message that no queue wants must come back. */
-static void take_return(struct lq_player *player,
-                        const struct lq_sending *sending,
-                        enum lq_outcome outcome)
-{
-    lq_part_take(sending->part);
-    if (outcome != LQ_OUTCOME_RETURNED) {
-        lq_part_fault(sending->part, player->play->diags->arena,
-                      "exchange '%s' does not return a message that no queue "
-                      "wants, so its publisher takes it for delivered",
-                      sending->to.exchange);
-    }
+    part->awaited = 0; /* whatever was dropped never comes */
 }
 
 /* What a consumer handed off is where it should be, or not. */
@@ -272,7 +231,7 @@ static void take_hand_off(struct lq_player *player,
     struct lq_part *const part = sending->part;
 
     if (outcome != LQ_OUTCOME_CONFIRMED) {
-        blame(player, sending, outcome);
+        blame(sending, outcome);
     }
     if (sending->purpose == LQ_TO_DIE) {
         lq_part_take(part);
@@ -293,7 +252,14 @@ static void take_outcome(struct lq_player *player,
         take_filling(player, sending, outcome);
         break;
     case LQ_TO_RETURN:
-        take_return(player, sending, outcome);
+        lq_part_take(sending->part);
+        if (outcome != LQ_OUTCOME_RETURNED) {
+            lq_part_fault(
+                sending->part,
+                "exchange '%s' does not return a message that no queue "
+                "wants, so its publisher takes it for delivered",
+                sending->to.exchange);
+        }
         break;
     case LQ_TO_BEGIN:
     case LQ_TO_RETRY:

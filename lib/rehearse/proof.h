@@ -27,4 +27,14 @@ static inline bool lq_proof_failed(const struct lq_proof *proof)
     return proof->faults.count > 0;
 }
 
+/* The name of the queue that it is about. */
+static inline const char *lq_proof_queue(const struct lq_proof *proof)
+{
+    if (proof->kind == LQ_PROOF_BUCKET) {
+        return proof->bucket->queue_name;
+    }
+    return proof->kind == LQ_PROOF_MAIN ? proof->logical->entry->name
+                                        : proof->logical->dead_letter_queue;
+}
+
 #endif

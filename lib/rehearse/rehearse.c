@@ -162,19 +162,6 @@ static bool uses(const struct lq_logical *logical, const char *exchange)
             lq_str_equal(logical->retry_exchange, exchange));
 }
 
-static const char *queue_of(const struct lq_proof *proof)
-{
-    switch (proof->kind) {
-    case LQ_PROOF_MAIN:
-        break;
-    case LQ_PROOF_BUCKET:
-        return proof->bucket->queue_name;
-    case LQ_PROOF_DEAD_LETTERS:
-        return proof->logical->dead_letter_queue;
-    }
-    return proof->logical->entry->name;
-}
-
 /* Whether a finding about the real virtual host may explain a failure. */
 static bool explains(const struct lq_finding *finding,
                      const struct lq_proof *proof)
@@ -183,7 +170,7 @@ static bool explains(const struct lq_finding *finding,
     case LQ_QUEUE:
         return finding->code == LQ_QUEUE_SHADOWED &&
                finding->logical == proof->logical &&
-               lq_str_equal(finding->name, queue_of(proof));
+               lq_str_equal(finding->name, lq_proof_queue(proof));
     case LQ_EXCHANGE:
         return (finding->code == LQ_EXCHANGE_SHADOWED ||
                 finding->code == LQ_EXCHANGE_ARGUMENT_DIFFERENT ||
@@ -208,27 +195,19 @@ static bool explains(const struct lq_finding *finding,
 static void explain(struct lq_proof *proof, const struct lq_diff *diff,
                     struct lq_arena *arena)
 {
-    static const char later[] =
+    static const char *const later =
         "nothing was lost so far, but will be in the long run";
     const bool failed = lq_proof_failed(proof);
 
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
-        const bool counts =
-            (failed || finding->removes) && explains(finding, proof);
-        const struct lq_finding **const slot =
-            counts ? lq_array_push(&proof->causes, arena) : NULL;
 
-        if (slot) {
-            *slot = finding;
+        if ((failed || finding->removes) && explains(finding, proof)) {
+            lq_array_add(&proof->causes, &finding, arena);
         }
     }
     if (!failed && proof->causes.count > 0) {
-        const char **const slot = lq_array_push(&proof->faults, arena);
-
-        if (slot) {
-            *slot = later;
-        }
+        lq_array_add(&proof->faults, &later, arena);
     }
 }
 
@@ -256,31 +235,31 @@ static enum lq_status explain_all(struct lq_rehearsal *rehearsal,
     return lq_arena_status(arena, status);
 }
 
-static bool has_quorum(const struct lq_topology *plan)
+enum lq_status lq_rehearse(struct lq_rehearsal *rehearsal,
+                           struct lq_diags *diags)
 {
-    for (size_t i = 0; i < plan->logical_count; ++i) {
-        if (plan->logicals[i].entry->queue_type == LQ_QUORUM) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static enum lq_status rehearse(struct lq_rehearsal *rehearsal,
-                               struct lq_diags *diags)
-{
+    const uint64_t began = lq_now_millis();
+    const struct lq_topology *const plan = rehearsal->scenery.plan;
     const struct lq_route *const route = &rehearsal->client->route;
     struct lq_scratch scratch = {.settings = &rehearsal->client->api,
                                  .management = rehearsal->client->management,
                                  .diags = diags,
                                  .name = rehearsal->scratch,
                                  .given = rehearsal->given,
-                                 .has_quorum =
-                                     has_quorum(rehearsal->scenery.plan),
                                  .user = route->ways[0].username};
-    enum lq_status status = lq_scratch_make(&scratch);
+    enum lq_status status = begin_proofs(rehearsal, diags->arena);
     enum lq_status closed = LQ_OK;
 
+    for (size_t i = 0; i < plan->logical_count; ++i) {
+        scratch.has_quorum |= plan->logicals[i].entry->queue_type == LQ_QUORUM;
+    }
+    lq_client_set_vhost(rehearsal->client, rehearsal->scratch);
+    if (status == LQ_OK) {
+        status = lq_scenery_build(&rehearsal->scenery, diags->arena);
+    }
+    if (status == LQ_OK) {
+        status = lq_scratch_make(&scratch);
+    }
     if (status == LQ_OK) {
         status = lq_scratch_import(&scratch, rehearsal->scenery.before);
     }
@@ -288,22 +267,7 @@ static enum lq_status rehearse(struct lq_rehearsal *rehearsal,
         status = perform(rehearsal, &scratch, route);
     }
     closed = lq_scratch_close(&scratch);
-    return status == LQ_OK ? closed : status;
-}
-
-enum lq_status lq_rehearse(struct lq_rehearsal *rehearsal,
-                           struct lq_diags *diags)
-{
-    const uint64_t began = lq_now_millis();
-    enum lq_status status = begin_proofs(rehearsal, diags->arena);
-
-    lq_client_set_vhost(rehearsal->client, rehearsal->scratch);
-    if (status == LQ_OK) {
-        status = lq_scenery_build(&rehearsal->scenery, diags->arena);
-    }
-    if (status == LQ_OK) {
-        status = rehearse(rehearsal, diags);
-    }
+    status = status == LQ_OK ? closed : status;
     if (status == LQ_OK) {
         status = explain_all(rehearsal, diags->arena);
     }

@@ -1,13 +1,11 @@
 #include "rehearse/scenery.h"
 
-#include "base/buffer.h"
 #include "base/text.h"
 #include "model/names.h"
+#include "json/dump.h"
 #include "json/parse.h"
-#include "json/write.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #define WHOLE_MILLIS 1000 /* that no scale shortens */
@@ -164,15 +162,6 @@ struct reach {
     bool grew;
 };
 
-static void add(struct reach *reach, struct lq_array *array, const void *item)
-{
-    const void **const slot = lq_array_push(array, reach->arena);
-
-    if (slot) {
-        *slot = item;
-    }
-}
-
 /* Notes a name; false when it was known. */
 static bool note(struct lq_map *map, const char *name)
 {
@@ -201,7 +190,7 @@ static void reach_exchange(struct reach *reach, const char *name)
 
         reach->grew = true;
         if (exchange && !lq_name_is_reserved(name)) {
-            add(reach, &reach->others, exchange);
+            lq_array_add(&reach->others, &exchange, reach->arena);
         }
         name = exchange ? alternate_of(&exchange->arguments) : NULL;
     }
@@ -241,11 +230,12 @@ static bool is_taken(struct reach *reach, const struct lq_live_binding *binding)
 static void reach_binding(struct reach *reach,
                           const struct lq_live_binding *binding)
 {
-    add(reach, &reach->bindings, binding);
+    lq_array_add(&reach->bindings, &binding, reach->arena);
     if (binding->to_exchange) {
         reach_exchange(reach, binding->destination);
     } else if (note(&reach->queues, binding->destination)) {
-        add(reach, &reach->scenery->strays, binding->destination);
+        lq_array_add(&reach->scenery->strays, &binding->destination,
+                     reach->arena);
     }
 }
 
@@ -315,9 +305,10 @@ static json_t *pack_value(const struct lq_scenery *scenery,
                                    LQ_JSON_EXACT, scenery->live->arena));
 }
 
-static void write_arguments(struct lq_json *json, const char *key,
-                            const struct lq_scenery *scenery,
-                            const struct lq_live_arguments *arguments)
+/* Like the next functions, it returns a new reference, or NULL: out of memory.
+ */
+static json_t *pack_arguments(const struct lq_scenery *scenery,
+                              const struct lq_live_arguments *arguments)
 {
     json_t *object = json_object();
 
@@ -325,155 +316,107 @@ static void write_arguments(struct lq_json *json, const char *key,
         object = lq_json_with(object, arguments->items[i].key,
                               pack_value(scenery, &arguments->items[i]));
     }
-    lq_json_value(json, key, object);
+    return object;
 }
 
-static void write_exchanges(struct lq_json *json, const struct reach *reach)
+static json_t *pack_policy(const struct lq_scenery *scenery,
+                           const struct lq_live_policy *policy)
 {
-    const struct lq_live_exchange *const *const list = reach->others.items;
+    const char *const priority =
+        lq_format(scenery->live->arena, "%.0f", policy->priority);
 
-    lq_json_array_begin(json, "exchanges");
-    for (size_t i = 0; i < reach->others.count; ++i) {
-        lq_json_object_begin(json, NULL);
-        lq_json_text(json, "name", list[i]->name);
-        lq_json_text(json, "type", list[i]->type);
-        lq_json_bool(json, "durable", true);
-        lq_json_bool(json, "auto_delete", false);
-        lq_json_bool(json, "internal", list[i]->internal == LQ_LIVE_YES);
-        write_arguments(json, "arguments", reach->scenery, &list[i]->arguments);
-        lq_json_object_end(json);
+    return json_pack(
+        "{so ss* so so}", "pattern", lq_json_string(policy->pattern),
+        "apply-to",
+        policy->scope == LQ_LIVE_OTHERS ? NULL
+                                        : lq_live_scope_words[policy->scope],
+        "priority", lq_json_literal(priority, strlen(priority)), "definition",
+        pack_arguments(scenery, &policy->definition));
+}
+
+/* Appends to a list of a document, and takes the reference. */
+static void append(json_t *document, const char *list, json_t *element,
+                   struct lq_arena *arena)
+{
+    if (json_array_append_new(json_object_get(document, list), element)) {
+        lq_arena_note(arena, LQ_NOMEM);
     }
-    lq_json_array_end(json);
-}
-
-static void write_queue(struct lq_json *json, const char *name)
-{
-    lq_json_object_begin(json, NULL);
-    lq_json_text(json, "name", name);
-    lq_json_bool(json, "durable", true);
-    lq_json_bool(json, "auto_delete", false);
-    lq_json_object_begin(json, "arguments");
-    lq_json_text(json, "x-queue-type", "classic");
-    lq_json_object_end(json);
-    lq_json_object_end(json);
-}
-
-static void write_queues(struct lq_json *json, const struct lq_scenery *scenery)
-{
-    const char *const *const names = scenery->strays.items;
-
-    lq_json_array_begin(json, "queues");
-    write_queue(json, LQ_SCENERY_PULSE);
-    for (size_t i = 0; i < scenery->strays.count; ++i) {
-        write_queue(json, names[i]);
-    }
-    lq_json_array_end(json);
-}
-
-static void write_bindings(struct lq_json *json, const struct reach *reach)
-{
-    const struct lq_live_binding *const *const list = reach->bindings.items;
-
-    lq_json_array_begin(json, "bindings");
-    for (size_t i = 0; i < reach->bindings.count; ++i) {
-        lq_json_object_begin(json, NULL);
-        lq_json_text(json, "source", list[i]->source);
-        lq_json_text(json, "destination", list[i]->destination);
-        lq_json_text(json, "destination_type",
-                     list[i]->to_exchange ? "exchange" : "queue");
-        lq_json_text(json, "routing_key", list[i]->routing_key);
-        write_arguments(json, "arguments", reach->scenery, &list[i]->arguments);
-        lq_json_object_end(json);
-    }
-    lq_json_array_end(json);
-}
-
-static void write_policy(struct lq_json *json, const struct lq_scenery *scenery,
-                         const struct lq_live_policy *policy)
-{
-    char priority[32];
-
-    (void)snprintf(priority, sizeof(priority), "%.0f", policy->priority);
-    lq_json_text(json, "pattern", policy->pattern);
-    if (policy->scope != LQ_LIVE_OTHERS) {
-        lq_json_text(json, "apply-to", lq_live_scope_words[policy->scope]);
-    }
-    lq_json_number(json, "priority", priority);
-    write_arguments(json, "definition", scenery, &policy->definition);
-}
-
-static void write_policies(struct lq_json *json,
-                           const struct lq_scenery *scenery)
-{
-    const struct lq_array *const policies = &scenery->live->policies;
-
-    lq_json_array_begin(json, "policies");
-    for (size_t i = 0; i < policies->count; ++i) {
-        lq_json_object_begin(json, NULL);
-        lq_json_text(json, "name", lq_live_policy_at(policies, i)->name);
-        write_policy(json, scenery, lq_live_policy_at(policies, i));
-        lq_json_object_end(json);
-    }
-    lq_json_array_end(json);
 }
 
 /* Definitions have operator policies among the parameters. */
-static void write_operator_policies(struct lq_json *json,
-                                    const struct lq_scenery *scenery)
+static json_t *pack_before(const struct reach *reach)
 {
-    const struct lq_array *const policies = &scenery->live->operator_policies;
+    const struct lq_scenery *const scenery = reach->scenery;
+    const struct lq_live *const live = scenery->live;
+    const struct lq_live_exchange *const *const exchanges = reach->others.items;
+    json_t *const document =
+        json_pack("{s[] s[] s[]}", "exchanges", "policies", "parameters");
 
-    lq_json_array_begin(json, "parameters");
-    for (size_t i = 0; i < policies->count; ++i) {
-        lq_json_object_begin(json, NULL);
-        lq_json_text(json, "component", "operator_policy");
-        lq_json_text(json, "name", lq_live_policy_at(policies, i)->name);
-        lq_json_object_begin(json, "value");
-        write_policy(json, scenery, lq_live_policy_at(policies, i));
-        lq_json_object_end(json);
-        lq_json_object_end(json);
+    for (size_t i = 0; i < reach->others.count; ++i) {
+        append(document, "exchanges",
+               json_pack("{so so sb sb sb so}", "name",
+                         lq_json_string(exchanges[i]->name), "type",
+                         lq_json_string(exchanges[i]->type), "durable", true,
+                         "auto_delete", false, "internal",
+                         exchanges[i]->internal == LQ_LIVE_YES, "arguments",
+                         pack_arguments(scenery, &exchanges[i]->arguments)),
+               reach->arena);
     }
-    lq_json_array_end(json);
+    for (size_t i = 0; i < live->policies.count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(&live->policies, i);
+
+        append(document, "policies",
+               lq_json_with(pack_policy(scenery, policy), "name",
+                            lq_json_string(policy->name)),
+               reach->arena);
+    }
+    for (size_t i = 0; i < live->operator_policies.count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(&live->operator_policies, i);
+
+        append(document, "parameters",
+               json_pack("{ss so so}", "component", "operator_policy", "name",
+                         lq_json_string(policy->name), "value",
+                         pack_policy(scenery, policy)),
+               reach->arena);
+    }
+    return document;
 }
 
-static int keep(void *data, const char *bytes, size_t length)
+static json_t *pack_queue(const char *name)
 {
-    lq_buffer_add_bytes(data, bytes, length);
-    return 0;
-}
-
-static enum lq_status write_before(struct reach *reach)
-{
-    struct lq_buffer buffer;
-    const struct lilyq_sink sink = {keep, &buffer};
-    struct lq_json json;
-    enum lq_status status = LQ_OK;
-
-    lq_buffer_init(&buffer, reach->arena);
-    lq_json_begin(&json, &sink);
-    write_exchanges(&json, reach);
-    write_policies(&json, reach->scenery);
-    write_operator_policies(&json, reach->scenery);
-    status = lq_json_end(&json);
-    reach->scenery->before = lq_buffer_text(&buffer);
-    return lq_arena_status(reach->arena, status);
+    return json_pack("{so sb sb s{ss}}", "name", lq_json_string(name),
+                     "durable", true, "auto_delete", false, "arguments",
+                     "x-queue-type", "classic");
 }
 
 /* Bindings need what is planned. */
-static enum lq_status write_after(struct reach *reach)
+static json_t *pack_after(const struct reach *reach)
 {
-    struct lq_buffer buffer;
-    const struct lilyq_sink sink = {keep, &buffer};
-    struct lq_json json;
-    enum lq_status status = LQ_OK;
+    const struct lq_scenery *const scenery = reach->scenery;
+    const char *const *const strays = scenery->strays.items;
+    const struct lq_live_binding *const *const bindings = reach->bindings.items;
+    json_t *const document = json_pack(
+        "{s[o] s[]}", "queues", pack_queue(LQ_SCENERY_PULSE), "bindings");
 
-    lq_buffer_init(&buffer, reach->arena);
-    lq_json_begin(&json, &sink);
-    write_queues(&json, reach->scenery);
-    write_bindings(&json, reach);
-    status = lq_json_end(&json);
-    reach->scenery->after = lq_buffer_text(&buffer);
-    return lq_arena_status(reach->arena, status);
+    for (size_t i = 0; i < scenery->strays.count; ++i) {
+        append(document, "queues", pack_queue(strays[i]), reach->arena);
+    }
+    for (size_t i = 0; i < reach->bindings.count; ++i) {
+        const struct lq_live_binding *const binding = bindings[i];
+
+        append(document, "bindings",
+               json_pack(
+                   "{so so ss so so}", "source",
+                   lq_json_string(binding->source), "destination",
+                   lq_json_string(binding->destination), "destination_type",
+                   binding->to_exchange ? "exchange" : "queue", "routing_key",
+                   lq_json_string(binding->routing_key), "arguments",
+                   pack_arguments(scenery, &binding->arguments)),
+               reach->arena);
+    }
+    return document;
 }
 
 enum lq_status lq_scenery_build(struct lq_scenery *scenery,
@@ -492,7 +435,8 @@ enum lq_status lq_scenery_build(struct lq_scenery *scenery,
         status = find_reach(&reach);
     }
     if (status == LQ_OK) {
-        status = write_before(&reach);
+        scenery->before = lq_json_print(pack_before(&reach), 0, arena);
+        scenery->after = lq_json_print(pack_after(&reach), 0, arena);
     }
-    return status == LQ_OK ? write_after(&reach) : status;
+    return lq_arena_status(arena, status);
 }

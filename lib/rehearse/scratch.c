@@ -6,7 +6,6 @@
 #include "live/cluster.h"
 #include "live/source.h"
 #include "model/names.h"
-#include "json/dump.h"
 
 #include <inttypes.h>
 #include <unistd.h>
@@ -48,24 +47,6 @@ static bool is_own(const struct lq_live_exchange *exchange)
     return *exchange->name && !lq_name_is_reserved(exchange->name);
 }
 
-/* Whether there is a virtual host of that name: LQ_OK if not. */
-static enum lq_status check_free(struct lq_scratch *scratch)
-{
-    struct lq_response response;
-    const char *const path =
-        lq_format(scratch->diags->arena, "vhosts/%s", scratch->path);
-    const enum lq_status status =
-        lq_management_get(scratch->management, path, &response);
-
-    if (status != LQ_OK || response.status == 404) {
-        return status;
-    }
-    return response.status == 200
-               ? lq_error(scratch->diags, NULL,
-                          "there is a virtual host '%s' already", scratch->name)
-               : lq_management_expect(scratch->management, &response);
-}
-
 /* Whether a virtual host has only what every one has. */
 static bool is_empty(const struct lq_live *live)
 {
@@ -98,46 +79,44 @@ static enum lq_status check_empty(struct lq_scratch *scratch)
     return status;
 }
 
-/* Whoever makes a virtual host has all rights in it; others need them. */
-static enum lq_status allow(struct lq_scratch *scratch)
+static enum lq_status make(struct lq_scratch *scratch)
 {
     struct lq_arena *const arena = scratch->diags->arena;
+    const char *const path = lq_format(arena, "vhosts/%s", scratch->path);
     const char *const owner = scratch->settings->peer.username;
+    struct lq_response response;
+    enum lq_status status =
+        lq_management_get(scratch->management, path, &response);
 
-    if (!scratch->user || !owner || lq_str_equal(scratch->user, owner)) {
-        return LQ_OK;
+    if (status == LQ_OK && response.status == 200) {
+        return lq_error(scratch->diags, NULL,
+                        "there is a virtual host '%s' already", scratch->name);
+    }
+    if (status == LQ_OK) {
+        status = response.status == 404
+                     ? lq_arena_status(arena, LQ_OK)
+                     : lq_management_expect(scratch->management, &response);
+    }
+    scratch->used = status == LQ_OK;
+    if (status == LQ_OK) {
+        status = send(scratch, path,
+                      "{\"description\":\"made by 'lilyq rehearse', which "
+                      "deletes it at its end\"}",
+                      lq_management_put);
+    }
+    /* whoever makes a virtual host has all rights in it; others need them */
+    if (status != LQ_OK || !scratch->user || !owner ||
+        lq_str_equal(scratch->user, owner)) {
+        return status;
     }
     return send(scratch,
                 lq_format(arena, "permissions/%s/%s", scratch->path,
                           lq_url_encode(arena, scratch->user)),
-                lq_json_print(json_pack("{s:s, s:s, s:s}", "configure", ".*",
-                                        "write", ".*", "read", ".*"),
-                              JSON_COMPACT, arena),
+                "{\"configure\":\".*\",\"write\":\".*\",\"read\":\".*\"}",
                 lq_management_put);
 }
 
-static enum lq_status make(struct lq_scratch *scratch)
-{
-    struct lq_arena *const arena = scratch->diags->arena;
-    const char *const about = lq_json_print(
-        json_pack("{s:s}", "description",
-                  "made by 'lilyq rehearse', which deletes it at its end"),
-        JSON_COMPACT, arena);
-    const char *const path = lq_format(arena, "vhosts/%s", scratch->path);
-    enum lq_status status = check_free(scratch);
-
-    if (status == LQ_OK) {
-        status = lq_arena_status(arena, LQ_OK);
-    }
-    scratch->used = status == LQ_OK;
-    if (status == LQ_OK) {
-        status = send(scratch, path, about, lq_management_put);
-    }
-    return status == LQ_OK ? allow(scratch) : status;
-}
-
-/* Queues that lack a member could not be deleted afterwards. */
-static enum lq_status check_nodes(struct lq_scratch *scratch)
+enum lq_status lq_scratch_make(struct lq_scratch *scratch)
 {
     static const struct lq_cluster_query nodes;
     struct lq_cluster cluster;
@@ -146,24 +125,16 @@ static enum lq_status check_nodes(struct lq_scratch *scratch)
 
     scratch->down = cluster.down;
     scratch->running = cluster.running;
-    if (status != LQ_OK || !scratch->has_quorum ||
-        !lq_cluster_lacks(&cluster)) {
-        return status;
-    }
-    (void)lq_error(scratch->diags, NULL,
-                   "node '%s' is offline, so the rehearsal's quorum queues "
-                   "could not be deleted safely: %s",
-                   cluster.down, lq_node_advice(&cluster, cluster.down));
-    return LQ_REFUSED;
-}
-
-enum lq_status lq_scratch_make(struct lq_scratch *scratch)
-{
-    enum lq_status status = check_nodes(scratch);
-
     scratch->path = lq_url_encode(scratch->diags->arena, scratch->name);
     if (status != LQ_OK) {
         return status;
+    }
+    if (scratch->has_quorum && lq_cluster_lacks(&cluster)) {
+        (void)lq_error(scratch->diags, NULL,
+                       "node '%s' is offline, so the rehearsal's quorum queues "
+                       "could not be deleted safely: %s",
+                       cluster.down, lq_node_advice(&cluster, cluster.down));
+        return LQ_REFUSED;
     }
     return scratch->given ? check_empty(scratch) : make(scratch);
 }
@@ -234,15 +205,6 @@ static void empty(struct farewell *farewell)
     }
 }
 
-/* A node that has been down from the start never had a member. */
-static bool has_lost_member(const struct lq_scratch *scratch,
-                            const struct lq_cluster *cluster)
-{
-    return cluster->offline &&
-           !(scratch->down && lq_str_equal(scratch->down, cluster->offline) &&
-             cluster->running >= scratch->running);
-}
-
 /* Connects, and refuses while a queue has an offline member. */
 static void begin_cleanup(struct farewell *farewell)
 {
@@ -258,8 +220,10 @@ static void begin_cleanup(struct farewell *farewell)
         farewell->status = lq_cluster_read(farewell->management, &query,
                                            farewell->diags, &cluster);
     }
-    if (farewell->status == LQ_OK &&
-        has_lost_member(farewell->scratch, &cluster)) {
+    /* a node that has been down from the start never had a member */
+    if (farewell->status == LQ_OK && cluster.offline &&
+        !(lq_str_equal_or_null(farewell->scratch->down, cluster.offline) &&
+          cluster.running >= farewell->scratch->running)) {
         (void)lq_error(farewell->diags, NULL,
                        "its queues have an offline member, on node '%s'; "
                        "delete them once that node runs",
@@ -282,32 +246,25 @@ bool lq_scratch_is_online(const struct lq_scratch *scratch)
     return farewell.status == LQ_OK;
 }
 
-static enum lq_status leave_once(const struct lq_scratch *scratch,
-                                 struct lq_diags *diags)
+enum lq_status lq_scratch_close(struct lq_scratch *scratch)
 {
-    struct farewell farewell = {.scratch = scratch, .diags = diags};
-
-    begin_cleanup(&farewell);
-    if (farewell.status == LQ_OK && scratch->given) {
-        empty(&farewell);
-    } else if (farewell.status == LQ_OK) {
-        take_away(&farewell, NULL, "");
-    }
-    lq_management_close(farewell.management);
-    return lq_arena_status(diags->arena, farewell.status);
-}
-
-static enum lq_status leave(const struct lq_scratch *scratch)
-{
-    enum lq_status status = LQ_LOST;
+    enum lq_status status = scratch->used ? LQ_LOST : LQ_OK;
 
     for (int i = 0; i < TRIES && status != LQ_OK; ++i) {
         struct lq_arena arena;
         struct lq_diags diags;
+        struct farewell farewell = {.scratch = scratch, .diags = &diags};
 
         lq_arena_init(&arena);
         lq_diags_init(&diags, &arena);
-        status = leave_once(scratch, &diags);
+        begin_cleanup(&farewell);
+        if (farewell.status == LQ_OK && scratch->given) {
+            empty(&farewell);
+        } else if (farewell.status == LQ_OK) {
+            take_away(&farewell, NULL, "");
+        }
+        lq_management_close(farewell.management);
+        status = lq_arena_status(&arena, farewell.status);
         if (status != LQ_OK && i + 1 == TRIES) {
             (void)lq_error(scratch->diags, NULL,
                            "virtual host '%s' is left %s: %s", scratch->name,
@@ -317,12 +274,5 @@ static enum lq_status leave(const struct lq_scratch *scratch)
         }
         lq_arena_free(&arena);
     }
-    return status;
-}
-
-enum lq_status lq_scratch_close(struct lq_scratch *scratch)
-{
-    const enum lq_status status = scratch->used ? leave(scratch) : LQ_OK;
-
     return status == LQ_NOMEM ? LQ_LOST : status;
 }

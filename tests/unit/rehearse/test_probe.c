@@ -107,7 +107,8 @@ static void begin(struct fixture *fixture, struct lq_proof *proof,
                                .ttl_millis = 1000,
                                .took_millis = 1001};
     lq_array_init(&proof->faults, sizeof(const char *));
-    *part = (struct lq_part){.proof = proof, .attempt = 1};
+    *part = (struct lq_part){
+        .proof = proof, .arena = &fixture->arena, .attempt = 1};
 }
 
 static const char *fault(const struct lq_proof *proof, size_t index)
@@ -121,14 +122,13 @@ static const struct lq_proof *come_back(struct fixture *fixture, uint64_t took,
                                         uint64_t held_up)
 {
     static struct lq_proof proof;
-    const struct lq_patience patience = {500, held_up};
     struct lq_letter letter;
     struct lq_part part;
 
     begin(fixture, &proof, &part);
     proof.took_millis = took;
     deliver(fixture, 1, &letter);
-    lq_judge_return(&part, &letter, &patience, &fixture->arena);
+    lq_judge_return(&part, &letter, 500, held_up);
     return &proof;
 }
 
@@ -158,7 +158,6 @@ static void what_was_held_up_is_not_the_buckets_fault(void **state)
 static void a_message_must_come_by_the_main_exchange_and_count(void **state)
 {
     struct fixture *const fixture = *state;
-    const struct lq_patience patience = {500, 0};
     struct lq_proof proof;
     struct lq_letter letter;
     struct lq_part part;
@@ -166,7 +165,7 @@ static void a_message_must_come_by_the_main_exchange_and_count(void **state)
     begin(fixture, &proof, &part);
     deliver(fixture, 0, &letter);
     letter.message.exchange = lq_bytes_of("x");
-    lq_judge_return(&part, &letter, &patience, &fixture->arena);
+    lq_judge_return(&part, &letter, 500, 0);
     assert_string_equal(fault(&proof, 0),
                         "a message came by exchange 'x' with key 'q', not by "
                         "'orders' with 'q'");
@@ -184,7 +183,8 @@ static void a_letter_that_is_missing_its_attempt_is_a_fault(void **state)
     begin(fixture, &proof, &part);
     deliver(fixture, 1, &letter);
     letter.message.exchange = lq_bytes_of("orders.dlx.v2");
-    lq_judge_letter(&part, &letter, 1, &fixture->arena);
+    proof.kind = LQ_PROOF_DEAD_LETTERS;
+    lq_judge_letter(&part, &letter, 1);
     assert_string_equal(
         fault(&proof, 0),
         "x-lily-failure-delivery-attempt of a dead letter is 0, not 2");
@@ -200,14 +200,14 @@ static void a_queue_that_gets_copies_is_named_once(void **state)
 
     begin(fixture, &proof, &part);
     deliver(fixture, 1, &letter);
-    lq_judge_stray(&part, &letter, "audit", &fixture->arena);
-    lq_judge_stray(&part, &letter, "audit", &fixture->arena);
+    lq_judge_stray(&part, &letter, "audit");
+    lq_judge_stray(&part, &letter, "audit");
     assert_string_equal(fault(&proof, 0),
                         "queue 'audit' gets a message that is retried, too");
     assert_int_equal(proof.faults.count, 1);
     part.strayed = false;
     letter.message.exchange = lq_bytes_of("orders.retry.v2");
-    lq_judge_stray(&part, &letter, "audit", &fixture->arena);
+    lq_judge_stray(&part, &letter, "audit");
     assert_string_equal(
         fault(&proof, 1),
         "queue 'audit' gets a message that waits for its retry, too");
