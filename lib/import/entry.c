@@ -11,13 +11,10 @@ struct lq_import_entry *lq_import_add(struct lq_import *import,
 {
     struct lq_import_entry *const entry =
         lq_alloc(import->arena, sizeof(*entry));
-    struct lq_import_entry **const place =
-        entry ? lq_array_push(&import->entries, import->arena) : NULL;
 
-    if (!place) {
+    if (!entry || !lq_array_add(&import->entries, &entry, import->arena)) {
         return NULL;
     }
-    *place = entry;
     lq_array_init(&entry->remarks, sizeof(const char *));
     entry->values[LQ_NAME].text = queue;
     return entry;
@@ -36,14 +33,13 @@ void lq_import_set(struct lq_import_entry *entry, enum lq_entry_field field,
 void lq_import_remark(struct lq_array *remarks, struct lq_arena *arena,
                       const char *format, ...)
 {
-    const char **const place = lq_array_push(remarks, arena);
+    const char *text = NULL;
     va_list args;
 
     va_start(args, format);
-    if (place) {
-        *place = lq_vformat(arena, format, args);
-    }
+    text = lq_shown(arena, lq_vformat(arena, format, args));
     va_end(args);
+    lq_array_add(remarks, &text, arena);
 }
 
 /* An argument as INI has it; NULL: the queue has none. */

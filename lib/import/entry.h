@@ -15,7 +15,7 @@ void lq_import_set(struct lq_import_entry *entry, enum lq_entry_field field,
 
 const char *lq_import_number(struct lq_import *import, uint64_t number);
 
-/* Adds a remark, for which `format` makes a text. */
+/* Adds a remark, for which `format` makes a text, and makes that printable. */
 void lq_import_remark(struct lq_array *remarks, struct lq_arena *arena,
                       const char *format, ...)
     __attribute__((format(printf, 3, 4)));

@@ -18,20 +18,8 @@ struct foreign_finder {
     struct lq_stations stations;
 };
 
-static const char *shown(struct lq_import *import, const char *name)
-{
-    return lq_printable(import->arena, name, strlen(name));
-}
-
 /* Names beyond these are only counted. */
 #define NAMED_MOST 8
-
-static void note_told(const struct lq_array *stations)
-{
-    for (size_t i = 0; i < stations->count; ++i) {
-        ((struct lq_station *const *)stations->items)[i]->told = true;
-    }
-}
 
 /* "'a', 'b' and 3 more" */
 static const char *name_queues(struct lq_import *import,
@@ -41,14 +29,16 @@ static const char *name_queues(struct lq_import *import,
         stations->count <= NAMED_MOST ? stations->count : NAMED_MOST;
     struct lq_buffer buffer;
 
-    note_told(stations);
+    for (size_t i = 0; i < stations->count; ++i) {
+        ((struct lq_station *const *)stations->items)[i]->told = true;
+    }
     lq_buffer_init(&buffer, import->arena);
     for (size_t i = 0; i < named; ++i) {
         const struct lq_station *const station = lq_station_at(stations, i);
         const bool last = i + 1 == stations->count;
 
         lq_buffer_add(&buffer, i == 0 ? "'" : last ? " and '" : ", '");
-        lq_buffer_add(&buffer, shown(import, station->queue->name));
+        lq_buffer_add(&buffer, station->queue->name);
         lq_buffer_add(&buffer, "'");
         if (delays && station->delay > 0) {
             lq_buffer_add(&buffer, lq_format(import->arena, " (%" PRIu64 " ms)",
@@ -178,31 +168,6 @@ static void set_habit(struct lq_import *import, struct lq_import_entry *entry,
                   lq_import_number(import, habit->cap), note);
 }
 
-static void set_retries(struct lq_import *import, struct lq_import_entry *entry,
-                        const struct lq_station *station)
-{
-    if (station->waits->count > 0) {
-        set_waits(import, entry, station);
-    } else if (station->stepper) {
-        set_habit(import, entry, station->stepper);
-    }
-}
-
-/* Nothing on the broker ties these queues to the entry after a migration. */
-static void record_dlqs(struct lq_import *import, struct lq_import_entry *entry,
-                        const struct lq_array *dead)
-{
-    lq_array_init(&entry->dlqs, sizeof(const char *));
-    for (size_t i = 0; i < dead->count; ++i) {
-        const char *const name = lq_station_at(dead, i)->queue->name;
-
-        if (name[strspn(name, " ")] && strlen(name) <= UINT8_MAX &&
-            lq_str_equal(shown(import, name), name)) {
-            lq_import_remark(&entry->dlqs, import->arena, "%s", name);
-        }
-    }
-}
-
 static void tell_dead(struct lq_import *import, struct lq_import_entry *entry,
                       const struct lq_station *station)
 {
@@ -210,20 +175,29 @@ static void tell_dead(struct lq_import *import, struct lq_import_entry *entry,
 
     if (station->dead->count > 0) {
         sort(station->dead);
-        record_dlqs(import, entry, station->dead);
+        /* after a migration, nothing on the broker ties them to the entry */
+        lq_array_init(&entry->dlqs, sizeof(const char *));
+        for (size_t i = 0; i < station->dead->count; ++i) {
+            const char *const name =
+                lq_station_at(station->dead, i)->queue->name;
+
+            if (name[strspn(name, " ")] && strlen(name) <= UINT8_MAX &&
+                lq_str_equal(lq_shown(arena, name), name)) {
+                lq_array_add(&entry->dlqs, &name, arena);
+            }
+        }
         lq_import_remark(&entry->remarks, arena,
                          "its dead letters are in %s; new ones will be in "
                          "'%s" LQ_DEAD_LETTER_QUEUE_SUFFIX "'",
                          name_queues(import, station->dead, false),
-                         shown(import, station->queue->name));
+                         station->queue->name);
     } else if (station->exchange && station->to->count == 0) {
         lq_import_remark(&entry->remarks, arena,
                          "its dead letters are lost: they reach no queue "
                          "through %s",
-                         *station->exchange
-                             ? lq_format(arena, "exchange '%s'",
-                                         shown(import, station->exchange))
-                             : "the default exchange");
+                         *station->exchange ? lq_format(arena, "exchange '%s'",
+                                                        station->exchange)
+                                            : "the default exchange");
     }
 }
 
@@ -244,28 +218,16 @@ static bool is_fit(const struct lq_import *import,
            lq_str_equal(type_of(import, binding->source), "direct");
 }
 
-/* Whether what waits for a retry returns by a binding. */
-static bool is_return(const struct lq_station *station,
-                      const struct lq_live_binding *binding)
+/* Whether retries return through an exchange, with that key or with NULL any.
+ */
+static bool is_return(const struct lq_station *station, const char *exchange,
+                      const char *key)
 {
     for (size_t i = 0; i < station->waits->count; ++i) {
         const struct lq_station *const wait = lq_station_at(station->waits, i);
 
-        if (lq_str_equal(wait->exchange, binding->source) && wait->key &&
-            lq_str_equal(wait->key, binding->routing_key)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Whether retries return through an exchange, with any routing key. */
-static bool is_return_exchange(const struct lq_station *station,
-                               const char *exchange)
-{
-    for (size_t i = 0; i < station->waits->count; ++i) {
-        if (lq_str_equal(lq_station_at(station->waits, i)->exchange,
-                         exchange)) {
+        if (lq_str_equal(wait->exchange, exchange) &&
+            (!key || lq_str_equal_or_null(wait->key, key))) {
             return true;
         }
     }
@@ -284,9 +246,9 @@ static int rank(const struct lq_import *import,
     const bool for_retries =
         (lq_name_hints(binding->source) & (LQ_HINT_WAITING | LQ_HINT_DLQ)) != 0;
 
-    return 8 * !for_retries +
-           4 * !is_return_exchange(station, binding->source) +
-           2 * is_fit(import, binding) + !is_return(station, binding);
+    return 8 * !for_retries + 4 * !is_return(station, binding->source, NULL) +
+           2 * is_fit(import, binding) +
+           !is_return(station, binding->source, binding->routing_key);
 }
 
 static int compare_bindings(const struct lq_live_binding *a,
@@ -338,7 +300,7 @@ static bool is_exact(const char *key)
 static const char *why_unfit(struct lq_import *import,
                              const struct lq_live_binding *binding)
 {
-    const char *const source = shown(import, binding->source);
+    const char *const source = binding->source;
     const char *const type = type_of(import, binding->source);
 
     if (lq_name_is_reserved(binding->source)) {
@@ -354,14 +316,14 @@ static const char *why_unfit(struct lq_import *import,
             "the queue is bound to '%s', which is of type topic, and v2 "
             "has direct exchanges only; a direct exchange in between would "
             "work, bound to '%s' with '%s'",
-            source, source, shown(import, binding->routing_key));
+            source, source, binding->routing_key);
     }
     if (!lq_str_equal(type, "direct")) {
         return lq_format(
             import->arena,
             "the queue is bound to '%s', which is of type %s, and v2 has "
             "direct exchanges only",
-            source, *type ? shown(import, type) : "unknown");
+            source, *type ? type : "unknown");
     }
     return lq_format(import->arena,
                      "its binding to '%s' has %s, which v2 cannot have", source,
@@ -380,7 +342,7 @@ static void tell_others(struct lq_import *import, struct lq_import_entry *entry,
 
     for (; at; at = at->next) {
         if (at != chosen && *at->source && !lq_name_is_road(at->source) &&
-            !is_return(station, at)) {
+            !is_return(station, at->source, at->routing_key)) {
             first = first && compare_bindings(first, at) < 0 ? first : at;
             ++count;
         }
@@ -388,8 +350,8 @@ static void tell_others(struct lq_import *import, struct lq_import_entry *entry,
     if (first) {
         lq_import_remark(
             &entry->remarks, import->arena,
-            "not in the entry: its binding to '%s' with '%s'%s",
-            shown(import, first->source), shown(import, first->routing_key),
+            "not in the entry: its binding to '%s' with '%s'%s", first->source,
+            first->routing_key,
             count > 1 ? lq_format(import->arena, ", and %zu more", count - 1)
                       : "");
     }
@@ -407,7 +369,8 @@ static void set_source(struct lq_import *import, struct lq_import_entry *entry,
         lq_import_set(entry, LQ_ROUTING_KEY, binding->routing_key, NULL);
         return;
     }
-    entry->obstacle = binding ? why_unfit(import, binding) : NULL;
+    entry->obstacle =
+        binding ? lq_shown(import->arena, why_unfit(import, binding)) : NULL;
     lq_import_set(entry, LQ_EXCHANGE_NAME, new_exchange(import, name),
                   binding ? "suggested: a direct exchange of its own"
                           : "suggested: only the default exchange leads here");
@@ -463,7 +426,11 @@ static void add_entry(struct foreign_finder *finder,
                          station->dead->count > 0
                              ? lq_station_at(station->dead, 0)->queue
                              : NULL);
-    set_retries(import, entry, station);
+    if (station->waits->count > 0) {
+        set_waits(import, entry, station);
+    } else if (station->stepper) {
+        set_habit(import, entry, station->stepper);
+    }
     tell_dead(import, entry, station);
 }
 
@@ -474,26 +441,9 @@ static bool has_entry(const struct lq_station *station)
             station->exchange || station->stepper);
 }
 
-static bool leads_to_v2(const struct lq_station *station)
-{
-    return station->use == LQ_USE_LEFT;
-}
-
-static bool has_nothing(const struct lq_station *station)
-{
-    return (station->use == LQ_USE_WORK && !has_entry(station)) ||
-           (station->use == LQ_USE_DEAD && !station->told);
-}
-
-/* Whether messages wait in a queue for others that have no entry either. */
-static bool leads_nowhere(const struct lq_station *station)
-{
-    return station->use == LQ_USE_WAIT && !station->told;
-}
-
-/* Names the queues without an entry that are so, and says what they are. */
-static void tell(struct foreign_finder *finder,
-                 bool (*is_so)(const struct lq_station *station),
+/* Names the queues of one use without an entry; idle work queues count as dead.
+ */
+static void tell(struct foreign_finder *finder, enum lq_use use,
                  const char *what)
 {
     struct lq_import *const import = finder->import;
@@ -502,11 +452,11 @@ static void tell(struct foreign_finder *finder,
     lq_array_init(&found, sizeof(void *));
     for (size_t i = 0; i < finder->stations.count; ++i) {
         struct lq_station *const station = &finder->stations.items[i];
-        struct lq_station **const slot =
-            is_so(station) ? lq_array_push(&found, import->arena) : NULL;
+        const bool is_idle = station->use == LQ_USE_WORK && !has_entry(station);
 
-        if (slot) {
-            *slot = station;
+        if ((station->use == use && (use == LQ_USE_LEFT || !station->told)) ||
+            (use == LQ_USE_DEAD && is_idle)) {
+            lq_array_add(&found, &station, import->arena);
         }
     }
     if (found.count > 0) {
@@ -517,32 +467,27 @@ static void tell(struct foreign_finder *finder,
     }
 }
 
-static enum lq_status find(struct foreign_finder *finder,
-                           const struct lq_map *taken)
-{
-    const enum lq_status status =
-        lq_stations_init(&finder->stations, &finder->graph, taken);
-
-    for (size_t i = 0; i < finder->stations.count && status == LQ_OK; ++i) {
-        if (has_entry(&finder->stations.items[i])) {
-            add_entry(finder, &finder->stations.items[i]);
-        }
-    }
-    if (status == LQ_OK) {
-        tell(finder, leads_to_v2, "whose dead letters go to queues of v2");
-        tell(finder, leads_nowhere, "that only pass messages on");
-        tell(finder, has_nothing, "without retries and dead letters");
-    }
-    return status;
-}
-
 enum lq_status lq_import_foreign(struct lq_import *import,
                                  const struct lq_map *taken,
                                  const struct lq_matcher *matcher)
 {
     struct foreign_finder finder = {.import = import};
-    const enum lq_status status = lq_queue_graph_build(
-        import->live, matcher, import->arena, &finder.graph);
+    enum lq_status status = lq_queue_graph_build(import->live, matcher,
+                                                 import->arena, &finder.graph);
 
-    return status == LQ_OK ? find(&finder, taken) : status;
+    if (status == LQ_OK) {
+        status = lq_stations_init(&finder.stations, &finder.graph, taken);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    for (size_t i = 0; i < finder.stations.count; ++i) {
+        if (has_entry(&finder.stations.items[i])) {
+            add_entry(&finder, &finder.stations.items[i]);
+        }
+    }
+    tell(&finder, LQ_USE_LEFT, "whose dead letters go to queues of v2");
+    tell(&finder, LQ_USE_WAIT, "that only pass messages on");
+    tell(&finder, LQ_USE_DEAD, "without retries and dead letters");
+    return LQ_OK;
 }

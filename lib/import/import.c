@@ -58,28 +58,16 @@ static const char *fault_of(const struct lq_diags *diags)
     return end ? end + 2 : text;
 }
 
-/* The name of a queue that an earlier entry plans as well, or NULL. */
-static const char *find_planned(const struct lq_map *planned,
-                                const struct lq_topology *topology)
-{
-    for (size_t i = 0; i < topology->queue_count; ++i) {
-        if (lq_map_get(planned, topology->queues[i].name)) {
-            return topology->queues[i].name;
-        }
-    }
-    return NULL;
-}
-
 /* Notes the queues and buckets of an entry; returns what is in its way. */
 static const char *settle(struct lq_import_entry *entry,
                           const struct lq_topology *topology,
                           struct lq_map *planned, struct lq_arena *arena)
 {
-    const char *const twice = find_planned(planned, topology);
-
-    if (twice) {
-        return lq_format(arena, "another entry has a queue '%s' as well",
-                         lq_printable(arena, twice, strlen(twice)));
+    for (size_t i = 0; i < topology->queue_count; ++i) {
+        if (lq_map_get(planned, topology->queues[i].name)) {
+            return lq_format(arena, "another entry has a queue '%s' as well",
+                             lq_shown(arena, topology->queues[i].name));
+        }
     }
     entry->buckets = topology->bucket_count;
     for (size_t i = 0; i < topology->queue_count; ++i) {
@@ -133,26 +121,13 @@ static void judge_entry(struct lq_import_entry *entry, struct lq_map *planned,
     lq_arena_free(&scratch);
 }
 
-static void judge(struct lq_import *import)
-{
-    struct lq_import_entry *const *const entries = import->entries.items;
-    struct lq_map planned;
-
-    lq_map_init(&planned, import->arena);
-    for (size_t i = 0; i < import->entries.count; ++i) {
-        if (!entries[i]->obstacle) {
-            judge_entry(entries[i], &planned, import->arena);
-        }
-        import->obstacles += entries[i]->obstacle != NULL;
-    }
-}
-
 enum lq_status lq_import_find(const struct lq_live *live,
                               const struct lq_matcher *matcher,
                               struct lq_arena *arena, struct lq_import *out)
 {
     enum lq_status status = LQ_OK;
     struct lq_map taken;
+    struct lq_map planned;
 
     *out = (struct lq_import){.live = live, .arena = arena};
     lq_array_init(&out->entries, sizeof(struct lq_import_entry *));
@@ -169,28 +144,17 @@ enum lq_status lq_import_find(const struct lq_live *live,
         qsort(out->entries.items, out->entries.count, sizeof(void *),
               compare_entries);
     }
-    judge(out);
-    return lq_arena_status(arena, LQ_OK);
-}
+    lq_map_init(&planned, arena);
+    for (size_t i = 0; i < out->entries.count; ++i) {
+        struct lq_import_entry *const entry =
+            ((struct lq_import_entry **)out->entries.items)[i];
 
-static bool has_like(const struct lq_import *import, const char *pattern)
-{
-    struct lq_import_entry *const *const entries = import->entries.items;
-
-    for (size_t i = 0; i < import->entries.count; ++i) {
-        if (lq_name_is_like(entries[i]->values[LQ_NAME].text, pattern)) {
-            return true;
+        if (!entry->obstacle) {
+            judge_entry(entry, &planned, arena);
         }
+        out->obstacles += entry->obstacle != NULL;
     }
-    return false;
-}
-
-static bool is_named(const char *name, const char *const *names)
-{
-    while (*names && !lq_name_is_like(name, *names)) {
-        ++names;
-    }
-    return *names != NULL;
+    return lq_arena_status(arena, LQ_OK);
 }
 
 const char *lq_import_select(struct lq_import *import, const char *const *names)
@@ -199,12 +163,24 @@ const char *lq_import_select(struct lq_import *import, const char *const *names)
     size_t count = 0;
 
     for (size_t i = 0; names[i]; ++i) {
-        if (!has_like(import, names[i])) {
+        size_t at = 0;
+
+        while (at < import->entries.count &&
+               !lq_name_is_like(entries[at]->values[LQ_NAME].text, names[i])) {
+            ++at;
+        }
+        if (at == import->entries.count) {
             return names[i];
         }
     }
     for (size_t i = 0; i < import->entries.count; ++i) {
-        if (is_named(entries[i]->values[LQ_NAME].text, names)) {
+        const char *const *name = names;
+
+        while (*name &&
+               !lq_name_is_like(entries[i]->values[LQ_NAME].text, *name)) {
+            ++name;
+        }
+        if (*name) {
             entries[count++] = entries[i];
         } else {
             import->obstacles -= entries[i]->obstacle != NULL;

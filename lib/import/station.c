@@ -70,28 +70,29 @@ static struct lq_array *new_array(struct lq_arena *arena)
     return array;
 }
 
-/* Gives a station an array of its own, in place of the one that all share. */
-static bool own(const struct lq_stations *stations, struct lq_array **array)
+/* Adds a pointer. The array becomes its own, in place of the one that all
+ * share. */
+static void keep(const struct lq_stations *stations, struct lq_array **array,
+                 const void *item)
 {
-    struct lq_array *const empty =
-        *array == stations->none ? new_array(stations->graph->arena) : *array;
+    struct lq_arena *const arena = stations->graph->arena;
+    struct lq_array *const own =
+        *array == stations->none ? new_array(arena) : *array;
 
-    if (empty) {
-        *array = empty;
+    if (own) {
+        *array = own;
+        lq_array_add(own, &item, arena);
     }
-    return empty != NULL;
 }
 
-static void keep(const struct lq_stations *stations, struct lq_array **array,
-                 struct lq_station *station)
+static bool holds(const struct lq_array *array, const void *item)
 {
-    struct lq_station **const slot =
-        own(stations, array) ? lq_array_push(*array, stations->graph->arena)
-                             : NULL;
-
-    if (slot) {
-        *slot = station;
+    for (size_t i = 0; i < array->count; ++i) {
+        if (((const void *const *)array->items)[i] == item) {
+            return true;
+        }
     }
+    return false;
 }
 
 /* Adds a queue to those that get the dead letters, unless it is there. */
@@ -99,21 +100,8 @@ static void add_target(const struct lq_stations *stations,
                        struct lq_station *station,
                        const struct lq_live_queue *queue)
 {
-    const struct lq_live_queue **slot = NULL;
-
-    if (station->to->count == TARGETS_MAX) {
-        return;
-    }
-    for (size_t i = 0; i < station->to->count; ++i) {
-        if (reached(station, i) == queue) {
-            return;
-        }
-    }
-    if (own(stations, &station->to)) {
-        slot = lq_array_push(station->to, stations->graph->arena);
-    }
-    if (slot) {
-        *slot = queue;
+    if (station->to->count < TARGETS_MAX && !holds(station->to, queue)) {
+        keep(stations, &station->to, queue);
     }
 }
 
@@ -139,17 +127,6 @@ static void follow(const struct lq_stations *stations,
     for (size_t i = 0; i < any.count; ++i) {
         add_target(stations, station, any.items[i].queue);
     }
-}
-
-static bool holds(const struct lq_array *stations,
-                  const struct lq_station *station)
-{
-    for (size_t i = 0; i < stations->count; ++i) {
-        if (lq_station_at(stations, i) == station) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static bool is_bound(const struct lq_stations *stations,
@@ -199,23 +176,15 @@ static void find_waiting(const struct lq_stations *stations,
     }
 }
 
-/* Whether dead letters go to a queue that has its entry already. */
-static bool leads_to_taken(const struct lq_stations *stations,
-                           const struct lq_station *station)
-{
-    for (size_t i = 0; i < station->to->count; ++i) {
-        if (lq_map_get(stations->taken, reached(station, i)->name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
+/* Notes whether dead letters go to a queue that has its entry already. */
 static void find_others(const struct lq_stations *stations,
                         struct lq_station *station)
 {
-    if (station->use != LQ_USE_DEAD && leads_to_taken(stations, station)) {
-        station->use = LQ_USE_LEFT;
+    for (size_t i = 0; i < station->to->count && station->use != LQ_USE_DEAD;
+         ++i) {
+        if (lq_map_get(stations->taken, reached(station, i)->name)) {
+            station->use = LQ_USE_LEFT;
+        }
     }
 }
 
@@ -229,8 +198,7 @@ static void find_earlier(const struct lq_stations *stations,
             lq_station_at(station->waits, i)->waits;
 
         for (size_t j = 0; j < earlier->count; ++j) {
-            struct lq_station *const next =
-                ((struct lq_station *const *)earlier->items)[j];
+            const struct lq_station *const next = lq_station_at(earlier, j);
 
             if (!holds(station->waits, next)) {
                 keep(stations, &station->waits, next);
@@ -272,7 +240,7 @@ static bool is_helper(const char *name)
 {
     size_t length = 0;
 
-    return strncmp(name, LQ_LOCK_PREFIX, strlen(LQ_LOCK_PREFIX)) == 0 ||
+    return lq_has_prefix(name, LQ_LOCK_PREFIX) ||
            lq_name_ends(name, LQ_TEMPORARY_SUFFIX, &length);
 }
 

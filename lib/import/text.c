@@ -51,8 +51,7 @@ static void add_value(struct file *file, const char *mark,
     struct lq_buffer *const buffer = &file->buffer;
     /* a name that no entry can have may hold line breaks */
     const char *const text =
-        *mark ? lq_printable(buffer->arena, value->text, strlen(value->text))
-              : value->text;
+        *mark ? lq_shown(buffer->arena, value->text) : value->text;
 
     lq_buffer_add(buffer, mark);
     lq_buffer_add(buffer, lq_field_name(field));
@@ -74,8 +73,7 @@ static void add_entry(struct file *file, const struct lq_import_entry *entry)
 
     lq_buffer_add(buffer, mark);
     lq_buffer_add(buffer, "[queue:");
-    lq_buffer_add(
-        buffer, *mark ? lq_printable(buffer->arena, name, strlen(name)) : name);
+    lq_buffer_add(buffer, *mark ? lq_shown(buffer->arena, name) : name);
     lq_buffer_add(buffer, "]\n");
     for (unsigned i = LQ_NAME + 1; i < LQ_FIELD_COUNT; ++i) {
         if (entry->values[i].text && !file->common[i]) {
@@ -171,9 +169,7 @@ const char *lq_import_text(const struct lq_import *import)
     lq_buffer_init(&file.buffer, import->arena);
     add_comment(&file.buffer,
                 lq_format(import->arena, "imported from %s, vhost '%s'",
-                          live->source,
-                          lq_printable(import->arena, live->vhost,
-                                       strlen(live->vhost))));
+                          live->source, lq_shown(import->arena, live->vhost)));
     add_defaults(&file);
     for (size_t i = 0; i < import->entries.count; ++i) {
         add_section(&file, entry_at(import, i));

@@ -32,17 +32,14 @@ static struct declared *take(struct finder *finder, const char *name)
 {
     struct lq_arena *const arena = finder->import->arena;
     struct declared *item = lq_map_get(&finder->declared, name);
-    void **place = NULL;
 
     if (item) {
         return item;
     }
     item = lq_alloc(arena, sizeof(*item));
-    place = item ? lq_array_push(&finder->list, arena) : NULL;
-    if (!place) {
+    if (!item || !lq_array_add(&finder->list, &item, arena)) {
         return NULL;
     }
-    *place = item;
     item->name = name;
     lq_array_init(&item->delays, sizeof(uint64_t));
     return lq_map_keep(&finder->declared, name, item);
@@ -202,15 +199,6 @@ static void add_entry(struct lq_import *import, const struct declared *item)
     set_retries(import, entry, item);
 }
 
-/* Says which queues are left of an entry that has no main queue any more. */
-static void add_leftover(struct lq_import *import, const char *name)
-{
-    lq_import_remark(&import->remarks, import->arena,
-                     "buckets or dead letters of '%s' are left, an entry of v2 "
-                     "whose main queue is gone",
-                     lq_printable(import->arena, name, strlen(name)));
-}
-
 enum lq_status lq_import_v2(struct lq_import *import, struct lq_map *taken)
 {
     static const struct lq_topology no_plan;
@@ -234,7 +222,11 @@ enum lq_status lq_import_v2(struct lq_import *import, struct lq_map *taken)
         if (item->queue) {
             add_entry(import, item);
         } else {
-            add_leftover(import, item->name);
+            lq_import_remark(
+                &import->remarks, arena,
+                "buckets or dead letters of '%s' are left, an entry of v2 "
+                "whose main queue is gone",
+                item->name);
         }
     }
     return lq_arena_status(arena, LQ_OK);
