@@ -152,20 +152,14 @@ static size_t secret_at(const struct secret *search, size_t from)
     return length > 0 ? length : password_at(search, from);
 }
 
-static bool has_secret(const struct lq_login *login)
-{
-    return login->password && *login->password &&
-           (!login->username ||
-            !lq_str_equal(login->username, login->password));
-}
-
 const char *lq_redact(struct lq_arena *arena, const struct lq_login *login,
                       const char *text, size_t length)
 {
     struct secret search = {NULL, NULL, text, length};
     struct lq_buffer buffer;
 
-    if (has_secret(login)) {
+    if (login->password && *login->password &&
+        !lq_str_equal_or_null(login->username, login->password)) {
         search.password = login->password;
     }
     if (login->username && login->password) {
@@ -208,22 +202,14 @@ void lq_diags_excuse(struct lq_diags *diags, const struct lq_diags *before)
 
 void lq_diags_rewind(struct lq_diags *diags, const struct lq_diags *before)
 {
-    struct lq_diag *const items = diags->items.items;
 
-    for (size_t i = before->items.count; i < diags->items.count; ++i) {
-        items[i] = (struct lq_diag){0}; /* a push expects zeros */
-    }
     diags->items.count = before->items.count;
     diags->error_count = before->error_count;
 }
 
 void lq_diags_add_file(struct lq_diags *diags, const char *file)
 {
-    const char **const slot = lq_array_push(&diags->files, diags->arena);
-
-    if (slot) {
-        *slot = file;
-    }
+    lq_array_add(&diags->files, &file, diags->arena);
 }
 
 const struct lq_diag *lq_diags_at(const struct lq_diags *diags, size_t index)
@@ -234,20 +220,15 @@ const struct lq_diag *lq_diags_at(const struct lq_diags *diags, size_t index)
 static void add(struct lq_diags *diags, enum lq_severity severity,
                 const struct lq_place *place, const char *text)
 {
-    struct lq_diag *const diag = lq_array_push(&diags->items, diags->arena);
+    const struct lq_diag diag = {place ? *place : (struct lq_place){0},
+                                 severity, text, diags->vhost};
 
-    if (diag) {
-        diag->severity = severity;
-        diag->text = text;
-        diag->vhost = diags->vhost;
-        diag->place = place ? *place : (struct lq_place){0};
-    }
+    lq_array_add(&diags->items, &diag, diags->arena);
 }
 
 void lq_diags_hide(struct lq_diags *diags, const struct lq_login *login)
 {
     const struct lq_login *const known = diags->logins.items;
-    struct lq_login *slot = NULL;
 
     for (size_t i = 0; i < diags->logins.count; ++i) {
         if (known[i].username == login->username &&
@@ -255,10 +236,7 @@ void lq_diags_hide(struct lq_diags *diags, const struct lq_login *login)
             return;
         }
     }
-    slot = lq_array_push(&diags->logins, diags->arena);
-    if (slot) {
-        *slot = *login;
-    }
+    lq_array_add(&diags->logins, login, diags->arena);
 }
 
 bool lq_diags_hides(const struct lq_diags *diags)
@@ -383,8 +361,8 @@ const char *lq_diag_line(struct lq_arena *arena, const struct lq_diag *diag)
 const char *lq_in_vhost(struct lq_arena *arena, const char *vhost,
                         const char *text)
 {
-    return vhost ? lq_format(arena, "vhost '%s': %s",
-                             lq_printable(arena, vhost, strlen(vhost)), text)
+    return vhost ? lq_format(arena, "vhost '%s': %s", lq_shown(arena, vhost),
+                             text)
                  : text;
 }
 
@@ -416,62 +394,39 @@ static int compare_ranked(const void *left, const void *right)
     return order ? order : compare_sizes(a->index, b->index);
 }
 
-/* Fills `rank` with a file's position among the files met so far. */
-static enum lq_status rank_file(struct lq_map *files, const char *name,
-                                size_t *rank)
+/* A file's position among the files met so far; no file comes last. */
+static size_t rank_file(struct lq_map *files, const char *name)
 {
-    void *const value = lq_alloc(files->arena, sizeof(size_t));
-    void *held = NULL;
-    const size_t next = files->count;
+    size_t *rank = name ? lq_alloc(files->arena, sizeof(*rank)) : NULL;
 
-    if (!value || lq_map_add(files, name, value, &held) != LQ_OK) {
-        return LQ_NOMEM;
+    if (rank) {
+        *rank = files->count;
+        rank = lq_map_keep(files, name, rank);
     }
-    if (held == value) {
-        *(size_t *)held = next;
-    }
-    *rank = *(const size_t *)held;
-    return LQ_OK;
-}
-
-static enum lq_status rank_all(const struct lq_diags *diags,
-                               struct ranked *ranked)
-{
-    const char *const *const noted = diags->files.items;
-    struct lq_map files;
-    size_t rank = 0;
-
-    lq_map_init(&files, diags->arena);
-    for (size_t i = 0; i < diags->files.count; ++i) {
-        if (rank_file(&files, noted[i], &rank) != LQ_OK) {
-            return LQ_NOMEM;
-        }
-    }
-    for (size_t i = 0; i < diags->items.count; ++i) {
-        struct ranked *const item = &ranked[i];
-
-        item->diag = *lq_diags_at(diags, i);
-        item->index = i;
-        item->file = SIZE_MAX;
-        if (item->diag.place.file &&
-            rank_file(&files, item->diag.place.file, &item->file) != LQ_OK) {
-            return LQ_NOMEM;
-        }
-    }
-    return LQ_OK;
+    return rank ? *rank : SIZE_MAX;
 }
 
 void lq_diags_sort(struct lq_diags *diags)
 {
     const size_t count = diags->items.count;
     struct lq_diag *const items = diags->items.items;
+    const char *const *const noted = diags->files.items;
     struct ranked *ranked = NULL;
+    struct lq_map files;
 
     if (count < 2) {
         return;
     }
     ranked = lq_alloc_array(diags->arena, count, sizeof(*ranked));
-    if (!ranked || rank_all(diags, ranked) != LQ_OK) {
+    lq_map_init(&files, diags->arena);
+    for (size_t i = 0; i < diags->files.count; ++i) {
+        (void)rank_file(&files, noted[i]);
+    }
+    for (size_t i = 0; ranked && i < count; ++i) {
+        ranked[i] = (struct ranked){items[i],
+                                    rank_file(&files, items[i].place.file), i};
+    }
+    if (!ranked || diags->arena->failed) {
         return;
     }
     qsort(ranked, count, sizeof(*ranked), compare_ranked);

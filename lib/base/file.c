@@ -64,7 +64,7 @@ static enum lq_status report_unreadable(const char *path,
                                         struct lq_diags *diags)
 {
     const int reason = errno;
-    const char *const shown = lq_printable(diags->arena, path, strlen(path));
+    const char *const shown = lq_shown(diags->arena, path);
 
     (void)lq_error(diags, NULL, "cannot read '%s': %s", shown,
                    strerror(reason));
@@ -81,7 +81,7 @@ enum lq_status lq_file_too_large(const char *name, size_t limit,
 static enum lq_status report_large(const char *path, size_t limit,
                                    struct lq_diags *diags)
 {
-    const char *const shown = lq_printable(diags->arena, path, strlen(path));
+    const char *const shown = lq_shown(diags->arena, path);
     const char *const name = lq_format(diags->arena, "'%s'", shown);
 
     return lq_file_too_large(name, limit, diags);

@@ -31,20 +31,6 @@ static int compare_names(const struct dirent **a, const struct dirent **b)
     return strcmp((*a)->d_name, (*b)->d_name);
 }
 
-static void add_file(struct lq_array *paths, const char *directory,
-                     const char *name, struct lq_arena *arena)
-{
-    const char *const path =
-        lq_format(arena, "%s%s%s", directory,
-                  lq_ascii_has_suffix(directory, "/") ? "" : "/", name);
-    const char **const slot =
-        lq_is_directory(path) ? NULL : lq_array_push(paths, arena);
-
-    if (slot) {
-        *slot = path;
-    }
-}
-
 enum lq_status lq_list_entry_files(const char *path, struct lq_diags *diags,
                                    struct lq_array *out)
 {
@@ -55,13 +41,18 @@ enum lq_status lq_list_entry_files(const char *path, struct lq_diags *diags,
 
     lq_array_init(out, sizeof(const char *));
     for (int i = 0; i < count; ++i) {
-        add_file(out, path, files[i]->d_name, arena);
+        const char *const file = lq_format(
+            arena, "%s%s%s", path, lq_ascii_has_suffix(path, "/") ? "" : "/",
+            files[i]->d_name);
+
+        if (!lq_is_directory(file)) {
+            lq_array_add(out, &file, arena);
+        }
         free(files[i]);
     }
     free(files);
     if (out->count == 0) {
-        lq_error(diags, NULL, "cannot read '%s': %s",
-                 lq_printable(arena, path, strlen(path)),
+        lq_error(diags, NULL, "cannot read '%s': %s", path,
                  count < 0 ? strerror(reason)
                            : "the directory has no .ini, .json or .toml file");
     }

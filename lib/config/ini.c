@@ -208,9 +208,8 @@ static void begin_queue(struct document *document, const struct lq_slice *name)
         document->stopped = true;
         return;
     }
-    entry = lq_array_push(entries, arena);
+    entry = lq_array_add(entries, &document->blank, arena);
     if (entry) {
-        *entry = document->blank;
         entry->place.file = document->file;
         entry->place.line = document->line.number;
         document->section = QUEUE;
@@ -244,31 +243,23 @@ static void begin_unknown(struct document *document,
     }
 }
 
-/* Reports a bracket that is missing or that something follows. */
-static void check_brackets(struct document *document,
-                           const struct lq_header *header)
-{
-    struct lq_arena *const arena = document->diags->arena;
-
-    document->section = OUTSIDE; /* the error belongs to no section */
-    if (!header->closed) {
-        report(document, "section header '%s' must end in ']'",
-               lq_excerpt(arena, document->line.text, document->line.length));
-    } else if (header->junk.length > 0) {
-        report(document,
-               "section header must end in ']' or a comment, not '%s'",
-               lq_excerpt(arena, header->junk.text, header->junk.length));
-    }
-}
-
 /* A line that begins with '['. */
 static void take_header(struct document *document)
 {
+    struct lq_arena *const arena = document->diags->arena;
     struct lq_header header;
 
-    lq_map_init(&document->ignored, document->diags->arena);
+    lq_map_init(&document->ignored, arena);
     lq_header_read(&document->line, &header);
-    check_brackets(document, &header);
+    document->section = OUTSIDE; /* a wrong bracket belongs to no section */
+    if (!header.closed) {
+        report(document, "section header '%s' must end in ']'",
+               lq_excerpt(arena, document->line.text, document->line.length));
+    } else if (header.junk.length > 0) {
+        report(document,
+               "section header must end in ']' or a comment, not '%s'",
+               lq_excerpt(arena, header.junk.text, header.junk.length));
+    }
     /* later messages would quote all of the line as the section's name */
     if (!header.closed &&
         lq_may_hold_secret(header.title.text, header.title.length)) {
@@ -309,7 +300,6 @@ static void ignore(struct document *document, const char *name)
     struct lq_arena *const arena = document->diags->arena;
     const unsigned *const first = lq_map_get(&document->ignored, name);
     unsigned *line = NULL;
-    void *held = NULL;
 
     if (first) {
         report(document, "'%s' is already set at line %u", name, *first);
@@ -318,8 +308,7 @@ static void ignore(struct document *document, const char *name)
     line = lq_alloc(arena, sizeof(*line));
     if (line) {
         *line = document->line.number;
-        lq_arena_note(arena, lq_map_add(&document->ignored,
-                                        lq_strdup(arena, name), line, &held));
+        (void)lq_map_keep(&document->ignored, lq_strdup(arena, name), line);
     }
 }
 
@@ -488,7 +477,7 @@ static bool is_defaults(const struct lq_line *line)
 static void take_former_dlq(struct document *document, struct lq_slice name)
 {
     struct lq_arena *const arena = document->diags->arena;
-    const char **slot = NULL;
+    const char *kept = NULL;
 
     for (; name.length > 0 && lq_is_blank(*name.text); --name.length) {
         ++name.text;
@@ -501,10 +490,8 @@ static void take_former_dlq(struct document *document, struct lq_slice name)
         report(document, "'lilyq:dlq' needs a queue name of 1 to 255 bytes");
         return;
     }
-    slot = lq_array_push(&document->config->former_dlqs, arena);
-    if (slot) {
-        *slot = lq_strndup(arena, name.text, name.length);
-    }
+    kept = lq_strndup(arena, name.text, name.length);
+    lq_array_add(&document->config->former_dlqs, &kept, arena);
 }
 
 /*
@@ -644,28 +631,6 @@ static void take_line(struct document *document)
     }
 }
 
-/* Hands [defaults] down and reports missing required keys. */
-static void complete(const struct document *document)
-{
-    struct lq_entry *const entries = document->config->entries.items;
-    const size_t count = document->config->entries.count;
-
-    for (size_t i = document->first_entry; i < count; ++i) {
-        lq_fill_inherit(&entries[i], &document->defaults);
-        lq_fill_require(&entries[i], document->diags);
-    }
-}
-
-static void check_defaults_used(const struct document *document)
-{
-    if (document->config->entries.count == document->first_entry &&
-        document->defaults.given) {
-        lq_warning(document->diags, &document->defaults.place,
-                   "[defaults] has no effect: it applies only to the queues of "
-                   "its own file, and this file has none");
-    }
-}
-
 void lq_ini_load(struct lq_config *config, const char *file, const char *text,
                  size_t length, struct lq_diags *diags)
 {
@@ -693,9 +658,19 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
         /* what the entries lack may be in the part that was not read */
         config->entries.count = document.first_entry;
     }
-    complete(&document);
+    for (size_t i = document.first_entry; i < config->entries.count; ++i) {
+        struct lq_entry *const entry =
+            (struct lq_entry *)config->entries.items + i;
+
+        lq_fill_inherit(entry, &document.defaults);
+        lq_fill_require(entry, diags);
+    }
     /* after an error, a queue's header may be what is wrong */
-    if (diags->error_count == errors) {
-        check_defaults_used(&document);
+    if (diags->error_count == errors &&
+        config->entries.count == document.first_entry &&
+        document.defaults.given) {
+        lq_warning(diags, &document.defaults.place,
+                   "[defaults] has no effect: it applies only to the queues of "
+                   "its own file, and this file has none");
     }
 }

@@ -65,8 +65,8 @@ static void report(const struct entry_reader *reader,
     struct lq_arena *const arena = reader->diags->arena;
     struct lq_place place = entry->place;
 
-    place.path = lq_format(arena, "%s.%s", entry->place.path,
-                           lq_printable(arena, member, strlen(member)));
+    place.path =
+        lq_format(arena, "%s.%s", entry->place.path, lq_shown(arena, member));
     lq_error(reader->diags, &place, "%s %s", lq_entry_label(arena, entry),
              text);
 }
@@ -80,68 +80,37 @@ static void report_type(const struct entry_reader *reader,
                      member, found(reader, node)));
 }
 
-/* The row that a mistyped or misplaced field of a queue means, or NULL. */
-static const struct lq_key *find_meant(const struct entry_reader *reader,
-                                       const struct lq_keys *keys,
-                                       const char *name)
-{
-    const struct lq_key *const key = lq_keys_suggest(keys, name);
-
-    return key ? key : lq_keys_suggest(&reader->retention, name);
-}
-
-/* A member of `retention` that stands beside it, or NULL. */
-static bool is_misplaced(const struct entry_reader *reader,
-                         const struct lq_keys *keys, const char *name)
-{
-    return keys != &reader->retention &&
-           (lq_keys_get(&reader->retention, name) ||
-            lq_keys_get(&reader->fields, name));
-}
-
-static const char *unknown_text(const struct entry_reader *reader,
-                                const struct lq_keys *keys, const char *name,
-                                const char *meant)
-{
-    struct lq_arena *const arena = reader->diags->arena;
-
-    if (is_misplaced(reader, keys, name)) {
-        return lq_format(arena, "'%s' must be in the object 'retention'", name);
-    }
-    return meant
-               ? lq_format(arena, "unknown field '%s'; did you mean '%s'?",
-                           name, meant)
-               : lq_format(arena, "unknown field '%s'; lilyq.ini(5) lists them",
-                           name);
-}
-
-/* The object that a mistyped field of a queue means, or NULL. */
-static const char *find_meant_object(const char *name)
-{
-    static const char *const words[] = {"retention", "transactional_inbox"};
-
-    return lq_suggest(name, words, sizeof(words) / sizeof(words[0]));
-}
-
 static void report_unknown(const struct entry_reader *reader,
                            struct lq_entry *entry, const struct lq_keys *keys,
                            const char *name)
 {
-    const struct lq_key *const key = find_meant(reader, keys, name);
-    const char *const member =
-        lq_format(reader->diags->arena, "%s%s", keys->prefix, name);
+    static const char *const objects[] = {"retention", "transactional_inbox"};
+    struct lq_arena *const arena = reader->diags->arena;
+    const struct lq_key *key = lq_keys_suggest(keys, name);
     const char *meant = NULL;
+    const char *text = NULL;
 
+    key = key ? key : lq_keys_suggest(&reader->retention, name);
     if (key) {
         meant = key->name + strlen(keys->prefix);
         lq_fill_spoil(entry, key->field);
     } else if (keys == &reader->fields) {
-        meant = find_meant_object(name);
-        if (meant && lq_str_equal(meant, "retention")) {
-            lq_fill_spoil_retention(entry);
-        }
+        meant = lq_suggest(name, objects, sizeof(objects) / sizeof(objects[0]));
     }
-    report(reader, entry, member, unknown_text(reader, keys, name, meant));
+    if (lq_str_equal_or_null(meant, "retention")) {
+        lq_fill_spoil_retention(entry);
+    }
+    if (keys == &reader->fields &&
+        (lq_keys_get(&reader->retention, name) || lq_keys_get(keys, name))) {
+        text = lq_format(arena, "'%s' must be in the object 'retention'", name);
+    } else if (meant) {
+        text = lq_format(arena, "unknown field '%s'; did you mean '%s'?", name,
+                         meant);
+    } else {
+        text = lq_format(arena, "unknown field '%s'; lilyq.ini(5) lists them",
+                         name);
+    }
+    report(reader, entry, lq_format(arena, "%s%s", keys->prefix, name), text);
 }
 
 /* Sets the field that a member names; null leaves an optional one unset. */
@@ -181,56 +150,44 @@ static void read_retention(const struct entry_reader *reader,
     }
 }
 
-static void read_field(const struct entry_reader *reader,
-                       struct lq_entry *entry, const char *name, json_t *node)
-{
-    if (lq_str_equal(name, "retention")) {
-        read_retention(reader, entry, node);
-    } else if (!lq_str_equal(name, "transactional_inbox")) {
-        set(reader, entry, &reader->fields, name, node);
-    } else if (!json_is_object(node) && !json_is_null(node)) {
-        report_type(reader, entry, name, node);
-    }
-}
-
-/* The name comes first: the messages about the others begin with it. */
-static void read_fields(const struct entry_reader *reader,
-                        struct lq_entry *entry, json_t *node)
-{
-    json_t *const name = json_object_get(node, "name");
-
-    if (name) {
-        set(reader, entry, &reader->fields, "name", name);
-    }
-    for (void *at = json_object_iter(node); at;
-         at = json_object_iter_next(node, at)) {
-        const struct lq_trial trial = lq_trial_begin(reader->diags);
-        const char *const key = json_object_iter_key(at);
-
-        if (!lq_str_equal(key, "name")) {
-            read_field(reader, entry, key, json_object_iter_value(at));
-            lq_trial_end(&trial, reader->diags);
-        }
-    }
-}
-
 static void read_entry(const struct entry_reader *reader, const char *path,
                        json_t *node)
 {
+    json_t *member = json_object_get(node, "name");
     struct lq_entry *entry = NULL;
+    const char *key = NULL;
 
     if (!json_is_object(node)) {
         report_at(reader, path, "an object", node);
         return;
     }
-    entry = lq_array_push(&reader->config->entries, reader->diags->arena);
-    if (entry) {
-        *entry = reader->blank;
-        entry->place.file = reader->file;
-        entry->place.path = path;
-        read_fields(reader, entry, node);
-        lq_fill_require(entry, reader->diags);
+    entry = lq_array_add(&reader->config->entries, &reader->blank,
+                         reader->diags->arena);
+    if (!entry) {
+        return;
     }
+    entry->place.file = reader->file;
+    entry->place.path = path;
+    /* the name comes first: the messages about the others begin with it */
+    if (member) {
+        set(reader, entry, &reader->fields, "name", member);
+    }
+    json_object_foreach(node, key, member)
+    {
+        const struct lq_trial trial = lq_trial_begin(reader->diags);
+
+        if (lq_str_equal(key, "retention")) {
+            read_retention(reader, entry, member);
+        } else if (lq_str_equal(key, "transactional_inbox")) {
+            if (!json_is_object(member) && !json_is_null(member)) {
+                report_type(reader, entry, key, member);
+            }
+        } else if (!lq_str_equal(key, "name")) {
+            set(reader, entry, &reader->fields, key, member);
+        }
+        lq_trial_end(&trial, reader->diags);
+    }
+    lq_fill_require(entry, reader->diags);
 }
 
 static void read_queues(const struct entry_reader *reader, const char *path,
@@ -285,19 +242,6 @@ static void check_topology(const struct entry_reader *reader, json_t *topology)
         }
         lq_trial_end(&trial, reader->diags);
     }
-}
-
-/* What a document is whose queues are no entries, or NULL. */
-static const char *find_other_kind(json_t *document)
-{
-    json_t *const format = json_object_get(document, "format");
-
-    if (lq_json_as_text(format) &&
-        lq_str_equal(lq_json_as_text(format), "lilyq-plan")) {
-        return "is a saved plan, not queue entries: use the file that it was "
-               "made from; 'lilyq diff --against' takes saved plans";
-    }
-    return NULL;
 }
 
 void lq_consumer_read(const json_t *table, const struct lq_place *place,
@@ -372,7 +316,6 @@ static void load_tree(struct lq_config *config, const char *file,
     struct entry_reader reader = {
         .config = config, .diags = diags, .file = file};
     const struct lq_place place = {.file = file};
-    const char *other = NULL;
 
     lq_fill_defaults(&reader.blank, diags->arena);
     lq_keys_init(&reader.fields, LQ_SECTION_QUEUE, "", diags->arena);
@@ -382,8 +325,11 @@ static void load_tree(struct lq_config *config, const char *file,
         report_at(&reader, NULL,
                   "an object with 'queues' or 'rabbitmq.topology.queues'",
                   document);
-    } else if ((other = find_other_kind(document))) {
-        lq_error(diags, &place, "%s", other);
+    } else if (lq_str_equal(lq_json_get_text(document, "format", ""),
+                            "lilyq-plan")) {
+        lq_error(diags, &place,
+                 "is a saved plan, not queue entries: use the file that it was "
+                 "made from; 'lilyq diff --against' takes saved plans");
     } else {
         read_document(&reader, document);
     }
@@ -419,7 +365,7 @@ static enum lq_status collect_queue(void *data,
     struct queue_list *const list = data;
     const struct lq_place place = {.file = list->file};
 
-    if (!element->key || !lq_str_equal(element->key, "queues") ||
+    if (!lq_str_equal_or_null(element->key, "queues") ||
         element->index > LQ_ENTRIES_MAX) {
         return LQ_OK;
     }
@@ -474,20 +420,6 @@ static bool is_any_key(const struct lq_json_scan *scan, const char *const *keys)
     return *keys != NULL;
 }
 
-static void note_document_key(const struct lq_json_scan *scan,
-                              struct key_evidence *seen)
-{
-    static const char *const entries[] = {"rabbitmq", "topology_version",
-                                          "format", NULL};
-    static const char *const definitions[] = {
-        "exchanges",  "bindings",       "policies",         "vhosts", "users",
-        "parameters", "rabbit_version", "rabbitmq_version", NULL};
-
-    seen->in_queues = lq_json_scan_is_key(scan, "queues");
-    seen->entries |= is_any_key(scan, entries);
-    seen->definitions |= is_any_key(scan, definitions);
-}
-
 static void note_queue_key(const struct lq_json_scan *scan,
                            struct key_evidence *seen)
 {
@@ -509,12 +441,19 @@ static void note_queue_key(const struct lq_json_scan *scan,
 
 bool lq_looks_like_definitions(const char *text, size_t length)
 {
+    static const char *const entries[] = {"rabbitmq", "topology_version",
+                                          "format", NULL};
+    static const char *const definitions[] = {
+        "exchanges",  "bindings",       "policies",         "vhosts", "users",
+        "parameters", "rabbit_version", "rabbitmq_version", NULL};
     struct lq_json_scan scan = lq_json_scan_of(text, length);
     struct key_evidence seen = {0};
 
     while (!seen.entries && lq_json_scan_next(&scan)) {
         if (scan.depth == 1 && lq_json_scan_is_key(&scan, NULL)) {
-            note_document_key(&scan, &seen);
+            seen.in_queues = lq_json_scan_is_key(&scan, "queues");
+            seen.entries |= is_any_key(&scan, entries);
+            seen.definitions |= is_any_key(&scan, definitions);
         } else if (scan.depth == 3 && seen.in_queues &&
                    lq_json_scan_is_key(&scan, NULL)) {
             note_queue_key(&scan, &seen);

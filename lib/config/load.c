@@ -26,8 +26,7 @@ const char *lq_broker_label(struct lq_arena *arena,
 {
     const char *const name = broker->environment;
 
-    return name ? lq_format(arena, "[broker:%s]",
-                            lq_printable(arena, name, strlen(name)))
+    return name ? lq_format(arena, "[broker:%s]", lq_shown(arena, name))
                 : "[broker]";
 }
 
@@ -69,7 +68,7 @@ void lq_config_add_remark(struct lq_config *config,
 {
     char *const copy = lq_copy(arena, text->text, text->length);
     struct lq_remark *const added =
-        copy ? lq_array_push(&config->remarks, arena) : NULL;
+        copy ? lq_array_add(&config->remarks, remark, arena) : NULL;
 
     if (!added) {
         return;
@@ -79,22 +78,15 @@ void lq_config_add_remark(struct lq_config *config,
             copy[i] = ' ';
         }
     }
-    *added = *remark;
+
     added->text = lq_printable(arena, copy, text->length);
 }
 
 static bool is_json(const struct lq_document *document)
 {
-    switch (document->input) {
-    case LILYQ_INPUT_INI:
-    case LILYQ_INPUT_TOML:
-        return false;
-    case LILYQ_INPUT_JSON:
-        return true;
-    case LILYQ_INPUT_AUTO:
-        break;
-    }
-    return lq_ascii_has_suffix(document->name, ".json");
+    return document->input == LILYQ_INPUT_JSON ||
+           (document->input == LILYQ_INPUT_AUTO &&
+            lq_ascii_has_suffix(document->name, ".json"));
 }
 
 /* The first byte that is neither a byte order mark nor in `skipped`; or 0. */
@@ -113,12 +105,6 @@ static char first_byte(const char *text, size_t length, const char *skipped)
 bool lq_looks_like_json(const char *text, size_t length)
 {
     return first_byte(text, length, " \t\v\f\r\n") == '{';
-}
-
-/* As 'jq --slurp' writes it. No section's name begins with a brace. */
-static bool is_list_of_objects(const struct lq_document *document)
-{
-    return first_byte(document->text, document->length, "[ \t\v\f\r\n") == '{';
 }
 
 static bool begins(const struct lq_line *line, const char *mark)
@@ -172,80 +158,45 @@ static enum language find_language(const struct lq_document *document)
     return is_toml ? LANGUAGE_TOML : LANGUAGE_INI;
 }
 
-static void load_sections(struct lq_config *config, const char *file,
-                          const struct lq_document *document,
-                          struct lq_diags *diags)
+static void load_entries(struct lq_config *config, const char *file,
+                         const struct lq_document *document,
+                         struct lq_diags *diags)
 {
     const struct lq_place place = {.file = file};
+    const char *const text = document->text;
+    const size_t length = document->length;
+    enum language language = LANGUAGE_INI;
 
-    switch (find_language(document)) {
-    case LANGUAGE_INI:
-        lq_ini_load(config, file, document->text, document->length, diags);
-        break;
-    case LANGUAGE_TOML:
-        lq_toml_load(config, file, document->text, document->length, diags);
-        break;
-    case LANGUAGE_YAML:
-        lq_error(diags, &place,
-                 "looks like YAML, which lilyq does not read: convert it to "
-                 "JSON, for example with yq");
-        break;
-    }
-}
-
-static void load(struct lq_config *config, const char *file,
-                 const struct lq_document *document, struct lq_diags *diags)
-{
-    const struct lq_place place = {.file = file};
-
-    if (document->length > LQ_ENTRIES_MAX_BYTES) {
+    if (length > LQ_ENTRIES_MAX_BYTES) {
         lq_error(diags, &place, "must be at most %zu MiB",
                  LQ_ENTRIES_MAX_BYTES / 1024 / 1024);
     } else if (is_json(document)) {
-        lq_json_load(config, file, document->text, document->length, diags);
-    } else if (lq_looks_like_json(document->text, document->length)) {
+        lq_json_load(config, file, text, length, diags);
+    } else if (lq_looks_like_json(text, length)) {
         lq_error(diags, &place,
                  "looks like JSON, but is read as INI; use '-i json' or a name "
                  "that ends in .json");
-    } else if (is_list_of_objects(document)) {
+    } else if (first_byte(text, length, "[ \t\v\f\r\n") == '{') {
+        /* as 'jq --slurp' writes it; no section's name begins with a brace */
         lq_error(diags, &place,
                  "looks like a JSON array, but must be one object: take it "
                  "out, for example with \"jq '.[0]'\"");
+    } else if ((language = find_language(document)) == LANGUAGE_YAML) {
+        lq_error(diags, &place,
+                 "looks like YAML, which lilyq does not read: convert it to "
+                 "JSON, for example with yq");
+    } else if (language == LANGUAGE_TOML) {
+        lq_toml_load(config, file, text, length, diags);
     } else {
-        load_sections(config, file, document, diags);
+        lq_ini_load(config, file, text, length, diags);
     }
-}
-
-static bool is_definitions(const struct lq_document *document)
-{
-    return (document->input == LILYQ_INPUT_AUTO || is_json(document)) &&
-           document->length <= LQ_ENTRIES_MAX_BYTES &&
-           lq_looks_like_json(document->text, document->length) &&
-           lq_looks_like_definitions(document->text, document->length);
-}
-
-/* They are parsed later: another file may name the virtual host. */
-static enum lq_status keep_definitions(struct lq_config *config,
-                                       const char *file,
-                                       const struct lq_document *document,
-                                       struct lq_arena *arena)
-{
-    const char *const text = lq_copy(arena, document->text, document->length);
-    struct lq_json_source *const source =
-        text ? lq_array_push(&config->definitions, arena) : NULL;
-
-    if (source) {
-        *source = (struct lq_json_source){file, text, document->length};
-    }
-    return lq_arena_status(arena, LQ_OK);
 }
 
 enum lq_status lq_load_text(struct lq_config *config,
                             const struct lq_document *document,
                             struct lq_diags *diags)
 {
-    const char *const file =
-        lq_printable(diags->arena, document->name, strlen(document->name));
+    const char *const file = lq_shown(diags->arena, document->name);
     const size_t errors = diags->error_count;
     struct lq_document decoded = *document;
 
@@ -254,13 +205,24 @@ enum lq_status lq_load_text(struct lq_config *config,
             lq_decode_text(diags->arena, decoded.text, &decoded.length);
     }
     lq_diags_add_file(diags, file);
-    if (is_definitions(&decoded)) {
-        return keep_definitions(config, file, &decoded, diags->arena);
+    if ((decoded.input == LILYQ_INPUT_AUTO || is_json(&decoded)) &&
+        decoded.length <= LQ_ENTRIES_MAX_BYTES &&
+        lq_looks_like_json(decoded.text, decoded.length) &&
+        lq_looks_like_definitions(decoded.text, decoded.length)) {
+        /* they are parsed later: another file may name the virtual host */
+        const struct lq_json_source source = {
+            file, lq_copy(diags->arena, decoded.text, decoded.length),
+            decoded.length};
+
+        if (source.text) {
+            lq_array_add(&config->definitions, &source, diags->arena);
+        }
+        return lq_arena_status(diags->arena, LQ_OK);
     }
     config->entry_files.arena = diags->arena;
     lq_buffer_add(&config->entry_files, document->name);
     lq_buffer_add(&config->entry_files, "\n");
-    load(config, file, &decoded, diags);
+    load_entries(config, file, &decoded, diags);
     for (struct lq_broker_settings *broker = &config->broker; broker;
          broker = broker->next) {
         if (broker->place.file == file) {

@@ -43,13 +43,10 @@ static void take_place(void *data, unsigned line, const char *path)
     struct lq_arena *const arena = reader->diags->arena;
     unsigned *const slot =
         strlen(path) <= PATH_MAX_BYTES ? lq_alloc(arena, sizeof(*slot)) : NULL;
-    void *held = NULL;
 
     if (slot) {
         *slot = line;
-        lq_arena_note(arena, lq_map_add(&reader->lines,
-                                        lq_printable(arena, path, strlen(path)),
-                                        slot, &held));
+        (void)lq_map_keep(&reader->lines, lq_shown(arena, path), slot);
     }
 }
 
@@ -75,8 +72,7 @@ static void take_error(void *data, unsigned line, const char *text)
     const struct toml_reader *const reader = data;
     const struct lq_place place = {.file = reader->file, .line = line};
     const char *const cause =
-        text +
-        (strncmp(text, preamble, strlen(preamble)) == 0 ? strlen(preamble) : 0);
+        text + (lq_has_prefix(text, preamble) ? strlen(preamble) : 0);
     const char *const saw = strstr(cause, ", saw ");
     const char *const cut = saw ? saw : strstr(cause, ": '");
 

@@ -13,23 +13,8 @@
 #include <stdbool.h>
 #include <string.h>
 
-static bool is_letter(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
-}
-
-static bool is_variable(const char *name, size_t length)
-{
-    if (length == 0 || !is_letter(name[0])) {
-        return false;
-    }
-    for (size_t i = 1; i < length; ++i) {
-        if (!is_letter(name[i]) && (name[i] < '0' || name[i] > '9')) {
-            return false;
-        }
-    }
-    return true;
-}
+#define DIGITS "0123456789"
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 /* What stands between `prefix` and the '}' that ends the value, or NULL. */
 static const char *inside(const char *value, const char *prefix, size_t *length)
@@ -52,7 +37,9 @@ struct lq_reference lq_reference_read(const char *value)
         return reference;
     }
     reference.name = inside(value, "${env:", &reference.length);
-    if (reference.name && is_variable(reference.name, reference.length)) {
+    if (reference.name && reference.length > 0 &&
+        !strchr(DIGITS, *reference.name) &&
+        strspn(reference.name, LETTERS DIGITS "_") == reference.length) {
         reference.kind = LQ_REFERENCE_ENV;
         return reference;
     }
@@ -74,79 +61,29 @@ static bool is_kind(const struct lq_value *value, enum lq_value_kind kind)
     return value->kind == LQ_VALUE_PLAIN || value->kind == kind;
 }
 
-static void put(const struct lq_key *key, void *object, const void *data,
-                size_t size)
+static size_t stored_size(enum lq_key_type type)
 {
-    memcpy((unsigned char *)object + key->offset, data, size);
-}
-
-/* Only a plain value may have a unit: documents with types have integers. */
-static bool read_integer(const struct lq_key *key, const struct lq_value *value,
-                         uint64_t *out)
-{
-    return lq_parse_count(value->text, out) ||
-           (value->kind == LQ_VALUE_PLAIN &&
-            lq_unit_read(key->unit, value->text, out));
-}
-
-static bool store_integer(const struct lq_key *key,
-                          const struct lq_value *value, void *object)
-{
-    uint64_t number = 0;
-
-    if (!is_kind(value, LQ_VALUE_NUMBER) ||
-        !read_integer(key, value, &number) || number < key->min ||
-        number > key->max) {
-        return false;
+    switch (type) {
+    case LQ_KEY_INTEGER:
+        return sizeof(uint64_t);
+    case LQ_KEY_RATIO:
+        return sizeof(double);
+    case LQ_KEY_BOOL:
+        return sizeof(bool);
+    case LQ_KEY_CHOICE:
+        return sizeof(unsigned);
+    case LQ_KEY_IDENTITY:
+    case LQ_KEY_TEXT:
+        break;
     }
-    put(key, object, &number, sizeof(number));
+    return sizeof(const char *);
+}
+
+/* Stores a value of the row's type. */
+static bool put(const struct lq_key *key, void *object, const void *data)
+{
+    memcpy((unsigned char *)object + key->offset, data, stored_size(key->type));
     return true;
-}
-
-static bool store_ratio(const struct lq_key *key, const struct lq_value *value,
-                        void *object)
-{
-    double number = 0;
-
-    if (!is_kind(value, LQ_VALUE_NUMBER) ||
-        lq_parse_double(value->text, &number) != LQ_NUMBER_OK || number < 0 ||
-        number > RATIO_MAX) {
-        return false;
-    }
-    put(key, object, &number, sizeof(number));
-    return true;
-}
-
-static bool store_bool(const struct lq_key *key, const struct lq_value *value,
-                       void *object)
-{
-    const bool is_true = lq_str_equal(value->text, "true");
-
-    if (!is_kind(value, LQ_VALUE_BOOL) ||
-        (!is_true && !lq_str_equal(value->text, "false"))) {
-        return false;
-    }
-    put(key, object, &is_true, sizeof(is_true));
-    return true;
-}
-
-static bool is_text(const struct lq_value *value, const char *text)
-{
-    return value->length == strlen(text) &&
-           memcmp(value->text, text, value->length) == 0;
-}
-
-static bool store_choice(const struct lq_key *key, const struct lq_value *value,
-                         void *object)
-{
-    for (unsigned i = 0; key->choices[i]; ++i) {
-        if (is_kind(value, LQ_VALUE_STRING) &&
-            is_text(value, key->choices[i])) {
-            put(key, object, &i, sizeof(i));
-            return true;
-        }
-    }
-    return false;
 }
 
 static bool has_control(const struct lq_value *value)
@@ -159,35 +96,6 @@ static bool has_control(const struct lq_value *value)
         }
     }
     return false;
-}
-
-/* Whether it may stand in [broker]. */
-static bool is_setting(const struct lq_value *value)
-{
-    return is_kind(value, LQ_VALUE_STRING) && value->length > 0 &&
-           !has_control(value) &&
-           lq_reference_read(value->text).kind != LQ_REFERENCE_BAD;
-}
-
-static bool is_identity(const struct lq_value *value)
-{
-    return is_kind(value, LQ_VALUE_STRING) &&
-           lq_identity_check(value->text, value->length) == LQ_IDENTITY_OK;
-}
-
-static bool store_text(const struct lq_key *key, const struct lq_value *value,
-                       struct lq_arena *arena, void *object)
-{
-    const bool good =
-        key->type == LQ_KEY_TEXT ? is_setting(value) : is_identity(value);
-    const char *copy = NULL;
-
-    if (!good) {
-        return false;
-    }
-    copy = lq_strndup(arena, value->text, value->length);
-    put(key, object, &copy, sizeof(copy));
-    return true;
 }
 
 /* Documents with types have one spelling for each value. */
@@ -210,48 +118,54 @@ bool lq_value_store(const struct lq_key *key, const struct lq_value *value,
 {
     char buffer[LQ_SPELLING_SIZE];
     const struct lq_value plain = canonical(key, value, buffer);
+    const char *text = plain.text;
+    bool good = is_kind(&plain, LQ_VALUE_STRING);
+    bool is_true = false;
+    uint64_t number = 0;
+    double ratio = 0;
 
     switch (key->type) {
     case LQ_KEY_INTEGER:
-        return store_integer(key, &plain, object);
+        /* only a plain value may have a unit: documents have integers */
+        return is_kind(&plain, LQ_VALUE_NUMBER) &&
+               (lq_parse_count(text, &number) ||
+                (plain.kind == LQ_VALUE_PLAIN &&
+                 lq_unit_read(key->unit, text, &number))) &&
+               number >= key->min && number <= key->max &&
+               put(key, object, &number);
     case LQ_KEY_RATIO:
-        return store_ratio(key, &plain, object);
+        return is_kind(&plain, LQ_VALUE_NUMBER) &&
+               lq_parse_double(text, &ratio) == LQ_NUMBER_OK && ratio >= 0 &&
+               ratio <= RATIO_MAX && put(key, object, &ratio);
     case LQ_KEY_BOOL:
-        return store_bool(key, &plain, object);
+        is_true = lq_str_equal(text, "true");
+        return is_kind(&plain, LQ_VALUE_BOOL) &&
+               (is_true || lq_str_equal(text, "false")) &&
+               put(key, object, &is_true);
     case LQ_KEY_CHOICE:
-        return store_choice(key, &plain, object);
+        for (unsigned i = 0; good && key->choices[i]; ++i) {
+            if (plain.length == strlen(text) &&
+                lq_str_equal(text, key->choices[i])) {
+                return put(key, object, &i);
+            }
+        }
+        return false;
     case LQ_KEY_IDENTITY:
+        good = good && lq_identity_check(text, plain.length) == LQ_IDENTITY_OK;
+        break;
     case LQ_KEY_TEXT:
+        good = good && plain.length > 0 && !has_control(&plain) &&
+               lq_reference_read(text).kind != LQ_REFERENCE_BAD;
         break;
     }
-    return store_text(key, &plain, arena, object);
-}
-
-static size_t stored_size(enum lq_key_type type)
-{
-    switch (type) {
-    case LQ_KEY_INTEGER:
-        return sizeof(uint64_t);
-    case LQ_KEY_RATIO:
-        return sizeof(double);
-    case LQ_KEY_BOOL:
-        return sizeof(bool);
-    case LQ_KEY_CHOICE:
-        return sizeof(unsigned);
-    case LQ_KEY_IDENTITY:
-    case LQ_KEY_TEXT:
-        break;
-    }
-    return sizeof(const char *);
+    text = good ? lq_strndup(arena, text, plain.length) : NULL;
+    return good && put(key, object, &text);
 }
 
 void lq_value_copy(const struct lq_key *key, const void *from, void *to)
 {
-    put(key, to, (const unsigned char *)from + key->offset,
-        stored_size(key->type));
+    put(key, to, (const unsigned char *)from + key->offset);
 }
-
-#define WORDS_MAX 8 /* more than any row has choices */
 
 const char *lq_value_found(const struct lq_value *value, bool wrong_type,
                            struct lq_arena *arena)
@@ -274,21 +188,11 @@ const char *lq_value_found(const struct lq_value *value, bool wrong_type,
     return *shown ? lq_format(arena, "'%s'", shown) : "empty";
 }
 
-/* "'classic' or 'quorum'" */
-static const char *join_choices(const char *const *choices,
-                                struct lq_arena *arena)
-{
-    const char *text = lq_format(arena, "'%s'", choices[0]);
-
-    for (size_t i = 1; choices[i]; ++i) {
-        text = lq_format(arena, "%s or '%s'", text, choices[i]);
-    }
-    return text;
-}
-
 /* What the row accepts, to follow "must be". */
 static const char *accepted(const struct lq_key *key, struct lq_arena *arena)
 {
+    const char *choices = "";
+
     switch (key->type) {
     case LQ_KEY_INTEGER:
         return lq_format(arena, "an integer from %" PRIu64 " to %" PRIu64,
@@ -298,7 +202,11 @@ static const char *accepted(const struct lq_key *key, struct lq_arena *arena)
     case LQ_KEY_BOOL:
         return "true or false";
     case LQ_KEY_CHOICE:
-        return join_choices(key->choices, arena);
+        for (size_t i = 0; key->choices[i]; ++i) {
+            choices = lq_format(arena, "%s%s'%s'", choices, i ? " or " : "",
+                                key->choices[i]);
+        }
+        return choices;
     case LQ_KEY_IDENTITY:
     case LQ_KEY_TEXT:
         break;
@@ -306,29 +214,12 @@ static const char *accepted(const struct lq_key *key, struct lq_arena *arena)
     return "a string";
 }
 
-/* The word that a misspelt one is likely to mean, or NULL. */
-static const char *meant(const struct lq_key *key, const struct lq_value *value)
-{
-    const char *words[WORDS_MAX] = {"true", "false"};
-    size_t count = 2;
-
-    if (key->type != LQ_KEY_BOOL && key->type != LQ_KEY_CHOICE) {
-        return NULL;
-    }
-    if (key->type == LQ_KEY_CHOICE) {
-        for (count = 0; count < WORDS_MAX && key->choices[count]; ++count) {
-            words[count] = key->choices[count];
-        }
-    }
-    return lq_suggest(value->text, words, count);
-}
-
 /* Why a number could mean two things, given what follows its first digits. */
 static const char *ambiguity(const struct lq_key *key, const char *rest)
 {
     const char *const unit = rest + strspn(rest, " ");
 
-    if (strchr(",. '", *rest) && strspn(rest + 1, "0123456789") == 3) {
+    if (strchr(",. '", *rest) && strspn(rest + 1, DIGITS) == 3) {
         return strchr(",.", *rest)
                    ? "; ',' and '.' may mark thousands or a fraction: group "
                      "digits with '_', as in 100_000"
@@ -349,7 +240,7 @@ static const char *ambiguity(const struct lq_key *key, const char *rest)
 static const char *unit_hint(const struct lq_key *key, const char *text,
                              struct lq_arena *arena)
 {
-    const size_t digits = strspn(text, "0123456789_");
+    const size_t digits = strspn(text, DIGITS "_");
     uint64_t number = 0;
 
     if (digits == 0 || !text[digits]) {
@@ -381,7 +272,11 @@ static const char *unit_hint(const struct lq_key *key, const char *text,
 static const char *hint(const struct lq_key *key, const struct lq_value *value,
                         struct lq_arena *arena)
 {
-    const char *const word = meant(key, value);
+    static const char *const truths[] = {"true", "false", NULL};
+    const char *const *const words =
+        key->type == LQ_KEY_BOOL ? truths : key->choices;
+    const char *word = NULL;
+    size_t count = 0;
 
     if (key->type == LQ_KEY_RATIO && strchr(value->text, '%')) {
         return "; write 25% as 0.25";
@@ -393,74 +288,48 @@ static const char *hint(const struct lq_key *key, const struct lq_value *value,
     if (value->kind == LQ_VALUE_PLAIN && key->type == LQ_KEY_INTEGER) {
         return unit_hint(key, value->text, arena);
     }
+    while ((key->type == LQ_KEY_BOOL || key->type == LQ_KEY_CHOICE) &&
+           words[count]) {
+        ++count;
+    }
+    word = lq_suggest(value->text, words, count);
     if (word && (value->kind == LQ_VALUE_PLAIN || key->type == LQ_KEY_CHOICE)) {
         return lq_format(arena, "; did you mean '%s'?", word);
     }
     return "";
 }
 
-/* A row whose values are told by their type and range. */
-static const char *simple_fault(const struct lq_key *key,
-                                const struct lq_value *value,
-                                struct lq_arena *arena)
-{
-    const char *const wanted = accepted(key, arena);
-    const char *const what =
-        lq_value_found(value, key->type != LQ_KEY_CHOICE, arena);
-    char buffer[LQ_SPELLING_SIZE];
-    const struct lq_value plain = canonical(key, value, buffer);
-    const char *const advice = hint(key, &plain, arena);
-
-    return lq_format(arena, "'%s' must be %s, not %s%s", key->name, wanted,
-                     what, advice);
-}
-
-static const char *identity_fault(const struct lq_key *key,
-                                  const struct lq_value *value,
-                                  struct lq_arena *arena)
-{
-    const enum lq_identity fault =
-        lq_identity_check(value->text, value->length);
-    const char *const rule = lq_identity_rule(fault);
-    const char *const what = lq_value_found(value, false, arena);
-
-    if (fault == LQ_IDENTITY_LONG) {
-        return lq_format(arena, "'%s' must %s, not %zu", key->name, rule,
-                         value->length);
-    }
-    return lq_format(arena, "'%s' must %s, %s %s", key->name, rule,
-                     strncmp(rule, "not ", 4) == 0 ? "but is" : "not", what);
-}
-
-static const char *setting_fault(const struct lq_key *key,
-                                 const struct lq_value *value,
-                                 struct lq_arena *arena)
-{
-    if (value->length == 0) {
-        return lq_format(arena, "'%s' must not be empty", key->name);
-    }
-    return lq_format(
-        arena,
-        lq_reference_read(value->text).kind == LQ_REFERENCE_BAD
-            ? "'%s' must be plain text or, as a whole, ${env:NAME} or "
-              "${file:/path}"
-            : "'%s' must not contain control characters",
-        key->name);
-}
-
 const char *lq_value_fault(const struct lq_key *key,
                            const struct lq_value *value, struct lq_arena *arena)
 {
-    const bool is_string =
-        value->kind == LQ_VALUE_PLAIN || value->kind == LQ_VALUE_STRING;
+    const bool is_string = is_kind(value, LQ_VALUE_STRING);
+    char buffer[LQ_SPELLING_SIZE];
+    const struct lq_value plain = canonical(key, value, buffer);
 
     if (is_string && key->type == LQ_KEY_IDENTITY) {
-        return identity_fault(key, value, arena);
+        const enum lq_identity fault =
+            lq_identity_check(value->text, value->length);
+        const char *const rule = lq_identity_rule(fault);
+
+        return fault == LQ_IDENTITY_LONG
+                   ? lq_format(arena, "'%s' must %s, not %zu", key->name, rule,
+                               value->length)
+                   : lq_format(arena, "'%s' must %s, %s %s", key->name, rule,
+                               lq_has_prefix(rule, "not ") ? "but is" : "not",
+                               lq_value_found(value, false, arena));
     }
     if (is_string && key->type == LQ_KEY_TEXT) {
-        return setting_fault(key, value, arena);
+        return lq_format(
+            arena, "'%s' must %s", key->name,
+            value->length == 0 ? "not be empty"
+            : lq_reference_read(value->text).kind == LQ_REFERENCE_BAD
+                ? "be plain text or, as a whole, ${env:NAME} or ${file:/path}"
+                : "not contain control characters");
     }
-    return simple_fault(key, value, arena);
+    return lq_format(arena, "'%s' must be %s, not %s%s", key->name,
+                     accepted(key, arena),
+                     lq_value_found(value, key->type != LQ_KEY_CHOICE, arena),
+                     hint(key, &plain, arena));
 }
 
 #define RETENTION_FIRST LQ_MAIN_MAX_MESSAGES
@@ -470,8 +339,8 @@ const char *lq_value_fault(const struct lq_key *key,
 void lq_fill_defaults(struct lq_entry *out, struct lq_arena *arena)
 {
     memset(out, 0, sizeof(*out));
-    for (unsigned field = 0; field < LQ_FIELD_COUNT; ++field) {
-        const struct lq_key *const key = lq_key_of((enum lq_entry_field)field);
+    for (enum lq_entry_field field = 0; field < LQ_FIELD_COUNT; ++field) {
+        const struct lq_key *const key = lq_key_of(field);
         const char *const text = key->default_text;
 
         if (text) {
@@ -505,8 +374,8 @@ void lq_fill_spoil(struct lq_entry *entry, enum lq_entry_field field)
 
 void lq_fill_inherit(struct lq_entry *entry, const struct lq_entry *defaults)
 {
-    for (unsigned field = 0; field < LQ_FIELD_COUNT; ++field) {
-        const uint64_t bit = lq_field_bit((enum lq_entry_field)field);
+    for (enum lq_entry_field field = 0; field < LQ_FIELD_COUNT; ++field) {
+        const uint64_t bit = lq_field_bit(field);
 
         if ((entry->given | entry->broken) & bit) {
             continue;
@@ -516,23 +385,23 @@ void lq_fill_inherit(struct lq_entry *entry, const struct lq_entry *defaults)
         if (defaults->given & bit) {
             entry->inherited |= bit;
             entry->lines[field] = defaults->lines[field];
-            lq_value_copy(lq_key_of((enum lq_entry_field)field), defaults,
-                          entry);
+            lq_value_copy(lq_key_of(field), defaults, entry);
         }
     }
 }
 
-static bool is_missing(const struct lq_entry *entry, unsigned field)
+static bool is_missing(const struct lq_entry *entry, enum lq_entry_field field)
 {
-    const uint64_t bit = lq_field_bit((enum lq_entry_field)field);
+    const uint64_t bit = lq_field_bit(field);
 
-    return lq_key_of((enum lq_entry_field)field)->required &&
+    return lq_key_of(field)->required &&
            ((entry->given | entry->broken) & bit) == 0;
 }
 
 static bool lacks_all_retention(const struct lq_entry *entry)
 {
-    for (unsigned field = RETENTION_FIRST; field <= RETENTION_LAST; ++field) {
+    for (enum lq_entry_field field = RETENTION_FIRST; field <= RETENTION_LAST;
+         ++field) {
         if (!is_missing(entry, field)) {
             return false;
         }
@@ -545,29 +414,29 @@ static const char *retention_names(struct lq_arena *arena)
 {
     const char *text = "";
 
-    for (unsigned field = RETENTION_FIRST; field <= RETENTION_LAST; ++field) {
+    for (enum lq_entry_field field = RETENTION_FIRST; field <= RETENTION_LAST;
+         ++field) {
         const char *const before = field == RETENTION_FIRST  ? ""
                                    : field == RETENTION_LAST ? " and "
                                                              : ", ";
 
         text = lq_format(arena, "%s%s%s", text, before,
-                         lq_field_name((enum lq_entry_field)field) +
-                             strlen(RETENTION_PREFIX));
+                         lq_field_name(field) + strlen(RETENTION_PREFIX));
     }
     return text;
 }
 
 void lq_fill_spoil_retention(struct lq_entry *entry)
 {
-    for (unsigned field = RETENTION_FIRST; field <= RETENTION_LAST; ++field) {
-        lq_fill_spoil(entry, (enum lq_entry_field)field);
+    for (enum lq_entry_field field = RETENTION_FIRST; field <= RETENTION_LAST;
+         ++field) {
+        lq_fill_spoil(entry, field);
     }
 }
 
 void lq_fill_require(struct lq_entry *entry, struct lq_diags *diags)
 {
-    for (unsigned i = 0; i < LQ_FIELD_COUNT; ++i) {
-        const enum lq_entry_field field = (enum lq_entry_field)i;
+    for (enum lq_entry_field field = 0; field < LQ_FIELD_COUNT; ++field) {
 
         if (field == RETENTION_FIRST && lacks_all_retention(entry)) {
             lq_fill_spoil_retention(entry);

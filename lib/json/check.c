@@ -14,7 +14,7 @@ static const char *container_name(json_type type)
 
 static const char *printable(const char *text, struct lq_arena *arena)
 {
-    return lq_printable(arena, text, strlen(text));
+    return lq_shown(arena, text);
 }
 
 const char *lq_json_describe(const json_t *value, struct lq_arena *arena)

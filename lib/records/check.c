@@ -103,7 +103,7 @@ static const char *check_direct_uri(const struct record_check *check,
     const char *const uri = lq_json_get_text(value, key, "");
     const char *vhost = lq_str_equal(uri, "amqp://") ? "/" : NULL;
 
-    if (strncmp(uri, "amqp:///", 8) == 0 && !strchr(uri, '?')) {
+    if (lq_has_prefix(uri, "amqp:///") && !strchr(uri, '?')) {
         vhost = lq_percent_decoded(uri + 8, check->arena);
     }
     if (!vhost || exists(job, LQ_RECORD_PERMISSION, vhost, job->user) ||
@@ -115,7 +115,7 @@ static const char *check_direct_uri(const struct record_check *check,
     return lq_format(check->arena,
                      "'%s' is for vhost '%s', in which the run's user has no "
                      "permission: add one to 'permissions'",
-                     key, lq_printable(check->arena, vhost, strlen(vhost)));
+                     key, lq_shown(check->arena, vhost));
 }
 
 static const char *check_parameter(const struct record_check *check,
@@ -360,7 +360,7 @@ static enum lq_status ask_broker(struct record_check *check,
         lq_error(job->diags, NULL,
                  "'--whole-file' needs the tag 'administrator', which user "
                  "'%s' lacks",
-                 lq_printable(check->arena, job->user, strlen(job->user)));
+                 job->user);
         return LQ_REFUSED;
     }
     if (status == LQ_OK) {
@@ -402,21 +402,6 @@ enum lq_status lq_records_check(struct lq_records_job *job)
     return lq_arena_status(check.arena, status == LQ_OK ? decided : status);
 }
 
-/* Whether a name that one pattern matches is not matched by another. */
-static bool loses_name(const struct lq_matcher *matcher,
-                       void *const patterns[2], const char *name)
-{
-    enum lq_match found[2] = {LQ_MATCH_UNKNOWN, LQ_MATCH_UNKNOWN};
-
-    for (size_t i = 0; i < 2; ++i) {
-        if (patterns[i] && matcher->match(matcher->context, patterns[i], name,
-                                          &found[i]) != LQ_OK) {
-            return true;
-        }
-    }
-    return found[0] == LQ_MATCH_YES && found[1] == LQ_MATCH_NO;
-}
-
 /* Whether a changed permission leaves out an object that it covered. */
 static bool loses_objects(const struct lq_record_step *step,
                           const struct lq_topology *plan,
@@ -439,11 +424,21 @@ static bool loses_objects(const struct lq_record_step *step,
                       matcher->compile(matcher->context,
                                        lq_json_get_text(step->body, *key, ""),
                                        &patterns[1]));
-        for (size_t i = 0; i < plan->queue_count; ++i) {
-            loses |= loses_name(matcher, patterns, plan->queues[i].name);
-        }
-        for (size_t i = 0; i < plan->exchange_count; ++i) {
-            loses |= loses_name(matcher, patterns, plan->exchanges[i].name);
+        for (size_t i = 0; patterns[0] && patterns[1] &&
+                           i < plan->queue_count + plan->exchange_count;
+             ++i) {
+            const char *const name =
+                i < plan->queue_count
+                    ? plan->queues[i].name
+                    : plan->exchanges[i - plan->queue_count].name;
+            enum lq_match before = LQ_MATCH_UNKNOWN;
+            enum lq_match after = LQ_MATCH_UNKNOWN;
+
+            loses |= matcher->match(matcher->context, patterns[0], name,
+                                    &before) != LQ_OK ||
+                     matcher->match(matcher->context, patterns[1], name,
+                                    &after) != LQ_OK ||
+                     (before == LQ_MATCH_YES && after == LQ_MATCH_NO);
         }
     }
     return loses;

@@ -30,7 +30,7 @@ static struct lq_record_finding *add(const struct record_differ *differ,
             .record = differ->record,
             .text = lq_format(arena, "%s: %s",
                               lq_record_label(differ->record, arena),
-                              lq_printable(arena, text, strlen(text)))};
+                              lq_shown(arena, text))};
     }
     return finding;
 }

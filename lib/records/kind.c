@@ -123,7 +123,7 @@ const char *lq_record_label(const struct lq_record *record,
                           lq_record_text(record, *key));
         at += length + 1;
     }
-    return lq_printable(arena, label, strlen(label));
+    return lq_shown(arena, label);
 }
 
 bool lq_has_word(const json_t *list, const char *word)

@@ -284,7 +284,7 @@ static void check_policy(struct record_problems *problems,
         if (!is_listed(operator_keys, key)) {
             add(problems,
                 lq_format(arena, "an operator policy cannot have '%s'",
-                          lq_printable(arena, key, strlen(key))));
+                          lq_shown(arena, key)));
         }
     }
 }
