@@ -64,6 +64,7 @@ static const struct {
     {"migrate", "no-c", "no-color"},
     {"migrate", "p", "password-file"},
     {"plan", "o", "output"},
+    {"prune", "ma", "management-url"},
     {"prune", "o", "output"},
     {"prune", "p", "password-file"},
     {"rehearse", "pr", "priority"},
