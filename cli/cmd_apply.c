@@ -84,9 +84,9 @@ static const char *counted(struct lq_arena *arena,
                            size_t (*count)(const struct lilyq_counts *counts))
 {
     return lq_format(arena, "%s, %s, %s",
-                     words_count(arena, count(&report->exchanges), "exchange"),
-                     words_count(arena, count(&report->queues), "queue"),
-                     words_count(arena, count(&report->bindings), "binding"));
+                     lq_counted(arena, count(&report->exchanges), "exchange"),
+                     lq_counted(arena, count(&report->queues), "queue"),
+                     lq_counted(arena, count(&report->bindings), "binding"));
 }
 
 static size_t in_place(const struct lilyq_counts *counts)
@@ -139,7 +139,7 @@ static const char *counted_policies(struct lq_arena *arena, const char *words,
                                     size_t count)
 {
     return count > 0 ? lq_format(arena, ", %s%s", words,
-                                 words_count(arena, count, "policy"))
+                                 lq_counted(arena, count, "policy"))
                      : "";
 }
 
@@ -158,7 +158,7 @@ static const char *achieved(const struct invocation *invocation,
                      counted(arena, report, fresh),
                      counted_policies(arena, "set ", fresh(&report->policies)),
                      records ? ", set " : "",
-                     records ? words_count(arena, records, "record") : "");
+                     records ? lq_counted(arena, records, "record") : "");
 }
 
 static void report_success(const struct invocation *invocation,
@@ -176,14 +176,14 @@ static void report_success(const struct invocation *invocation,
                     target);
     } else if (report->bindings.ensured > 0 || (dry && unverified > 0)) {
         /* AMQP does not tell whether a binding is new, so all are declared */
-        report_note(
-            reporter, "%s: %s, %s in place on %s",
-            dry ? "would declare any missing binding"
-                : lq_format(
-                      arena, "declared %s, new or not",
-                      words_count(arena, report->bindings.ensured, "binding")),
-            words_count(arena, in_place(&report->exchanges), "exchange"),
-            words_count(arena, in_place(&report->queues), "queue"), target);
+        report_note(reporter, "%s: %s, %s in place on %s",
+                    dry ? "would declare any missing binding"
+                        : lq_format(arena, "declared %s, new or not",
+                                    lq_counted(arena, report->bindings.ensured,
+                                               "binding")),
+                    lq_counted(arena, in_place(&report->exchanges), "exchange"),
+                    lq_counted(arena, in_place(&report->queues), "queue"),
+                    target);
     } else {
         report_note(reporter, "nothing to do: %s%s in place on %s",
                     counted(arena, report, in_place),
@@ -192,7 +192,7 @@ static void report_success(const struct invocation *invocation,
     }
     if (unverified > 0) {
         report_note(reporter, "AMQP cannot verify %s%s",
-                    words_count(arena, unverified, "binding"),
+                    lq_counted(arena, unverified, "binding"),
                     dry ? "" : " of external entries");
     }
 }
@@ -208,8 +208,8 @@ static const char *obstacles(const struct invocation *invocation,
     const size_t failed = report->exchanges.failed + report->queues.failed;
 
     return conflicts + failed > 0
-               ? words_count(invocation->arena, conflicts + failed,
-                             failed ? "problem" : "conflict")
+               ? lq_counted(invocation->arena, conflicts + failed,
+                            failed ? "problem" : "conflict")
                : "a conflict";
 }
 
@@ -300,7 +300,7 @@ static const char *where(const struct invocation *invocation,
     if (vhosts > 0) {
         return lq_format(arena, "%s (%s)",
                          report->management ? report->management : "the broker",
-                         words_count(arena, vhosts, "vhost"));
+                         lq_counted(arena, vhosts, "vhost"));
     }
     return lq_format(arena, "%s %s",
                      report->broker ? report->broker : target->addresses,

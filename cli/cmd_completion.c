@@ -41,7 +41,7 @@ static enum exit_code list_names(struct invocation *invocation)
         return command_out_of_memory(invocation);
     }
     for (size_t i = 0; (name = lilyq_name_at(invocation->run, kind, i)); ++i) {
-        if (*name && lq_str_equal(name, words_shown(invocation->arena, name))) {
+        if (*name && lq_str_equal(name, lq_shown(invocation->arena, name))) {
             output_format(&invocation->output, "%s\n", name);
         }
     }

@@ -175,7 +175,7 @@ static void summarize(const struct invocation *invocation,
     if (neighbours > 0) {
         report_note(reporter,
                     "%s may belong to another topology; see '--owns-vhost'",
-                    words_count(arena, neighbours, "resource"));
+                    lq_counted(arena, neighbours, "resource"));
     }
 }
 
@@ -228,7 +228,7 @@ static const char *command_line(const struct invocation *invocation,
     for (size_t i = 0; i < given->operand_count; ++i) {
         remedy_add_word(&buffer, given->operands[i]);
     }
-    return words_shown(invocation->arena, lq_buffer_text(&buffer));
+    return lq_shown(invocation->arena, lq_buffer_text(&buffer));
 }
 
 /* Says which commands do something about what was found. */

@@ -41,12 +41,12 @@ static enum exit_code conclude(const struct invocation *invocation,
     }
     report_note(
         reporter, "adopted %zu of %s from %s", imported->adopted,
-        words_count(arena, imported->entries + imported->impossible, "entry"),
+        lq_counted(arena, imported->entries + imported->impossible, "entry"),
         source);
     if (imported->impossible > 0) {
         report_note(reporter,
                     "v2 cannot express %s; these work on any topology:",
-                    words_count(arena, imported->impossible, "queue"));
+                    lq_counted(arena, imported->impossible, "queue"));
         if (!file) {
             report_note(reporter, "  lilyq export > definitions.json");
         }

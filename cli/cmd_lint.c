@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "command.h"
 #include "connection.h"
 #include "definitions.h"
@@ -146,9 +147,9 @@ static enum exit_code lint(struct invocation *invocation,
         return code;
     }
     report_note(&invocation->reporter, "%s, %s, %s%s",
-                words_count(arena, found.errors, "error"),
-                words_count(arena, found.warnings, "warning"),
-                words_count(arena, found.notes, "note"),
+                lq_counted(arena, found.errors, "error"),
+                lq_counted(arena, found.warnings, "warning"),
+                lq_counted(arena, found.notes, "note"),
                 found.ignored ? lq_format(arena, "; %zu ignored", found.ignored)
                               : "");
     input_tell_left_out(invocation, "checked");

@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "command.h"
 #include "connection.h"
 #include "definitions.h"
@@ -107,7 +108,7 @@ static enum exit_code print_plan(struct invocation *invocation,
         report_warning(
             &invocation->reporter,
             "%s not in the %s: others declare external entries",
-            words_count(invocation->arena, planned.external, "external entry"),
+            lq_counted(invocation->arena, planned.external, "external entry"),
             declares);
     }
     if (code == EXIT_DONE && wanted.policies && !definitions_only(invocation)) {

@@ -6,6 +6,7 @@
 #include "watch.h"
 
 #include "base/quantity.h"
+#include "base/text.h"
 
 #define MOST_DAYS 1
 
@@ -88,7 +89,7 @@ static enum exit_code rehearse(struct invocation *invocation,
     if (code != EXIT_DONE) {
         return code;
     }
-    cases = words_count(invocation->arena, rehearsal.cases, "case");
+    cases = lq_counted(invocation->arena, rehearsal.cases, "case");
     time = words_time(invocation->arena, rehearsal.millis);
     if (rehearsal.failed == 0) {
         report_note(&invocation->reporter, "%s passed on %s in %s", cases,

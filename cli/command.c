@@ -115,7 +115,7 @@ enum exit_code command_refuse(const struct invocation *invocation,
     va_list args;
 
     va_start(args, format);
-    text = words_shown(arena, lq_vformat(arena, format, args));
+    text = lq_shown(arena, lq_vformat(arena, format, args));
     va_end(args);
     if (!arena->failed) { /* or command_line_run() reports that */
         report_error(&invocation->reporter, "%s", text);

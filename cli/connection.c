@@ -464,7 +464,7 @@ static enum exit_code find_url_text(struct search *search)
             report_note(
                 &search->invocation->reporter,
                 "%s overrides environment '%s' (%s)", search->source,
-                words_shown(search->invocation->arena, search->environment),
+                lq_shown(search->invocation->arena, search->environment),
                 environment_place(search));
         }
         break;
@@ -613,9 +613,9 @@ static void note_management_variable(const struct search *search)
             reporter, MANAGEMENT_VARIABLE
             " does not apply to the URL of --url; '--management-url' does");
     } else if (choice->management == SOURCE_SECTION) {
-        report_note(
-            reporter, MANAGEMENT_VARIABLE " does not apply to environment '%s'",
-            words_shown(search->invocation->arena, search->environment));
+        report_note(reporter,
+                    MANAGEMENT_VARIABLE " does not apply to environment '%s'",
+                    lq_shown(search->invocation->arena, search->environment));
     } else if (choice->section_matches && setting->place) {
         report_note(reporter, MANAGEMENT_VARIABLE " overrides %s",
                     setting->place);
@@ -839,8 +839,8 @@ static enum exit_code settle(const struct search *search, struct target *out)
     }
     out->addresses = target.addresses;
     out->login =
-        lq_format(arena, "vhost '%s' as %s", words_shown(arena, target.vhost),
-                  target.username ? words_shown(arena, target.username)
+        lq_format(arena, "vhost '%s' as %s", lq_shown(arena, target.vhost),
+                  target.username ? lq_shown(arena, target.username)
                                   : "the certificate's user");
     if (!*target.vhost && !found->vhost) {
         report_warning(reporter,
@@ -936,7 +936,7 @@ static void note_vhost(const struct search *search, const char *vhost,
                        const char *source)
 {
     report_note(&search->invocation->reporter, "vhost '%s', from %s",
-                words_shown(search->invocation->arena, vhost), source);
+                lq_shown(search->invocation->arena, vhost), source);
 }
 
 /*
@@ -955,7 +955,7 @@ static void find_valid_application(struct search *search, bool *assumed)
             report_note(
                 &search->invocation->reporter,
                 "%s does not apply to environment '%s'", *name,
-                words_shown(search->invocation->arena, search->environment));
+                lq_shown(search->invocation->arena, search->environment));
         } else if (url && address_vhost(search->invocation->arena, url)) {
             search->application = *name;
             search->sources.parts[SOURCE_APPLICATION] = PART_URL;
@@ -975,7 +975,7 @@ static bool is_available(const struct search *search,
         return setting->kind != LILYQ_SETTING_ABSENT;
     }
     report_note(&search->invocation->reporter, "%s: '%s' %s", setting->place,
-                words_shown(search->invocation->arena, setting->text),
+                lq_shown(search->invocation->arena, setting->text),
                 setting->kind == LILYQ_SETTING_FILE
                     ? "is empty or cannot be read"
                     : "is not set");
@@ -1069,7 +1069,7 @@ enum exit_code connection_vhost(struct invocation *invocation,
     if (assumed) {
         report_warning(&invocation->reporter,
                        "assuming vhost '%s'; '--%s' names another",
-                       words_shown(invocation->arena, *out), option->name);
+                       lq_shown(invocation->arena, *out), option->name);
     }
     return EXIT_DONE;
 }

@@ -248,7 +248,7 @@ enum exit_code consumer_vhost(const struct invocation *invocation,
             found.place);
     }
     report_note(&invocation->reporter, "vhost '%s', from %s",
-                words_shown(invocation->arena, found.text), found.place);
+                lq_shown(invocation->arena, found.text), found.place);
     *out = found.text;
     return EXIT_DONE;
 }
@@ -267,13 +267,13 @@ void consumer_compare_vhost(const struct invocation *invocation,
             report_warning(&invocation->reporter,
                            "%s names vhost '%s', but this run uses '%s'; for "
                            "JSON, only '--vhost' or the URL chooses it",
-                           vhost.place, words_shown(arena, vhost.text),
-                           words_shown(arena, used));
+                           vhost.place, lq_shown(arena, vhost.text),
+                           lq_shown(arena, used));
         } else {
             report_note(&invocation->reporter,
                         "vhost '%s' overrides '%s' of %s",
-                        words_shown(arena, used),
-                        words_shown(arena, vhost.text), vhost.place);
+                        lq_shown(arena, used), lq_shown(arena, vhost.text),
+                        vhost.place);
         }
     }
 }

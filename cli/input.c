@@ -217,9 +217,9 @@ static enum exit_code close_problems(const struct invocation *invocation,
         }
     }
     report_error(&invocation->reporter, "%s%s%s, nothing done",
-                 words_count(arena, errors, "problem"),
+                 lq_counted(arena, errors, "problem"),
                  files.count ? " in " : "",
-                 files.count ? words_count(arena, files.count, "file") : "");
+                 files.count ? lq_counted(arena, files.count, "file") : "");
     return errors > loading->unreadable + (loading->stdin_fault != NULL)
                ? EXIT_INVALID
                : EXIT_FAILED;
@@ -320,7 +320,7 @@ static void add_framework_file(const struct invocation *invocation,
         report_warning(&invocation->reporter,
                        "the entries of %s are not read, since " DEFAULT_FILE
                        " has some: name one file or both",
-                       words_shown(invocation->arena, framework_file()));
+                       lq_shown(invocation->arena, framework_file()));
     }
 }
 
@@ -448,7 +448,7 @@ void input_tell_left_out(const struct invocation *invocation, const char *done)
     } else if (planned.left_out > 0) {
         report_note(
             &invocation->reporter, "not %s: %s", done,
-            words_count(invocation->arena, planned.left_out, "other entry"));
+            lq_counted(invocation->arena, planned.left_out, "other entry"));
     }
 }
 
@@ -544,10 +544,10 @@ static enum exit_code report_plan(struct invocation *invocation)
         report_warning(&invocation->reporter, "the input has no queue entry");
     }
     report_detail(&invocation->reporter, "planned %s: %s, %s, %s",
-                  words_count(arena, planned.logical_queues, "entry"),
-                  words_count(arena, planned.exchanges, "exchange"),
-                  words_count(arena, planned.queues, "queue"),
-                  words_count(arena, planned.bindings, "binding"));
+                  lq_counted(arena, planned.logical_queues, "entry"),
+                  lq_counted(arena, planned.exchanges, "exchange"),
+                  lq_counted(arena, planned.queues, "queue"),
+                  lq_counted(arena, planned.bindings, "binding"));
     return command == &cmd_plan || command == &cmd_apply ||
                    command == &cmd_diff || command == &cmd_migrate
                ? show_outcome(invocation, lilyq_check_names(invocation->run))

@@ -1,6 +1,7 @@
 #include "secret.h"
 
 #include "base/encoding.h"
+#include "base/text.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -46,7 +47,7 @@ enum exit_code secret_read(const struct invocation *invocation,
     }
     if (bytes && reason) {
         report_error(&invocation->reporter, "%s: cannot read '%s': %s", source,
-                     words_shown(arena, path), strerror(reason));
+                     lq_shown(arena, path), strerror(reason));
         return EXIT_FAILED;
     }
     /* a file that fills the buffer is too large, and may not be read to its end
@@ -71,7 +72,7 @@ enum exit_code secret_read(const struct invocation *invocation,
     if (find_addition(text)) {
         report_warning(&invocation->reporter,
                        "%s: '%s' %s, which is sent as part of it", source,
-                       words_shown(arena, path), find_addition(text));
+                       lq_shown(arena, path), find_addition(text));
     }
     *out = text;
     return EXIT_DONE;
