@@ -261,7 +261,7 @@ enum lilyq_status lilyq_resolve(struct lilyq *run,
     const size_t first = run->diags.items.count;
     struct lq_client *client = NULL;
     const enum lq_status status =
-        lq_client_resolve(connection, NULL, &run->diags, &client);
+        lq_client_resolve(connection, NULL, true, &run->diags, &client);
 
     *out = (struct lilyq_target){.addresses = NULL};
     if (status == LQ_OK) {

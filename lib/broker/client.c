@@ -13,7 +13,7 @@ static void use_hooks(struct lq_client *client, const struct lilyq_hooks *hooks)
 }
 
 enum lq_status lq_client_resolve(const struct lilyq_connection *connection,
-                                 const struct lilyq_hooks *hooks,
+                                 const struct lilyq_hooks *hooks, bool with_api,
                                  struct lq_diags *diags, struct lq_client **out)
 {
     struct lq_client *const client = lq_alloc(diags->arena, sizeof(*client));
@@ -21,7 +21,7 @@ enum lq_status lq_client_resolve(const struct lilyq_connection *connection,
         client ? lq_resolve(connection, diags, &client->route) : LQ_NOMEM;
 
     *out = NULL;
-    if (status == LQ_OK && lq_has_management(connection)) {
+    if (status == LQ_OK && with_api && lq_has_management(connection)) {
         status = lq_resolve_management(connection, &client->route, diags,
                                        &client->api);
     }
@@ -52,7 +52,7 @@ enum lq_status lq_client_open(const struct lilyq_connection *connection,
                               struct lq_diags *diags, struct lq_client **out)
 {
     const enum lq_status status =
-        lq_client_resolve(connection, hooks, diags, out);
+        lq_client_resolve(connection, hooks, true, diags, out);
 
     return status == LQ_OK && lq_has_management(connection) ? open_api(*out)
                                                             : status;

@@ -11,19 +11,20 @@ struct lq_client {
     struct lq_diags *diags;
     const char *vhost;   /* that AMQP and the management API are asked about */
     struct lq_lazy amqp; /* for declarations; connects at its first use */
-    /* Zeroed if the connection names no management API. */
+    /* Zeroed if no management URL was read. */
     struct lq_management_settings api;
     struct lq_management *management; /* NULL: the run does without the API */
     bool checked;                     /* lq_check_broker() has passed */
 };
 
 /*
- * Reads the URLs of a connection and fills in its defaults. The run's timeout
- * starts here. The client does without the management API. `hooks` may be NULL.
- * LQ_OK; or LQ_INVALID or LQ_NOMEM, and then `*out` is NULL.
+ * Reads the URLs of a connection, the management URL only `with_api`, and fills
+ * in its defaults. The run's timeout starts here. The client does without the
+ * management API. `hooks` may be NULL. LQ_OK; or LQ_INVALID or LQ_NOMEM, and
+ * then `*out` is NULL.
  */
 enum lq_status lq_client_resolve(const struct lilyq_connection *connection,
-                                 const struct lilyq_hooks *hooks,
+                                 const struct lilyq_hooks *hooks, bool with_api,
                                  struct lq_diags *diags,
                                  struct lq_client **out) LQ_CHECK;
 

@@ -29,7 +29,8 @@ enum lq_status lq_survey_open(struct lq_survey *survey,
     }
     status = with_api
                  ? lq_client_open(connection, hooks, diags, &survey->client)
-                 : lq_client_resolve(connection, hooks, diags, &survey->client);
+                 : lq_client_resolve(connection, hooks, false, diags,
+                                     &survey->client);
     if (status != LQ_OK) {
         return status;
     }

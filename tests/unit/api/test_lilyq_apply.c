@@ -262,6 +262,8 @@ static void a_dry_run_with_a_management_api_opens_no_connection(void **state)
 
 static void no_preflight_asks_no_management_api(void **state)
 {
+    static const struct lilyq_connection no_password = {
+        .url = "amqp://nowhere", .management_url = "http://other@api:1"};
     static const struct lilyq_apply_options blind = {.mode =
                                                          LILYQ_NO_PREFLIGHT};
     struct lilyq *const run = plan_orders();
@@ -269,6 +271,8 @@ static void no_preflight_asks_no_management_api(void **state)
 
     (void)state;
     assert_int_equal(lilyq_apply(run, &managed, &blind, NULL, &report),
+                     LILYQ_OK);
+    assert_int_equal(lilyq_apply(run, &no_password, &blind, NULL, &report),
                      LILYQ_OK);
     assert_int_equal(script.surveys, 0);
     assert_null(report.management);
