@@ -16,53 +16,39 @@ struct bounds {
     uint64_t bytes;
 };
 
-static void check_bytes(struct lq_lint_run *run,
-                        const struct lq_logical *logical,
-                        const struct bounds *bounds)
+/* "retention.main_max_bytes = 1000" */
+static const char *number_text(struct lq_lint_run *run,
+                               enum lq_entry_field field, uint64_t number)
 {
-    const uint64_t largest = logical->entry->max_message_size_bytes;
-    const struct lq_lint_spot spot = {logical, bounds->bytes_field};
-
-    if (bounds->bytes >= largest) {
-        return;
-    }
-    lq_lint_found(run, LQ_LINT_BYTES_BELOW_MESSAGE, spot,
-                  "%s is below max_message_size_bytes = %" PRIu64
-                  ": %s %s a message of that size",
-                  lq_lint_number_text(run, bounds->bytes_field, bounds->bytes),
-                  largest, bounds->queue,
-                  lq_lint_is_quorum(logical) ? "is full with" : "never takes");
-}
-
-/* The greatest possible bound means that no bound is wanted. */
-static void check_messages(struct lq_lint_run *run,
-                           const struct lq_logical *logical,
-                           const struct bounds *bounds)
-{
-    const uint64_t largest = logical->entry->max_message_size_bytes;
-    const uint64_t average = bounds->bytes / bounds->messages;
-
-    if (bounds->bytes < largest || average >= largest / UNLIKELY_FRACTION ||
-        bounds->messages == INT64_MAX) {
-        return;
-    }
-    lq_lint_found(
-        run, LQ_LINT_BYTES_BEFORE_MESSAGES,
-        (struct lq_lint_spot){logical, bounds->messages_field},
-        "%s is out of reach: %s reaches %s first, unless a message has %" PRIu64
-        " bytes or less on average, of at most %" PRIu64,
-        lq_lint_number_text(run, bounds->messages_field, bounds->messages),
-        bounds->queue,
-        lq_lint_number_text(run, bounds->bytes_field, bounds->bytes), average,
-        largest);
+    return lq_format(run->arena, "%s = %" PRIu64, lq_field_name(field), number);
 }
 
 static void check_queue(struct lq_lint_run *run,
                         const struct lq_logical *logical,
                         const struct bounds *bounds)
 {
-    check_bytes(run, logical, bounds);
-    check_messages(run, logical, bounds);
+    const uint64_t largest = logical->entry->max_message_size_bytes;
+    const uint64_t average = bounds->bytes / bounds->messages;
+
+    if (bounds->bytes < largest) {
+        lq_lint_found(
+            run, LQ_LINT_BYTES_BELOW_MESSAGE, logical, bounds->bytes_field,
+            "%s is below max_message_size_bytes = %" PRIu64
+            ": %s %s a message of that size",
+            number_text(run, bounds->bytes_field, bounds->bytes), largest,
+            bounds->queue,
+            lq_lint_is_quorum(logical) ? "is full with" : "never takes");
+    } else if (average < largest / UNLIKELY_FRACTION &&
+               bounds->messages != INT64_MAX) {
+        /* the greatest possible bound means that no bound is wanted */
+        lq_lint_found(
+            run, LQ_LINT_BYTES_BEFORE_MESSAGES, logical, bounds->messages_field,
+            "%s is out of reach: %s reaches %s first, unless a message has "
+            "%" PRIu64 " bytes or less on average, of at most %" PRIu64,
+            number_text(run, bounds->messages_field, bounds->messages),
+            bounds->queue, number_text(run, bounds->bytes_field, bounds->bytes),
+            average, largest);
+    }
 }
 
 static void check_dead_letters(struct lq_lint_run *run,
@@ -76,17 +62,15 @@ static void check_dead_letters(struct lq_lint_run *run,
         return;
     }
     lq_lint_found(
-        run, LQ_LINT_DLQ_BELOW_BUCKET,
-        (struct lq_lint_spot){logical,
-                              fewer ? dead->messages_field : dead->bytes_field},
+        run, LQ_LINT_DLQ_BELOW_BUCKET, logical,
+        fewer ? dead->messages_field : dead->bytes_field,
         "the dead-letter queue, of %s, cannot hold what one bucket, of %s, "
         "may: when a failure outlasts the retries it fills up, and consumers "
         "stop at the first message that they cannot hand to it%s",
-        fewer ? lq_lint_number_text(run, dead->messages_field, dead->messages)
-              : lq_lint_number_text(run, dead->bytes_field, dead->bytes),
-        fewer
-            ? lq_lint_number_text(run, bucket->messages_field, bucket->messages)
-            : lq_lint_number_text(run, bucket->bytes_field, bucket->bytes),
+        fewer ? number_text(run, dead->messages_field, dead->messages)
+              : number_text(run, dead->bytes_field, dead->bytes),
+        fewer ? number_text(run, bucket->messages_field, bucket->messages)
+              : number_text(run, bucket->bytes_field, bucket->bytes),
         lq_lint_is_quorum(logical)
             ? ""
             : "; what expires or is rejected then is lost");
@@ -150,8 +134,7 @@ static void check_history(struct lq_lint_run *run,
     const size_t bytes = longest_history(logical);
 
     if (bytes > HEADER_BYTES) {
-        lq_lint_found(run, LQ_LINT_LONG_HISTORY,
-                      (struct lq_lint_spot){logical, LQ_RETRY_ATTEMPTS},
+        lq_lint_found(run, LQ_LINT_LONG_HISTORY, logical, LQ_RETRY_ATTEMPTS,
                       "the x-death header of a message grows to %zu bytes in "
                       "%zu attempts, and the framework takes %d: it refuses "
                       "the message, which becomes a dead letter without its "
@@ -193,17 +176,6 @@ static bool is_near(size_t count, size_t limit)
     return count * 10 >= limit * 9;
 }
 
-static void check_entry_buckets(struct lq_lint_run *run,
-                                const struct lq_logical *logical)
-{
-    if (is_near(logical->bucket_count, LQ_MAX_BUCKETS_PER_QUEUE)) {
-        lq_lint_found(run, LQ_LINT_BUCKETS_NEAR_LIMIT,
-                      (struct lq_lint_spot){logical, LQ_RETRY_ATTEMPTS},
-                      "%zu of at most %d buckets of an entry are used",
-                      logical->bucket_count, LQ_MAX_BUCKETS_PER_QUEUE);
-    }
-}
-
 /* Reports the entry at which the buckets of all come near their limit. */
 static void check_buckets(struct lq_lint_run *run)
 {
@@ -214,11 +186,16 @@ static void check_buckets(struct lq_lint_run *run)
         const struct lq_logical *const logical = &topology->logicals[i];
         const bool near = is_near(buckets, LQ_MAX_BUCKETS);
 
-        check_entry_buckets(run, logical);
+        if (is_near(logical->bucket_count, LQ_MAX_BUCKETS_PER_QUEUE)) {
+            lq_lint_found(run, LQ_LINT_BUCKETS_NEAR_LIMIT, logical,
+                          LQ_RETRY_ATTEMPTS,
+                          "%zu of at most %d buckets of an entry are used",
+                          logical->bucket_count, LQ_MAX_BUCKETS_PER_QUEUE);
+        }
         buckets += logical->bucket_count;
         if (!near && is_near(buckets, LQ_MAX_BUCKETS)) {
-            lq_lint_found(run, LQ_LINT_BUCKETS_NEAR_LIMIT,
-                          (struct lq_lint_spot){logical, LQ_FIELD_COUNT},
+            lq_lint_found(run, LQ_LINT_BUCKETS_NEAR_LIMIT, logical,
+                          LQ_FIELD_COUNT,
                           "%zu of at most %d buckets of a topology are used, "
                           "%zu of them up to this entry",
                           topology->bucket_count, LQ_MAX_BUCKETS, buckets);
@@ -248,9 +225,8 @@ static void check_entries(struct lq_lint_run *run)
         end = end_of_file(topology, i);
         if (end - i > CONSUMER_MAX_ENTRIES) {
             lq_lint_found(run, LQ_LINT_CONSUMER_ENTRIES,
-                          (struct lq_lint_spot){
-                              &topology->logicals[i + CONSUMER_MAX_ENTRIES],
-                              LQ_FIELD_COUNT},
+                          &topology->logicals[i + CONSUMER_MAX_ENTRIES],
+                          LQ_FIELD_COUNT,
                           "the file has %zu entries, but one consumer process "
                           "takes at most %d: this is the first one too many",
                           end - i, CONSUMER_MAX_ENTRIES);
@@ -273,17 +249,16 @@ static void report_disk(struct lq_lint_run *run,
 {
     const struct lq_sum all = run->topology->capacity.bytes;
     const uint64_t limit = run->settings->max_disk_bytes;
-    const struct lq_lint_spot spot = {logical, LQ_FIELD_COUNT};
 
     if (all.known) {
-        lq_lint_found(run, LQ_LINT_DISK_BUDGET, spot,
+        lq_lint_found(run, LQ_LINT_DISK_BUDGET, logical, LQ_FIELD_COUNT,
                       "all queues together may hold %" PRIu64
                       " bytes, more than the %" PRIu64
                       " of the disk; those of the entries before this one fit",
                       all.value, limit);
     } else {
         lq_lint_found(
-            run, LQ_LINT_DISK_BUDGET, spot,
+            run, LQ_LINT_DISK_BUDGET, logical, LQ_FIELD_COUNT,
             "all queues together may hold more than the %" PRIu64
             " bytes of the disk; those of the entries before this one fit",
             limit);
@@ -321,8 +296,7 @@ static void check_max_queues(struct lq_lint_run *run)
         }
     }
     if (first) {
-        lq_lint_found(run, LQ_LINT_MAX_QUEUES,
-                      (struct lq_lint_spot){first, LQ_FIELD_COUNT},
+        lq_lint_found(run, LQ_LINT_MAX_QUEUES, first, LQ_FIELD_COUNT,
                       "the virtual host would have %zu queues, but its "
                       "max-queues limit is %" PRIu64,
                       live->queues.count + missing, live->max_queues);

@@ -1,4 +1,5 @@
 #include "model/entry.h"
+#include "base/text.h"
 #include "lint/run.h"
 #include "live/live.h"
 
@@ -13,24 +14,10 @@ static const char *delays(struct lq_lint_run *run,
     const uint64_t last =
         logical->buckets[logical->bucket_count - 1].delay_millis;
 
-    return first == last ? lq_lint_format(run, "%" PRIu64 " ms", first)
-                         : lq_lint_format(run, "%" PRIu64 " to %" PRIu64 " ms",
-                                          first, last);
-}
-
-static void check_classic(struct lq_lint_run *run,
-                          const struct lq_logical *logical)
-{
-    const struct lq_entry *const entry = logical->entry;
-
-    lq_lint_found(run, LQ_LINT_LOSS_FULL_MAIN,
-                  (struct lq_lint_spot){logical, LQ_QUEUE_TYPE},
-                  "a message whose delay of %s ends while the main queue is "
-                  "full (%" PRIu64 " messages or %" PRIu64
-                  " bytes) is lost: a classic bucket dead-letters it at most "
-                  "once, and the full queue refuses it",
-                  delays(run, logical), entry->main_max_messages,
-                  entry->main_max_bytes);
+    return first == last
+               ? lq_format(run->arena, "%" PRIu64 " ms", first)
+               : lq_format(run->arena, "%" PRIu64 " to %" PRIu64 " ms", first,
+                           last);
 }
 
 /* How many messages all buckets may hold, at most UINT64_MAX. */
@@ -43,19 +30,6 @@ static uint64_t in_buckets(const struct lq_logical *logical)
                : each * logical->bucket_count;
 }
 
-static void report_rounds(struct lq_lint_run *run,
-                          const struct lq_logical *logical,
-                          const struct lq_live_policy *policy)
-{
-    lq_lint_found(run, LQ_LINT_AT_LEAST_ONCE_ROUNDS,
-                  (struct lq_lint_spot){logical, LQ_QUEUE_TYPE},
-                  "policy '%s' keeps a message that finds the main queue full "
-                  "in its bucket (at-least-once), where it counts towards the "
-                  "bucket's bounds: it is offered again within two rounds of "
-                  "about 180 s each, not after its delay of %s",
-                  lq_lint_shown(run, policy->name), delays(run, logical));
-}
-
 static void check_quorum(struct lq_lint_run *run,
                          const struct lq_logical *logical)
 {
@@ -63,18 +37,23 @@ static void check_quorum(struct lq_lint_run *run,
         lq_lint_guard(run, logical)->at_least_once;
 
     if (policy) {
-        report_rounds(run, logical, policy);
-        return;
+        lq_lint_found(
+            run, LQ_LINT_AT_LEAST_ONCE_ROUNDS, logical, LQ_QUEUE_TYPE,
+            "policy '%s' keeps a message that finds the main queue full "
+            "in its bucket (at-least-once), where it counts towards the "
+            "bucket's bounds: it is offered again within two rounds of "
+            "about 180 s each, not after its delay of %s",
+            lq_shown(run->arena, policy->name), delays(run, logical));
+    } else {
+        lq_lint_found(
+            run, LQ_LINT_QUORUM_OVERSHOOT, logical, LQ_QUEUE_TYPE,
+            "messages that return from the buckets, up to %" PRIu64
+            ", enter the main queue even beyond its bounds (%" PRIu64
+            " messages or %" PRIu64
+            " bytes): these do not apply to what a quorum bucket transfers",
+            in_buckets(logical), logical->entry->main_max_messages,
+            logical->entry->main_max_bytes);
     }
-    lq_lint_found(
-        run, LQ_LINT_QUORUM_OVERSHOOT,
-        (struct lq_lint_spot){logical, LQ_QUEUE_TYPE},
-        "messages that return from the buckets, up to %" PRIu64
-        ", enter the main queue even beyond its bounds (%" PRIu64
-        " messages or %" PRIu64
-        " bytes): these do not apply to what a quorum bucket transfers",
-        in_buckets(logical), logical->entry->main_max_messages,
-        logical->entry->main_max_bytes);
 }
 
 /* Whether a limit is so high that it hardly matters. */
@@ -91,198 +70,149 @@ static const char *times(struct lq_lint_run *run,
                          const struct lq_setting *limit)
 {
     if (!limit->policy) {
-        return lq_lint_format(run, "more than %" PRId64 " times",
-                              limit->number);
+        return lq_format(run->arena, "more than %" PRId64 " times",
+                         limit->number);
     }
-    return lq_lint_format(
-        run, "more than %" PRId64 " times (delivery-limit of %spolicy '%s')",
+    return lq_format(
+        run->arena,
+        "more than %" PRId64 " times (delivery-limit of %spolicy '%s')",
         limit->number,
         limit->source == LQ_SET_BY_OPERATOR_POLICY ? "operator " : "",
-        lq_lint_shown(run, limit->policy->name));
+        lq_shown(run->arena, limit->policy->name));
 }
 
-static void check_main_limit(struct lq_lint_run *run,
-                             const struct lq_logical *logical,
-                             const struct lq_setting *limit)
-{
-    lq_lint_found(run, LQ_LINT_DELIVERY_LIMIT_MAIN,
-                  (struct lq_lint_spot){logical, LQ_QUEUE_TYPE},
-                  "a message that is requeued or left unacknowledged %s is "
-                  "sent to exchange "
-                  "'%s' by the broker itself, without the framework's headers",
-                  times(run, limit), logical->dead_letter_exchange);
-}
-
-static void check_dead_limit(struct lq_lint_run *run,
-                             const struct lq_logical *logical,
-                             const struct lq_setting *limit)
-{
-    lq_lint_found(
-        run, LQ_LINT_DELIVERY_LIMIT_DLQ,
-        (struct lq_lint_spot){logical, LQ_QUEUE_TYPE},
-        "a dead letter that is read and requeued %s is deleted: '%s' is a "
-        "quorum queue, and has no dead-letter exchange of its own",
-        times(run, limit), logical->dead_letter_queue);
-}
-
-/* Messages that wait for a full dead-letter queue. */
-static void check_keeper(struct lq_lint_run *run,
-                         const struct lq_logical *logical)
-{
-    const struct lq_live_policy *const policy =
-        lq_lint_guard(run, logical)->main_keeper;
-
-    if (!policy) {
-        return;
-    }
-    lq_lint_found(run, LQ_LINT_AT_LEAST_ONCE_FULL,
-                  (struct lq_lint_spot){logical, LQ_QUEUE_TYPE},
-                  "policy '%s' keeps a message that finds '%s' full in the "
-                  "main queue (at-least-once), where it is not ready but "
-                  "counts towards the bounds (%" PRIu64 " messages or %" PRIu64
-                  " bytes): enough of them close the queue to publishers, "
-                  "though it looks empty",
-                  lq_lint_shown(run, policy->name), logical->dead_letter_queue,
-                  logical->entry->main_max_messages,
-                  logical->entry->main_max_bytes);
-}
-
+/* What policies and delivery limits do to the messages of quorum queues. */
 static void check_limits(struct lq_lint_run *run,
                          const struct lq_logical *logical)
 {
     const struct lq_lint_guard *const guard = lq_lint_guard(run, logical);
 
+    if (guard->main_keeper) {
+        /* Messages that wait for a full dead-letter queue. */
+        lq_lint_found(
+            run, LQ_LINT_AT_LEAST_ONCE_FULL, logical, LQ_QUEUE_TYPE,
+            "policy '%s' keeps a message that finds '%s' full in the "
+            "main queue (at-least-once), where it is not ready but "
+            "counts towards the bounds (%" PRIu64 " messages or %" PRIu64
+            " bytes): enough of them close the queue to publishers, "
+            "though it looks empty",
+            lq_shown(run->arena, guard->main_keeper->name),
+            logical->dead_letter_queue, logical->entry->main_max_messages,
+            logical->entry->main_max_bytes);
+    }
     if (!is_high(run, &guard->main_limit)) {
-        check_main_limit(run, logical, &guard->main_limit);
+        lq_lint_found(
+            run, LQ_LINT_DELIVERY_LIMIT_MAIN, logical, LQ_QUEUE_TYPE,
+            "a message that is requeued or left unacknowledged %s is "
+            "sent to exchange "
+            "'%s' by the broker itself, without the framework's headers",
+            times(run, &guard->main_limit), logical->dead_letter_exchange);
     }
     if (!is_high(run, &guard->dead_limit)) {
-        check_dead_limit(run, logical, &guard->dead_limit);
+        lq_lint_found(
+            run, LQ_LINT_DELIVERY_LIMIT_DLQ, logical, LQ_QUEUE_TYPE,
+            "a dead letter that is read and requeued %s is deleted: '%s' is a "
+            "quorum queue, and has no dead-letter exchange of its own",
+            times(run, &guard->dead_limit), logical->dead_letter_queue);
     }
-}
-
-/* Messages that the broker itself dead-letters; the framework would wait. */
-static void check_expiry(struct lq_lint_run *run,
-                         const struct lq_logical *logical)
-{
-    const struct lq_entry *const entry = logical->entry;
-
-    lq_lint_found(run, LQ_LINT_LOSS_FULL_DLQ,
-                  (struct lq_lint_spot){logical, LQ_MESSAGE_TTL_MS},
-                  "a message that expires after %" PRIu64
-                  " ms while '%s' is full (%" PRIu64 " messages or %" PRIu64
-                  " bytes) is lost: a classic queue dead-letters it at most "
-                  "once, and the full queue refuses it",
-                  entry->message_ttl_ms, logical->dead_letter_queue,
-                  entry->dead_letter_max_messages,
-                  entry->dead_letter_max_bytes);
-}
-
-/*
- * A consumer hands a message over with the expiration that it came with, unless
- * the broker took that off when a bucket returned the message.
- */
-static void check_expiration(struct lq_lint_run *run,
-                             const struct lq_logical *logical)
-{
-    lq_lint_found(run, LQ_LINT_EXPIRING_LETTER,
-                  (struct lq_lint_spot){logical, LQ_RETRY_ATTEMPTS},
-                  "if publishers set expiration, a message that a consumer "
-                  "hands to '%s' keeps it, as no retry takes it off, and is "
-                  "deleted there when it is due",
-                  logical->dead_letter_queue);
-}
-
-/* The framework strips a message that it refuses, its delivery mode too. */
-static void check_delivery_mode(struct lq_lint_run *run,
-                                const struct lq_logical *logical)
-{
-    lq_lint_found(run, LQ_LINT_TRANSIENT_LETTER,
-                  (struct lq_lint_spot){logical, LQ_QUEUE_TYPE},
-                  "a message whose headers the framework refuses reaches '%s' "
-                  "without its delivery mode: it is not persistent, and a "
-                  "classic queue loses it when the broker restarts",
-                  logical->dead_letter_queue);
 }
 
 void lq_lint_loss(struct lq_lint_run *run, const struct lq_logical *logical)
 {
+    const struct lq_entry *const entry = logical->entry;
     const bool quorum = lq_lint_is_quorum(logical);
 
-    if (logical->bucket_count > 0) {
-        (quorum ? check_quorum : check_classic)(run, logical);
+    if (logical->bucket_count > 0 && quorum) {
+        check_quorum(run, logical);
+    } else if (logical->bucket_count > 0) {
+        lq_lint_found(
+            run, LQ_LINT_LOSS_FULL_MAIN, logical, LQ_QUEUE_TYPE,
+            "a message whose delay of %s ends while the main queue is "
+            "full (%" PRIu64 " messages or %" PRIu64
+            " bytes) is lost: a classic bucket dead-letters it at most "
+            "once, and the full queue refuses it",
+            delays(run, logical), entry->main_max_messages,
+            entry->main_max_bytes);
     } else {
-        check_expiration(run, logical);
+        /*
+         * A consumer hands a message over with the expiration that it came
+         * with, unless the broker took that off when a bucket returned the
+         * message.
+         */
+        lq_lint_found(
+            run, LQ_LINT_EXPIRING_LETTER, logical, LQ_RETRY_ATTEMPTS,
+            "if publishers set expiration, a message that a consumer "
+            "hands to '%s' keeps it, as no retry takes it off, and is "
+            "deleted there when it is due",
+            logical->dead_letter_queue);
     }
     if (quorum) {
-        check_keeper(run, logical);
         check_limits(run, logical);
         return;
     }
-    check_delivery_mode(run, logical);
-    if (logical->entry->message_ttl_ms > 0) {
-        check_expiry(run, logical);
+    /* The framework strips a message that it refuses, its delivery mode too. */
+    lq_lint_found(run, LQ_LINT_TRANSIENT_LETTER, logical, LQ_QUEUE_TYPE,
+                  "a message whose headers the framework refuses reaches '%s' "
+                  "without its delivery mode: it is not persistent, and a "
+                  "classic queue loses it when the broker restarts",
+                  logical->dead_letter_queue);
+    if (entry->message_ttl_ms > 0) {
+        /* Messages that the broker itself dead-letters; the framework would
+         * wait. */
+        lq_lint_found(
+            run, LQ_LINT_LOSS_FULL_DLQ, logical, LQ_MESSAGE_TTL_MS,
+            "a message that expires after %" PRIu64
+            " ms while '%s' is full (%" PRIu64 " messages or %" PRIu64
+            " bytes) is lost: a classic queue dead-letters it at most "
+            "once, and the full queue refuses it",
+            entry->message_ttl_ms, logical->dead_letter_queue,
+            entry->dead_letter_max_messages, entry->dead_letter_max_bytes);
     }
 }
 
 /* How long messages live and wait. */
 
-static void check_window(struct lq_lint_run *run,
-                         const struct lq_logical *logical)
+void lq_lint_times(struct lq_lint_run *run, const struct lq_logical *logical)
 {
+    const struct lq_entry *const entry = logical->entry;
     const uint64_t limit = run->settings->max_window_millis;
 
     if (limit > 0 && logical->max_wait_millis > limit) {
-        lq_lint_found(run, LQ_LINT_RETRY_WINDOW_LIMIT,
-                      (struct lq_lint_spot){logical, LQ_RETRY_ATTEMPTS},
+        lq_lint_found(run, LQ_LINT_RETRY_WINDOW_LIMIT, logical,
+                      LQ_RETRY_ATTEMPTS,
                       "the %zu attempts wait up to %" PRIu64
                       " ms together, more than the limit of %" PRIu64 " ms",
                       logical->attempt_count, logical->max_wait_millis, limit);
     }
-}
+    if (entry->message_ttl_ms > 0) {
+        const uint64_t ttl = entry->message_ttl_ms;
 
-static void check_ttl(struct lq_lint_run *run, const struct lq_logical *logical)
-{
-    const struct lq_entry *const entry = logical->entry;
-    const struct lq_lint_spot spot = {logical, LQ_MESSAGE_TTL_MS};
-    const uint64_t ttl = entry->message_ttl_ms;
-
-    if (ttl <= logical->max_wait_millis) {
-        lq_lint_found(
-            run, LQ_LINT_TTL_BELOW_WINDOW, spot,
-            "a message that waits %" PRIu64
-            " ms in the main queue becomes a dead letter without being tried, "
-            "though its retries should bridge up to %" PRIu64 " ms",
-            ttl, logical->max_wait_millis);
-    }
-    if (ttl <= entry->delivery_execution_timeout_millis) {
-        lq_lint_found(run, LQ_LINT_TTL_BELOW_HANDLER, spot,
-                      "a message that waits %" PRIu64
-                      " ms in the main queue becomes a dead letter, but one "
-                      "delivery may take %" PRIu64
-                      " ms: a slow one leaves those behind it no chance",
-                      ttl, entry->delivery_execution_timeout_millis);
-    }
-}
-
-static void check_order(struct lq_lint_run *run,
-                        const struct lq_logical *logical)
-{
-    lq_lint_found(run, LQ_LINT_RETRY_REORDERS,
-                  (struct lq_lint_spot){logical, LQ_SINGLE_ACTIVE_CONSUMER},
-                  "a message that is retried comes back up to %" PRIu64
-                  " ms later, behind all that came meanwhile, so the order "
-                  "that a single active consumer keeps is lost",
-                  logical->max_wait_millis);
-}
-
-void lq_lint_times(struct lq_lint_run *run, const struct lq_logical *logical)
-{
-    check_window(run, logical);
-    if (logical->entry->message_ttl_ms > 0) {
-        check_ttl(run, logical);
+        if (ttl <= logical->max_wait_millis) {
+            lq_lint_found(
+                run, LQ_LINT_TTL_BELOW_WINDOW, logical, LQ_MESSAGE_TTL_MS,
+                "a message that waits %" PRIu64
+                " ms in the main queue becomes a dead letter without being "
+                "tried, "
+                "though its retries should bridge up to %" PRIu64 " ms",
+                ttl, logical->max_wait_millis);
+        }
+        if (ttl <= entry->delivery_execution_timeout_millis) {
+            lq_lint_found(
+                run, LQ_LINT_TTL_BELOW_HANDLER, logical, LQ_MESSAGE_TTL_MS,
+                "a message that waits %" PRIu64
+                " ms in the main queue becomes a dead letter, but one "
+                "delivery may take %" PRIu64
+                " ms: a slow one leaves those behind it no chance",
+                ttl, entry->delivery_execution_timeout_millis);
+        }
     }
     if (logical->entry->single_active_consumer && logical->bucket_count > 0) {
-        check_order(run, logical);
+        lq_lint_found(run, LQ_LINT_RETRY_REORDERS, logical,
+                      LQ_SINGLE_ACTIVE_CONSUMER,
+                      "a message that is retried comes back up to %" PRIu64
+                      " ms later, behind all that came meanwhile, so the order "
+                      "that a single active consumer keeps is lost",
+                      logical->max_wait_millis);
     }
 }
 
@@ -305,34 +235,20 @@ static const char *transient_verdict(const struct lq_lint_run *run)
 static void check_transient(struct lq_lint_run *run,
                             const struct lq_logical *logical)
 {
-    const struct lq_lint_spot spot = {logical, LQ_DURABLE};
-
     if (logical->bucket_count > 0) {
         lq_lint_found(
-            run, LQ_LINT_TRANSIENT_MAIN, spot,
+            run, LQ_LINT_TRANSIENT_MAIN, logical, LQ_DURABLE,
             "a restart of the broker takes the main queue away, but not its "
             "%zu durable buckets: what they send back finds no queue and is "
             "dropped; %s",
             logical->bucket_count, transient_verdict(run));
         return;
     }
-    lq_lint_found(run, LQ_LINT_TRANSIENT_DEPRECATED, spot,
+    lq_lint_found(run, LQ_LINT_TRANSIENT_DEPRECATED, logical, LQ_DURABLE,
                   "'%s' is neither durable nor exclusive, which is deprecated: "
                   "%s; a broker that is set to refuse it closes the connection "
                   "with 541, and 4.3 then does not start while it has one",
                   logical->entry->name, transient_verdict(run));
-}
-
-static void check_auto_delete(struct lq_lint_run *run,
-                              const struct lq_logical *logical)
-{
-    lq_lint_found(run, LQ_LINT_AUTO_DELETE_MAIN,
-                  (struct lq_lint_spot){logical, LQ_AUTO_DELETE},
-                  "the main queue is deleted with its last consumer, but not "
-                  "its %zu buckets: what they send back, within %" PRIu64
-                  " ms, is dropped unless a consumer has declared it again",
-                  logical->bucket_count,
-                  logical->buckets[logical->bucket_count - 1].delay_millis);
 }
 
 void lq_lint_lifetime(struct lq_lint_run *run, const struct lq_logical *logical)
@@ -341,7 +257,13 @@ void lq_lint_lifetime(struct lq_lint_run *run, const struct lq_logical *logical)
         check_transient(run, logical);
     }
     if (logical->entry->auto_delete && logical->bucket_count > 0) {
-        check_auto_delete(run, logical);
+        lq_lint_found(
+            run, LQ_LINT_AUTO_DELETE_MAIN, logical, LQ_AUTO_DELETE,
+            "the main queue is deleted with its last consumer, but not "
+            "its %zu buckets: what they send back, within %" PRIu64
+            " ms, is dropped unless a consumer has declared it again",
+            logical->bucket_count,
+            logical->buckets[logical->bucket_count - 1].delay_millis);
     }
 }
 
@@ -355,18 +277,6 @@ static bool varies(const struct lq_logical *logical)
         }
     }
     return false;
-}
-
-static void check_jitter(struct lq_lint_run *run,
-                         const struct lq_logical *logical)
-{
-    if (!varies(logical)) {
-        lq_lint_found(
-            run, LQ_LINT_JITTER_WITHOUT_EFFECT,
-            (struct lq_lint_spot){logical, LQ_RETRY_JITTER_RATIO},
-            "'retry_jitter_ratio' is set, but changes none of the %zu delays",
-            logical->attempt_count);
-    }
 }
 
 /* The first backoff field that the entry itself gives. */
@@ -385,25 +295,22 @@ static enum lq_entry_field given_backoff(const struct lq_entry *entry)
     return LQ_FIELD_COUNT;
 }
 
-static void check_backoff(struct lq_lint_run *run,
-                          const struct lq_logical *logical)
-{
-    const enum lq_entry_field field = given_backoff(logical->entry);
-
-    if (field != LQ_FIELD_COUNT) {
-        lq_lint_found(run, LQ_LINT_BACKOFF_WITHOUT_ATTEMPTS,
-                      (struct lq_lint_spot){logical, field},
-                      "'%s' is set, but with retry_attempts = 0 there is no "
-                      "retry to delay",
-                      lq_field_name(field));
-    }
-}
-
 void lq_lint_idle(struct lq_lint_run *run, const struct lq_logical *logical)
 {
     if (logical->attempt_count == 0) {
-        check_backoff(run, logical);
-    } else if (logical->entry->retry_jitter_ratio > 0) {
-        check_jitter(run, logical);
+        const enum lq_entry_field field = given_backoff(logical->entry);
+
+        if (field != LQ_FIELD_COUNT) {
+            lq_lint_found(
+                run, LQ_LINT_BACKOFF_WITHOUT_ATTEMPTS, logical, field,
+                "'%s' is set, but with retry_attempts = 0 there is no "
+                "retry to delay",
+                lq_field_name(field));
+        }
+    } else if (logical->entry->retry_jitter_ratio > 0 && !varies(logical)) {
+        lq_lint_found(
+            run, LQ_LINT_JITTER_WITHOUT_EFFECT, logical, LQ_RETRY_JITTER_RATIO,
+            "'retry_jitter_ratio' is set, but changes none of the %zu delays",
+            logical->attempt_count);
     }
 }

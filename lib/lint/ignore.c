@@ -14,16 +14,6 @@ struct words {
     const char *reason;    /* "" when there is none */
 };
 
-static void add_code(struct words *words, struct lq_arena *arena,
-                     const char *text, size_t length)
-{
-    const char **const slot = lq_array_push(&words->codes, arena);
-
-    if (slot) {
-        *slot = lq_strndup(arena, text, length);
-    }
-}
-
 /*
  * Splits what follows "lilyq:ignore" into codes, with commas between them, and
  * the reason. Blanks around commas do not matter.
@@ -40,7 +30,9 @@ static void read_words(const char *text, struct lq_arena *arena,
         text += strspn(text, " ");
         length = strcspn(text, ", ");
         if (length > 0) {
-            add_code(out, arena, text, length);
+            const char *const code = lq_strndup(arena, text, length);
+
+            lq_array_add(&out->codes, &code, arena);
         }
         text += length;
         text += strspn(text, " ");
@@ -76,29 +68,19 @@ static const char *key_of(const struct lq_ignores *ignores, unsigned line,
 }
 
 /* Keeps an ignore so that look_up() finds it. */
-static void keep(struct lq_ignores *ignores, struct ignore *ignore)
-{
-    const struct lq_remark *const remark = ignore->remark;
-    struct ignore **const slot = lq_array_push(&ignores->list, ignores->arena);
-    const char *const key =
-        key_of(ignores, remark->for_file ? WHOLE_FILE : remark->line,
-               remark->place.file, ignore->code);
-    void *held = NULL;
-
-    if (slot && lq_map_add(&ignores->places, key, ignore, &held) == LQ_OK) {
-        *slot = ignore;
-        ignore->first = held;
-    }
-}
-
 static void add(struct lq_ignores *ignores, const struct lq_remark *remark,
                 enum lq_lint_code code, const char *reason)
 {
+    const char *const key =
+        key_of(ignores, remark->for_file ? WHOLE_FILE : remark->line,
+               remark->place.file, code);
     struct ignore *const ignore = lq_alloc(ignores->arena, sizeof(*ignore));
+    struct ignore *const first =
+        ignore ? lq_map_keep(&ignores->places, key, ignore) : NULL;
 
-    if (ignore) {
-        *ignore = (struct ignore){code, remark, reason, false, NULL};
-        keep(ignores, ignore);
+    if (first) {
+        *ignore = (struct ignore){code, remark, reason, false, first};
+        lq_array_add(&ignores->list, &ignore, ignores->arena);
     }
 }
 
@@ -271,7 +253,7 @@ void lq_lint_ignores(struct lq_lint_run *run)
     lq_use_broker_ignores(settings->broker, &ignores, run->arena);
     list = ignores.list.items;
     for (size_t i = 0; i < ignores.list.count; ++i) {
-        if (list[i] && !list[i]->first->used) {
+        if (!list[i]->first->used) {
             report_unused(run, list[i]);
         }
     }

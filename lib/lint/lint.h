@@ -153,6 +153,7 @@ struct lq_lint_finding {
     const struct lq_logical *logical; /* that it belongs to, or NULL */
     const struct lq_logical *other;   /* that it harms as well, or NULL */
     const char *queue; /* that it is about, in a report on a graph; or NULL */
+    const char *group; /* the name of that entry or queue; or NULL */
     enum lq_entry_field field; /* LQ_FIELD_COUNT: no single field */
     const char *text;          /* one sentence, no full stop */
     const char *advice;        /* likewise */
@@ -188,6 +189,12 @@ enum lq_status lq_lint(const struct lq_topology *topology,
                        const struct lq_lint_settings *settings,
                        struct lq_arena *arena,
                        struct lq_lint_report *out) LQ_CHECK;
+
+/*
+ * Sorts the findings on entries in the order of the plan, or those on queues by
+ * name; then the most severe first. Findings without a group come last.
+ */
+void lq_lint_sort(struct lq_array *findings);
 
 /* Sets `counts` and `ignored`, which start at 0, from the findings. */
 void lq_lint_count(struct lq_lint_report *report);

@@ -127,8 +127,8 @@ void lq_lint_literals(struct lq_lint_run *run, const struct lq_logical *logical)
             describe(lq_key_of(field), logical->entry, run->arena);
 
         if (text) {
-            lq_lint_found(run, LQ_LINT_NAME_AS_WRITTEN,
-                          (struct lq_lint_spot){logical, field}, "%s", text);
+            lq_lint_found(run, LQ_LINT_NAME_AS_WRITTEN, logical, field, "%s",
+                          text);
         }
     }
 }
@@ -142,12 +142,11 @@ static void warn_once(struct literal_warnings *warnings,
     const char *const key =
         lq_format(arena, "%s %s", lq_place_text(arena, place), text);
     const bool advise = warnings->places.count == 0 && place->line > 0;
-    void *held = NULL;
 
     if (lq_map_get(&warnings->places, key)) {
         return;
     }
-    lq_arena_note(arena, lq_map_add(&warnings->places, key, warnings, &held));
+    (void)lq_map_keep(&warnings->places, key, warnings);
     lq_warning(warnings->diags, place, "%s %s%s", label, text,
                advise ? "; if that is intended, write '# lilyq:ignore LQ044 "
                         "REASON' above the line"

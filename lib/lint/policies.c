@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "compare/compare.h"
 #include "lint/run.h"
 #include "live/live.h"
@@ -12,12 +13,6 @@ struct effect {
     size_t others; /* other findings like the first */
 };
 
-/* The changes of one entry. */
-struct changes {
-    struct lq_lint_run *run;
-    struct lq_array list; /* struct effect */
-};
-
 static bool is_alike(const struct lq_finding *a, const struct lq_finding *b)
 {
     return a->policy == b->policy && a->by_operator == b->by_operator &&
@@ -26,134 +21,77 @@ static bool is_alike(const struct lq_finding *a, const struct lq_finding *b)
            a->removes == b->removes && (!a->removes || a->role == b->role);
 }
 
-static void add(struct changes *changes, const struct lq_finding *finding)
+/* Reports one key, with what it does to the entry. */
+static void report_effect(struct lq_lint_run *run, const struct effect *effect)
 {
-    struct effect *const items = changes->list.items;
-    struct effect *fresh = NULL;
-
-    for (size_t i = 0; i < changes->list.count; ++i) {
-        if (is_alike(items[i].first, finding)) {
-            ++items[i].others;
-            return;
-        }
-    }
-    fresh = lq_array_push(&changes->list, changes->run->arena);
-    if (fresh) {
-        fresh->first = finding;
-    }
-}
-
-/* "" or " and 2 more of the entry" */
-static const char *and_more(struct lq_lint_run *run,
-                            const struct effect *change)
-{
-    return change->others == 0
-               ? ""
-               : lq_lint_format(run, " and %zu more of the entry",
-                                change->others);
-}
-
-/* What a full queue does with its oldest messages. */
-static const char *fate_in(enum lq_role role)
-{
-    static const char *const fates[] = {
+    static const char *const when_full[] = {
         [LQ_ROLE_MAIN] =
             "drops its oldest messages, which become dead letters untried",
         [LQ_ROLE_RETRY] = "drops its oldest messages, which return at once",
-        [LQ_ROLE_DEAD_LETTER] = "deletes its oldest messages",
-    };
-
-    return fates[role];
-}
-
-static void report_overflow(struct lq_lint_run *run,
-                            const struct effect *change)
-{
-    const struct lq_finding *const finding = change->first;
-
-    lq_lint_found(run, LQ_LINT_OVERFLOW_POLICY,
-                  (struct lq_lint_spot){finding->logical, LQ_FIELD_COUNT},
-                  "%spolicy '%s' puts overflow = %s in force for '%s'%s: when "
-                  "full, it still confirms what is published, and %s",
-                  finding->by_operator ? "operator " : "",
-                  lq_lint_shown(run, finding->policy->name),
-                  lq_lint_shown(run, finding->actual.text), finding->name,
-                  and_more(run, change), fate_in(finding->role));
-}
-
-static void report_other(struct lq_lint_run *run, const struct effect *change)
-{
-    const struct lq_finding *const finding = change->first;
+        [LQ_ROLE_DEAD_LETTER] = "deletes its oldest messages"};
+    struct lq_arena *const arena = run->arena;
+    const struct lq_finding *const finding = effect->first;
     const char *const planned = finding->planned.text;
+    const char *const what =
+        lq_format(arena, "%spolicy '%s' puts %s = %s in force for '%s'",
+                  finding->by_operator ? "operator " : "",
+                  lq_shown(arena, finding->policy->name), finding->field,
+                  lq_shown(arena, finding->actual.text), finding->name);
+    const char *const more =
+        effect->others > 0
+            ? lq_format(arena, " and %zu more of the entry", effect->others)
+            : "";
 
-    lq_lint_found(
-        run,
-        finding->removes ? LQ_LINT_POLICY_DELETES : LQ_LINT_POLICY_IN_FORCE,
-        (struct lq_lint_spot){finding->logical, LQ_FIELD_COUNT},
-        "%spolicy '%s' puts %s = %s in force for '%s' (planned: %s)%s%s%s",
-        finding->by_operator ? "operator " : "",
-        lq_lint_shown(run, finding->policy->name), finding->field,
-        lq_lint_shown(run, finding->actual.text), finding->name,
-        planned ? lq_lint_shown(run, planned) : "none", and_more(run, change),
-        finding->removes ? ": " : "",
-        finding->removes ? lq_shadow_effect(finding) : "");
-}
-
-/* Reports the entry's changes, and forgets them. */
-static void flush(struct changes *changes)
-{
-    const struct effect *const items = changes->list.items;
-
-    for (size_t i = 0; i < changes->list.count; ++i) {
-        const bool overflow = strcmp(items[i].first->field, "overflow") == 0;
-
-        (overflow ? report_overflow : report_other)(changes->run, &items[i]);
+    if (lq_str_equal(finding->field, "overflow")) {
+        lq_lint_found(
+            run, LQ_LINT_OVERFLOW_POLICY, finding->logical, LQ_FIELD_COUNT,
+            "%s%s: when full, it still confirms what is published, and %s",
+            what, more, when_full[finding->role]);
+    } else {
+        lq_lint_found(
+            run,
+            finding->removes ? LQ_LINT_POLICY_DELETES : LQ_LINT_POLICY_IN_FORCE,
+            finding->logical, LQ_FIELD_COUNT, "%s (planned: %s)%s%s%s", what,
+            planned ? lq_shown(arena, planned) : "none", more,
+            finding->removes ? ": " : "",
+            finding->removes ? lq_shadow_effect(finding) : "");
     }
-    changes->list.count = 0;
-}
-
-static bool is_shadowed(const struct lq_finding *finding)
-{
-    return lq_finding_kind(finding->code) == LILYQ_SHADOWED &&
-           finding->logical && finding->policy && finding->field &&
-           finding->actual.text;
 }
 
 void lq_lint_policies(struct lq_lint_run *run)
 {
     const struct lq_diff *const diff = run->settings->diff;
-    struct changes changes = {.run = run};
-    const struct lq_logical *logical = NULL;
+    struct effect *const effects =
+        diff ? lq_alloc_array(run->arena, diff->counts[LILYQ_SHADOWED],
+                              sizeof(*effects))
+             : NULL;
+    size_t count = 0;
 
-    if (!diff) {
-        return;
-    }
-    lq_array_init(&changes.list, sizeof(struct effect));
-    for (size_t i = 0; i < diff->findings.count; ++i) {
+    for (size_t i = 0; effects && i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
+        size_t alike = count;
 
-        if (!is_shadowed(finding)) {
+        if (finding->code != LQ_QUEUE_SHADOWED &&
+            finding->code != LQ_EXCHANGE_SHADOWED) {
             continue;
         }
-        if (finding->logical != logical) {
-            flush(&changes);
-            logical = finding->logical;
+        /* the findings of an entry follow each other */
+        for (size_t at = count;
+             at-- > 0 && effects[at].first->logical == finding->logical;) {
+            alike = is_alike(effects[at].first, finding) ? at : alike;
         }
-        add(&changes, finding);
+        if (alike < count) {
+            ++effects[alike].others;
+        } else {
+            effects[count++].first = finding;
+        }
     }
-    flush(&changes);
+    for (size_t i = 0; i < count; ++i) {
+        report_effect(run, &effects[i]);
+    }
 }
 
 /* Policies that match queues of the wrong type. */
-
-/* A policy with a key that a type of queue does not support. */
-struct misfit {
-    struct lq_lint_run *run;
-    const struct lq_live_policy *policy;
-    bool by_operator;
-    enum lq_target target;
-    const char *key;
-};
 
 const char *lq_lint_unsupported(const struct lq_live *live,
                                 const struct lq_live_policy *policy,
@@ -175,55 +113,39 @@ const char *lq_lint_unsupported(const struct lq_live *live,
     return NULL;
 }
 
-static void report(const struct misfit *misfit, const struct lq_queue *queue)
+/* Reports the first queue of each entry that a policy matches in vain. */
+static void check_policy(struct lq_lint_run *run,
+                         const struct lq_live_policy *policy, bool by_operator,
+                         enum lq_queue_type type)
 {
-    struct lq_lint_run *const run = misfit->run;
-
-    lq_lint_found(run, LQ_LINT_POLICY_NOT_APPLIED,
-                  (struct lq_lint_spot){queue->logical, LQ_FIELD_COUNT},
-                  "%spolicy '%s' matches '%s', but is not applied to it: %s "
-                  "queues do not support %s, so none of its keys is in force",
-                  misfit->by_operator ? "operator " : "",
-                  lq_lint_shown(run, misfit->policy->name), queue->name,
-                  misfit->target == LQ_TARGET_QUORUM ? "quorum" : "classic",
-                  lq_lint_shown(run, misfit->key));
-}
-
-/* Whether the policy matches a queue that it is not applied to. */
-static enum lq_status match(const struct misfit *misfit, void *pattern,
-                            const struct lq_queue *queue, enum lq_match *out)
-{
-    const struct lq_matcher *const matcher = misfit->run->settings->matcher;
-
-    *out = LQ_MATCH_NO;
-    return queue->ownership == LQ_FRAMEWORK_MANAGED &&
-                   lq_target_of(queue->logical->entry->queue_type) ==
-                       misfit->target
-               ? matcher->match(matcher->context, pattern, queue->name, out)
-               : LQ_OK;
-}
-
-/* Reports the first queue of each entry. */
-static void check_queues(const struct misfit *misfit)
-{
-    struct lq_lint_run *const run = misfit->run;
     const struct lq_matcher *const matcher = run->settings->matcher;
+    const char *const key =
+        lq_lint_unsupported(run->settings->live, policy, lq_target_of(type));
     const struct lq_logical *reported = NULL;
     void *pattern = NULL;
 
-    lq_arena_note(
-        run->arena,
-        matcher->compile(matcher->context, misfit->policy->pattern, &pattern));
+    if (key) {
+        lq_arena_note(run->arena, matcher->compile(matcher->context,
+                                                   policy->pattern, &pattern));
+    }
     for (size_t i = 0; pattern && i < run->topology->queue_count; ++i) {
         const struct lq_queue *const queue = &run->topology->queues[i];
         enum lq_match matches = LQ_MATCH_NO;
 
-        if (queue->logical != reported) {
-            lq_arena_note(run->arena, match(misfit, pattern, queue, &matches));
+        if (queue->logical != reported && queue->ownership != LQ_EXTERNAL &&
+            queue->logical->entry->queue_type == type) {
+            lq_arena_note(run->arena, matcher->match(matcher->context, pattern,
+                                                     queue->name, &matches));
         }
         if (matches == LQ_MATCH_YES) {
-            report(misfit, queue);
             reported = queue->logical;
+            lq_lint_found(
+                run, LQ_LINT_POLICY_NOT_APPLIED, reported, LQ_FIELD_COUNT,
+                "%spolicy '%s' matches '%s', but is not applied to it: %s "
+                "queues do not support %s, so none of its keys is in force",
+                by_operator ? "operator " : "",
+                lq_shown(run->arena, policy->name), queue->name,
+                lq_queue_type_word(type), lq_shown(run->arena, key));
         }
     }
 }
@@ -231,20 +153,11 @@ static void check_queues(const struct misfit *misfit)
 static void check_policies(struct lq_lint_run *run,
                            const struct lq_array *policies, bool by_operator)
 {
-    static const enum lq_target targets[] = {LQ_TARGET_CLASSIC,
-                                             LQ_TARGET_QUORUM};
-
     for (size_t i = 0; i < policies->count; ++i) {
-        for (size_t j = 0; j < sizeof(targets) / sizeof(targets[0]); ++j) {
-            struct misfit misfit = {run, lq_live_policy_at(policies, i),
-                                    by_operator, targets[j], NULL};
-
-            misfit.key = lq_lint_unsupported(run->settings->live, misfit.policy,
-                                             misfit.target);
-            if (misfit.key) {
-                check_queues(&misfit);
-            }
-        }
+        check_policy(run, lq_live_policy_at(policies, i), by_operator,
+                     LQ_CLASSIC);
+        check_policy(run, lq_live_policy_at(policies, i), by_operator,
+                     LQ_QUORUM);
     }
 }
 
@@ -259,18 +172,6 @@ void lq_lint_unapplied(struct lq_lint_run *run)
 }
 
 /* What a version of the broker lacks, or may do differently. */
-
-static void check_quorum(struct lq_lint_run *run,
-                         const struct lq_logical *logical)
-{
-    if (lq_lint_is_quorum(logical) && logical->bucket_count > 0) {
-        lq_lint_found(run, LQ_LINT_QUORUM_TTL_VERSION,
-                      (struct lq_lint_spot){logical, LQ_QUEUE_TYPE},
-                      "the %zu buckets are quorum queues with a message TTL, "
-                      "which RabbitMQ has from 3.10 on",
-                      logical->bucket_count);
-    }
-}
 
 const char *lq_lint_unverified(struct lq_version version,
                                struct lq_arena *arena)
@@ -292,7 +193,15 @@ void lq_lint_versions(struct lq_lint_run *run)
         return;
     }
     for (size_t i = 0; i < run->topology->logical_count; ++i) {
-        check_quorum(run, &run->topology->logicals[i]);
+        const struct lq_logical *const logical = &run->topology->logicals[i];
+
+        if (lq_lint_is_quorum(logical) && logical->bucket_count > 0) {
+            lq_lint_found(
+                run, LQ_LINT_QUORUM_TTL_VERSION, logical, LQ_QUEUE_TYPE,
+                "the %zu buckets are quorum queues with a message TTL, "
+                "which RabbitMQ has from 3.10 on",
+                logical->bucket_count);
+        }
     }
     if (unverified) {
         lq_lint_found_at(run, LQ_LINT_VERSION_NOT_SHOWN, NULL, "%s",

@@ -1,4 +1,5 @@
 #include "base/map.h"
+#include "base/text.h"
 #include "lint/literal.h"
 #include "lint/run.h"
 #include "model/names.h"
@@ -15,190 +16,118 @@ struct route {
     bool retries; /* one of its main queues has buckets */
 };
 
-/* All routes, by "exchange LF key": neither has a control character. */
-struct routes {
-    struct lq_lint_run *run;
-    struct lq_map map;
-};
-
-/* Adds the binding to its route, or finds what is there already. */
-static struct route *route_of(struct routes *routes,
+/* "[queue:NAME] (file:line)" */
+static const char *entry_text(struct lq_lint_run *run,
                               const struct lq_binding *binding)
 {
-    struct lq_arena *const arena = routes->run->arena;
-    const char *const key =
-        lq_format(arena, "%s\n%s", binding->source, binding->routing_key);
-    struct route *const fresh = lq_alloc(arena, sizeof(*fresh));
-    void *held = NULL;
-
-    if (!key || !fresh ||
-        lq_map_add(&routes->map, key, fresh, &held) != LQ_OK) {
-        return NULL;
-    }
-    return held;
+    return lq_format(run->arena, "%s (%s)",
+                     lq_entry_label(run->arena, binding->logical->entry),
+                     lq_place_text(run->arena, binding->place));
 }
 
-static void note(struct route *route, const struct lq_binding *binding)
-{
-    if (!route->first[binding->role]) {
-        route->first[binding->role] = binding;
-    }
-    if (binding->role == LQ_ROLE_MAIN) {
-        route->retries |= binding->logical->bucket_count > 0;
-    }
-}
-
-static void report_shared_key(struct lq_lint_run *run,
-                              const struct lq_binding *binding,
-                              const struct lq_binding *first)
+/* Reports what a binding does together with another one of the same route. */
+static void report_pair(struct lq_lint_run *run,
+                        const struct lq_binding *binding,
+                        const struct lq_binding *other)
 {
     const struct lq_logical *const logical = binding->logical;
+    const char *const source = binding->source;
+    const char *const key = binding->routing_key;
+    const bool is_main = binding->role == LQ_ROLE_MAIN;
+    const size_t first = run->findings.count;
 
-    lq_lint_found(
-        run, LQ_LINT_SHARED_ROUTING_KEY,
-        (struct lq_lint_spot){logical, LQ_ROUTING_KEY},
-        "exchange '%s' and routing key '%s' are also those of %s: a message "
-        "that one of them retries, up to %zu and %zu times, returns to both; "
-        "if both retry it, the copies double each time",
-        binding->source, binding->routing_key,
-        lq_lint_entry_text(run, first->logical), logical->attempt_count,
-        first->logical->attempt_count);
-}
-
-static void report_shared_letters(struct lq_lint_run *run,
-                                  const struct lq_binding *binding,
-                                  const struct lq_binding *first)
-{
-    lq_lint_found(
-        run, LQ_LINT_SHARED_DEAD_LETTER_KEY,
-        (struct lq_lint_spot){binding->logical, LQ_DEAD_LETTER_ROUTING_KEY},
-        "dead letters go to exchange '%s' with key '%s', as do those of %s: "
-        "each dead letter of one goes to '%s' and to '%s'",
-        binding->source, binding->routing_key,
-        lq_lint_entry_text(run, first->logical), first->destination,
-        binding->destination);
-}
-
-static void report_bucket(struct lq_lint_run *run,
-                          const struct lq_binding *binding,
-                          const struct lq_binding *bucket)
-{
-    const bool main = binding->role == LQ_ROLE_MAIN;
-
-    lq_lint_found(
-        run, LQ_LINT_RETRY_EXCHANGE_LOOP,
-        (struct lq_lint_spot){binding->logical, main ? LQ_EXCHANGE_NAME
-                                                     : LQ_DEAD_LETTER_EXCHANGE},
-        "'%s' and bucket '%s' are both bound to '%s' with key '%s': %s",
-        binding->destination, bucket->destination, binding->source,
-        binding->routing_key,
-        main ? "each retry that waits there is delivered here at once"
-             : "each dead letter is sent to the main queue again, and each "
-               "retry lands among the dead letters");
-}
-
-static bool is_own_main(const struct lq_binding *binding)
-{
-    const struct lq_entry *const entry = binding->logical->entry;
-
-    return strcmp(binding->source, entry->exchange_name) == 0 &&
-           strcmp(binding->routing_key, entry->routing_key) == 0;
-}
-
-static void report_main(struct lq_lint_run *run,
-                        const struct lq_binding *binding,
-                        const struct lq_binding *main)
-{
-    const struct lq_lint_spot spot = {binding->logical,
-                                      LQ_DEAD_LETTER_EXCHANGE};
-
-    if (is_own_main(binding)) {
-        lq_lint_found(run, LQ_LINT_DEAD_LETTER_LOOP, spot,
+    if (other->role == LQ_ROLE_RETRY) {
+        lq_lint_found(
+            run, LQ_LINT_RETRY_EXCHANGE_LOOP, logical,
+            is_main ? LQ_EXCHANGE_NAME : LQ_DEAD_LETTER_EXCHANGE,
+            "'%s' and bucket '%s' are both bound to '%s' with key '%s': %s",
+            binding->destination, other->destination, source, key,
+            is_main
+                ? "each retry that waits there is delivered here at once"
+                : "each dead letter is sent to the main queue again, and each "
+                  "retry lands among the dead letters");
+    } else if (is_main) {
+        lq_lint_found(run, LQ_LINT_SHARED_ROUTING_KEY, logical, LQ_ROUTING_KEY,
+                      "exchange '%s' and routing key '%s' are also those of "
+                      "%s: a message "
+                      "that one of them retries, up to %zu and %zu times, "
+                      "returns to both; "
+                      "if both retry it, the copies double each time",
+                      source, key, entry_text(run, other),
+                      logical->attempt_count, other->logical->attempt_count);
+    } else if (other->role == LQ_ROLE_DEAD_LETTER) {
+        lq_lint_found(run, LQ_LINT_SHARED_DEAD_LETTER_KEY, logical,
+                      LQ_DEAD_LETTER_ROUTING_KEY,
+                      "dead letters go to exchange '%s' with key '%s', as do "
+                      "those of %s: "
+                      "each dead letter of one goes to '%s' and to '%s'",
+                      source, key, entry_text(run, other), other->destination,
+                      binding->destination);
+    } else if (lq_str_equal(source, logical->entry->exchange_name) &&
+               lq_str_equal(key, logical->entry->routing_key)) {
+        lq_lint_found(run, LQ_LINT_DEAD_LETTER_LOOP, logical,
+                      LQ_DEAD_LETTER_EXCHANGE,
                       "dead letters go to exchange '%s' with key '%s', like "
                       "the messages themselves: each one published also lands "
                       "in '%s', and each dead letter comes back without end",
-                      binding->source, binding->routing_key,
-                      binding->destination);
-        return;
+                      source, key, binding->destination);
+    } else {
+        lq_lint_found(
+            run, LQ_LINT_DEAD_LETTER_CROSSING, logical, LQ_DEAD_LETTER_EXCHANGE,
+            "dead letters go to exchange '%s' with key '%s', where %s "
+            "gets its messages: its consumer gets them, and '%s' gets "
+            "all that is published there",
+            source, key, entry_text(run, other), binding->destination);
     }
-    lq_lint_found(run, LQ_LINT_DEAD_LETTER_CROSSING, spot,
-                  "dead letters go to exchange '%s' with key '%s', where %s "
-                  "gets its messages: its consumer gets them, and '%s' gets "
-                  "all that is published there",
-                  binding->source, binding->routing_key,
-                  lq_lint_entry_text(run, main->logical), binding->destination);
-}
-
-/* Reports what two bindings do, a finding about the entries of both. */
-static void
-report_both(struct lq_lint_run *run,
-            void (*report)(struct lq_lint_run *, const struct lq_binding *,
-                           const struct lq_binding *),
-            const struct lq_binding *binding, const struct lq_binding *other)
-{
-    const size_t first = run->findings.count;
-
-    report(run, binding, other);
-    for (size_t i = first; i < run->findings.count; ++i) {
-        ((struct lq_lint_finding *)run->findings.items)[i].other =
+    if (run->findings.count > first) {
+        ((struct lq_lint_finding *)run->findings.items)[first].other =
             other->logical;
     }
 }
 
-static void check_main(struct lq_lint_run *run,
-                       const struct lq_binding *binding,
-                       const struct route *route)
-{
-    const struct lq_binding *const first = route->first[LQ_ROLE_MAIN];
-
-    if (first != binding && route->retries) {
-        report_both(run, report_shared_key, binding, first);
-    }
-}
-
-static void check_letters(struct lq_lint_run *run,
-                          const struct lq_binding *binding,
-                          const struct route *route)
-{
-    if (route->first[LQ_ROLE_DEAD_LETTER] != binding) {
-        report_both(run, report_shared_letters, binding,
-                    route->first[LQ_ROLE_DEAD_LETTER]);
-    }
-    if (route->first[LQ_ROLE_MAIN]) {
-        report_both(run, report_main, binding, route->first[LQ_ROLE_MAIN]);
-    }
-}
-
-static void check(struct lq_lint_run *run, const struct lq_binding *binding,
-                  const struct route *route)
-{
-    if (binding->role == LQ_ROLE_RETRY) {
-        return;
-    }
-    if (route->first[LQ_ROLE_RETRY]) {
-        report_both(run, report_bucket, binding, route->first[LQ_ROLE_RETRY]);
-    }
-    (binding->role == LQ_ROLE_MAIN ? check_main : check_letters)(run, binding,
-                                                                 route);
-}
-
 void lq_lint_routes(struct lq_lint_run *run)
 {
-    const struct lq_topology *const topology = run->topology;
-    struct routes routes = {.run = run};
-    struct route **const found = lq_alloc_array(
-        run->arena, topology->binding_count, sizeof(struct route *));
+    const struct lq_binding *const bindings = run->topology->bindings;
+    const size_t count = run->topology->binding_count;
+    struct route *const fresh =
+        lq_alloc_array(run->arena, count, sizeof(*fresh));
+    const struct route **const found =
+        lq_alloc_array(run->arena, count, sizeof(void *));
+    struct lq_map routes; /* by "exchange LF key": neither has an LF */
 
-    lq_map_init(&routes.map, run->arena);
-    for (size_t i = 0; found && i < topology->binding_count; ++i) {
-        found[i] = route_of(&routes, &topology->bindings[i]);
-        if (!found[i]) {
-            return;
+    lq_map_init(&routes, run->arena);
+    for (size_t i = 0; i < count && !run->arena->failed; ++i) {
+        const struct lq_binding *const at = &bindings[i];
+        struct route *const route = lq_map_keep(
+            &routes,
+            lq_format(run->arena, "%s\n%s", at->source, at->routing_key),
+            &fresh[i]);
+
+        found[i] = route;
+        if (route) {
+            route->first[at->role] =
+                route->first[at->role] ? route->first[at->role] : at;
+            route->retries |=
+                at->role == LQ_ROLE_MAIN && at->logical->bucket_count > 0;
         }
-        note(found[i], &topology->bindings[i]);
     }
-    for (size_t i = 0; found && i < topology->binding_count; ++i) {
-        check(run, &topology->bindings[i], found[i]);
+    for (size_t i = 0; i < count && !run->arena->failed; ++i) {
+        const struct lq_binding *const at = &bindings[i];
+        const struct lq_binding *const *const first = found[i]->first;
+        const bool is_dlq = at->role == LQ_ROLE_DEAD_LETTER;
+
+        if (at->role == LQ_ROLE_RETRY) {
+            continue;
+        }
+        if (first[LQ_ROLE_RETRY]) {
+            report_pair(run, at, first[LQ_ROLE_RETRY]);
+        }
+        if (first[at->role] != at && (is_dlq || found[i]->retries)) {
+            report_pair(run, at, first[at->role]);
+        }
+        if (is_dlq && first[LQ_ROLE_MAIN]) {
+            report_pair(run, at, first[LQ_ROLE_MAIN]);
+        }
     }
 }
 
@@ -209,7 +138,7 @@ static const char *effect_of(const struct lq_finding *finding)
 {
     /* only bindings that are not planned count here */
     if (finding->code == LQ_MAIN_KEY_SHARED) {
-        return finding->logical && finding->logical->bucket_count > 0
+        return finding->logical->bucket_count > 0
                    ? "it gets a copy of each retry"
                    : NULL;
     }
@@ -227,29 +156,6 @@ static const char *effect_of(const struct lq_finding *finding)
                : NULL;
 }
 
-static void report(struct lq_lint_run *run, const struct lq_finding *finding,
-                   const char *effect)
-{
-    const struct lq_binding *const binding = finding->binding;
-    const char *const kind = finding->to_exchange ? "exchange" : "queue";
-    const char *const name = lq_lint_shown(run, finding->name);
-    const char *const source = lq_lint_shown(run, binding->source);
-    const char *const key = lq_lint_shown(run, binding->routing_key);
-
-    if (finding->logical) {
-        lq_lint_found(run, LQ_LINT_FOREIGN_BINDING,
-                      (struct lq_lint_spot){finding->logical, LQ_FIELD_COUNT},
-                      "%s '%s' is bound to exchange '%s' with key '%s', which "
-                      "is not planned: %s",
-                      kind, name, source, key, effect);
-    } else {
-        lq_lint_found_at(run, LQ_LINT_FOREIGN_BINDING, NULL,
-                         "%s '%s' is bound to exchange '%s' with key '%s', "
-                         "which is not planned: %s",
-                         kind, name, source, key, effect);
-    }
-}
-
 void lq_lint_bindings(struct lq_lint_run *run)
 {
     const struct lq_diff *const diff = run->settings->diff;
@@ -258,8 +164,15 @@ void lq_lint_bindings(struct lq_lint_run *run)
         const struct lq_finding *const finding = lq_diff_at(diff, i);
         const char *const effect = effect_of(finding);
 
-        if (effect && finding->binding) {
-            report(run, finding, effect);
+        if (effect) {
+            lq_lint_found(
+                run, LQ_LINT_FOREIGN_BINDING, finding->logical, LQ_FIELD_COUNT,
+                "%s '%s' is bound to exchange '%s' with key '%s', which "
+                "is not planned: %s",
+                finding->to_exchange ? "exchange" : "queue",
+                lq_shown(run->arena, finding->name),
+                lq_shown(run->arena, finding->binding->source),
+                lq_shown(run->arena, finding->binding->routing_key), effect);
         }
     }
 }
@@ -281,8 +194,7 @@ static void check_name(struct lq_lint_run *run,
                        const char *name)
 {
     if (lq_name_is_reserved(name)) {
-        lq_lint_found(run, LQ_LINT_RESERVED_NAME,
-                      (struct lq_lint_spot){logical, field},
+        lq_lint_found(run, LQ_LINT_RESERVED_NAME, logical, field,
                       "%s '%s' cannot be declared: names that begin with "
                       "'amq.' are reserved for the broker",
                       what, name);
@@ -318,12 +230,11 @@ static void check_key(struct lq_lint_run *run, const struct lq_logical *logical)
 
     if (entry->dead_letter_exchange && !entry->dead_letter_routing_key &&
         strcmp(entry->name, entry->routing_key) != 0) {
-        lq_lint_found(run, LQ_LINT_DEFAULT_DLQ_KEY,
-                      (struct lq_lint_spot){logical, LQ_DEAD_LETTER_EXCHANGE},
-                      "dead letters go to exchange '%s' with the queue's name, "
-                      "'%s', as routing key, not with '%s'",
-                      entry->dead_letter_exchange, entry->name,
-                      entry->routing_key);
+        lq_lint_found(
+            run, LQ_LINT_DEFAULT_DLQ_KEY, logical, LQ_DEAD_LETTER_EXCHANGE,
+            "dead letters go to exchange '%s' with the queue's name, "
+            "'%s', as routing key, not with '%s'",
+            entry->dead_letter_exchange, entry->name, entry->routing_key);
     }
 }
 
@@ -353,13 +264,12 @@ static void check_length(struct lq_lint_run *run,
             : logical->dead_letter_exchange;
     const char *const name = longer(queue, exchange);
     const size_t length = strlen(name);
-    const struct lq_lint_spot spot = {
-        logical, name == queue ? LQ_NAME : LQ_EXCHANGE_NAME};
 
     if (length < MANY_BYTES) {
         return;
     }
-    lq_lint_found(run, LQ_LINT_NAME_NEAR_LIMIT, spot,
+    lq_lint_found(run, LQ_LINT_NAME_NEAR_LIMIT, logical,
+                  name == queue ? LQ_NAME : LQ_EXCHANGE_NAME,
                   "'%s' has %zu of %d bytes", name, length, MOST_BYTES);
 }
 
@@ -378,8 +288,7 @@ static void check_quorum_name(struct lq_lint_run *run,
     const size_t queue = strlen(longest_queue(logical));
 
     if (lq_lint_is_quorum(logical) && vhost + queue > QUORUM_NAMES_BYTES) {
-        lq_lint_found(run, LQ_LINT_QUORUM_NAME_TOO_LONG,
-                      (struct lq_lint_spot){logical, LQ_NAME},
+        lq_lint_found(run, LQ_LINT_QUORUM_NAME_TOO_LONG, logical, LQ_NAME,
                       "the longest quorum queue name has %zu bytes: in a "
                       "virtual host with a name of more than %zu bytes, it "
                       "makes 'rabbitmq-queues shrink' fail",

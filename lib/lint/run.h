@@ -27,46 +27,23 @@ struct lq_lint_guard {
     bool bare; /* a bucket has no policy that keeps its messages */
 };
 
-/* Where a finding belongs. */
-struct lq_lint_spot {
-    const struct lq_logical *logical;
-    enum lq_entry_field field; /* LQ_FIELD_COUNT: the entry as a whole */
-};
-
 /*
  * Adds a finding with the rule's advice, unless the rule does not hold for the
- * version of the broker.
+ * version of the broker. `field` is LQ_FIELD_COUNT for the entry as a whole.
  */
 void lq_lint_found(struct lq_lint_run *run, enum lq_lint_code code,
-                   struct lq_lint_spot spot, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
+                   const struct lq_logical *logical, enum lq_entry_field field,
+                   const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
 
 /* The same for a finding that belongs to no entry; `place` may be NULL. */
 void lq_lint_found_at(struct lq_lint_run *run, enum lq_lint_code code,
                       const struct lq_place *place, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* A text for messages. */
-const char *lq_lint_format(struct lq_lint_run *run, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-/* "[queue:NAME] (file:line)" */
-const char *lq_lint_entry_text(struct lq_lint_run *run,
-                               const struct lq_logical *logical);
-
-/* A text from the broker, made printable. */
-const char *lq_lint_shown(struct lq_lint_run *run, const char *text);
-
-/* "retention.main_max_bytes = 1000" */
-const char *lq_lint_number_text(struct lq_lint_run *run,
-                                enum lq_entry_field field, uint64_t number);
-
 /* What policies do for the entry, as far as known. */
 const struct lq_lint_guard *lq_lint_guard(const struct lq_lint_run *run,
                                           const struct lq_logical *logical);
-
-/* Finds what policies do for each entry. */
-void lq_lint_find_guards(struct lq_lint_run *run);
 
 static inline bool lq_lint_is_quorum(const struct lq_logical *logical)
 {

@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* For codes whose own advice speaks of entries. */
@@ -27,25 +26,23 @@ static void parse_line(const char *line, struct lq_diags *diags,
 {
     struct lq_arena *const arena = diags->arena;
     const char *const end = line + strcspn(line, ":");
-    const char *const shown = lq_shown(arena, line);
 
     for (const char *at = line; at <= end; at += strcspn(at, ",:") + 1) {
         const char *const start = at + strspn(at, " ");
         const enum lq_lint_code code =
             lq_lint_code_of(lq_strndup(arena, start, strcspn(start, ",:")));
-        struct lq_accepted *const slot = lq_array_push(out, arena);
 
         if (code == LQ_LINT_CODE_COUNT || (*end && !end[1])) {
             (void)lq_error(diags, NULL,
                            "cannot ignore '%s': expected a code of "
                            "lilyq-lint(7), as in 'LQ049' or 'LQ049:QUEUE'",
-                           shown);
+                           line);
             return;
         }
-        if (slot) {
-            *slot =
-                (struct lq_accepted){code, *end ? end + 1 : "*", shown, false};
-        }
+        lq_array_add(out,
+                     &(struct lq_accepted){code, *end ? end + 1 : "*",
+                                           lq_shown(arena, line), false},
+                     arena);
     }
 }
 
@@ -85,17 +82,14 @@ static const char *find_acceptance(const struct lq_vhost_lint *lint,
 void lq_vhost_add(struct lq_vhost_lint *lint, struct lq_lint_finding finding)
 {
     const enum lq_lint_code code = finding.code;
-    struct lq_lint_finding *const slot =
-        lq_array_push(&lint->findings, lint->graph->arena);
 
     finding.field = LQ_FIELD_COUNT;
     finding.advice = advice[code] ? advice[code] : lq_lint_rule(code)->advice;
     finding.reason =
         find_acceptance(lint, code, finding.queue ? finding.queue : "");
+    finding.group = finding.queue;
     finding.order = lint->findings.count;
-    if (slot) {
-        *slot = finding;
-    }
+    lq_array_add(&lint->findings, &finding, lint->graph->arena);
 }
 
 static void add_finding(struct lq_vhost_lint *lint, const char *queue,
@@ -167,23 +161,6 @@ static void check_accepted(struct lq_vhost_lint *lint)
     }
 }
 
-/* By queue, the most severe first; findings about no queue come last. */
-static int compare_findings(const void *left, const void *right)
-{
-    const struct lq_lint_finding *const a = left;
-    const struct lq_lint_finding *const b = right;
-    int order = (a->queue == NULL) - (b->queue == NULL);
-
-    if (a->queue && b->queue) {
-        order = strcmp(a->queue, b->queue);
-        order = order ? order
-                      : (int)lq_lint_rule(b->code)->severity -
-                            (int)lq_lint_rule(a->code)->severity;
-        order = order ? order : (int)a->code - (int)b->code;
-    }
-    return order ? order : (a->order > b->order) - (a->order < b->order);
-}
-
 static void find_places(struct lq_vhost_lint *lint)
 {
     const struct lq_queue_graph *const graph = lint->graph;
@@ -228,10 +205,7 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
     if (!lint->is_part) {
         check_accepted(lint);
     }
-    if (lint->findings.count > 1) {
-        qsort(lint->findings.items, lint->findings.count,
-              sizeof(struct lq_lint_finding), compare_findings);
-    }
+    lq_lint_sort(&lint->findings);
     *out = (struct lq_lint_report){.version = lint->version,
                                    .file = graph->live->source,
                                    .graph = graph,
@@ -240,19 +214,15 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
     return lq_arena_status(graph->arena, LQ_OK);
 }
 
-/* Appends the findings that belong to an entry, or all others. */
+/* Appends the findings that have a group, or the others. */
 static void append(struct lq_lint_report *report,
-                   const struct lq_lint_report *from, bool of_entries)
+                   const struct lq_lint_report *from, bool has_group)
 {
     for (size_t i = 0; i < from->findings.count; ++i) {
         const struct lq_lint_finding *const finding = lq_lint_at(from, i);
-        struct lq_lint_finding *const slot =
-            (finding->logical != NULL) == of_entries
-                ? lq_array_push(&report->findings, report->graph->arena)
-                : NULL;
 
-        if (slot) {
-            *slot = *finding;
+        if (has_group == (finding->group != NULL)) {
+            lq_array_add(&report->findings, finding, report->graph->arena);
         }
     }
 }
@@ -268,6 +238,7 @@ enum lq_status lq_lint_merge(const struct lq_lint_report *entries,
                                       .has_entries = true};
     lq_array_init(&report->findings, sizeof(struct lq_lint_finding));
     append(report, entries, true);
+    append(report, &queues, true);
     append(report, &queues, false);
     append(report, entries, false);
     lq_lint_count(report);

@@ -53,9 +53,9 @@ static void report_violation(struct object_lint *check,
                              const struct lint_subject *subject,
                              const struct lq_violation *violation)
 {
-    const char *const whole =
-        lq_format(check->arena, "%s: %s", subject->label, violation->text);
-    const char *const as_warning = lq_shown(check->arena, whole);
+    const char *const as_warning =
+        lq_shown(check->arena, lq_format(check->arena, "%s: %s", subject->label,
+                                         violation->text));
     const char *const text =
         lq_is_certain(violation)
             ? violation->text
@@ -195,19 +195,14 @@ static void check_input(struct object_lint *check,
     }
 }
 
-static void check_live_ends(struct object_lint *check,
-                            const struct lq_live *live)
+static void check_live(struct object_lint *check, const struct lq_live *live)
 {
     const struct lq_live_exchange *const *const exchanges =
         live->exchanges.items;
 
     for (size_t i = 0; i < live->exchanges.count; ++i) {
-        const struct lq_exchange exchange = {
-            .name = exchanges[i]->name,
-            .type = exchanges[i]->type,
-            .arguments =
-                lq_planned_table_of(&exchanges[i]->arguments, check->arena),
-            .argument_count = exchanges[i]->arguments.count};
+        const struct lq_exchange exchange =
+            lq_planned_exchange_of(exchanges[i], check->arena);
 
         if (exchange.arguments) {
             check_exchange(check, &exchange);
@@ -215,22 +210,15 @@ static void check_live_ends(struct object_lint *check,
     }
     for (size_t i = 0; i < live->queues.count; ++i) {
         const struct lq_live_queue *const found = lq_live_queue_at(live, i);
-        const struct lq_queue queue = {
-            .name = found->name,
-            .durable =
-                found->durable != LQ_LIVE_NO || found->exclusive == LQ_LIVE_YES,
-            .arguments = lq_planned_table_of(&found->arguments, check->arena),
-            .argument_count = found->arguments.count};
+        struct lq_queue queue = lq_planned_queue_of(found, check->arena);
 
+        /* these flags are right for a queue that the broker has */
+        queue.durable |= found->exclusive == LQ_LIVE_YES;
+        queue.auto_delete = false;
         if (queue.arguments) {
             check_queue(check, &queue, found->type);
         }
     }
-}
-
-static void check_live(struct object_lint *check, const struct lq_live *live)
-{
-    check_live_ends(check, live);
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_binding *const binding =
             lq_planned_binding_of(lq_live_binding_at(live, i), check->arena);
@@ -242,18 +230,11 @@ static void check_live(struct object_lint *check, const struct lq_live *live)
     for (size_t i = 0; i < live->policies.count; ++i) {
         const struct lq_live_policy *const found =
             lq_live_policy_at(&live->policies, i);
-        const struct lq_policy policy = {
-            .name = found->name,
-            .pattern = found->pattern,
-            .apply_to = found->scope == LQ_LIVE_OTHERS
-                            ? "all"
-                            : lq_live_scope_words[found->scope],
-            .keys = lq_planned_table_of(&found->definition, check->arena),
-            .key_count = found->definition.count};
+        struct lq_policy policy = lq_planned_policy_of(found, check->arena);
 
-        if (policy.keys) {
-            check_policy(check, &policy);
-        }
+        policy.apply_to =
+            found->scope == LQ_LIVE_OTHERS ? "all" : policy.apply_to;
+        check_policy(check, &policy);
     }
 }
 

@@ -41,10 +41,10 @@ enum lq_status lq_lint_suite(const struct lq_topology *topology,
                              struct lq_suite *out) LQ_CHECK;
 
 /*
- * "[queue:NAME] text"; if the version of the broker is unknown, with the
- * versions that the finding holds for.
+ * "[queue:NAME] text. To fix it: advice."; if the version of the broker is
+ * unknown, with the versions that the finding holds for.
  */
-const char *lq_lint_message(const struct lq_lint_report *report,
+const char *lq_lint_advised(const struct lq_lint_report *report,
                             const struct lq_lint_finding *finding,
                             struct lq_arena *arena);
 

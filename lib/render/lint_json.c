@@ -20,19 +20,6 @@ static void write_version(struct lq_json *json, const char *key,
     lq_json_text(json, key, text);
 }
 
-static void write_place(struct lq_json *json, const struct lq_place *place)
-{
-    lq_json_text_or_null(json, "file", place->file);
-    lq_json_count_or_null(json, "line", place->line);
-    lq_json_count_or_null(json, "column", place->column);
-    lq_json_text_or_null(json, "path", place->path);
-}
-
-static const char *queue_of(const struct lq_lint_finding *finding)
-{
-    return finding->logical ? finding->logical->entry->name : finding->queue;
-}
-
 static void write_finding(struct lq_json *json,
                           const struct lq_lint_finding *finding)
 {
@@ -45,27 +32,19 @@ static void write_finding(struct lq_json *json,
     if (finding->vhost) {
         lq_json_text(json, "vhost", finding->vhost);
     }
-    lq_json_text_or_null(json, "queue", queue_of(finding));
+    lq_json_text_or_null(json, "queue", finding->group);
     lq_json_text_or_null(
         json, "key",
         finding->field < LQ_FIELD_COUNT ? lq_field_name(finding->field) : NULL);
-    write_place(json, &finding->place);
+    lq_json_text_or_null(json, "file", finding->place.file);
+    lq_json_count_or_null(json, "line", finding->place.line);
+    lq_json_count_or_null(json, "column", finding->place.column);
+    lq_json_text_or_null(json, "path", finding->place.path);
     lq_json_text(json, "text", finding->text);
     lq_json_text(json, "advice", finding->advice);
     write_version(json, "since", lq_lint_rule_range(rule).since);
     write_version(json, "before", lq_lint_rule_range(rule).before);
     lq_json_text_or_null(json, "ignored", finding->reason);
-    lq_json_object_end(json);
-}
-
-static void write_summary(struct lq_json *json,
-                          const struct lq_lint_report *report)
-{
-    lq_json_object_begin(json, "summary");
-    lq_json_count(json, "errors", report->counts[LILYQ_SEVERITY_ERROR]);
-    lq_json_count(json, "warnings", report->counts[LILYQ_SEVERITY_WARNING]);
-    lq_json_count(json, "notes", report->counts[LILYQ_SEVERITY_NOTE]);
-    lq_json_count(json, "ignored", report->ignored);
     lq_json_object_end(json);
 }
 
@@ -78,7 +57,12 @@ enum lq_status lq_lint_json_render(const struct lq_lint_report *report,
     lq_json_text(&json, "format", "lilyq-lint");
     lq_json_count(&json, "format_version", 1);
     write_version(&json, "broker_version", report->version);
-    write_summary(&json, report);
+    lq_json_object_begin(&json, "summary");
+    lq_json_count(&json, "errors", report->counts[LILYQ_SEVERITY_ERROR]);
+    lq_json_count(&json, "warnings", report->counts[LILYQ_SEVERITY_WARNING]);
+    lq_json_count(&json, "notes", report->counts[LILYQ_SEVERITY_NOTE]);
+    lq_json_count(&json, "ignored", report->ignored);
+    lq_json_object_end(&json);
     lq_json_lines_begin(&json, "findings");
     for (size_t i = 0; i < report->findings.count; ++i) {
         write_finding(&json, lq_lint_at(report, i));
@@ -171,31 +155,6 @@ static const char *uri_of(const char *file, struct lq_arena *arena)
     return uri;
 }
 
-static void write_physical(struct lint_document *document,
-                           const struct lq_place *place)
-{
-    struct lq_json *const json = &document->json;
-
-    lq_json_object_begin(json, "physicalLocation");
-    lq_json_object_begin(json, "artifactLocation");
-    lq_json_text(&document->json, "uri", uri_of(place->file, document->arena));
-    lq_json_object_end(json);
-    if (place->line > 0) {
-        lq_json_object_begin(json, "region");
-        lq_json_count(json, "startLine", place->line);
-        lq_json_object_end(json);
-    }
-    lq_json_object_end(json);
-}
-
-/* Code scanning refuses a log with a result that has no place. */
-static struct lq_place place_of(const struct lq_lint_report *report,
-                                const struct lq_lint_finding *finding)
-{
-    return finding->place.file ? finding->place
-                               : (struct lq_place){.file = report->file};
-}
-
 static void write_locations(struct lint_document *document,
                             const struct lq_lint_finding *finding,
                             const struct lq_place *place)
@@ -204,11 +163,20 @@ static void write_locations(struct lint_document *document,
 
     lq_json_array_begin(json, "locations");
     lq_json_object_begin(json, NULL);
-    write_physical(document, place);
-    if (queue_of(finding)) {
+    lq_json_object_begin(json, "physicalLocation");
+    lq_json_object_begin(json, "artifactLocation");
+    lq_json_text(json, "uri", uri_of(place->file, document->arena));
+    lq_json_object_end(json);
+    if (place->line > 0) {
+        lq_json_object_begin(json, "region");
+        lq_json_count(json, "startLine", place->line);
+        lq_json_object_end(json);
+    }
+    lq_json_object_end(json);
+    if (finding->group) {
         lq_json_array_begin(json, "logicalLocations");
         lq_json_object_begin(json, NULL);
-        lq_json_text(json, "name", queue_of(finding));
+        lq_json_text(json, "name", finding->group);
         if (place->path) {
             lq_json_text(json, "fullyQualifiedName", place->path);
         }
@@ -219,47 +187,33 @@ static void write_locations(struct lint_document *document,
     lq_json_array_end(json);
 }
 
-static void write_suppression(struct lint_document *document,
-                              const char *reason)
-{
-    struct lq_json *const json = &document->json;
-
-    lq_json_array_begin(json, "suppressions");
-    lq_json_object_begin(json, NULL);
-    lq_json_text(json, "kind",
-                 document->report->graph ? "external" : "inSource");
-    lq_json_text(json, "justification", reason);
-    lq_json_object_end(json);
-    lq_json_array_end(json);
-}
-
-static const char *whole_text(struct lint_document *document,
-                              const struct lq_lint_finding *finding)
-{
-    const char *const text =
-        lq_lint_message(document->report, finding, document->arena);
-
-    return lq_format(document->arena, "%s. To fix it: %s.", text,
-                     finding->advice);
-}
-
 static void write_result(struct lint_document *document,
                          const struct lq_lint_finding *finding)
 {
     struct lq_json *const json = &document->json;
     const struct lq_lint_rule *const rule = lq_lint_rule(finding->code);
-    const struct lq_place place = place_of(document->report, finding);
+    /* code scanning refuses a log with a result that has no place */
+    const struct lq_place place =
+        finding->place.file ? finding->place
+                            : (struct lq_place){.file = document->report->file};
 
     lq_json_object_begin(json, NULL);
     lq_json_text(json, "ruleId", rule->code);
     lq_json_count(json, "ruleIndex", finding->code);
     lq_json_text(json, "level", lq_lint_severity_word(rule->severity));
-    write_message(document, "message", whole_text(document, finding));
+    write_message(document, "message",
+                  lq_lint_advised(document->report, finding, document->arena));
     if (place.file) {
         write_locations(document, finding, &place);
     }
     if (finding->reason) {
-        write_suppression(document, finding->reason);
+        lq_json_array_begin(json, "suppressions");
+        lq_json_object_begin(json, NULL);
+        lq_json_text(json, "kind",
+                     document->report->graph ? "external" : "inSource");
+        lq_json_text(json, "justification", finding->reason);
+        lq_json_object_end(json);
+        lq_json_array_end(json);
     }
     lq_json_object_end(json);
 }

@@ -9,31 +9,33 @@
 #include <stdbool.h>
 #include <string.h>
 
-static const char *label_of(const struct lq_lint_finding *finding,
-                            struct lq_arena *arena)
+/* lq_lint_advised() without the advice. */
+static const char *message_of(const struct lq_lint_report *report,
+                              const struct lq_lint_finding *finding,
+                              struct lq_arena *arena)
 {
-    if (finding->queue) {
-        return lq_format(arena, "queue '%s':", lq_shown(arena, finding->queue));
-    }
-    return finding->logical ? lq_entry_label(arena, finding->logical->entry)
-                            : "";
-}
-
-const char *lq_lint_message(const struct lq_lint_report *report,
-                            const struct lq_lint_finding *finding,
-                            struct lq_arena *arena)
-{
-    const char *const label = label_of(finding, arena);
     const char *const versions =
         report->version.known || report->graph
             ? ""
             : lq_lint_rule_versions(lq_lint_rule(finding->code), arena);
+    const char *const label =
+        finding->group
+            ? lq_format(arena, finding->queue ? "queue '%s': " : "[queue:%s] ",
+                        lq_shown(arena, finding->group))
+            : "";
 
     return lq_in_vhost(arena, finding->vhost,
-                       lq_format(arena, "%s%s%s%s%s%s", label,
-                                 *label ? " " : "", finding->text,
+                       lq_format(arena, "%s%s%s%s%s", label, finding->text,
                                  *versions ? " (" : "", versions,
                                  *versions ? ")" : ""));
+}
+
+const char *lq_lint_advised(const struct lq_lint_report *report,
+                            const struct lq_lint_finding *finding,
+                            struct lq_arena *arena)
+{
+    return lq_format(arena, "%s. To fix it: %s.",
+                     message_of(report, finding, arena), finding->advice);
 }
 
 struct lint_printer {
@@ -67,11 +69,8 @@ static struct finding_group *group_of(struct lint_printer *printer,
     }
     key = lq_in_vhost(printer->arena, finding->vhost, finding->text);
     group = lq_map_get(&printer->groups, key);
-    if (!group) {
-        group = lq_alloc(printer->arena, sizeof(*group));
-        if (group) {
-            (void)lq_map_keep(&printer->groups, key, group);
-        }
+    if (!group && (group = lq_alloc(printer->arena, sizeof(*group)))) {
+        (void)lq_map_keep(&printer->groups, key, group);
     }
     return group;
 }
@@ -149,10 +148,9 @@ static void print_finding(struct lint_printer *printer,
 {
     const char *const message =
         lq_format(printer->arena, "%s %s", lq_lint_rule(finding->code)->code,
-                  lq_lint_message(printer->report, finding, printer->arena));
+                  message_of(printer->report, finding, printer->arena));
 
-    if (printer->last && (printer->last->logical != finding->logical ||
-                          printer->last->queue != finding->queue)) {
+    if (printer->last && printer->last->group != finding->group) {
         lq_write_text(&printer->writer, "\n");
     }
     lq_write_hanging(&printer->writer, lq_shown(printer->arena, message),
@@ -250,101 +248,73 @@ struct lint_cases {
     size_t case_count;
 };
 
-static enum lq_row_level level_of(enum lilyq_severity severity)
+/*
+ * Adds the case of a group, or of what has none. Its findings start at `*at`,
+ * which then moves to those of the next case.
+ */
+static void add_case(struct lint_cases *builder, const char *group,
+                     struct lq_case item, size_t *at)
 {
     static const enum lq_row_level levels[LQ_LINT_SEVERITY_COUNT] = {
         [LILYQ_SEVERITY_NOTE] = LQ_ROW_NOTICE,
         [LILYQ_SEVERITY_WARNING] = LQ_ROW_WARNING,
         [LILYQ_SEVERITY_ERROR] = LQ_ROW_ERROR,
     };
+    const struct lq_lint_report *const report = builder->report;
 
-    return levels[severity];
-}
+    item.name =
+        lq_in_vhost(builder->arena, report->vhost,
+                    group ? lq_shown(builder->arena, group) : "the input");
+    item.rows = builder->rows + builder->row_count;
+    for (; *at < report->findings.count &&
+           lq_lint_at(report, *at)->group == group;
+         ++*at) {
+        const struct lq_lint_finding *const finding = lq_lint_at(report, *at);
+        const struct lq_lint_rule *const rule = lq_lint_rule(finding->code);
 
-static enum lq_status add_row(struct lint_cases *builder,
-                              const struct lq_lint_finding *finding)
-{
-    const struct lq_lint_rule *const rule = lq_lint_rule(finding->code);
-    struct lq_row *const row = &builder->rows[builder->row_count++];
-    const char *const message =
-        lq_lint_message(builder->report, finding, builder->arena);
-
-    *row = (struct lq_row){
-        .level = level_of(rule->severity),
-        .result = rule->severity >= builder->fails_from ? LQ_ROW_FAILS
-                                                        : LQ_ROW_PASSES,
-        .code = rule->code,
-        .title = rule->slug,
-        .text = lq_format(builder->arena, "%s. To fix it: %s.", message,
-                          finding->advice),
-        .file = finding->place.file,
-        .line = finding->place.line,
-    };
-    return row->text ? LQ_OK : LQ_NOMEM;
-}
-
-/*
- * Adds the case of an entry or a queue, or, without both, of what belongs to
- * none. Its findings start at `*at`, which then moves to those of the next
- * case.
- */
-static enum lq_status add_case(struct lint_cases *builder,
-                               const struct lq_logical *logical,
-                               const char *queue, size_t *at)
-{
-    struct lq_case *const item = &builder->cases[builder->case_count++];
-    enum lq_status status = LQ_OK;
-
-    *item = (struct lq_case){.name = queue ? lq_shown(builder->arena, queue)
-                                           : "the input",
-                             .rows = builder->rows + builder->row_count};
-    if (logical) {
-        item->name = logical->entry->name;
-        item->file = logical->entry->place.file;
-        item->line = logical->entry->place.line;
-    }
-    item->name =
-        lq_in_vhost(builder->arena, builder->report->vhost, item->name);
-    while (status == LQ_OK && *at < builder->report->findings.count &&
-           lq_lint_at(builder->report, *at)->logical == logical &&
-           lq_lint_at(builder->report, *at)->queue == queue) {
-        if (!lq_lint_at(builder->report, *at)->reason) {
-            status = add_row(builder, lq_lint_at(builder->report, *at));
-            ++item->count;
+        if (!finding->reason) {
+            ++item.count;
+            builder->rows[builder->row_count++] = (struct lq_row){
+                .level = levels[rule->severity],
+                .result = rule->severity >= builder->fails_from ? LQ_ROW_FAILS
+                                                                : LQ_ROW_PASSES,
+                .code = rule->code,
+                .title = rule->slug,
+                .text = lq_lint_advised(report, finding, builder->arena),
+                .file = finding->place.file,
+                .line = finding->place.line};
         }
-        ++*at;
     }
-    return status;
+    builder->cases[builder->case_count++] = item;
 }
 
-/* Whether an entry is chosen, or has findings that are about one that is. */
-static bool is_shown(const struct lq_lint_report *report,
-                     const struct lq_logical *logical, size_t index, size_t at)
+static void add_cases(struct lint_cases *builder,
+                      const struct lq_topology *topology)
 {
-    return !report->chosen || report->chosen[index] ||
-           (at < report->findings.count &&
-            lq_lint_at(report, at)->logical == logical);
-}
-
-static enum lq_status build(struct lint_cases *builder,
-                            const struct lq_topology *topology)
-{
-    const struct lq_queue_graph *const graph = builder->report->graph;
+    const struct lq_lint_report *const report = builder->report;
+    const struct lq_queue_graph *const graph = report->graph;
     const size_t entries =
-        graph && !builder->report->has_entries ? 0 : topology->logical_count;
-    const size_t queues = graph ? graph->count : 0;
-    enum lq_status status = LQ_OK;
+        graph && !report->has_entries ? 0 : topology->logical_count;
     size_t at = 0;
 
-    for (size_t i = 0; i < entries && status == LQ_OK; ++i) {
-        if (is_shown(builder->report, &topology->logicals[i], i, at)) {
-            status = add_case(builder, &topology->logicals[i], NULL, &at);
+    for (size_t i = 0; i < entries; ++i) {
+        const struct lq_entry *const entry = topology->logicals[i].entry;
+
+        /* one that is not chosen may have findings about one that is */
+        if (!report->chosen || report->chosen[i] ||
+            (at < report->findings.count &&
+             lq_lint_at(report, at)->group == entry->name)) {
+            add_case(builder, entry->name,
+                     (struct lq_case){.file = entry->place.file,
+                                      .line = entry->place.line},
+                     &at);
         }
     }
-    for (size_t i = 0; i < queues && status == LQ_OK; ++i) {
-        status = add_case(builder, NULL, graph->nodes[i].queue->name, &at);
+    for (size_t i = 0; graph && i < graph->count; ++i) {
+        add_case(builder, graph->nodes[i].queue->name, (struct lq_case){0},
+                 &at);
     }
-    return status == LQ_OK ? add_case(builder, NULL, NULL, &at) : status;
+    add_case(builder, NULL, (struct lq_case){0}, &at);
 }
 
 enum lq_status lq_lint_suite(const struct lq_topology *topology,
@@ -357,7 +327,6 @@ enum lq_status lq_lint_suite(const struct lq_topology *topology,
     const size_t count = report->parts ? report->part_count : 1;
     struct lint_cases builder = {.fails_from = fails_from, .arena = arena};
     size_t cases = count + (topology ? topology->logical_count : 0);
-    enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < count; ++i) {
         cases += parts[i].graph ? parts[i].graph->count : 0;
@@ -365,14 +334,14 @@ enum lq_status lq_lint_suite(const struct lq_topology *topology,
     builder.rows =
         lq_alloc_array(arena, report->findings.count, sizeof(*builder.rows));
     builder.cases = lq_alloc_array(arena, cases, sizeof(*builder.cases));
-    status = builder.rows && builder.cases ? LQ_OK : LQ_NOMEM;
-    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+
+    for (size_t i = 0; i < count && !arena->failed; ++i) {
         builder.report = &parts[i];
-        status = build(&builder, topology);
+        add_cases(&builder, topology);
     }
     *out = (struct lq_suite){.name = "lilyq lint",
                              .class_name = "lilyq.lint",
                              .cases = builder.cases,
                              .count = builder.case_count};
-    return status;
+    return lq_arena_status(arena, LQ_OK);
 }

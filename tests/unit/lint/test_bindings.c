@@ -5,7 +5,7 @@
 /* What lint says about a binding on the broker that is not planned, or NULL. */
 static const char *told(struct fixture *fixture,
                         const struct lq_topology *topology,
-                        enum lq_finding_code code, bool owned)
+                        enum lq_finding_code code)
 {
     const struct lq_binding binding = {
         .source = "orders", .destination = "spy\t", .routing_key = "k"};
@@ -13,8 +13,7 @@ static const char *told(struct fixture *fixture,
                                        .resource = LQ_BINDING,
                                        .name = "spy\t",
                                        .binding = &binding,
-                                       .logical =
-                                           owned ? topology->logicals : NULL};
+                                       .logical = topology->logicals};
     struct lq_diff diff = {.counts = {0}};
     struct lq_lint_settings settings = {.diff = &diff};
     struct lq_lint_report report;
@@ -52,22 +51,12 @@ static void says_what_each_kind_of_binding_does(void **state)
 
     for (size_t i = 0; i < COUNT(cases); ++i) {
         assert_string_equal(
-            told(fixture, topology, cases[i].code, true),
+            told(fixture, topology, cases[i].code),
             lq_format(&fixture->arena,
                       "queue 'spy\\x09' is bound to exchange 'orders' with key "
                       "'k', which is not planned: %s",
                       cases[i].effect));
     }
-}
-
-static void reports_bindings_that_concern_no_entry_too(void **state)
-{
-    struct fixture *const fixture = *state;
-    const struct lq_entry entry = retrying_at(1, "q");
-    const struct lq_topology *const topology = plan(fixture, &entry, 1);
-
-    assert_non_null(told(fixture, topology, LQ_DEAD_LETTERS_FED, false));
-    assert_null(told(fixture, topology, LQ_MAIN_KEY_SHARED, false));
 }
 
 static void leaves_alone_what_shares_a_main_queue_without_retries(void **state)
@@ -76,15 +65,14 @@ static void leaves_alone_what_shares_a_main_queue_without_retries(void **state)
     const struct lq_entry entry = entry_at(1, "q");
     const struct lq_topology *const topology = plan(fixture, &entry, 1);
 
-    assert_null(told(fixture, topology, LQ_MAIN_KEY_SHARED, true));
-    assert_null(told(fixture, topology, LQ_BINDING_ORPHANED, true));
+    assert_null(told(fixture, topology, LQ_MAIN_KEY_SHARED));
+    assert_null(told(fixture, topology, LQ_BINDING_ORPHANED));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(says_what_each_kind_of_binding_does),
-        TEST(reports_bindings_that_concern_no_entry_too),
         TEST(leaves_alone_what_shares_a_main_queue_without_retries),
     };
 

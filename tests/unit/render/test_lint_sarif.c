@@ -12,13 +12,15 @@ static const char *sarif(struct fixture *fixture, const struct lq_place *place,
     struct sheet *const sheet = &fixture->sheet;
 
     assert_non_null(finding);
-    *finding = (struct lq_lint_finding){.code = LQ_LINT_LOSS_FULL_MAIN,
-                                        .place = *place,
-                                        .logical = logical,
-                                        .field = LQ_FIELD_COUNT,
-                                        .text = "it fills up",
-                                        .advice = "drain it",
-                                        .reason = reason};
+    *finding =
+        (struct lq_lint_finding){.code = LQ_LINT_LOSS_FULL_MAIN,
+                                 .place = *place,
+                                 .logical = logical,
+                                 .group = logical ? logical->entry->name : NULL,
+                                 .field = LQ_FIELD_COUNT,
+                                 .text = "it fills up",
+                                 .advice = "drain it",
+                                 .reason = reason};
     report.findings = (struct lq_array){.items = finding, .count = 1};
     sheet->length = 0;
     assert_int_equal(
