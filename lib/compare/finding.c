@@ -501,6 +501,16 @@ struct lq_finding lq_about_binding(const struct lq_binding *binding)
                                .place = binding->place};
 }
 
+const struct lq_place *lq_finding_place(const struct lq_finding *finding)
+{
+    static const struct lq_place nowhere;
+
+    if (finding->logical) {
+        return &finding->logical->entry->place;
+    }
+    return finding->place ? finding->place : &nowhere;
+}
+
 enum lq_finding_code lq_shared_code(enum lq_role role)
 {
     static const enum lq_finding_code codes[] = {

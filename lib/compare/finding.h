@@ -178,6 +178,9 @@ struct lq_finding lq_about_exchange(const struct lq_exchange *exchange);
 struct lq_finding lq_about_queue(const struct lq_queue *queue);
 struct lq_finding lq_about_binding(const struct lq_binding *binding);
 
+/* The place of a finding, or else of its entry; all zero if it has neither. */
+const struct lq_place *lq_finding_place(const struct lq_finding *finding);
+
 /* The code of a binding that gets the messages for queues of a role. */
 enum lq_finding_code lq_shared_code(enum lq_role role);
 

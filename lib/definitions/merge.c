@@ -41,11 +41,8 @@ static void *add(struct object_merge *merge, enum lq_object_kind kind,
     void *const earlier = find(list, id);
     size_t *const position =
         earlier ? NULL : lq_alloc(merge->arena, sizeof(*position));
-    void *const copy =
-        position ? lq_array_push(&list->items, merge->arena) : NULL;
 
-    if (copy) {
-        memcpy(copy, item, list->items.item_size);
+    if (position && lq_array_add(&list->items, item, merge->arena)) {
         *position = list->items.count - 1;
         (void)lq_map_keep(&list->positions, id, position);
     }
@@ -213,40 +210,6 @@ static void require_end(struct object_merge *merge,
     }
 }
 
-/* Warns if a destination has a weight already, which the broker keeps. */
-static void check_second_weight(struct object_merge *merge,
-                                const struct lq_object *object)
-{
-    const struct lq_binding *const binding = &object->as.binding;
-    struct lq_place *const place = lq_alloc(merge->arena, sizeof(*place));
-    const struct lq_place *const first =
-        place ? lq_map_keep(&merge->weights,
-                            lq_binding_ends_id(binding, merge->arena), place)
-              : NULL;
-
-    if (first && first != place) {
-        lq_warning(merge->diags, &object->place,
-                   "%s: an x-consistent-hash exchange keeps one weight for a "
-                   "destination, and another is at %s",
-                   lq_object_label(object, merge->arena),
-                   lq_place_text(merge->arena, first));
-    } else if (place) {
-        *place = object->place;
-    }
-}
-
-/* The routing key of a consistent hash exchange is a weight. */
-static void check_weight(struct object_merge *merge,
-                         const struct lq_object *object)
-{
-    const struct lq_exchange *const source =
-        find(&merge->lists[LQ_OBJECT_EXCHANGE], object->as.binding.source);
-
-    if (source && lq_str_equal(lq_exchange_type(source), "x-consistent-hash")) {
-        check_second_weight(merge, object);
-    }
-}
-
 static void add_binding(struct object_merge *merge,
                         const struct lq_object *object)
 {
@@ -254,6 +217,7 @@ static void add_binding(struct object_merge *merge,
     struct lq_binding *const earlier =
         add(merge, object->kind, lq_planned_binding_id(binding, merge->arena),
             binding);
+    const struct lq_exchange *source = NULL;
 
     if (earlier && earlier->ownership == LQ_EXTERNAL) {
         *earlier = *binding;
@@ -261,7 +225,22 @@ static void add_binding(struct object_merge *merge,
     require_end(merge, binding->place, binding->source, true);
     require_end(merge, binding->place, binding->destination,
                 binding->to_exchange);
-    check_weight(merge, object);
+    source = find(&merge->lists[LQ_OBJECT_EXCHANGE], binding->source);
+    /* the routing key is a weight there, and the broker keeps the first */
+    if (source && lq_str_equal(lq_exchange_type(source), "x-consistent-hash")) {
+        const struct lq_place *const first = lq_map_keep(
+            &merge->weights, lq_binding_ends_id(binding, merge->arena),
+            binding->place);
+
+        if (first && first != binding->place) {
+            lq_warning(
+                merge->diags, binding->place,
+                "%s: an x-consistent-hash exchange keeps one weight for a "
+                "destination, and another is at %s",
+                lq_object_label(object, merge->arena),
+                lq_place_text(merge->arena, first));
+        }
+    }
 }
 
 static void add_entries(struct object_merge *merge,

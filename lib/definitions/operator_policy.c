@@ -47,13 +47,9 @@ void lq_objects_set_operator_policies(const struct lq_objects *objects,
     lq_array_init(&list, sizeof(struct lq_policy));
     for (const struct lq_object *at = objects->operator_policies; at;
          at = at->next) {
-        const bool fits = !at->vhost || !plan->vhost || plan->portable ||
-                          lq_str_equal(at->vhost, plan->vhost);
-        struct lq_policy *const slot =
-            fits ? lq_array_push(&list, arena) : NULL;
-
-        if (slot) {
-            *slot = at->as.policy;
+        if (!at->vhost || !plan->vhost || plan->portable ||
+            lq_str_equal(at->vhost, plan->vhost)) {
+            lq_array_add(&list, &at->as.policy, arena);
         }
     }
     plan->operator_policies = list.items;

@@ -80,16 +80,6 @@ static enum lq_status add_nodes(struct lq_queue_graph *graph,
     return lq_arena_status(graph->arena, LQ_OK);
 }
 
-static void add_key(const struct lq_queue_graph *graph, struct lq_array *keys,
-                    struct lq_routing_key key)
-{
-    struct lq_routing_key *const slot = lq_array_push(keys, graph->arena);
-
-    if (slot) {
-        *slot = key;
-    }
-}
-
 /* Lists the keys that the messages in a queue can have. */
 static void collect_keys(const struct lq_queue_graph *graph,
                          const struct lq_queue_node *node,
@@ -100,7 +90,7 @@ static void collect_keys(const struct lq_queue_graph *graph,
     for (const struct lq_queue_edge *edge = node->in; edge;
          edge = edge->next_in) {
         if (edge->certain) {
-            add_key(graph, keys, edge->key);
+            lq_array_add(keys, &edge->key, graph->arena);
         }
     }
     /* Those say more than the wildcard that a waiting queue is bound with. */
@@ -113,11 +103,11 @@ static void collect_keys(const struct lq_queue_graph *graph,
 
         if (*binding->source && !lq_name_is_road(binding->source) &&
             (patterns || !key.is_pattern)) {
-            add_key(graph, keys, key);
+            lq_array_add(keys, &key, graph->arena);
         }
     }
     if (keys->count == 0) {
-        add_key(graph, keys, LQ_EXACT_KEY(node->queue->name));
+        lq_array_add(keys, &LQ_EXACT_KEY(node->queue->name), graph->arena);
     }
 }
 

@@ -239,11 +239,11 @@ static void reach_queue(struct lq_router *router, const char *name,
                         const struct lq_live_binding *binding, bool certain)
 {
     const struct lq_live_queue *const queue = lq_live_queue(router->live, name);
-    struct lq_destination *const slot =
-        queue ? lq_array_push(&router->destinations, router->arena) : NULL;
 
-    if (slot) {
-        *slot = (struct lq_destination){queue, binding, certain};
+    if (queue) {
+        lq_array_add(&router->destinations,
+                     &(struct lq_destination){queue, binding, certain},
+                     router->arena);
         router->routed |= certain;
     }
     /* Definitions may have the bindings of exclusive queues, but not those. */
@@ -255,7 +255,6 @@ static void reach_exchange(struct lq_router *router, const char *name,
 {
     struct indexed_exchange *const next =
         *name ? find_exchange(router, name) : NULL;
-    struct indexed_exchange **slot = NULL;
 
     if (!*name && !router->key.is_pattern) {
         reach_queue(router, router->key.text, NULL, certain);
@@ -265,10 +264,7 @@ static void reach_exchange(struct lq_router *router, const char *name,
                (certain && !next->certain)) {
         next->visited_in = router->number;
         next->certain = certain;
-        slot = lq_array_push(&router->pending, router->arena);
-    }
-    if (slot) {
-        *slot = next;
+        lq_array_add(&router->pending, &next, router->arena);
     }
 }
 
@@ -359,12 +355,9 @@ static void examine(struct lq_router *router, struct binding_range range)
 static void push_prefix(struct lq_router *router, struct binding_range range,
                         const char *rest)
 {
-    struct topic_prefix *const slot =
-        range.count > 0 ? lq_array_push(&router->prefixes, router->arena)
-                        : NULL;
-
-    if (slot) {
-        *slot = (struct topic_prefix){range, rest};
+    if (range.count > 0) {
+        lq_array_add(&router->prefixes, &(struct topic_prefix){range, rest},
+                     router->arena);
     }
 }
 

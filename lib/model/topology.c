@@ -132,6 +132,16 @@ void lq_json_argument(struct lq_json *json, const struct lq_argument *argument)
     lq_json_value(json, argument->key, pack_value(argument));
 }
 
+void lq_json_arguments(struct lq_json *json, const char *key,
+                       const struct lq_argument *arguments, size_t count)
+{
+    lq_json_object_begin(json, key);
+    for (size_t i = 0; i < count; ++i) {
+        lq_json_argument(json, &arguments[i]);
+    }
+    lq_json_object_end(json);
+}
+
 json_t *lq_policy_json(const struct lq_policy *policy)
 {
     json_t *object = json_object();

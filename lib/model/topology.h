@@ -281,6 +281,10 @@ struct json_t *lq_arguments_json(const struct lq_argument *arguments,
 /* An x-argument, or a key of a policy, as a member. */
 void lq_json_argument(struct lq_json *json, const struct lq_argument *argument);
 
+/* The same for all of a table, as the object `key`. */
+void lq_json_arguments(struct lq_json *json, const char *key,
+                       const struct lq_argument *arguments, size_t count);
+
 /* Returns a policy as a new JSON object, as in the export of a virtual host. */
 struct json_t *lq_policy_json(const struct lq_policy *policy);
 

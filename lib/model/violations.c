@@ -90,12 +90,8 @@ static struct validation begin(struct lq_version broker, unsigned owner,
 static void add(struct validation *check, enum lq_violation_kind kind,
                 const char *key, const char *text)
 {
-    struct lq_violation *const slot =
-        lq_array_push(&check->violations, check->arena);
-
-    if (slot) {
-        *slot = (struct lq_violation){kind, key, text};
-    }
+    lq_array_add(&check->violations, &(struct lq_violation){kind, key, text},
+                 check->arena);
 }
 
 /* Adds "'KEY' TEXT". */
@@ -116,11 +112,6 @@ static const struct lq_argument *find(const struct validation *check,
                                       const char *key)
 {
     return lq_argument_find(check->arguments, check->count, key);
-}
-
-static bool is_type(const char *type, const char *name)
-{
-    return type && lq_str_equal(type, name);
 }
 
 static const char *find_integer_fault(const struct value_rule *rule,
@@ -296,9 +287,14 @@ struct lq_array lq_exchange_violations(struct lq_version broker,
     struct validation check = begin(
         broker,
         OF_EXCHANGE |
-            (is_type(type, "x-delayed-message") ? OF_DELAYED_EXCHANGE : 0) |
-            (is_type(type, "x-consistent-hash") ? OF_HASH_EXCHANGE : 0) |
-            (is_type(type, "x-recent-history") ? OF_HISTORY_EXCHANGE : 0),
+            (lq_str_equal_or_null(type, "x-delayed-message")
+                 ? OF_DELAYED_EXCHANGE
+                 : 0) |
+            (lq_str_equal_or_null(type, "x-consistent-hash") ? OF_HASH_EXCHANGE
+                                                             : 0) |
+            (lq_str_equal_or_null(type, "x-recent-history")
+                 ? OF_HISTORY_EXCHANGE
+                 : 0),
         exchange->arguments, exchange->argument_count, arena);
 
     check_values(&check);
@@ -343,7 +339,8 @@ struct lq_array lq_queue_violations(struct lq_version broker,
                                     const char *type, struct lq_arena *arena)
 {
     struct validation check =
-        begin(broker, OF_QUEUE | (is_type(type, "stream") ? OF_STREAM : 0),
+        begin(broker,
+              OF_QUEUE | (lq_str_equal_or_null(type, "stream") ? OF_STREAM : 0),
               queue->arguments, queue->argument_count, arena);
 
     check_values(&check);
@@ -395,16 +392,18 @@ struct lq_array lq_binding_violations(struct lq_version broker,
 {
     const char *const key = binding->routing_key;
     struct validation check = begin(
-        broker, is_type(type, "headers") ? OF_HEADERS_BINDING : OF_BINDING,
+        broker,
+        lq_str_equal_or_null(type, "headers") ? OF_HEADERS_BINDING : OF_BINDING,
         binding->arguments, binding->argument_count, arena);
 
     check_values(&check);
-    if (is_type(type, "x-consistent-hash")) {
+    if (lq_str_equal_or_null(type, "x-consistent-hash")) {
         check_weight(&check, key);
-    } else if (is_type(type, "x-local-random") && *key) {
+    } else if (lq_str_equal_or_null(type, "x-local-random") && *key) {
         refuse(&check, "routing_key",
                "must be empty for an x-local-random exchange");
-    } else if (is_type(type, "topic") && count_hashes(key) > TOPIC_HASHES_MAX &&
+    } else if (lq_str_equal_or_null(type, "topic") &&
+               count_hashes(key) > TOPIC_HASHES_MAX &&
                lq_broker_does(broker, LQ_DOES_LIMITS_BINDING_KEYS)) {
         refuse(&check, "routing_key",
                on_version(&check, "must have at most two '#'"));
@@ -438,13 +437,13 @@ static void check_mirroring(struct validation *check)
             check_needs(check, rules[i].key, "ha-mode");
         }
     }
-    if (is_type(mode, "all") && params) {
+    if (lq_str_equal_or_null(mode, "all") && params) {
         refuse(check, "ha-params", "cannot be used with the mode 'all'");
-    } else if (is_type(mode, "exactly") &&
+    } else if (lq_str_equal_or_null(mode, "exactly") &&
                !(params && params->type == LQ_INT64 && params->number > 0)) {
         refuse(check, "ha-params",
                "must be an integer of at least 1 for the mode 'exactly'");
-    } else if (is_type(mode, "nodes") &&
+    } else if (lq_str_equal_or_null(mode, "nodes") &&
                !(params && is_list_of_names(params, check->arena))) {
         refuse(check, "ha-params",
                "must be a list of node names for the mode 'nodes'");
@@ -456,9 +455,9 @@ static void check_delayed_retry(struct validation *check)
     const struct lq_argument *const least = find(check, "delayed-retry-min");
     const struct lq_argument *const most = find(check, "delayed-retry-max");
 
-    if (!is_type(lq_argument_text(check->arguments, check->count,
-                                  "delayed-retry-type"),
-                 "disabled")) {
+    if (!lq_str_equal_or_null(lq_argument_text(check->arguments, check->count,
+                                               "delayed-retry-type"),
+                              "disabled")) {
         check_needs(check, "delayed-retry-type", "delayed-retry-min");
     }
     if (least && most && least->type == LQ_INT64 && most->type == LQ_INT64 &&

@@ -11,18 +11,17 @@
 #include <stdio.h>
 #include <string.h>
 
-/* How many resources of one kind came to each result. */
-struct tally {
-    size_t of[LQ_RESULT_COUNT]; /* by enum lq_result */
-};
+/* The rows of the summary. */
+enum tally_row { EXCHANGES, QUEUES, BINDINGS, POLICIES, RECORDS, ROW_COUNT };
 
+static const char *const row_names[ROW_COUNT] = {
+    "exchanges", "queues", "bindings", "policies", "records"};
+
+/* How many resources of each kind came to each result. */
 struct tallies {
-    struct tally exchanges;
-    struct tally queues;
-    struct tally bindings;
-    struct tally policies;
-    struct tally records;
-    bool has_policies;
+    size_t of[ROW_COUNT][LQ_RESULT_COUNT];
+    bool has_row[ROW_COUNT];
+    bool occurs[LQ_RESULT_COUNT];
     size_t external_unverified; /* bindings */
 };
 
@@ -33,43 +32,41 @@ static const enum lq_result order[LQ_RESULT_COUNT] = {
     LQ_CONFLICT, LQ_FAILED,  LQ_UNCERTAIN, LQ_NOT_DONE};
 
 static void count_up(const struct lq_outcome *outcomes, size_t count,
-                     struct tally *tally)
+                     enum tally_row row, struct tallies *out)
 {
+    out->has_row[row] = true;
     for (size_t i = 0; i < count; ++i) {
-        ++tally->of[outcomes[i].result];
+        ++out->of[row][outcomes[i].result];
+        out->occurs[outcomes[i].result] = true;
     }
 }
 
-static size_t count_external_unverified(const struct lq_topology *topology,
-                                        const struct lq_outcome *outcomes)
+static struct tallies count_all(const struct lq_topology *topology,
+                                const struct lq_apply_report *report)
 {
-    size_t count = 0;
+    struct tallies out = {.has_row = {true, true, true}};
 
-    for (size_t i = 0; i < topology->binding_count; ++i) {
-        count += outcomes[i].result == LQ_UNVERIFIED &&
-                 topology->bindings[i].ownership == LQ_EXTERNAL;
-    }
-    return count;
-}
-
-static void count_all(const struct lq_topology *topology,
-                      const struct lq_apply_report *report, struct tallies *out)
-{
-    *out = (struct tallies){.has_policies = false};
     for (size_t i = 0; i < lq_apply_part_count(report);
          ++i, topology = topology->next) {
         const struct lq_apply_report *const part = lq_apply_part(report, i);
 
-        count_up(part->exchanges, topology->exchange_count, &out->exchanges);
-        count_up(part->queues, topology->queue_count, &out->queues);
-        count_up(part->bindings, topology->binding_count, &out->bindings);
-        count_up(part->policy_outcomes,
-                 part->policies ? part->policies->count : 0, &out->policies);
-        out->has_policies |= part->policies != NULL;
-        out->external_unverified +=
-            count_external_unverified(topology, part->bindings);
+        count_up(part->exchanges, topology->exchange_count, EXCHANGES, &out);
+        count_up(part->queues, topology->queue_count, QUEUES, &out);
+        count_up(part->bindings, topology->binding_count, BINDINGS, &out);
+        if (part->policies) {
+            count_up(part->policy_outcomes, part->policies->count, POLICIES,
+                     &out);
+        }
+        for (size_t j = 0; j < topology->binding_count; ++j) {
+            out.external_unverified +=
+                part->bindings[j].result == LQ_UNVERIFIED &&
+                topology->bindings[j].ownership == LQ_EXTERNAL;
+        }
     }
-    count_up(report->record_outcomes, report->record_count, &out->records);
+    if (report->records) {
+        count_up(report->record_outcomes, report->record_count, RECORDS, &out);
+    }
+    return out;
 }
 
 /* Of one resource. */
@@ -93,103 +90,57 @@ static const char *count_word(enum lq_result result)
 }
 
 struct apply_printer {
-    bool lists_conflicts;
     struct lq_writer writer;
     const struct lq_apply_report *report;
-    bool whole; /* name what was not done, and describe new queues */
-    struct tallies tallies;
+    bool whole;        /* name what was not done, and describe new queues */
     const char *vhost; /* that lines name; or NULL */
 };
-
-/* Whether a run like this is about such results. */
-static bool is_expected(enum lilyq_apply_mode mode, enum lq_result result)
-{
-    switch (mode) {
-    case LILYQ_PREFLIGHT:
-        return result == LQ_CREATED || result == LQ_EXISTING;
-    case LILYQ_NO_PREFLIGHT:
-        return result == LQ_DECLARED;
-    case LILYQ_DRY_RUN:
-        break;
-    }
-    return result == LQ_PENDING || result == LQ_EXISTING;
-}
-
-/* What is expected always has a column, other results where they occur. */
-static bool has_column(const struct apply_printer *printer,
-                       enum lq_result result)
-{
-    const struct tallies *const tallies = &printer->tallies;
-
-    return is_expected(printer->report->mode, result) ||
-           tallies->exchanges.of[result] || tallies->queues.of[result] ||
-           tallies->bindings.of[result] || tallies->policies.of[result] ||
-           tallies->records.of[result];
-}
 
 static const char *heading(enum lq_result result)
 {
     return result == LQ_NOT_DONE ? "not done" : count_word(result);
 }
 
-/* The start of a line about one resource. */
-static const char *word_of(enum lq_result result)
+/* What a run like this is about has a column, other results where they occur.
+ */
+static void write_table(struct lq_writer *writer, struct tallies tallies,
+                        enum lilyq_apply_mode mode)
 {
-    switch (result) {
-    case LQ_PENDING:
-        return "+ ";
-    case LQ_CONFLICT:
-        return "conflict: ";
-    case LQ_FAILED:
-        return "failed: ";
-    case LQ_UNCERTAIN:
-        return "uncertain: ";
-    case LQ_NOT_DONE:
-    case LQ_CREATED:
-    case LQ_EXISTING:
-    case LQ_ENSURED:
-    case LQ_DECLARED:
-    case LQ_VERIFIED:
-    case LQ_UNVERIFIED:
-    case LQ_UPDATED:
-        break;
-    }
-    return "not done: ";
-}
+    char cell[32];
 
-static void write_headings(struct apply_printer *printer)
-{
-    lq_write_text(&printer->writer, "         ");
+    tallies.occurs[LQ_CREATED] |= mode == LILYQ_PREFLIGHT;
+    tallies.occurs[LQ_EXISTING] |= mode != LILYQ_NO_PREFLIGHT;
+    tallies.occurs[LQ_DECLARED] |= mode == LILYQ_NO_PREFLIGHT;
+    tallies.occurs[LQ_PENDING] |= mode == LILYQ_DRY_RUN;
+    lq_write_text(writer, "         ");
     for (size_t i = 0; i < LQ_RESULT_COUNT; ++i) {
-        if (has_column(printer, order[i])) {
-            lq_write_texts(&printer->writer, "  ", heading(order[i]), NULL);
+        if (tallies.occurs[order[i]]) {
+            lq_write_texts(writer, "  ", heading(order[i]), NULL);
         }
     }
-    lq_write_text(&printer->writer, "\n");
-}
-
-static void write_row(struct apply_printer *printer, const char *kind,
-                      const struct tally *tally)
-{
-    lq_write_text(&printer->writer, kind);
-    for (size_t i = 0; i < LQ_RESULT_COUNT; ++i) {
-        const enum lq_result result = order[i];
-        char cell[32];
-
-        if (has_column(printer, result)) {
-            (void)snprintf(cell, sizeof(cell), "  %*zu",
-                           (int)strlen(heading(result)), tally->of[result]);
-            lq_write_text(&printer->writer, cell);
+    for (size_t row = 0; row < ROW_COUNT; ++row) {
+        if (!tallies.has_row[row]) {
+            continue;
+        }
+        (void)snprintf(cell, sizeof(cell), "\n%-9s", row_names[row]);
+        lq_write_text(writer, cell);
+        for (size_t i = 0; i < LQ_RESULT_COUNT; ++i) {
+            if (tallies.occurs[order[i]]) {
+                (void)snprintf(cell, sizeof(cell), "  %*zu",
+                               (int)strlen(heading(order[i])),
+                               tallies.of[row][order[i]]);
+                lq_write_text(writer, cell);
+            }
         }
     }
-    lq_write_text(&printer->writer, "\n");
+    lq_write_text(writer, "\n");
 }
 
 /* If nothing was written, it is clear that nothing else was done. */
 static bool is_listed(const struct apply_printer *printer,
                       enum lq_result result)
 {
-    return (result == LQ_CONFLICT && printer->lists_conflicts) ||
+    return (result == LQ_CONFLICT && !printer->report->conflicts_shown) ||
            result == LQ_FAILED || result == LQ_UNCERTAIN ||
            result == LQ_PENDING ||
            (result == LQ_NOT_DONE && printer->whole &&
@@ -208,7 +159,13 @@ static void write_reason(struct apply_printer *printer,
 
 static void begin_line(struct apply_printer *printer, enum lq_result result)
 {
-    lq_write_text(&printer->writer, word_of(result));
+    if (result == LQ_PENDING) {
+        lq_write_text(&printer->writer, "+ ");
+    } else {
+        lq_write_texts(&printer->writer,
+                       result == LQ_NOT_DONE ? "not done" : result_word(result),
+                       ": ", NULL);
+    }
     if (printer->vhost) {
         lq_write_text(&printer->writer, "vhost '");
         lq_write_shown(&printer->writer, printer->vhost);
@@ -286,10 +243,10 @@ static void list_records(struct apply_printer *printer)
         const struct lq_outcome *const outcome = &report->record_outcomes[i];
 
         if (is_listed(printer, outcome->result)) {
-            lq_write_texts(
-                &printer->writer, word_of(outcome->result),
-                lq_record_label(lq_record_at(report->records, i), &arena),
-                NULL);
+            begin_line(printer, outcome->result);
+            lq_write_text(
+                &printer->writer,
+                lq_record_label(lq_record_at(report->records, i), &arena));
             write_reason(printer, outcome);
         }
     }
@@ -303,24 +260,11 @@ enum lq_status lq_apply_text_render(const struct lq_topology *topology,
                                     const struct lq_apply_report *report,
                                     bool whole, const struct lilyq_sink *sink)
 {
-    struct apply_printer printer = {.report = report,
-                                    .whole = whole,
-                                    .lists_conflicts =
-                                        !report->conflicts_shown};
+    struct apply_printer printer = {.report = report, .whole = whole};
 
     lq_writer_init(&printer.writer, sink);
-    count_all(topology, report, &printer.tallies);
-    write_headings(&printer);
-    write_row(&printer, "exchanges", &printer.tallies.exchanges);
-    write_row(&printer, "queues   ", &printer.tallies.queues);
-    write_row(&printer, "bindings ", &printer.tallies.bindings);
-    if (printer.tallies.has_policies) {
-        write_row(&printer, "policies ", &printer.tallies.policies);
-    }
-    if (report->records) {
-        write_row(&printer, "records  ", &printer.tallies.records);
-        list_records(&printer);
-    }
+    write_table(&printer.writer, count_all(topology, report), report->mode);
+    list_records(&printer);
     for (size_t i = 0; i < lq_apply_part_count(report);
          ++i, topology = topology->next) {
         write_resources(&printer, topology, lq_apply_part(report, i));
@@ -336,67 +280,31 @@ struct apply_document {
     const char *vhost; /* that items name; or NULL */
 };
 
-static const char *ending_word(enum lilyq_ending ending)
-{
-    static const char *const words[] = {[LILYQ_APPLIED] = "applied",
-                                        [LILYQ_ENDED_CONFLICT] = "conflict",
-                                        [LILYQ_ENDED_UNTOUCHED] = "untouched",
-                                        [LILYQ_ENDED_PARTLY] = "partly",
-                                        [LILYQ_ENDED_DRY] = "dry_run"};
-
-    return words[ending];
-}
-
-static const char *cause_word(enum lilyq_cause cause)
-{
-    static const char *const words[] = {[LILYQ_NO_CAUSE] = NULL,
-                                        [LILYQ_CAUSE_CONFLICT] = "conflict",
-                                        [LILYQ_CAUSE_REFUSED] = "refused",
-                                        [LILYQ_CAUSE_LOST] = "lost",
-                                        [LILYQ_CAUSE_STOPPED] = "stopped"};
-
-    return words[cause];
-}
-
-/* Only policies and records can be `updated`. */
-static void write_tally(struct lq_json *json, const char *kind,
-                        const struct tally *tally)
-{
-    lq_json_object_begin(json, kind);
-    for (size_t i = 0; i < LQ_RESULT_COUNT; ++i) {
-        const enum lq_result result = order[i];
-
-        if (result == LQ_UPDATED && !lq_str_equal(kind, "policies") &&
-            !lq_str_equal(kind, "records")) {
-            continue;
-        }
-        lq_json_count(json, count_word(result), tally->of[result]);
-    }
-    lq_json_object_end(json);
-}
-
-static void write_summary(struct lq_json *json,
-                          const struct lq_apply_report *report,
-                          const struct tallies *tallies)
+static void write_summary(struct lq_json *json, const struct tallies *tallies)
 {
     lq_json_object_begin(json, "summary");
-    write_tally(json, "exchanges", &tallies->exchanges);
-    write_tally(json, "queues", &tallies->queues);
-    write_tally(json, "bindings", &tallies->bindings);
-    if (tallies->has_policies) {
-        write_tally(json, "policies", &tallies->policies);
-    }
-    if (report->records) {
-        write_tally(json, "records", &tallies->records);
+    for (size_t row = 0; row < ROW_COUNT; ++row) {
+        if (!tallies->has_row[row]) {
+            continue;
+        }
+        lq_json_object_begin(json, row_names[row]);
+        for (size_t i = 0; i < LQ_RESULT_COUNT; ++i) {
+            /* only policies and records can be updated */
+            if (order[i] != LQ_UPDATED || row >= POLICIES) {
+                lq_json_count(json, count_word(order[i]),
+                              tallies->of[row][order[i]]);
+            }
+        }
+        lq_json_object_end(json);
     }
     lq_json_object_end(json);
 }
 
 /* Only framework-managed resources get these results. */
-static size_t declared(const struct tally *tally)
+static size_t declared(const size_t *counts)
 {
-    return tally->of[LQ_CREATED] + tally->of[LQ_EXISTING] +
-           tally->of[LQ_ENSURED] + tally->of[LQ_DECLARED];
+    return counts[LQ_CREATED] + counts[LQ_EXISTING] + counts[LQ_ENSURED] +
+           counts[LQ_DECLARED];
 }
 
 /* The six numbers of the framework's own report. */
@@ -405,14 +313,15 @@ static void write_framework_counts(struct lq_json *json,
 {
     lq_json_object_begin(json, "framework_counts");
     lq_json_count(json, "managed_exchanges_declared",
-                  declared(&tallies->exchanges));
-    lq_json_count(json, "managed_queues_declared", declared(&tallies->queues));
+                  declared(tallies->of[EXCHANGES]));
+    lq_json_count(json, "managed_queues_declared",
+                  declared(tallies->of[QUEUES]));
     lq_json_count(json, "managed_bindings_declared",
-                  declared(&tallies->bindings));
+                  declared(tallies->of[BINDINGS]));
     lq_json_count(json, "external_exchanges_verified",
-                  tallies->exchanges.of[LQ_VERIFIED]);
+                  tallies->of[EXCHANGES][LQ_VERIFIED]);
     lq_json_count(json, "external_queues_verified",
-                  tallies->queues.of[LQ_VERIFIED]);
+                  tallies->of[QUEUES][LQ_VERIFIED]);
     lq_json_count(json, "external_bindings_unverified",
                   tallies->external_unverified);
     lq_json_object_end(json);
@@ -436,100 +345,69 @@ static void write_result(struct apply_document *document,
     lq_json_object_end(json);
 }
 
-static void write_outcome(struct apply_document *document,
-                          enum lq_ownership owner,
-                          const struct lq_outcome *outcome)
+/* Writes an item with a name; `ownership` is NULL for a policy. */
+static void write_item(struct apply_document *document, const char *name,
+                       const char *ownership, const struct lq_outcome *outcome)
 {
-    lq_json_text(&document->json, "ownership", lq_ownership_word(owner));
+    lq_json_object_begin(&document->json, NULL);
+    lq_json_text(&document->json, "name", name);
+    if (ownership) {
+        lq_json_text(&document->json, "ownership", ownership);
+    }
     write_result(document, outcome);
 }
 
-static void write_broker(struct lq_json *json,
-                         const struct lq_apply_report *report)
+static void write_binding_item(struct apply_document *document,
+                               const struct lq_binding *binding,
+                               const struct lq_outcome *outcome)
 {
-    if (report->broker) {
-        lq_json_text(json, "broker", report->broker);
-        lq_json_text(json, "vhost", report->vhost);
-    } else {
-        lq_json_null(json, "broker");
-        lq_json_null(json, "vhost");
+    struct lq_json *const json = &document->json;
+
+    lq_json_object_begin(json, NULL);
+    lq_json_text(json, "source", binding->source);
+    lq_json_text(json, "destination", binding->destination);
+    lq_json_text(json, "routing_key", binding->routing_key);
+    if (!binding->logical) {
+        lq_json_text(json, "destination_type",
+                     binding->to_exchange ? "exchange" : "queue");
+        lq_json_arguments(json, "arguments", binding->arguments,
+                          binding->argument_count);
     }
-    lq_json_text_or_null(json, "management", report->management);
+    lq_json_text(json, "ownership", lq_ownership_word(binding->ownership));
+    write_result(document, outcome);
 }
 
-static void write_exchanges(struct apply_document *document,
-                            const struct lq_topology *topology,
-                            const struct lq_apply_report *report)
-{
-    for (size_t i = 0; i < topology->exchange_count; ++i) {
-        const struct lq_exchange *const exchange = &topology->exchanges[i];
-
-        lq_json_object_begin(&document->json, NULL);
-        lq_json_text(&document->json, "name", exchange->name);
-        write_outcome(document, exchange->ownership, &report->exchanges[i]);
-    }
-}
-
-static void write_queues(struct apply_document *document,
-                         const struct lq_topology *topology,
-                         const struct lq_apply_report *report)
-{
-    for (size_t i = 0; i < topology->queue_count; ++i) {
-        const struct lq_queue *const queue = &topology->queues[i];
-
-        lq_json_object_begin(&document->json, NULL);
-        lq_json_text(&document->json, "name", queue->name);
-        write_outcome(document, queue->ownership, &report->queues[i]);
-    }
-}
-
-static void write_bindings(struct apply_document *document,
-                           const struct lq_topology *topology,
-                           const struct lq_apply_report *report)
-{
-    for (size_t i = 0; i < topology->binding_count; ++i) {
-        const struct lq_binding *const binding = &topology->bindings[i];
-
-        lq_json_object_begin(&document->json, NULL);
-        lq_json_text(&document->json, "source", binding->source);
-        lq_json_text(&document->json, "destination", binding->destination);
-        lq_json_text(&document->json, "routing_key", binding->routing_key);
-        if (!LQ_FROM_ENTRY(binding)) {
-            lq_json_text(&document->json, "destination_type",
-                         binding->to_exchange ? "exchange" : "queue");
-            lq_json_value(
-                &document->json, "arguments",
-                lq_arguments_json(binding->arguments, binding->argument_count));
-        }
-        write_outcome(document, binding->ownership, &report->bindings[i]);
-    }
-}
-
-static void write_policies(struct apply_document *document,
-                           const struct lq_topology *topology,
-                           const struct lq_apply_report *report)
-{
-    (void)topology;
-    for (size_t i = 0; report->policies && i < report->policies->count; ++i) {
-        lq_json_object_begin(&document->json, NULL);
-        lq_json_text(&document->json, "name", report->policies->list[i].name);
-        write_result(document, &report->policy_outcomes[i]);
-    }
-}
-
-/* Writes one list with the items of all vhosts. */
-static void write_list(struct apply_document *document, const char *key,
-                       void (*write)(struct apply_document *,
-                                     const struct lq_topology *,
-                                     const struct lq_apply_report *))
+/* Writes the list of a row, with the items of all vhosts. */
+static void write_list(struct apply_document *document, enum tally_row row)
 {
     const struct lq_topology *at = document->topology;
 
-    lq_json_lines_begin(&document->json, key);
-    for (size_t i = 0; i < lq_apply_part_count(document->report);
-         ++i, at = at->next) {
+    lq_json_lines_begin(&document->json, row_names[row]);
+    for (size_t k = 0; k < lq_apply_part_count(document->report);
+         ++k, at = at->next) {
+        const struct lq_apply_report *const part =
+            lq_apply_part(document->report, k);
+
         document->vhost = at->listed ? at->vhost : NULL;
-        write(document, at, lq_apply_part(document->report, i));
+        for (size_t i = 0; row == EXCHANGES && i < at->exchange_count; ++i) {
+            write_item(document, at->exchanges[i].name,
+                       lq_ownership_word(at->exchanges[i].ownership),
+                       &part->exchanges[i]);
+        }
+        for (size_t i = 0; row == QUEUES && i < at->queue_count; ++i) {
+            write_item(document, at->queues[i].name,
+                       lq_ownership_word(at->queues[i].ownership),
+                       &part->queues[i]);
+        }
+        for (size_t i = 0; row == BINDINGS && i < at->binding_count; ++i) {
+            write_binding_item(document, &at->bindings[i], &part->bindings[i]);
+        }
+        for (size_t i = 0;
+             row == POLICIES && part->policies && i < part->policies->count;
+             ++i) {
+            write_item(document, part->policies->list[i].name, NULL,
+                       &part->policy_outcomes[i]);
+        }
     }
     document->vhost = NULL;
     lq_json_lines_end(&document->json);
@@ -560,27 +438,38 @@ enum lq_status lq_apply_json_render(const struct lq_topology *topology,
                                     struct lq_arena *arena,
                                     const struct lilyq_sink *sink)
 {
+    static const char *const endings[] = {[LILYQ_APPLIED] = "applied",
+                                          [LILYQ_ENDED_CONFLICT] = "conflict",
+                                          [LILYQ_ENDED_UNTOUCHED] = "untouched",
+                                          [LILYQ_ENDED_PARTLY] = "partly",
+                                          [LILYQ_ENDED_DRY] = "dry_run"};
+    static const char *const causes[] = {[LILYQ_NO_CAUSE] = NULL,
+                                         [LILYQ_CAUSE_CONFLICT] = "conflict",
+                                         [LILYQ_CAUSE_REFUSED] = "refused",
+                                         [LILYQ_CAUSE_LOST] = "lost",
+                                         [LILYQ_CAUSE_STOPPED] = "stopped"};
+    const struct tallies tallies = count_all(topology, report);
     struct apply_document document = {
         .arena = arena, .topology = topology, .report = report};
-    struct tallies tallies;
+    struct lq_json *const json = &document.json;
 
-    count_all(topology, report, &tallies);
-    lq_json_begin(&document.json, sink);
-    lq_json_text(&document.json, "format", "lilyq-apply");
-    lq_json_count(&document.json, "format_version", 1);
-    lq_json_text(&document.json, "ending", ending_word(report->ending));
-    lq_json_text_or_null(&document.json, "cause", cause_word(report->cause));
-    write_broker(&document.json, report);
-    write_summary(&document.json, report, &tallies);
-    write_framework_counts(&document.json, &tallies);
-    write_list(&document, "exchanges", write_exchanges);
-    write_list(&document, "queues", write_queues);
-    write_list(&document, "bindings", write_bindings);
-    if (tallies.has_policies) {
-        write_list(&document, "policies", write_policies);
+    lq_json_begin(json, sink);
+    lq_json_text(json, "format", "lilyq-apply");
+    lq_json_count(json, "format_version", 1);
+    lq_json_text(json, "ending", endings[report->ending]);
+    lq_json_text_or_null(json, "cause", causes[report->cause]);
+    lq_json_text_or_null(json, "broker", report->broker);
+    lq_json_text_or_null(json, "vhost", report->broker ? report->vhost : NULL);
+    lq_json_text_or_null(json, "management", report->management);
+    write_summary(json, &tallies);
+    write_framework_counts(json, &tallies);
+    for (enum tally_row row = EXCHANGES; row < RECORDS; ++row) {
+        if (tallies.has_row[row]) {
+            write_list(&document, row);
+        }
     }
     if (report->records) {
         write_records(&document);
     }
-    return lq_json_end(&document.json);
+    return lq_json_end(json);
 }

@@ -58,9 +58,6 @@ const char *lq_record_advice(const struct lq_record_finding *finding);
 /* "exchange", "queue", "binding", "policy", "virtual host" */
 const char *lq_resource_word(enum lq_resource resource);
 
-/* "exchanges", ... */
-const char *lq_resource_words(enum lq_resource resource);
-
 /* "queue 'a'", "binding from exchange 'x' to queue 'a' with key 'k'" */
 const char *lq_finding_subject(const struct lq_finding *finding,
                                struct lq_arena *arena);

@@ -12,88 +12,33 @@ struct diff_document {
     struct lq_arena *arena;
 };
 
-/* Whether there is a finding that counts. */
-static bool fails(const struct lq_diff_document *about, unsigned fail_on)
-{
-    for (unsigned i = 0; i < LILYQ_FINDING_COUNT; ++i) {
-        if (about->diff.counts[i] > 0 && (fail_on >> i & 1U) != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static const char *kind_word(enum lilyq_source_kind kind)
-{
-    switch (kind) {
-    case LILYQ_SOURCE_MANAGEMENT:
-        return "management";
-    case LILYQ_SOURCE_AMQP:
-        return "amqp";
-    case LILYQ_SOURCE_EARLIER:
-        return "plan";
-    case LILYQ_SOURCE_DEFINITIONS:
-        break;
-    }
-    return "definitions";
-}
-
-/* A broker's texts have U+0000 as two bytes, which are not UTF-8. */
+/* A broker's texts have U+0000 as two bytes, which are not UTF-8. NULL: null.
+ */
 static void write_text(struct diff_document *document, const char *key,
                        const char *text)
 {
-    const size_t length = strlen(text);
-    const char *shown = text;
-
-    if (!lq_utf8_valid(text, length)) {
-        shown = lq_printable(document->arena, text, length);
-    }
-    lq_json_text(&document->json, key, shown);
-}
-
-static void write_optional(struct diff_document *document, const char *key,
-                           const char *text)
-{
-    if (text) {
-        write_text(document, key, text);
-    } else {
-        lq_json_null(&document->json, key);
-    }
+    lq_json_text_or_null(&document->json, key,
+                         text && !lq_utf8_valid(text, strlen(text))
+                             ? lq_shown(document->arena, text)
+                             : text);
 }
 
 static void write_source(struct diff_document *document,
                          const struct lq_diff_document *about)
 {
+    static const char *const kinds[] = {
+        [LILYQ_SOURCE_MANAGEMENT] = "management",
+        [LILYQ_SOURCE_AMQP] = "amqp",
+        [LILYQ_SOURCE_EARLIER] = "plan",
+        [LILYQ_SOURCE_DEFINITIONS] = "definitions"};
     struct lq_json *const json = &document->json;
 
     lq_json_object_begin(json, "source");
-    lq_json_text(json, "kind", kind_word(about->kind));
+    lq_json_text(json, "kind", kinds[about->kind]);
     write_text(document, "name", about->source);
-    write_optional(document, "vhost", about->vhost);
-    write_optional(document, "broker_version", about->version);
+    write_text(document, "vhost", about->vhost);
+    write_text(document, "broker_version", about->version);
     lq_json_object_end(json);
-}
-
-static void write_summary(struct lq_json *json, const struct lq_diff *diff)
-{
-    lq_json_object_begin(json, "summary");
-    for (unsigned i = 0; i < LILYQ_FINDING_COUNT; ++i) {
-        lq_json_count(json, lq_finding_kind_name((enum lilyq_finding)i),
-                      diff->counts[i]);
-    }
-    lq_json_object_end(json);
-}
-
-static void write_fail_on(struct lq_json *json, unsigned fail_on)
-{
-    lq_json_array_begin(json, "fail_on");
-    for (unsigned i = 0; i < LILYQ_FINDING_COUNT; ++i) {
-        if ((fail_on >> i & 1U) != 0) {
-            lq_json_text(json, NULL,
-                         lq_finding_kind_name((enum lilyq_finding)i));
-        }
-    }
-    lq_json_array_end(json);
 }
 
 /* Integers and booleans are JSON's own, other values are texts. */
@@ -137,9 +82,8 @@ static void write_resource(struct diff_document *document,
                  finding->to_exchange ? "exchange" : "queue");
     write_text(document, "routing_key", binding->routing_key);
     if (binding->argument_count > 0 && !finding->field) {
-        lq_json_value(
-            &document->json, "arguments",
-            lq_arguments_json(binding->arguments, binding->argument_count));
+        lq_json_arguments(&document->json, "arguments", binding->arguments,
+                          binding->argument_count);
     }
 }
 
@@ -148,30 +92,25 @@ static void write_owner(struct diff_document *document,
                         const struct lq_finding *finding)
 {
     struct lq_json *const json = &document->json;
-    const struct lq_entry *const entry =
-        finding->logical ? finding->logical->entry : NULL;
+    const struct lq_place *const place = lq_finding_place(finding);
 
-    if (!entry) {
+    if (finding->logical) {
+        write_text(document, "logical_queue", finding->logical->entry->name);
+        lq_json_text(json, "role",
+                     finding->resource == LQ_EXCHANGE
+                         ? lq_exchange_role_word(finding->role)
+                         : lq_queue_role_word(finding->role));
+    } else {
         lq_json_null(json, "logical_queue");
-        if (finding->place && finding->place->file) {
-            write_text(document, "file", finding->place->file);
-            lq_json_count(json, "line", finding->place->line);
-        }
-        return;
     }
-    write_text(document, "logical_queue", entry->name);
-    lq_json_text(json, "role",
-                 finding->resource == LQ_EXCHANGE
-                     ? lq_exchange_role_word(finding->role)
-                     : lq_queue_role_word(finding->role));
-    if (entry->place.file) {
-        write_text(document, "file", entry->place.file);
+    if (place->file) {
+        write_text(document, "file", place->file);
     }
-    if (entry->place.line) {
-        lq_json_count(json, "line", entry->place.line);
+    if (place->line || (place->file && !place->path)) {
+        lq_json_count(json, "line", place->line);
     }
-    if (entry->place.path) {
-        write_text(document, "path", entry->place.path);
+    if (place->path) {
+        write_text(document, "path", place->path);
     }
 }
 
@@ -191,8 +130,8 @@ static void write_policy(struct diff_document *document,
     if (whole) {
         lq_json_integer(json, "priority", (int64_t)policy->priority);
     } else {
-        write_optional(document, "priority",
-                       lq_format(document->arena, "%.17g", policy->priority));
+        write_text(document, "priority",
+                   lq_format(document->arena, "%.17g", policy->priority));
     }
     lq_json_object_end(json);
 }
@@ -237,9 +176,8 @@ static void write_finding(struct diff_document *document,
     lq_json_object_end(json);
 }
 
-/* Findings that do not count. */
-static void write_apart(struct diff_document *document, const char *key,
-                        const struct lq_array *list)
+static void write_findings(struct diff_document *document, const char *key,
+                           const struct lq_array *list)
 {
     const struct lq_finding *const findings = list->items;
 
@@ -271,6 +209,7 @@ enum lq_status lq_diff_json_render(const struct lq_diff_document *about,
 {
     struct diff_document document = {.arena = arena};
     struct lq_json *const json = &document.json;
+    bool drift = false;
 
     lq_json_begin(json, sink);
     lq_json_text(json, "format", "lilyq-diff");
@@ -278,19 +217,27 @@ enum lq_status lq_diff_json_render(const struct lq_diff_document *about,
     lq_json_text(json, "topology_version", "v2");
     write_source(&document, about);
     lq_json_bool(json, "policies", about->has_policies);
-    write_fail_on(json, style->fail_on);
-    lq_json_bool(json, "drift", fails(about, style->fail_on));
-    write_summary(json, &about->diff);
-    lq_json_lines_begin(json, "findings");
-    for (size_t i = 0; i < about->diff.findings.count; ++i) {
-        write_finding(&document, lq_diff_at(&about->diff, i));
+    lq_json_array_begin(json, "fail_on");
+    for (enum lilyq_finding kind = 0; kind < LILYQ_FINDING_COUNT; ++kind) {
+        if (style->fail_on & 1U << kind) {
+            lq_json_text(json, NULL, lq_finding_kind_name(kind));
+            drift |= about->diff.counts[kind] > 0;
+        }
     }
-    lq_json_lines_end(json);
+    lq_json_array_end(json);
+    lq_json_bool(json, "drift", drift);
+    lq_json_object_begin(json, "summary");
+    for (unsigned i = 0; i < LILYQ_FINDING_COUNT; ++i) {
+        lq_json_count(json, lq_finding_kind_name((enum lilyq_finding)i),
+                      about->diff.counts[i]);
+    }
+    lq_json_object_end(json);
+    write_findings(&document, "findings", &about->diff.findings);
     if (about->accepted.count > 0) {
-        write_apart(&document, "accepted", &about->accepted);
+        write_findings(&document, "accepted", &about->accepted);
     }
     if (about->neighbours.findings.count > 0) {
-        write_apart(&document, "neighbours", &about->neighbours.findings);
+        write_findings(&document, "neighbours", &about->neighbours.findings);
     }
     if (about->records.count > 0) {
         write_records(&document, &about->records);

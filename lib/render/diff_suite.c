@@ -27,19 +27,6 @@ static const char *title_of(const char *word, struct lq_arena *arena)
     return title ? title : "";
 }
 
-/* Neighbours with the same advice have it after the last of them. */
-static bool is_last_of_its_kind(const struct lq_diff *diff, size_t index)
-{
-    const struct lq_finding *const finding = lq_diff_at(diff, index);
-    const struct lq_finding *const next =
-        index + 1 < diff->findings.count ? finding + 1 : NULL;
-
-    return !next || next->code != finding->code ||
-           next->logical != finding->logical ||
-           (!next->logical && next->place != finding->place) ||
-           !lq_str_equal(lq_finding_advice(next), lq_finding_advice(finding));
-}
-
 static const char *subject_of(const struct lq_finding *finding,
                               struct lq_arena *arena)
 {
@@ -48,45 +35,45 @@ static const char *subject_of(const struct lq_finding *finding,
                        lq_finding_subject(finding, arena));
 }
 
-/* "queue 'a': x-max-length is 1, plan says 2", and the advice below it */
-static const char *text_of(const struct diff_cases *builder, size_t index)
+/* The row of a finding or a record. */
+static struct lq_row row_of(const struct diff_cases *builder,
+                            enum lilyq_finding kind, const char *code,
+                            const char *text)
 {
-    const struct lq_diff *const diff = &builder->about->diff;
-    const struct lq_finding *const finding = lq_diff_at(diff, index);
-    const char *const subject = subject_of(finding, builder->arena);
-    const char *const detail = lq_finding_detail(finding, builder->arena);
-    const bool advised = is_last_of_its_kind(diff, index);
+    struct lq_row row = {.level = kind == LILYQ_NOTE ? LQ_ROW_NOTICE
+                                                     : LQ_ROW_WARNING,
+                         .result = LQ_ROW_PASSES,
+                         .code = code,
+                         .title = title_of(code, builder->arena),
+                         .text = text};
 
-    return lq_format(builder->arena, "%s%s%s%s%s", subject, *detail ? ": " : "",
-                     detail, advised ? "\n" : "",
-                     advised ? lq_finding_advice(finding) : "");
-}
-
-static void judge(enum lilyq_finding kind, unsigned fail_on, struct lq_row *row)
-{
-    if ((fail_on >> kind & 1U) != 0) {
-        row->level = LQ_ROW_ERROR;
-        row->result = LQ_ROW_FAILS;
+    if ((builder->fail_on >> kind & 1U) != 0) {
+        row.level = LQ_ROW_ERROR;
+        row.result = LQ_ROW_FAILS;
     } else if (kind == LILYQ_UNVERIFIED) {
-        row->level = LQ_ROW_NOTICE;
-        row->result = LQ_ROW_UNKNOWN;
-    } else {
-        row->level = kind == LILYQ_NOTE ? LQ_ROW_NOTICE : LQ_ROW_WARNING;
-        row->result = LQ_ROW_PASSES;
+        row.level = LQ_ROW_NOTICE;
+        row.result = LQ_ROW_UNKNOWN;
     }
+    return row;
 }
 
-static enum lq_status build_row(const struct diff_cases *builder, size_t index)
+/*
+ * "queue 'a': x-max-length is 1, plan says 2". Neighbours with the same advice
+ * have it below the last of them; `next` is NULL at the end.
+ */
+static const char *text_of(const struct lq_finding *finding,
+                           const struct lq_finding *next,
+                           struct lq_arena *arena)
 {
-    const struct lq_finding *const finding =
-        lq_diff_at(&builder->about->diff, index);
-    struct lq_row *const row = &builder->rows[index];
+    const char *const detail = lq_finding_detail(finding, arena);
+    const char *const advice = lq_finding_advice(finding);
+    const bool advised = !next || next->code != finding->code ||
+                         lq_finding_place(next) != lq_finding_place(finding) ||
+                         !lq_str_equal(lq_finding_advice(next), advice);
 
-    row->code = lq_finding_code(finding->code);
-    row->title = title_of(row->code, builder->arena);
-    row->text = text_of(builder, index);
-    judge(lq_finding_kind(finding->code), builder->fail_on, row);
-    return row->title && row->text ? LQ_OK : LQ_NOMEM;
+    return lq_format(arena, "%s%s%s%s%s", subject_of(finding, arena),
+                     *detail ? ": " : "", detail, advised ? "\n" : "",
+                     advised ? advice : "");
 }
 
 /* Adds a case with the findings of a logical queue, or of none. */
@@ -110,34 +97,6 @@ static struct lq_case *begin_case(struct diff_cases *builder,
     return item;
 }
 
-static void add_logical(struct diff_cases *builder,
-                        const struct lq_logical *logical, size_t *next)
-{
-    struct lq_case *const item = begin_case(builder, logical, false, next);
-
-    item->name = logical->entry->name;
-    item->file = logical->entry->place.file;
-    item->line = logical->entry->place.line;
-}
-
-/* A case for what belongs to no logical queue, if there is any. */
-static enum lq_status add_rest(struct diff_cases *builder, size_t *next)
-{
-    const struct lq_diff *const diff = &builder->about->diff;
-    struct lq_case *item = NULL;
-
-    if (*next >= diff->findings.count ||
-        lq_diff_at(diff, *next)->resource == LQ_POLICY) {
-        return LQ_OK;
-    }
-    item = begin_case(builder, NULL, false, next);
-    item->name = builder->about->vhost
-                     ? lq_format(builder->arena, "virtual host '%s'",
-                                 builder->about->vhost)
-                     : "no longer planned";
-    return item->name ? LQ_OK : LQ_NOMEM;
-}
-
 /* With definitions: a case for each object with findings, or one in all. */
 static void add_objects(struct diff_cases *builder, size_t next)
 {
@@ -152,8 +111,8 @@ static void add_objects(struct diff_cases *builder, size_t next)
             item = &builder->cases[builder->count++];
             item->name = name;
             item->rows = &builder->rows[next];
-            item->file = finding->place ? finding->place->file : NULL;
-            item->line = finding->place ? finding->place->line : 0;
+            item->file = lq_finding_place(finding)->file;
+            item->line = lq_finding_place(finding)->line;
         }
         ++item->count;
     }
@@ -178,47 +137,48 @@ static void add_records(struct diff_cases *builder)
                 record->place.line, row, 0};
         }
         ++builder->cases[builder->count - 1].count;
-        row->code = findings[i].code;
-        row->title = title_of(row->code, builder->arena);
-        row->text = lq_format(builder->arena, "%s\n%s", findings[i].text,
-                              lq_record_advice(&findings[i]));
-        judge(findings[i].kind, builder->fail_on, row);
+        *row = row_of(builder, findings[i].kind, findings[i].code,
+                      lq_format(builder->arena, "%s\n%s", findings[i].text,
+                                lq_record_advice(&findings[i])));
     }
 }
 
-static enum lq_status build(struct diff_cases *builder)
+static void build(struct diff_cases *builder)
 {
-    const struct lq_topology *const plan = builder->about->plan;
-    const size_t count = builder->about->diff.findings.count;
-    const size_t all = count + builder->about->records.count;
-    enum lq_status status = LQ_OK;
+    const struct lq_diff_document *const about = builder->about;
+    const struct lq_finding *const findings = about->diff.findings.items;
+    const size_t count = about->diff.findings.count;
     size_t next = 0;
 
-    builder->rows = lq_alloc_array(builder->arena, all, sizeof(*builder->rows));
-    builder->cases = lq_alloc_array(
-        builder->arena, plan->logical_count + 2 + (plan->entries ? all : 0),
-        sizeof(*builder->cases));
-    if (!builder->rows || !builder->cases) {
-        return LQ_NOMEM;
+    for (size_t i = 0; i < count; ++i) {
+        const struct lq_finding *const at = &findings[i];
+
+        builder->rows[i] = row_of(
+            builder, lq_finding_kind(at->code), lq_finding_code(at->code),
+            text_of(at, i + 1 < count ? at + 1 : NULL, builder->arena));
     }
-    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
-        status = build_row(builder, i);
+    for (size_t i = 0; i < about->plan->logical_count; ++i) {
+        const struct lq_logical *const logical = &about->plan->logicals[i];
+        struct lq_case *const item = begin_case(builder, logical, false, &next);
+
+        item->name = logical->entry->name;
+        item->file = logical->entry->place.file;
+        item->line = logical->entry->place.line;
     }
-    for (size_t i = 0; i < plan->logical_count && status == LQ_OK; ++i) {
-        add_logical(builder, &plan->logicals[i], &next);
-    }
-    if (status == LQ_OK && plan->entries) {
+    if (about->plan->entries) {
         add_objects(builder, next);
         add_records(builder);
-        return LQ_OK;
+        return;
     }
-    if (status == LQ_OK) {
-        status = add_rest(builder, &next);
+    if (next < count && findings[next].resource != LQ_POLICY) {
+        begin_case(builder, NULL, false, &next)->name =
+            about->vhost
+                ? lq_format(builder->arena, "virtual host '%s'", about->vhost)
+                : "no longer planned";
     }
-    if (status == LQ_OK && (builder->about->has_policies || next < count)) {
+    if (about->has_policies || next < count) {
         begin_case(builder, NULL, true, &next)->name = "policies";
     }
-    return status;
 }
 
 static enum lq_status render(
@@ -226,16 +186,25 @@ static enum lq_status render(
     struct lq_arena *arena, const struct lilyq_sink *sink,
     enum lq_status (*write)(const struct lq_suite *, const struct lilyq_sink *))
 {
+    const size_t rows = about->diff.findings.count + about->records.count;
     struct diff_cases builder = {
-        .about = about, .fail_on = style->fail_on, .arena = arena};
-    struct lq_suite suite = {"lilyq diff", "lilyq.diff", NULL, 0};
+        .about = about,
+        .fail_on = style->fail_on,
+        .arena = arena,
+        .rows = lq_alloc_array(arena, rows, sizeof(*builder.rows)),
+        .cases = lq_alloc_array(arena,
+                                about->plan->logical_count + 2 +
+                                    (about->plan->entries ? rows : 0),
+                                sizeof(*builder.cases))};
 
-    if (build(&builder) != LQ_OK) {
-        return LQ_NOMEM;
+    if (!arena->failed) {
+        build(&builder);
     }
-    suite.cases = builder.cases;
-    suite.count = builder.count;
-    return write(&suite, sink);
+    return arena->failed
+               ? LQ_NOMEM
+               : write(&(struct lq_suite){"lilyq diff", "lilyq.diff",
+                                          builder.cases, builder.count},
+                       sink);
 }
 
 enum lq_status lq_diff_junit_render(const struct lq_diff_document *about,

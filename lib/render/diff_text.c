@@ -4,6 +4,7 @@
 #include "base/writer.h"
 #include "compare/defined.h"
 #include "compare/finding.h"
+#include "model/names.h"
 #include "render/diff.h"
 #include "render/plan.h"
 #include "render/text.h"
@@ -17,30 +18,36 @@ struct diff_printer {
     const struct lilyq_diff_style *style;
 };
 
-struct sign {
-    const char *text;
-    const char *colour;
-};
-
 /* Up to this many findings that are alike have a line each. */
 #define ALONE_MOST 3
 
-/* Findings that say the same of different resources. */
+/* Findings that say the same of different resources, or have the same advice.
+ */
 struct line {
     const struct lq_finding *named[ALONE_MOST]; /* the first ones */
+    const struct lq_finding *last;
     size_t count;
+    size_t resources[LQ_VHOST + 1]; /* that have the advice, of each kind */
 };
 
-/* Findings grouped by what they say. */
+/* Findings grouped by a key. Begin with the arena of `index`, and all else
+ * zero. */
 struct lines {
-    struct lq_arena *arena;
     struct lq_map index;
     struct lq_array list; /* struct line *, in order of appearance */
 };
 
-static const struct sign *sign_for(enum lilyq_finding kind)
+#define SIGN_COLUMNS 4U
+
+/* Writes the sign of a kind, such as "  + ", and a text, wrapped between words.
+ */
+static void write_item(struct diff_printer *printer, enum lilyq_finding kind,
+                       const char *text)
 {
-    static const struct sign signs[LILYQ_FINDING_COUNT] = {
+    static const struct {
+        const char *text;
+        const char *colour;
+    } signs[LILYQ_FINDING_COUNT] = {
         [LILYQ_MISSING] = {"+", "\033[32m"},
         [LILYQ_DIFFERENT] = {"~", "\033[33m"},
         [LILYQ_UNEXPECTED] = {"-", "\033[31m"},
@@ -48,42 +55,13 @@ static const struct sign *sign_for(enum lilyq_finding kind)
         [LILYQ_UNVERIFIED] = {"?", "\033[36m"},
         [LILYQ_NOTE] = {"*", "\033[34m"},
     };
-
-    return &signs[kind];
-}
-
-static const struct sign *sign_of(const struct lq_finding *finding)
-{
-    return sign_for(lq_finding_kind(finding->code));
-}
-
-#define SIGN_COLUMNS 4U
-
-/* "  + " */
-static void write_sign(struct diff_printer *printer, const struct sign *sign)
-{
     const bool colour = printer->style->colour;
 
-    lq_write_texts(&printer->writer, "  ", colour ? sign->colour : "",
-                   sign->text, colour ? LQ_PLAIN " " : " ", NULL);
-}
-
-/* Writes a sign and its text, wrapped between words. */
-static void write_item(struct diff_printer *printer, const struct sign *sign,
-                       const char *text)
-{
-    write_sign(printer, sign);
+    lq_write_texts(&printer->writer, "  ", colour ? signs[kind].colour : "",
+                   signs[kind].text, colour ? LQ_PLAIN " " : " ", NULL);
     lq_write_prose(&printer->writer, text, SIGN_COLUMNS,
                    printer->style->columns);
 }
-
-/* Advice, and how many resources it is for. */
-struct advice {
-    const struct sign *sign;
-    const char *text;
-    size_t counts[LQ_VHOST + 1]; /* by enum lq_resource */
-    const struct lq_finding *last;
-};
 
 static bool is_same_resource(const struct lq_finding *a,
                              const struct lq_finding *b)
@@ -93,68 +71,59 @@ static bool is_same_resource(const struct lq_finding *a,
            (a->resource == LQ_VHOST || lq_str_equal(a->name, b->name));
 }
 
-static void count_advice(struct diff_printer *printer,
-                         const struct lq_finding *finding, struct lq_map *index,
-                         struct lq_array *list)
+/* Adds a finding to the line of a key, which may be new. */
+static void lines_add(struct lines *lines, const char *key,
+                      const struct lq_finding *finding)
 {
-    struct lq_arena *const arena = printer->arena;
-    const struct sign *const sign = sign_of(finding);
-    const char *const text = lq_finding_advice(finding);
-    const char *const key = lq_format(arena, "%s%s", sign->text, text);
-    struct advice *advice = lq_map_get(index, key);
-    struct advice **slot = NULL;
-    void *held = NULL;
+    struct line *line = lq_map_get(&lines->index, key);
 
-    if (!advice) {
-        advice = lq_alloc(arena, sizeof(*advice));
-        slot = advice ? lq_array_push(list, arena) : NULL;
-        if (!slot) {
-            return;
-        }
-        *advice = (struct advice){.sign = sign, .text = text};
-        *slot = advice;
-        if (lq_map_add(index, key, advice, &held) != LQ_OK) {
-            return;
-        }
+    if (!line && (line = lq_alloc(lines->index.arena, sizeof(*line)))) {
+        lines->list.item_size = sizeof(void *);
+        lq_array_add(&lines->list, &line, lines->index.arena);
+        (void)lq_map_keep(&lines->index, key, line);
     }
-    if (!advice->last || !is_same_resource(advice->last, finding)) {
-        ++advice->counts[finding->resource];
+    if (!line) {
+        return;
     }
-    advice->last = finding;
+    if (line->count < ALONE_MOST) {
+        line->named[line->count] = finding;
+    }
+    ++line->count;
+    line->resources[finding->resource] +=
+        !line->last || !is_same_resource(line->last, finding);
+    line->last = finding;
 }
 
-/* "2 queues, 1 binding: declare with ..." */
-static const char *advice_text(const struct advice *advice,
-                               struct lq_arena *arena)
-{
-    const char *text = "";
-
-    for (unsigned i = 0; i < LQ_VHOST; ++i) {
-        if (advice->counts[i] > 0) {
-            text = lq_format(arena, "%s%s%s", text, *text ? ", " : "",
-                             lq_counted(arena, advice->counts[i],
-                                        lq_resource_word((enum lq_resource)i)));
-        }
-    }
-    return lq_format(arena, "%s%s%s", text, *text ? ": " : "", advice->text);
-}
-
-/* Writes each advice once, with the number of its resources. */
+/* Writes each advice once: "2 queues, 1 binding: declare with ..." */
 static void write_advice(struct diff_printer *printer)
 {
     const struct lq_diff *const diff = &printer->about->diff;
-    struct lq_map index;
-    struct lq_array list;
+    struct lq_arena *const arena = printer->arena;
+    struct lines lines = {.index.arena = arena};
 
-    lq_map_init(&index, printer->arena);
-    lq_array_init(&list, sizeof(struct advice *));
     for (size_t i = 0; i < diff->findings.count; ++i) {
-        count_advice(printer, lq_diff_at(diff, i), &index, &list);
-    }
-    for (size_t i = 0; i < list.count; ++i) {
-        const struct advice *const advice = ((struct advice **)list.items)[i];
+        const struct lq_finding *const at = lq_diff_at(diff, i);
 
-        write_item(printer, advice->sign, advice_text(advice, printer->arena));
+        lines_add(&lines,
+                  lq_name_join(arena,
+                               lq_finding_kind_name(lq_finding_kind(at->code)),
+                               lq_finding_advice(at)),
+                  at);
+    }
+    for (size_t i = 0; i < lines.list.count; ++i) {
+        const struct line *const line = ((struct line **)lines.list.items)[i];
+        const char *text = "";
+
+        for (enum lq_resource kind = 0; kind < LQ_VHOST; ++kind) {
+            if (line->resources[kind] > 0) {
+                text = lq_format(arena, "%s%s%s", text, *text ? ", " : "",
+                                 lq_counted(arena, line->resources[kind],
+                                            lq_resource_word(kind)));
+            }
+        }
+        write_item(printer, lq_finding_kind(line->last->code),
+                   lq_format(arena, "%s%s%s", text, *text ? ": " : "",
+                             lq_finding_advice(line->last)));
     }
 }
 
@@ -174,82 +143,8 @@ static const char *likeness(const struct lq_finding *finding,
                      (int)finding->resource, detail);
 }
 
-static void lines_begin(struct lines *lines, struct lq_arena *arena)
-{
-    lines->arena = arena;
-    lq_map_init(&lines->index, arena);
-    lq_array_init(&lines->list, sizeof(struct line *));
-}
-
-/* The line for a likeness, new or not; NULL when out of memory. */
-static struct line *line_of(struct lines *lines, const char *key)
-{
-    struct line *line = lq_map_get(&lines->index, key);
-    struct line **slot = NULL;
-    void *held = NULL;
-
-    if (line) {
-        return line;
-    }
-    line = lq_alloc(lines->arena, sizeof(*line));
-    slot = line ? lq_array_push(&lines->list, lines->arena) : NULL;
-    if (!slot) {
-        return NULL;
-    }
-    *slot = line;
-    return lq_map_add(&lines->index, key, line, &held) == LQ_OK ? line : NULL;
-}
-
-/* Adds a finding to the line of those like it. */
-static void lines_add(struct lines *lines, const struct lq_finding *finding)
-{
-    struct line *const line = line_of(lines, likeness(finding, lines->arena));
-
-    if (!line) {
-        return;
-    }
-    if (line->count < ALONE_MOST) {
-        line->named[line->count] = finding;
-    }
-    ++line->count;
-}
-
-/* How many findings are like this one. */
-static size_t lines_like(const struct lines *lines,
-                         const struct lq_finding *finding)
-{
-    const char *const key = likeness(finding, lines->arena);
-    const struct line *const line = lq_map_get(&lines->index, key);
-
-    return line ? line->count : 0;
-}
-
 /* How many of the findings that share a line it names. */
 #define MOST_NAMED 2
-
-/* Whether a finding is a queue that is to be declared. */
-static bool is_new(const struct lq_finding *finding)
-{
-    return finding->declared && (finding->code == LQ_QUEUE_MISSING ||
-                                 finding->code == LQ_QUEUE_CREATED);
-}
-
-static int append(void *buffer, const char *bytes, size_t length)
-{
-    lq_buffer_add_bytes(buffer, bytes, length);
-    return 0;
-}
-
-static void add_declaration(struct lq_buffer *text,
-                            const struct lq_queue *queue)
-{
-    const struct lilyq_sink sink = {append, text};
-    struct lq_writer writer;
-
-    lq_writer_init(&writer, &sink);
-    lq_write_declaration(&writer, queue);
-    lq_arena_note(text->arena, lq_writer_end(&writer));
-}
 
 static void write_finding(struct diff_printer *printer,
                           const struct lq_finding *finding, const char *subject)
@@ -265,11 +160,19 @@ static void write_finding(struct diff_printer *printer,
     lq_buffer_add(&text, subject);
     lq_buffer_add(&text, *subject && *detail ? ": " : "");
     lq_buffer_add(&text, detail);
-    if (printer->style->whole && is_new(finding)) {
+    if (printer->style->whole &&
+        (finding->code == LQ_QUEUE_MISSING ||
+         finding->code == LQ_QUEUE_CREATED) &&
+        finding->declared) {
+        const struct lilyq_sink sink = {lq_buffer_write, &text};
+        struct lq_writer writer;
+
         lq_buffer_add(&text, *detail ? "; " : ": ");
-        add_declaration(&text, finding->declared);
+        lq_writer_init(&writer, &sink);
+        lq_write_declaration(&writer, finding->declared);
+        lq_arena_note(printer->arena, lq_writer_end(&writer));
     }
-    write_item(printer, sign_of(finding), lq_buffer_text(&text));
+    write_item(printer, lq_finding_kind(finding->code), lq_buffer_text(&text));
 }
 
 static void write_alone(struct diff_printer *printer,
@@ -282,148 +185,99 @@ static void write_alone(struct diff_printer *printer,
                       : lq_finding_subject(finding, printer->arena));
 }
 
-/* "17 queues 'a', 'b' and 15 more" */
-static void write_together(struct diff_printer *printer,
-                           const struct line *line)
-{
-    struct lq_arena *const arena = printer->arena;
-    const struct lq_finding *const first = line->named[0];
-    const char *const second = line->named[1]->name;
-
-    write_finding(printer, first,
-                  lq_format(arena, "%zu %s%s '%s', '%s' and %zu more",
-                            line->count, lq_resource_words(first->resource),
-                            first->binding ? " to" : "",
-                            lq_shown(arena, first->name),
-                            lq_shown(arena, second), line->count - MOST_NAMED));
-}
-
-static void write_line(struct diff_printer *printer, const struct line *line)
-{
-    if (line->count > ALONE_MOST) {
-        write_together(printer, line);
-        return;
-    }
-    for (size_t i = 0; i < line->count; ++i) {
-        write_alone(printer, line->named[i]);
-    }
-}
-
-static void write_lines(struct diff_printer *printer, const struct lines *lines,
-                        size_t least)
-{
-    struct line *const *const list = lines->list.items;
-
-    for (size_t i = 0; i < lines->list.count; ++i) {
-        if (list[i]->count >= least) {
-            write_line(printer, list[i]);
-        }
-    }
-}
-
-/* What is unverified, of all logical queues. */
-static void gather_unseen(struct diff_printer *printer, struct lines *out)
-{
-    const struct lq_diff *const diff = &printer->about->diff;
-
-    lines_begin(out, printer->arena);
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        const struct lq_finding *const finding = lq_diff_at(diff, i);
-
-        if (lq_finding_kind(finding->code) == LILYQ_UNVERIFIED &&
-            !finding->vhost) {
-            lines_add(out, finding);
-        }
-    }
-}
-
-/*
- * Whether a finding is one of many in `unseen` that are alike: these share a
- * line after all logical queues.
- */
-static bool is_told_once(const struct lines *unseen,
-                         const struct lq_finding *finding)
-{
-    return lq_finding_kind(finding->code) == LILYQ_UNVERIFIED &&
-           lines_like(unseen, finding) > ALONE_MOST;
-}
-
 static void write_heading(struct diff_printer *printer, const char *name)
 {
     const bool colour = printer->style->colour;
 
-    lq_write_text(&printer->writer, colour ? LQ_BOLD : "");
-    lq_write_text(&printer->writer, name);
-    lq_write_texts(&printer->writer, colour ? LQ_PLAIN : "", "\n", NULL);
+    lq_write_texts(&printer->writer, colour ? LQ_BOLD : "", name,
+                   colour ? LQ_PLAIN : "", "\n", NULL);
+}
+
+/* Writes the lines of at least so many findings under a heading, if any. */
+static void write_lines(struct diff_printer *printer, const char *heading,
+                        const struct lines *lines, size_t least)
+{
+    struct lq_arena *const arena = printer->arena;
+    bool begun = false;
+
+    for (size_t i = 0; i < lines->list.count; ++i) {
+        const struct line *const line = ((struct line **)lines->list.items)[i];
+        const struct lq_finding *const first = line->named[0];
+
+        if (line->count < least) {
+            continue;
+        }
+        if (!begun) {
+            write_heading(printer, heading);
+            begun = true;
+        }
+        if (line->count > ALONE_MOST) {
+            write_finding(
+                printer, first,
+                lq_format(arena, "%s%s '%s', '%s' and %zu more",
+                          lq_counted(arena, line->count,
+                                     lq_resource_word(first->resource)),
+                          first->binding ? " to" : "",
+                          lq_shown(arena, first->name),
+                          lq_shown(arena, line->named[1]->name),
+                          line->count - MOST_NAMED));
+        }
+        for (size_t j = 0; j < line->count && line->count <= ALONE_MOST; ++j) {
+            write_alone(printer, line->named[j]);
+        }
+    }
+    lq_write_text(&printer->writer, begun ? "\n" : "");
 }
 
 /* The name of a logical queue, or what else the findings are about. */
-static const char *heading(const struct diff_printer *printer,
-                           const struct lq_finding *finding)
+static const char *heading_of(const struct diff_printer *printer,
+                              const struct lq_finding *finding)
 {
-    const struct lq_logical *const logical = finding->logical;
     const char *const vhost =
         finding->vhost ? finding->vhost : printer->about->vhost;
-    const char *const name = logical ? logical->entry->name : vhost;
-    const char *shown = NULL;
 
     if (finding->resource == LQ_POLICY) {
         return lq_in_vhost(printer->arena, finding->vhost, "policies");
     }
-    if (!name) {
-        return printer->about->plan->entries ? "definitions"
-                                             : "no longer planned";
+    if (finding->logical) {
+        return lq_in_vhost(
+            printer->arena, finding->vhost,
+            lq_shown(printer->arena, finding->logical->entry->name));
     }
-    shown = lq_shown(printer->arena, name);
-    return logical ? lq_in_vhost(printer->arena, finding->vhost, shown)
-                   : lq_format(printer->arena, "virtual host '%s'", shown);
+    if (vhost) {
+        return lq_format(printer->arena, "virtual host '%s'",
+                         lq_shown(printer->arena, vhost));
+    }
+    return printer->about->plan->entries ? "definitions" : "no longer planned";
 }
 
-/* The findings of one logical queue. */
+/*
+ * Writes the findings of one logical queue, but for those that are like many in
+ * `unseen`: these share a line after all logical queues.
+ */
 static void write_group(struct diff_printer *printer,
                         const struct lq_finding *first, size_t count,
                         const struct lines *unseen)
 {
-    struct lines lines;
+    struct lines lines = {.index.arena = printer->arena};
 
-    lines_begin(&lines, printer->arena);
+    if (printer->style->whole) {
+        write_heading(printer, heading_of(printer, first));
+        for (size_t i = 0; i < count; ++i) {
+            write_alone(printer, &first[i]);
+        }
+        lq_write_text(&printer->writer, "\n");
+        return;
+    }
     for (size_t i = 0; i < count; ++i) {
-        if (!is_told_once(unseen, &first[i])) {
-            lines_add(&lines, &first[i]);
+        const char *const key = likeness(&first[i], printer->arena);
+        const struct line *const like = lq_map_get(&unseen->index, key);
+
+        if (!like || like->count <= ALONE_MOST) {
+            lines_add(&lines, key, &first[i]);
         }
     }
-    if (lines.list.count > 0) {
-        write_heading(printer, heading(printer, first));
-        write_lines(printer, &lines, 1);
-        lq_write_text(&printer->writer, "\n");
-    }
-}
-
-/* The same with a line for each. */
-static void write_whole_group(struct diff_printer *printer,
-                              const struct lq_finding *first, size_t count)
-{
-    write_heading(printer, heading(printer, first));
-    for (size_t i = 0; i < count; ++i) {
-        write_alone(printer, &first[i]);
-    }
-    lq_write_text(&printer->writer, "\n");
-}
-
-static void write_unseen(struct diff_printer *printer,
-                         const struct lines *unseen)
-{
-    struct line *const *const list = unseen->list.items;
-    size_t most = 0;
-
-    for (size_t i = 0; i < unseen->list.count; ++i) {
-        most = list[i]->count > most ? list[i]->count : most;
-    }
-    if (most > ALONE_MOST) {
-        write_heading(printer, "not shown");
-        write_lines(printer, unseen, ALONE_MOST + 1);
-        lq_write_text(&printer->writer, "\n");
-    }
+    write_lines(printer, heading_of(printer, first), &lines, 1);
 }
 
 static void write_groups(struct diff_printer *printer)
@@ -431,10 +285,16 @@ static void write_groups(struct diff_printer *printer)
     const struct lq_finding *const findings =
         printer->about->diff.findings.items;
     const size_t count = printer->about->diff.findings.count;
-    struct lines unseen;
+    struct lines unseen = {.index.arena = printer->arena};
     size_t end = 0;
 
-    gather_unseen(printer, &unseen);
+    for (size_t i = 0; i < count && !printer->style->whole; ++i) {
+        if (lq_finding_kind(findings[i].code) == LILYQ_UNVERIFIED &&
+            !findings[i].vhost) {
+            lines_add(&unseen, likeness(&findings[i], printer->arena),
+                      &findings[i]);
+        }
+    }
     for (size_t start = 0; start < count; start = end) {
         const struct lq_finding *const first = &findings[start];
         const struct lq_arena_mark mark = lq_arena_mark(printer->arena);
@@ -445,16 +305,10 @@ static void write_groups(struct diff_printer *printer)
                    (first->resource == LQ_POLICY)) {
             ++end;
         }
-        if (printer->style->whole) {
-            write_whole_group(printer, first, end - start);
-        } else {
-            write_group(printer, first, end - start, &unseen);
-        }
+        write_group(printer, first, end - start, &unseen);
         lq_arena_release(printer->arena, &mark);
     }
-    if (!printer->style->whole) {
-        write_unseen(printer, &unseen);
-    }
+    write_lines(printer, "not shown", &unseen, ALONE_MOST + 1);
 }
 
 const char *lq_record_advice(const struct lq_record_finding *finding)
@@ -485,30 +339,13 @@ static void write_records(struct diff_printer *printer, bool advises)
         const struct lq_record_finding *const at = &findings[i];
 
         if (!advises || !told[at->kind]) {
-            write_item(printer, sign_for(at->kind),
+            write_item(printer, at->kind,
                        advises ? lq_format(printer->arena, "records: %s",
                                            lq_record_advice(at))
                                : at->text);
         }
         told[at->kind] = true;
     }
-}
-
-/* The findings without those that every diff over AMQP has. */
-static struct lq_diff without_amqp_limits(const struct lq_diff *diff,
-                                          struct lq_arena *arena)
-{
-    struct lq_diff rest = {.counts = {0}};
-
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        const struct lq_finding *const finding = lq_diff_at(diff, i);
-
-        if (lq_finding_kind(finding->code) != LILYQ_UNVERIFIED ||
-            finding->resource == LQ_EXCHANGE || finding->resource == LQ_QUEUE) {
-            lq_diff_add(&rest, finding, arena);
-        }
-    }
-    return rest;
 }
 
 enum lq_status lq_diff_text_render(const struct lq_diff_document *about,
@@ -522,12 +359,19 @@ enum lq_status lq_diff_text_render(const struct lq_diff_document *about,
 
     if (about->kind == LILYQ_SOURCE_AMQP && !style->whole &&
         !(style->fail_on & 1U << LILYQ_UNVERIFIED)) {
-        shown.diff = without_amqp_limits(&about->diff, arena);
+        /* leave out the findings that every diff over AMQP has */
+        shown.diff = (struct lq_diff){.counts = {0}};
+        for (size_t i = 0; i < about->diff.findings.count; ++i) {
+            const struct lq_finding *const at = lq_diff_at(&about->diff, i);
+
+            if (lq_finding_kind(at->code) != LILYQ_UNVERIFIED ||
+                at->resource == LQ_EXCHANGE || at->resource == LQ_QUEUE) {
+                lq_diff_add(&shown.diff, at, arena);
+            }
+        }
     }
     lq_writer_init(&printer.writer, sink);
-    if (shown.diff.findings.count > 0) {
-        write_groups(&printer);
-    }
+    write_groups(&printer);
     if (about->records.count > 0) {
         write_heading(&printer, "records");
         write_records(&printer, false);
@@ -535,8 +379,7 @@ enum lq_status lq_diff_text_render(const struct lq_diff_document *about,
     }
     if (shown.diff.findings.count + about->records.count > 0 &&
         !about->since_review) {
-        lq_write_texts(&printer.writer, style->colour ? LQ_BOLD : "",
-                       "What to do", style->colour ? LQ_PLAIN : "", "\n", NULL);
+        write_heading(&printer, "What to do");
         write_advice(&printer);
         write_records(&printer, true);
     }

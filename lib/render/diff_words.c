@@ -5,7 +5,6 @@
 #include "policy/meeting.h"
 #include "render/text.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 /* The most bytes of a pattern that are shown. */
@@ -13,86 +12,33 @@
 
 const char *lq_resource_word(enum lq_resource resource)
 {
-    switch (resource) {
-    case LQ_EXCHANGE:
-        return "exchange";
-    case LQ_QUEUE:
-        return "queue";
-    case LQ_BINDING:
-        return "binding";
-    case LQ_POLICY:
-        return "policy";
-    case LQ_VHOST:
-        break;
-    }
-    return "virtual host";
-}
+    static const char *const words[] = {[LQ_EXCHANGE] = "exchange",
+                                        [LQ_QUEUE] = "queue",
+                                        [LQ_BINDING] = "binding",
+                                        [LQ_POLICY] = "policy",
+                                        [LQ_VHOST] = "virtual host"};
 
-const char *lq_resource_words(enum lq_resource resource)
-{
-    switch (resource) {
-    case LQ_EXCHANGE:
-        return "exchanges";
-    case LQ_QUEUE:
-        return "queues";
-    case LQ_BINDING:
-        return "bindings";
-    case LQ_POLICY:
-        return "policies";
-    case LQ_VHOST:
-        break;
-    }
-    return "virtual hosts";
-}
-
-static const char *shown(const char *text, struct lq_arena *arena)
-{
-    return lq_shown(arena, text);
-}
-
-static const char *binding_subject(const struct lq_finding *finding,
-                                   struct lq_arena *arena)
-{
-    const struct lq_binding *const binding = finding->binding;
-    const char *const source = shown(binding->source, arena);
-    const char *const destination = shown(binding->destination, arena);
-    const char *const key = shown(binding->routing_key, arena);
-    const char *const arguments =
-        finding->field ? "" : lq_binding_arguments_text(binding, arena);
-
-    return lq_format(arena,
-                     "binding from exchange '%s' to %s '%s' with key "
-                     "'%s'%s%s",
-                     source, finding->to_exchange ? "exchange" : "queue",
-                     destination, key, *arguments ? " and arguments " : "",
-                     arguments);
+    return words[resource];
 }
 
 const char *lq_finding_subject(const struct lq_finding *finding,
                                struct lq_arena *arena)
 {
-    const char *name = NULL;
+    const struct lq_binding *const binding = finding->binding;
+    const char *const name = lq_shown(arena, finding->name);
+    const char *arguments = NULL;
 
-    if (finding->binding) {
-        return binding_subject(finding, arena);
+    if (!binding) {
+        return lq_format(arena, "%s '%s'", lq_resource_word(finding->resource),
+                         name);
     }
-    name = shown(finding->name, arena);
-    return lq_format(arena, "%s '%s'", lq_resource_word(finding->resource),
-                     name);
-}
-
-/* The first character in which two texts differ. */
-static size_t first_difference(const char *text, const char *other)
-{
-    size_t at = 0;
-
-    while (text[at] && text[at] == other[at]) {
-        ++at;
-    }
-    while (at > 0 && ((unsigned char)text[at] & 0xC0U) == 0x80U) {
-        --at;
-    }
-    return at;
+    arguments = finding->field ? "" : lq_binding_arguments_text(binding, arena);
+    return lq_format(arena,
+                     "binding from exchange '%s' to %s '%s' with key '%s'%s%s",
+                     lq_shown(arena, binding->source),
+                     finding->to_exchange ? "exchange" : "queue", name,
+                     lq_shown(arena, binding->routing_key),
+                     *arguments ? " and arguments " : "", arguments);
 }
 
 /* Steps back by at least that many bytes, to the start of a character. */
@@ -110,7 +56,7 @@ static size_t step_back(const char *text, size_t at, size_t bytes)
  * A pattern may have thousands of bytes: this is the part of a long one around
  * its first difference from the other.
  */
-static const char *excerpt(const char *text, size_t difference,
+static const char *excerpt(const char *text, const char *other,
                            struct lq_arena *arena)
 {
     const size_t length = strlen(text);
@@ -120,7 +66,10 @@ static const char *excerpt(const char *text, size_t difference,
     if (length <= MOST_OF_A_PATTERN) {
         return text;
     }
-    start = step_back(text, difference, MOST_OF_A_PATTERN / 4);
+    while (text[start] && text[start] == other[start]) {
+        ++start;
+    }
+    start = step_back(text, step_back(text, start, 0), MOST_OF_A_PATTERN / 4);
     if (length - start > MOST_OF_A_PATTERN) {
         end = step_back(text, start + MOST_OF_A_PATTERN, 0);
     }
@@ -130,14 +79,20 @@ static const char *excerpt(const char *text, size_t difference,
 }
 
 /*
- * Texts in quotes, other values without; with the type, if `typed`, or else as
- * people write it.
+ * One of the two values of a finding: texts in quotes, other values without;
+ * with the type, if `typed`, or else as people write it.
  */
-static const char *value_text(const char *field,
+static const char *value_text(const struct lq_finding *finding,
                               const struct lq_side_value *value, bool typed,
                               struct lq_arena *arena)
 {
-    const char *const text = shown(value->text, arena);
+    const char *const other = value == &finding->planned
+                                  ? finding->actual.text
+                                  : finding->planned.text;
+    const bool is_pattern = other && finding->resource == LQ_POLICY &&
+                            lq_str_equal(finding->field, "pattern");
+    const char *const text = lq_shown(
+        arena, is_pattern ? excerpt(value->text, other, arena) : value->text);
     const char *const quote = lq_str_equal(value->type, "string") ? "'" : "";
     uint64_t number = 0;
 
@@ -148,61 +103,27 @@ static const char *value_text(const char *field,
         number = 0;
     }
     return lq_format(arena, "%s%s%s%s", quote, text, quote,
-                     lq_aside_of(field, number).text);
-}
-
-/* The two values of a field. */
-struct values {
-    struct lq_side_value planned;
-    struct lq_side_value actual;
-};
-
-/* As they are shown: of patterns, only the part that differs. */
-static struct values values_of(const struct lq_finding *finding,
-                               struct lq_arena *arena)
-{
-    const char *const plan = finding->planned.text;
-    const char *const there = finding->actual.text;
-    struct values values = {finding->planned, finding->actual};
-
-    if (finding->resource == LQ_POLICY &&
-        lq_str_equal(finding->field, "pattern") && plan && there) {
-        const size_t difference = first_difference(plan, there);
-
-        values.planned.text = excerpt(plan, difference, arena);
-        values.actual.text = excerpt(there, difference, arena);
-    }
-    return values;
-}
-
-/* " by policy 'x'", "" without one */
-static const char *whose_doing(const struct lq_finding *finding,
-                               struct lq_arena *arena)
-{
-    const char *const name =
-        finding->policy ? shown(finding->policy->name, arena) : "";
-
-    return finding->policy
-               ? lq_format(arena, " by %spolicy '%s'",
-                           finding->by_operator ? "operator " : "", name)
-               : "";
+                     lq_aside_of(finding->field, number).text);
 }
 
 static const char *field_detail(const struct lq_finding *finding,
                                 struct lq_arena *arena)
 {
-    const struct values values = values_of(finding, arena);
-    const struct lq_side_value *const planned = &values.planned;
-    const struct lq_side_value *const actual = &values.actual;
+    const struct lq_side_value *const planned = &finding->planned;
+    const struct lq_side_value *const actual = &finding->actual;
     const bool typed = planned->text && actual->text &&
                        !lq_str_equal(planned->type, actual->type);
     const bool seen = lq_finding_kind(finding->code) != LILYQ_UNVERIFIED;
-    const char *const field = shown(finding->field, arena);
+    const char *const field = lq_shown(arena, finding->field);
     const char *const there =
-        actual->text ? value_text(finding->field, actual, typed, arena) : "";
+        actual->text ? value_text(finding, actual, typed, arena) : "";
     const char *const plan =
-        planned->text ? value_text(finding->field, planned, typed, arena) : "";
-    const char *const whose = whose_doing(finding, arena);
+        planned->text ? value_text(finding, planned, typed, arena) : "";
+    const char *const whose =
+        finding->policy ? lq_format(arena, " by %spolicy '%s'",
+                                    finding->by_operator ? "operator " : "",
+                                    lq_shown(arena, finding->policy->name))
+                        : "";
     const bool many = lq_str_equal(finding->field, "arguments");
     const char *const is = seen   ? "is not set"
                            : many ? "are not shown"
@@ -225,7 +146,7 @@ static const char *meeting_detail(const struct lq_finding *finding,
                                    .of_exchanges = finding->to_exchange};
     const char *const queues = lq_meeting_objects(&met, arena);
     const char *const other =
-        finding->policy ? shown(finding->policy->name, arena) : "";
+        finding->policy ? lq_shown(arena, finding->policy->name) : "";
 
     if (!finding->policy) {
         return lq_format(arena,
@@ -245,7 +166,7 @@ static const char *unseen_detail(const struct lq_finding *finding,
                                  struct lq_arena *arena)
 {
     const char *const policy =
-        finding->policy ? shown(finding->policy->name, arena) : "";
+        finding->policy ? lq_shown(arena, finding->policy->name) : "";
     const char *const kind =
         finding->by_operator ? "operator policy" : "policy";
 
@@ -269,27 +190,23 @@ static const char *unseen_detail(const struct lq_finding *finding,
     return finding->field ? field_detail(finding, arena) : "not shown";
 }
 
-static bool is_external(enum lq_finding_code code)
-{
-    return code == LQ_EXTERNAL_EXCHANGE_MISSING ||
-           code == LQ_EXTERNAL_QUEUE_MISSING ||
-           code == LQ_EXTERNAL_BINDING_MISSING;
-}
-
 /* "3 messages, 1 consumer" */
 static const char *figures(const struct lq_finding *finding,
                            struct lq_arena *arena)
 {
-    return lq_format(arena, "%" PRIu64 " message%s, %" PRIu64 " consumer%s",
-                     finding->messages, finding->messages == 1 ? "" : "s",
-                     finding->consumers, finding->consumers == 1 ? "" : "s");
+    return lq_format(arena, "%s, %s",
+                     lq_counted(arena, finding->messages, "message"),
+                     lq_counted(arena, finding->consumers, "consumer"));
 }
 
 /*
- * What a change of plans does, and why something is unexpected; NULL for all
- * other findings.
+ * The detail of findings that always have the same, such as what a change of
+ * plans does, and why something is unexpected.
  */
 static const char *const outcomes[LQ_FINDING_CODE_COUNT] = {
+    [LQ_EXTERNAL_EXCHANGE_MISSING] = "external",
+    [LQ_EXTERNAL_QUEUE_MISSING] = "external",
+    [LQ_EXTERNAL_BINDING_MISSING] = "external",
     [LQ_EXCHANGE_CREATED] = "created",
     [LQ_QUEUE_CREATED] = "created",
     [LQ_BINDING_CREATED] = "created",
@@ -340,39 +257,26 @@ static const char *unexpected_detail(const struct lq_finding *finding,
                                       : outcomes[finding->code];
     const char *const counts = finding->counted ? figures(finding, arena) : "";
     const char *const field =
-        finding->field ? shown(finding->field, arena) : "";
+        finding->field ? lq_shown(arena, finding->field) : "";
     const char *const value =
-        finding->actual.text ? shown(finding->actual.text, arena) : "";
+        finding->actual.text ? lq_shown(arena, finding->actual.text) : "";
 
     return lq_format(arena, "%s%s%s%s%s%s%s", outcome ? outcome : "",
                      *counts ? "; " : "", counts, *field ? "; with " : "",
                      field, *field ? " " : "", value);
 }
 
-static const char *note_detail(const struct lq_finding *finding,
-                               struct lq_arena *arena)
-{
-    const char *const counts = figures(finding, arena);
-
-    if (!finding->field || !finding->actual.text) {
-        return counts;
-    }
-    return lq_format(arena, "%s; %s is %s", counts, finding->field,
-                     finding->actual.text);
-}
-
 /* "x-max-length was 1, becomes 2" */
 static const char *changed_detail(const struct lq_finding *finding,
                                   struct lq_arena *arena)
 {
-    const char *const field = shown(finding->field, arena);
-    const struct values values = values_of(finding, arena);
-    const struct lq_side_value *const was = &values.actual;
-    const struct lq_side_value *const will = &values.planned;
+    const char *const field = lq_shown(arena, finding->field);
+    const struct lq_side_value *const was = &finding->actual;
+    const struct lq_side_value *const will = &finding->planned;
     const char *const before =
-        was->text ? value_text(finding->field, was, false, arena) : "not set";
+        was->text ? value_text(finding, was, false, arena) : "not set";
     const char *const after =
-        will->text ? value_text(finding->field, will, false, arena) : "";
+        will->text ? value_text(finding, will, false, arena) : "";
 
     return lq_format(arena, "%s was %s, %s%s", field, before,
                      will->text ? "becomes " : "is no longer set", after);
@@ -402,20 +306,15 @@ const char *lq_finding_detail(const struct lq_finding *finding,
     if (is_changed(finding->code)) {
         return changed_detail(finding, arena);
     }
-    switch (lq_finding_kind(finding->code)) {
-    case LILYQ_NOTE:
-        return finding->counted ? note_detail(finding, arena)
-                                : field_detail(finding, arena);
-    case LILYQ_UNVERIFIED:
+    if (lq_finding_kind(finding->code) == LILYQ_UNVERIFIED) {
         return unseen_detail(finding, arena);
-    case LILYQ_MISSING:
-    case LILYQ_DIFFERENT:
-    case LILYQ_UNEXPECTED:
-    case LILYQ_SHADOWED:
-        break;
     }
-    if (finding->field) {
-        return field_detail(finding, arena);
+    if (finding->counted && finding->field) {
+        return lq_format(arena, "%s; %s is %s", figures(finding, arena),
+                         finding->field, finding->actual.text);
     }
-    return is_external(finding->code) ? "external" : "";
+    if (finding->counted) {
+        return figures(finding, arena);
+    }
+    return finding->field ? field_detail(finding, arena) : "";
 }

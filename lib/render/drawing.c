@@ -11,7 +11,7 @@
 /* Whether a node stands for all buckets of its logical queue. */
 static bool is_buckets(const struct lq_graph_node *node)
 {
-    return node->logical && node->is_queue && node->role == LQ_ROLE_RETRY;
+    return node->is_queue && node->role == LQ_ROLE_RETRY;
 }
 
 /* A language that drawings are written in. */
@@ -125,16 +125,10 @@ static const char *dot_entity(uint32_t code)
     switch (code) {
     case '"':
         return "&quot;";
-    case '<':
-        return "&lt;";
-    case '>':
-        return "&gt;";
     case '\\':
         return "\\\\";
-    case '&':
-        return "&amp;";
     default:
-        return NULL;
+        return lq_xml_entity(code);
     }
 }
 
@@ -246,27 +240,6 @@ static void write_dot_node(struct lq_writer *writer,
                    NULL);
 }
 
-static void write_dot_edge_label(struct lq_writer *writer,
-                                 const struct lq_edge *edge)
-{
-    switch (edge->kind) {
-    case LQ_EDGE_BINDING:
-        write_dot_label(writer, edge->key ? edge->key : "by key");
-        break;
-    case LQ_EDGE_RETRY:
-        lq_write_text(writer, "label=\"retry\", style=bold");
-        break;
-    case LQ_EDGE_RETURN:
-        lq_write_text(writer, "label=\"after the delay\"");
-        break;
-    case LQ_EDGE_DEAD_LETTER:
-        lq_write_text(writer, "label=\"");
-        write_rejected(writer, edge->millis);
-        lq_write_text(writer, "\", style=dashed");
-        break;
-    }
-}
-
 /* Of what an edge is for, so that those that cross can be told apart. */
 static const char *edge_colour(const struct lq_edge *edge)
 {
@@ -295,7 +268,22 @@ static void write_dot_edge(struct lq_writer *writer,
     lq_write_text(writer, " -> ");
     write_dot_id(writer, graph, edge->to);
     lq_write_text(writer, " [");
-    write_dot_edge_label(writer, edge);
+    switch (edge->kind) {
+    case LQ_EDGE_BINDING:
+        write_dot_label(writer, edge->key ? edge->key : "by key");
+        break;
+    case LQ_EDGE_RETRY:
+        lq_write_text(writer, "label=\"retry\", style=bold");
+        break;
+    case LQ_EDGE_RETURN:
+        lq_write_text(writer, "label=\"after the delay\"");
+        break;
+    case LQ_EDGE_DEAD_LETTER:
+        lq_write_text(writer, "label=\"");
+        write_rejected(writer, edge->millis);
+        lq_write_text(writer, "\", style=dashed");
+        break;
+    }
     lq_write_texts(writer, ", color=\"", edge_colour(edge), "\"]\n", NULL);
 }
 
@@ -483,8 +471,13 @@ static void write_mermaid_node(struct lq_writer *writer,
     }
 }
 
-static void write_arrow(struct lq_writer *writer, const struct lq_edge *edge)
+static void write_mermaid_edge(struct lq_writer *writer,
+                               const struct lq_graph *graph,
+                               const struct lq_edge *edge)
 {
+    lq_write_text(writer, "  ");
+    write_mermaid_id(writer, graph, edge->from);
+    lq_write_text(writer, " ");
     switch (edge->kind) {
     case LQ_EDGE_BINDING:
         lq_write_text(writer, "-->|");
@@ -507,16 +500,6 @@ static void write_arrow(struct lq_writer *writer, const struct lq_edge *edge)
         break;
     }
     lq_write_text(writer, "| ");
-}
-
-static void write_mermaid_edge(struct lq_writer *writer,
-                               const struct lq_graph *graph,
-                               const struct lq_edge *edge)
-{
-    lq_write_text(writer, "  ");
-    write_mermaid_id(writer, graph, edge->from);
-    lq_write_text(writer, " ");
-    write_arrow(writer, edge);
     write_mermaid_id(writer, graph, edge->to);
     lq_write_text(writer, "\n");
 }

@@ -107,11 +107,7 @@ static void write_policy(void *to, const struct lq_policy *policy)
     lq_json_text(json, "pattern", policy->pattern);
     lq_json_text(json, "applyTo", "queues");
     lq_json_count(json, "priority", (uint64_t)policy->priority);
-    lq_json_object_begin(json, "definition");
-    for (size_t i = 0; i < policy->key_count; ++i) {
-        lq_json_argument(json, &policy->keys[i]);
-    }
-    lq_json_object_end(json);
+    lq_json_arguments(json, "definition", policy->keys, policy->key_count);
     end_resource(manifests);
 }
 
@@ -141,11 +137,8 @@ static void write_queue(void *to, const struct lq_queue *queue)
                  lq_queue_type_word(queue->logical->entry->queue_type));
     lq_json_bool(json, "durable", queue->durable);
     lq_json_bool(json, "autoDelete", queue->auto_delete);
-    lq_json_object_begin(json, "arguments");
-    for (size_t i = 0; i < queue->argument_count; ++i) {
-        lq_json_argument(json, &queue->arguments[i]);
-    }
-    lq_json_object_end(json);
+    lq_json_arguments(json, "arguments", queue->arguments,
+                      queue->argument_count);
     lq_json_bool(json, "deleteIfEmpty", true);
     if (manifests->deletion_policy) {
         lq_json_text(json, "deletionPolicy", manifests->deletion_policy);

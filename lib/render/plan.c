@@ -7,55 +7,6 @@
 
 #include <string.h>
 
-static void write_delays(struct lq_json *json, const struct lq_logical *logical)
-{
-    lq_json_array_begin(json, "delays_millis");
-    for (size_t i = 0; i < logical->attempt_count; ++i) {
-        const struct lq_attempt *const attempt = &logical->attempts[i];
-
-        lq_json_array_begin(json, NULL);
-        for (size_t j = 0; j < attempt->count; ++j) {
-            lq_json_count(json, NULL, attempt->delays_millis[j]);
-        }
-        lq_json_array_end(json);
-    }
-    lq_json_array_end(json);
-}
-
-static void write_buckets(struct lq_json *json,
-                          const struct lq_logical *logical)
-{
-    lq_json_array_begin(json, "buckets");
-    for (size_t i = 0; i < logical->bucket_count; ++i) {
-        const struct lq_bucket *const bucket = &logical->buckets[i];
-
-        lq_json_object_begin(json, NULL);
-        lq_json_count(json, "delay_millis", bucket->delay_millis);
-        lq_json_text(json, "queue", bucket->queue_name);
-        lq_json_text(json, "routing_key", bucket->routing_key);
-        lq_json_object_end(json);
-    }
-    lq_json_array_end(json);
-}
-
-static void write_window(struct lq_json *json, const struct lq_logical *logical)
-{
-    lq_json_object_begin(json, "retry_window");
-    lq_json_count(json, "min_wait_millis", logical->min_wait_millis);
-    lq_json_count(json, "max_wait_millis", logical->max_wait_millis);
-    lq_json_object_end(json);
-}
-
-static void write_dead_letter(struct lq_json *json,
-                              const struct lq_logical *logical)
-{
-    lq_json_object_begin(json, "dead_letter");
-    lq_json_text(json, "exchange", logical->dead_letter_exchange);
-    lq_json_text(json, "queue", logical->dead_letter_queue);
-    lq_json_text(json, "routing_key", logical->dead_letter_routing_key);
-    lq_json_object_end(json);
-}
-
 static void write_sum(struct lq_json *json, const char *key,
                       const struct lq_sum *sum)
 {
@@ -88,15 +39,40 @@ void lq_json_main_queue(struct lq_json *json, const struct lq_entry *entry)
 static void write_logical(struct lq_json *json,
                           const struct lq_logical *logical)
 {
-    const struct lq_entry *const entry = logical->entry;
-
     lq_json_object_begin(json, NULL);
-    lq_json_main_queue(json, entry);
+    lq_json_main_queue(json, logical->entry);
     lq_json_text_or_null(json, "retry_exchange", logical->retry_exchange);
-    write_delays(json, logical);
-    write_buckets(json, logical);
-    write_window(json, logical);
-    write_dead_letter(json, logical);
+    lq_json_array_begin(json, "delays_millis");
+    for (size_t i = 0; i < logical->attempt_count; ++i) {
+        const struct lq_attempt *const attempt = &logical->attempts[i];
+
+        lq_json_array_begin(json, NULL);
+        for (size_t j = 0; j < attempt->count; ++j) {
+            lq_json_count(json, NULL, attempt->delays_millis[j]);
+        }
+        lq_json_array_end(json);
+    }
+    lq_json_array_end(json);
+    lq_json_array_begin(json, "buckets");
+    for (size_t i = 0; i < logical->bucket_count; ++i) {
+        const struct lq_bucket *const bucket = &logical->buckets[i];
+
+        lq_json_object_begin(json, NULL);
+        lq_json_count(json, "delay_millis", bucket->delay_millis);
+        lq_json_text(json, "queue", bucket->queue_name);
+        lq_json_text(json, "routing_key", bucket->routing_key);
+        lq_json_object_end(json);
+    }
+    lq_json_array_end(json);
+    lq_json_object_begin(json, "retry_window");
+    lq_json_count(json, "min_wait_millis", logical->min_wait_millis);
+    lq_json_count(json, "max_wait_millis", logical->max_wait_millis);
+    lq_json_object_end(json);
+    lq_json_object_begin(json, "dead_letter");
+    lq_json_text(json, "exchange", logical->dead_letter_exchange);
+    lq_json_text(json, "queue", logical->dead_letter_queue);
+    lq_json_text(json, "routing_key", logical->dead_letter_routing_key);
+    lq_json_object_end(json);
     lq_json_capacity(json, "worst_case", &logical->capacity);
     lq_json_object_end(json);
 }
@@ -121,25 +97,19 @@ static void write_summary(struct lq_json *json,
     lq_json_object_end(json);
 }
 
-/* What a plan says about a resource beyond its declaration. */
-static void write_origin(struct lq_json *json, enum lq_ownership ownership,
-                         const char *role, const struct lq_logical *logical)
+/* Ends a resource; in a plan, with what that says beyond the declaration. */
+static void end_resource(struct lq_json *json, bool declares,
+                         enum lq_ownership ownership, const char *role,
+                         const struct lq_logical *logical)
 {
-    lq_json_text(json, "ownership", lq_ownership_word(ownership));
-    if (logical) {
+    if (!declares) {
+        lq_json_text(json, "ownership", lq_ownership_word(ownership));
+    }
+    if (!declares && logical) {
         lq_json_text(json, "role", role);
         lq_json_text(json, "logical_queue", logical->entry->name);
     }
-}
-
-static void write_logicals(struct lq_json *json,
-                           const struct lq_topology *topology)
-{
-    lq_json_lines_begin(json, "logical_queues");
-    for (size_t i = 0; i < topology->logical_count; ++i) {
-        write_logical(json, &topology->logicals[i]);
-    }
-    lq_json_lines_end(json);
+    lq_json_object_end(json);
 }
 
 /* How the objects of one topology are listed. */
@@ -171,16 +141,6 @@ static void write_name(struct lq_json *json, const char *key, const char *name,
     }
 }
 
-static void write_arguments(struct lq_json *json,
-                            const struct lq_argument *arguments, size_t count)
-{
-    lq_json_object_begin(json, "arguments");
-    for (size_t i = 0; i < count; ++i) {
-        lq_json_argument(json, &arguments[i]);
-    }
-    lq_json_object_end(json);
-}
-
 static void write_exchanges(struct lq_json *json,
                             const struct lq_topology *topology,
                             struct plan_listing listing)
@@ -196,13 +156,10 @@ static void write_exchanges(struct lq_json *json,
         lq_json_bool(json, "durable", !exchange->transient);
         lq_json_bool(json, "auto_delete", exchange->auto_delete);
         lq_json_bool(json, "internal", exchange->internal);
-        write_arguments(json, exchange->arguments, exchange->argument_count);
-        if (!listing.declares) {
-            write_origin(json, exchange->ownership,
-                         lq_exchange_role_word(exchange->role),
-                         exchange->logical);
-        }
-        lq_json_object_end(json);
+        lq_json_arguments(json, "arguments", exchange->arguments,
+                          exchange->argument_count);
+        end_resource(json, listing.declares, exchange->ownership,
+                     lq_exchange_role_word(exchange->role), exchange->logical);
     }
 }
 
@@ -219,12 +176,10 @@ static void write_queues(struct lq_json *json,
         write_name(json, "name", queue->name, listing.vhost);
         lq_json_bool(json, "durable", queue->durable);
         lq_json_bool(json, "auto_delete", queue->auto_delete);
-        write_arguments(json, queue->arguments, queue->argument_count);
-        if (!listing.declares) {
-            write_origin(json, queue->ownership,
-                         lq_queue_role_word(queue->role), queue->logical);
-        }
-        lq_json_object_end(json);
+        lq_json_arguments(json, "arguments", queue->arguments,
+                          queue->argument_count);
+        end_resource(json, listing.declares, queue->ownership,
+                     lq_queue_role_word(queue->role), queue->logical);
     }
 }
 
@@ -243,12 +198,10 @@ static void write_bindings(struct lq_json *json,
         lq_json_text(json, "destination_type",
                      binding->to_exchange ? "exchange" : "queue");
         lq_json_text(json, "routing_key", binding->routing_key);
-        write_arguments(json, binding->arguments, binding->argument_count);
-        if (!listing.declares) {
-            write_origin(json, binding->ownership,
-                         lq_queue_role_word(binding->role), binding->logical);
-        }
-        lq_json_object_end(json);
+        lq_json_arguments(json, "arguments", binding->arguments,
+                          binding->argument_count);
+        end_resource(json, listing.declares, binding->ownership,
+                     lq_queue_role_word(binding->role), binding->logical);
     }
 }
 
@@ -300,15 +253,6 @@ static void write_policies(struct lq_json *json,
     lq_json_lines_end(json);
 }
 
-/* A warning may quote bytes that are not UTF-8, such as a file's name. */
-static void write_warning(struct lq_json *json, struct lq_arena *arena,
-                          const char *text)
-{
-    lq_json_object_begin(json, NULL);
-    lq_json_text(json, "text", lq_shown(arena, text));
-    lq_json_object_end(json);
-}
-
 static void write_warnings(struct lq_json *json, const struct lq_diags *diags)
 {
     lq_json_lines_begin(json, "warnings");
@@ -316,8 +260,14 @@ static void write_warnings(struct lq_json *json, const struct lq_diags *diags)
         const struct lq_diag *const diag = lq_diags_at(diags, i);
 
         if (diag->severity == LQ_WARNING) {
-            write_warning(json, diags->arena,
-                          lq_in_vhost(diags->arena, diag->vhost, diag->text));
+            /* A warning may quote bytes that are not UTF-8, such as a file's
+             * name. */
+            lq_json_object_begin(json, NULL);
+            lq_json_text(
+                json, "text",
+                lq_shown(diags->arena,
+                         lq_in_vhost(diags->arena, diag->vhost, diag->text)));
+            lq_json_object_end(json);
         }
     }
     lq_json_lines_end(json);
@@ -357,7 +307,11 @@ enum lq_status lq_whole_plan_json_render(const struct lq_topology *topology,
     lq_json_count(&json, "format_version", 1);
     lq_json_text(&json, "topology_version", "v2");
     write_summary(&json, topology);
-    write_logicals(&json, topology);
+    lq_json_lines_begin(&json, "logical_queues");
+    for (size_t i = 0; i < topology->logical_count; ++i) {
+        write_logical(&json, &topology->logicals[i]);
+    }
+    lq_json_lines_end(&json);
     write_resources(&json, topology, NULL);
     if (topology->entries) {
         write_policies(&json, topology, NULL, NULL);
@@ -470,15 +424,6 @@ static void write_bucket(struct lq_writer *writer,
     lq_write_text(writer, "\n");
 }
 
-static void write_branch(struct lq_writer *writer,
-                         const struct lq_logical *logical)
-{
-    write_line(writer, "  -> ", logical->retry_exchange, "");
-    for (size_t i = 0; i < logical->bucket_count; ++i) {
-        write_bucket(writer, &logical->buckets[i]);
-    }
-}
-
 static void write_tree(struct lq_writer *writer,
                        const struct lq_logical *logical)
 {
@@ -486,7 +431,10 @@ static void write_tree(struct lq_writer *writer,
 
     write_line(writer, "", logical->entry->name, external ? " (external)" : "");
     if (logical->retry_exchange) {
-        write_branch(writer, logical);
+        write_line(writer, "  -> ", logical->retry_exchange, "");
+        for (size_t i = 0; i < logical->bucket_count; ++i) {
+            write_bucket(writer, &logical->buckets[i]);
+        }
     }
     write_line(writer, "  -> ", logical->dead_letter_exchange, "");
     write_line(writer, "     -> ", logical->dead_letter_queue, "");

@@ -95,11 +95,7 @@ static void write_policy(void *to, const struct lq_policy *policy)
     write_text(configuration, "pattern", policy->pattern);
     lq_json_text(json, "apply_to", "queues");
     lq_json_count(json, "priority", (uint64_t)policy->priority);
-    lq_json_object_begin(json, "definition");
-    for (size_t i = 0; i < policy->key_count; ++i) {
-        lq_json_argument(json, &policy->keys[i]);
-    }
-    lq_json_object_end(json);
+    lq_json_arguments(json, "definition", policy->keys, policy->key_count);
     lq_json_object_end(json);
     end_resource(configuration);
 }
