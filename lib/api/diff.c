@@ -18,8 +18,8 @@ static void summarise(const struct lilyq *run, struct lq_arena *arena,
 
         /* what may be another plan's goes only when an earlier one had it */
         if (mender != LILYQ_MENDS_PRUNE || !lq_finding_is_of_gone(finding) ||
-            drift->kind == LILYQ_SOURCE_EARLIER || !LQ_FROM_ENTRY(finding) ||
-            lq_finding_is_undefined(finding)) {
+            drift->kind == LILYQ_SOURCE_EARLIER ||
+            lq_finding_is_outside_v2(finding)) {
             out->menders |= mender;
         }
     }

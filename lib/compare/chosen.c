@@ -1,6 +1,7 @@
 #include "compare/chosen.h"
 
 #include "compare/advice.h"
+#include "compare/defined.h"
 
 /* `names` has a set for each enum lq_resource; for bindings, of sources. */
 static bool is_in_part(const struct lq_topology *part,
@@ -9,13 +10,9 @@ static bool is_in_part(const struct lq_topology *part,
 {
     enum lq_resource resource = finding->resource;
 
-    if (finding->logical &&
-        finding->logical < part->logicals + part->logical_count) {
-        return true;
-    }
     /* lilyq's own policies are for the queues of many entries */
-    if (resource == LQ_POLICY && !finding->logical && !finding->place &&
-        finding->code != LQ_POLICY_UNDEFINED) {
+    if (resource == LQ_POLICY && (finding->code == LQ_POLICY_UNPLANNED ||
+                                  !lq_finding_is_outside_v2(finding))) {
         return part->logical_count > 0;
     }
     if (resource == LQ_BINDING) {
@@ -58,18 +55,21 @@ void lq_diff_keep_part(const struct lq_topology *part,
         (void)lq_map_keep(&names[LQ_POLICY], *others, names);
     }
     for (size_t i = 0; i < diff->findings.count; ++i) {
-        if (!is_in_part(part, names, &findings[i])) {
-            --diff->counts[lq_finding_kind(findings[i].code)];
+        struct lq_finding finding = findings[i];
+        const bool of_chosen_entry =
+            finding.logical &&
+            finding.logical < part->logicals + part->logical_count;
+
+        if (!of_chosen_entry && !is_in_part(part, names, &finding)) {
+            --diff->counts[lq_finding_kind(finding.code)];
             continue;
         }
-        findings[kept] = findings[i];
         /* a shared exchange may be another entry's */
-        if (findings[i].logical &&
-            findings[i].logical >= part->logicals + part->logical_count) {
-            findings[kept].place = &findings[i].logical->entry->place;
-            findings[kept].logical = NULL;
+        if (!of_chosen_entry && finding.logical) {
+            finding.place = lq_finding_place(&finding);
+            finding.logical = NULL;
         }
-        ++kept;
+        findings[kept++] = finding;
     }
     diff->findings.count = kept;
 }

@@ -7,7 +7,6 @@
 #include "model/arguments.h"
 #include "model/names.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 bool lq_is_compared(const struct lq_live *live,
@@ -355,13 +354,6 @@ bool lq_diff_needs_figures(const struct lq_topology *plan,
     return false;
 }
 
-static struct lq_side_value integer_value(int64_t number,
-                                          struct lq_arena *arena)
-{
-    return (struct lq_side_value){lq_format(arena, "%" PRId64, number),
-                                  "integer"};
-}
-
 void lq_diff_notes(const struct lq_topology *plan, const struct lq_live *live,
                    struct lq_arena *arena, struct lq_diff *diff)
 {
@@ -387,8 +379,8 @@ void lq_diff_notes(const struct lq_topology *plan, const struct lq_live *live,
             if (bound > 0 && is_near(actual->messages, bound)) {
                 lq_differ_add_field(
                     &differ, LQ_QUEUE_NEAR_BOUND, BOUND,
-                    integer_value(planned_bound(planned), arena),
-                    integer_value(bound, arena));
+                    lq_integer_value(planned_bound(planned), arena),
+                    lq_integer_value(bound, arena));
             }
         }
     }

@@ -44,4 +44,14 @@ static inline bool lq_finding_is_undefined(const struct lq_finding *finding)
            finding->code <= LQ_POLICY_UNPLANNED;
 }
 
+/*
+ * Whether a finding is about an object that v2 says nothing about: one that a
+ * definitions file has or had, or that may be anybody's.
+ */
+static inline bool lq_finding_is_outside_v2(const struct lq_finding *finding)
+{
+    return (!finding->logical && finding->place) ||
+           lq_finding_is_undefined(finding);
+}
+
 #endif

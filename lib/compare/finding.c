@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "compare/compare.h"
+#include "compare/defined.h"
 #include "live/planned.h"
 
 struct finding_row {
@@ -632,7 +633,7 @@ const char *lq_finding_advice(const struct lq_finding *finding)
     if (finding->reweights) {
         return REWEIGHT;
     }
-    if (!LQ_FROM_ENTRY(finding) && defined_advice[finding->code]) {
+    if (defined_advice[finding->code] && lq_finding_is_outside_v2(finding)) {
         return defined_advice[finding->code];
     }
     return row->advice ? row->advice : advisers[finding->code](finding);
@@ -681,6 +682,13 @@ struct lq_side_value lq_text_value(const char *text)
 struct lq_side_value lq_truth_value(bool value)
 {
     return (struct lq_side_value){value ? "true" : "false", "boolean"};
+}
+
+struct lq_side_value lq_integer_value(int64_t number, struct lq_arena *arena)
+{
+    const struct lq_argument argument = {.type = LQ_INT64, .number = number};
+
+    return lq_planned_value(&argument, arena);
 }
 
 struct lq_side_value lq_planned_value(const struct lq_argument *argument,

@@ -236,6 +236,7 @@ static const struct lq_side_value lq_no_value = {NULL, NULL};
 
 struct lq_side_value lq_text_value(const char *text);
 struct lq_side_value lq_truth_value(bool value);
+struct lq_side_value lq_integer_value(int64_t number, struct lq_arena *arena);
 struct lq_side_value lq_actual_value(const struct lq_live_argument *value);
 
 struct lq_side_value lq_planned_value(const struct lq_argument *argument,

@@ -40,15 +40,6 @@ static enum lq_status read_reports(struct report_check *check,
     return status;
 }
 
-static struct lq_side_value value_of(struct lq_setting limit,
-                                     struct lq_arena *arena)
-{
-    const struct lq_argument number = {.type = LQ_INT64,
-                                       .number = limit.number};
-
-    return lq_planned_value(&number, arena);
-}
-
 /* Returns whether the queue reports another limit; with `adds`, as a finding.
  */
 static bool differs(struct report_check *check, const struct lq_queue *planned,
@@ -73,12 +64,11 @@ static bool differs(struct report_check *check, const struct lq_queue *planned,
         return false;
     }
     if (adds) {
-        const struct lq_side_value wanted = value_of(listed, arena);
-        const struct lq_side_value found = value_of(reported, arena);
-
         check->differ.about = lq_about_queue(planned);
         lq_differ_add_field(&check->differ, LQ_POLICY_NOT_IN_FORCE,
-                            "delivery-limit", wanted, found);
+                            "delivery-limit",
+                            lq_integer_value(listed.number, arena),
+                            lq_integer_value(reported.number, arena));
     }
     return true;
 }

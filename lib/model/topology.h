@@ -95,12 +95,6 @@ struct lq_binding {
     size_t argument_count;
 };
 
-/*
- * Whether a planned exchange, queue or binding, or a finding about one, comes
- * from an entry. So does a finding without a place, such as what an entry left.
- */
-#define LQ_FROM_ENTRY(object) ((object)->logical || !(object)->place)
-
 /* What a policy is for. All but the first kind are lilyq's own. */
 enum lq_policy_kind {
     LQ_POLICY_DEFINED,       /* whatever its definitions file says */
@@ -230,16 +224,10 @@ static inline bool lq_has_v2_part(const struct lq_topology *topology)
     return !topology->entries || topology->logical_count > 0;
 }
 
-/* Ownership of a queue or binding is its entry's, if it has one. */
+/* Who declares the objects of an entry. */
 static inline enum lq_ownership lq_owner(const struct lq_logical *logical)
 {
-    return logical ? logical->entry->topology_ownership : LQ_FRAMEWORK_MANAGED;
-}
-
-/* The same for a queue that may come from a definitions file. */
-static inline enum lq_ownership lq_queue_owner(const struct lq_queue *queue)
-{
-    return queue->ownership;
+    return logical->entry->topology_ownership;
 }
 
 /* A queue of an entry, without its flags and arguments. */

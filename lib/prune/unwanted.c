@@ -651,7 +651,7 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
 bool lq_is_unwanted(const struct lq_finding *finding)
 {
     return lq_finding_mender(finding) == LILYQ_MENDS_PRUNE &&
-           (lq_finding_is_undefined(finding) || !LQ_FROM_ENTRY(finding));
+           lq_finding_is_outside_v2(finding);
 }
 
 enum lq_status lq_unwanted_find(const struct lq_prune_case *about,

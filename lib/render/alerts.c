@@ -242,7 +242,7 @@ static const struct bunch *bunches_of(struct lq_arena *arena,
     for (size_t i = 0; i < topology->queue_count; ++i) {
         const struct lq_queue *const queue = &topology->queues[i];
 
-        if (queue->role == role && lq_owner(queue->logical) != LQ_EXTERNAL) {
+        if (queue->role == role && queue->ownership != LQ_EXTERNAL) {
             struct bunch *const bunch =
                 bunch_of(&bunches, bounds_of(queue), &last);
 
