@@ -106,7 +106,7 @@ bool acting_count(const struct invocation *invocation,
 
 static const char *letters(struct lq_arena *arena, size_t count)
 {
-    return words_count(arena, count, "message");
+    return lq_counted(arena, count, "message");
 }
 
 /* With fewer letters, the whole run is a canary. */
@@ -190,8 +190,8 @@ static void put(const struct prompt *question,
     }
     if (intent->others > intent->refused) {
         report_paragraph(reporter, "%s will stay.",
-                         words_count(arena, intent->others - intent->refused,
-                                     "other message"));
+                         lq_counted(arena, intent->others - intent->refused,
+                                    "other message"));
     }
     fprintf(stderr,
             "To %s, type the number of messages; to cancel, press Enter: ",
@@ -393,8 +393,7 @@ static const char *next_step(const struct invocation *invocation, size_t count)
     const char *const saved = option_text(invocation, &save_selection_option);
 
     if (saved) {
-        return lq_format(arena, "use '--selection %s'",
-                         words_shown(arena, saved));
+        return lq_format(arena, "use '--selection %s'", lq_shown(arena, saved));
     }
     if (option_text(invocation, &resume_option) ||
         option_text(invocation, &selection_option)) {
@@ -502,16 +501,6 @@ static enum exit_code conclude(const struct invocation *invocation,
     return EXIT_PARTLY;
 }
 
-static enum exit_code print_report(struct invocation *invocation)
-{
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
-    const enum lilyq_status status =
-        lilyq_render_dlq_report(invocation->run, &sink);
-
-    return rendering_end(invocation, status, &output);
-}
-
 static enum exit_code act(struct invocation *invocation,
                           const struct acting *acting,
                           struct lilyq_dlq_options *options)
@@ -547,7 +536,9 @@ static enum exit_code act(struct invocation *invocation,
     /* without a run there is nothing to report: a journal cannot be read */
     if (report.run &&
         option_number(invocation, &format_option) == REPORT_JSON) {
-        printed = print_report(invocation);
+        printed = output_rendered(
+            invocation,
+            lilyq_render_dlq_report(invocation->run, &invocation->sink));
     }
     code = conclude(invocation, acting, &report);
     if (letters_info(invocation, LILYQ_INFO_RESCUE_COUNT) > 0 ||
@@ -565,10 +556,6 @@ enum exit_code acting_run(struct invocation *invocation,
                           const struct acting *acting,
                           struct lilyq_dlq_options *options)
 {
-    static const struct passed_option passed[] = {
-        {&selection_option, LILYQ_OPTION_SELECTION},
-        {&save_selection_option, LILYQ_OPTION_SAVE_SELECTION},
-        {0}};
     /* a run that goes on has its messages and its journal */
     static const struct option_pair pairs[] = {
         {&resume_option, &expect_option}, {&resume_option, &journal_option}};
@@ -589,8 +576,11 @@ enum exit_code acting_run(struct invocation *invocation,
                    !option_text(invocation, &option_dlq)
                ? input_optional(invocation)
                : input_dlq(invocation);
-    if (code == EXIT_DONE) {
-        code = letters_pass(invocation, passed);
+    if (code == EXIT_DONE &&
+        !(option_pass(invocation, &selection_option, LILYQ_OPTION_SELECTION) &&
+          option_pass(invocation, &save_selection_option,
+                      LILYQ_OPTION_SAVE_SELECTION))) {
+        code = command_out_of_memory(invocation);
     }
     if (code == EXIT_DONE && acting->configure) {
         code = acting->configure(invocation);

@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "command.h"
 #include "connection.h"
 #include "input.h"
@@ -16,11 +17,9 @@ static const struct option_row *const options[] = {
 
 static enum exit_code print(struct invocation *invocation)
 {
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
-    const enum lilyq_status status =
-        lilyq_render_letters(invocation->run, LILYQ_LETTERS_LINES, true, &sink);
-    const enum exit_code code = rendering_end(invocation, status, &output);
+    const enum lilyq_status status = lilyq_render_letters(
+        invocation->run, LILYQ_LETTERS_LINES, true, &invocation->sink);
+    const enum exit_code code = output_rendered(invocation, status);
 
     return code == EXIT_DONE && status != LILYQ_OK ? EXIT_FAILED : code;
 }
@@ -37,8 +36,8 @@ static enum exit_code save(struct invocation *invocation, const char *path)
     }
     input_show_problems(invocation);
     report_note(&invocation->reporter, "%s added to '%s'%s",
-                words_count(arena, exported.added, "message"),
-                words_shown(arena, path),
+                lq_counted(arena, exported.added, "message"),
+                lq_shown(arena, path),
                 exported.known > 0
                     ? lq_format(arena, "; skipped %zu already in the file",
                                 exported.known)

@@ -101,18 +101,6 @@ static enum exit_code count(struct invocation *invocation,
     return code;
 }
 
-static enum exit_code print(struct invocation *invocation)
-{
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
-    const enum lilyq_dlq_list_format format =
-        (enum lilyq_dlq_list_format)option_number(invocation, &format_option);
-    const enum lilyq_status status =
-        lilyq_render_dlq_list(invocation->run, format, &sink);
-
-    return rendering_end(invocation, status, &output);
-}
-
 /* Whether all letters are counted; says what is not. */
 static bool is_complete(const struct invocation *invocation,
                         const struct lilyq_dlq_stock *stock)
@@ -123,7 +111,7 @@ static bool is_complete(const struct invocation *invocation,
     report_error(
         &invocation->reporter, "%s does not say how many messages are in %s",
         stock->source,
-        words_count(invocation->arena, stock->uncounted, "dead-letter queue"));
+        lq_counted(invocation->arena, stock->uncounted, "dead-letter queue"));
     return false;
 }
 
@@ -135,8 +123,8 @@ static void report_total(const struct invocation *invocation,
 
     report_note(
         &invocation->reporter, "%s in %s of %s vhost '%s'%s",
-        words_count(arena, stock->letters, "message"),
-        words_count(arena, stock->queues - stock->missing, "dead-letter queue"),
+        lq_counted(arena, stock->letters, "message"),
+        lq_counted(arena, stock->queues - stock->missing, "dead-letter queue"),
         stock->source, stock->vhost,
         stock->missing > 0 ? lq_format(arena, "; %zu missing", stock->missing)
                            : "");
@@ -176,13 +164,13 @@ static enum exit_code judge_scans(const struct invocation *invocation)
             &invocation->reporter,
             "the scan could not see all messages of %s: others hold some, or "
             "the read failed",
-            words_count(invocation->arena, incomplete, "dead-letter queue"));
+            lq_counted(invocation->arena, incomplete, "dead-letter queue"));
     }
     if (needed) {
         report_error(
             &invocation->reporter,
             "'--fail-older' could not check %s, as reading was refused%s",
-            words_count(invocation->arena, refused, "dead-letter queue"),
+            lq_counted(invocation->arena, refused, "dead-letter queue"),
             invocation->reporter.quiet ? "; without '-q', lilyq says why" : "");
     }
     if (incomplete > 0 || needed || !invocation->reporter.quiet) {
@@ -228,7 +216,13 @@ static enum exit_code run_command(struct invocation *invocation)
         code = count(invocation, &stock);
     }
     if (code == EXIT_DONE) {
-        code = print(invocation);
+        const enum lilyq_dlq_list_format format =
+            (enum lilyq_dlq_list_format)option_number(invocation,
+                                                      &format_option);
+
+        code = output_rendered(
+            invocation,
+            lilyq_render_dlq_list(invocation->run, format, &invocation->sink));
     }
     if (code != EXIT_DONE) {
         return code;

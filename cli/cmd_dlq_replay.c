@@ -2,9 +2,9 @@
 #include "command.h"
 #include "connection.h"
 #include "input.h"
-#include "letters.h"
 
 #include "base/quantity.h"
+#include "letters.h"
 
 #include <string.h>
 
@@ -105,14 +105,8 @@ static enum exit_code configure(struct invocation *invocation)
         {&option_dlq, &fan_out_option}};
     static const struct option_row *const of_canary[] = {&canary_wait_option,
                                                          NULL};
-    static const struct passed_option passed[] = {
-        {&to_queue_option, LILYQ_OPTION_TO_QUEUE},
-        {&allow_refused_option, LILYQ_OPTION_ALLOW_REFUSED},
-        {&no_copy_option, LILYQ_OPTION_NO_COPY},
-        {&unroutable_option, LILYQ_OPTION_ALLOW_UNROUTABLE},
-        {0}};
-    enum lilyq_status status = LILYQ_OK;
     uint64_t millis = 0;
+    bool passed = false;
 
     if (!option_pairs_agree(invocation, pairs,
                             sizeof(pairs) / sizeof(pairs[0])) ||
@@ -121,10 +115,16 @@ static enum exit_code configure(struct invocation *invocation)
          !options_absent(invocation, of_canary, "needs '--canary'"))) {
         return EXIT_INVALID;
     }
-    status = lilyq_set_option_number(
-        invocation->run, LILYQ_OPTION_CANARY_MILLIS, (int64_t)millis);
-    return status == LILYQ_OK ? letters_pass(invocation, passed)
-                              : input_conclude(invocation, status);
+    passed =
+        option_pass(invocation, &to_queue_option, LILYQ_OPTION_TO_QUEUE) &&
+        option_pass(invocation, &allow_refused_option,
+                    LILYQ_OPTION_ALLOW_REFUSED) &&
+        option_pass(invocation, &no_copy_option, LILYQ_OPTION_NO_COPY) &&
+        option_pass(invocation, &unroutable_option,
+                    LILYQ_OPTION_ALLOW_UNROUTABLE) &&
+        lilyq_set_option_number(invocation->run, LILYQ_OPTION_CANARY_MILLIS,
+                                (int64_t)millis) == LILYQ_OK;
+    return passed ? EXIT_DONE : command_out_of_memory(invocation);
 }
 
 static enum exit_code run_command(struct invocation *invocation)

@@ -25,9 +25,8 @@ static enum exit_code run_command(struct invocation *invocation)
         return EXIT_INVALID;
     }
     if (given->operand_count == 0) {
-        report_error(&invocation->reporter,
-                     "no journal given: use 'lilyq dlq restore JOURNAL'");
-        return EXIT_INVALID;
+        return command_refuse(
+            invocation, "no journal given: use 'lilyq dlq restore JOURNAL'");
     }
     --given->operand_count;
     wanted.source = *given->operands++;

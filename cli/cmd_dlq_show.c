@@ -32,8 +32,6 @@ static enum exit_code run_command(struct invocation *invocation)
         .queue = input_queue(invocation, "shows its dead letters"),
         .letters.limit = grouped ? 0 : SCREENFUL,
         .without_bodies = grouped || (format == LILYQ_LETTERS_TEXT && !bodies)};
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
     struct lilyq_look look;
     enum exit_code code = EXIT_INVALID;
 
@@ -41,10 +39,9 @@ static enum exit_code run_command(struct invocation *invocation)
         code = letters_look(invocation, &asked, "shown", &look);
     }
     if (code == EXIT_DONE) {
-        code = rendering_end(
-            invocation,
-            lilyq_render_letters(invocation->run, format, bodies, &sink),
-            &output);
+        code = output_rendered(invocation,
+                               lilyq_render_letters(invocation->run, format,
+                                                    bodies, &invocation->sink));
     }
     if (code == EXIT_DONE) {
         letters_conclude(invocation, &look);

@@ -25,7 +25,7 @@ static enum exit_code conclude(const struct invocation *invocation,
                                const struct lilyq_dlq_audit *audit)
 {
     const char *const lines =
-        words_count(invocation->arena, (size_t)audit->lines, "line");
+        lq_counted(invocation->arena, (size_t)audit->lines, "line");
 
     if (option_text(invocation, &known_hash_option) && audit->known_line == 0) {
         report_error(&invocation->reporter,
@@ -37,7 +37,7 @@ static enum exit_code conclude(const struct invocation *invocation,
     if (audit->breaks > 0) {
         report_error(&invocation->reporter,
                      "'%s' is not as it was written: %s in %s", audit->file,
-                     words_count(invocation->arena, audit->breaks, "break"),
+                     lq_counted(invocation->arena, audit->breaks, "break"),
                      lines);
         return EXIT_DRIFT;
     }
@@ -51,17 +51,14 @@ static enum exit_code run_command(struct invocation *invocation)
     const struct options *const given = &invocation->options;
     const char *const file =
         given->operand_count > 0 ? given->operands[0] : AUDIT;
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
     struct lilyq_dlq_audit audit;
     enum lilyq_status status = LILYQ_OK;
     enum exit_code code = EXIT_DONE;
 
     if (given->operand_count > 1) {
-        report_error(&invocation->reporter,
-                     "'dlq verify' takes one file, not '%s' as well",
-                     words_shown(invocation->arena, given->operands[1]));
-        return EXIT_INVALID;
+        return command_refuse(invocation,
+                              "'dlq verify' takes one file, not '%s' as well",
+                              given->operands[1]);
     }
     invocation->run = lilyq_new();
     if (!invocation->run) {
@@ -76,8 +73,8 @@ static enum exit_code run_command(struct invocation *invocation)
     status = lilyq_render_dlq_verify(
         invocation->run,
         (enum lilyq_dlq_verify_format)option_number(invocation, &format_option),
-        &sink);
-    code = rendering_end(invocation, status, &output);
+        &invocation->sink);
+    code = output_rendered(invocation, status);
     return code == EXIT_DONE ? conclude(invocation, &audit) : code;
 }
 

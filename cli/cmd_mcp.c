@@ -52,7 +52,7 @@ static bool is_rereadable(const struct invocation *invocation, const char *path)
     }
     report_error(&invocation->reporter,
                  "'%s' must be a regular file: 'mcp' reads it for each call",
-                 words_shown(invocation->arena, path));
+                 lq_shown(invocation->arena, path));
     return false;
 }
 
@@ -111,7 +111,7 @@ static bool make_directory(const struct invocation *invocation,
         return true;
     }
     report_error(&invocation->reporter, "cannot use the directory '%s': %s",
-                 words_shown(arena, path), strerror(errno));
+                 lq_shown(arena, path), strerror(errno));
     return false;
 }
 

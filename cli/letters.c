@@ -126,54 +126,29 @@ const struct option_row *const letters_options[] = {
     &undated_option,        &min_attempt_option,    &match_option,
     &option_limit,          &option_spend_delivery, NULL};
 
-enum exit_code letters_pass(struct invocation *invocation,
-                            const struct passed_option *table)
-{
-    enum lilyq_status status = LILYQ_OK;
-
-    for (; table->row && status == LILYQ_OK; ++table) {
-        const struct option_row *const row = table->row;
-        const char *const text = option_text(invocation, row);
-        const unsigned number = option_number(invocation, row);
-
-        if (!text) {
-            continue;
-        }
-        if (row->kind == OPTION_FLAG || row->kind == OPTION_COUNT) {
-            status =
-                lilyq_set_option_number(invocation->run, table->option,
-                                        row->kind == OPTION_FLAG ? 1 : number);
-        } else {
-            status = lilyq_set_option_text(invocation->run, table->option,
-                                           row->choices ? row->choices[number]
-                                                        : text);
-        }
-    }
-    return input_conclude(invocation, status);
-}
-
 enum exit_code letters_configure(struct invocation *invocation)
 {
-    static const struct passed_option passed[] = {
-        {&from_queue_option, LILYQ_OPTION_FROM_QUEUES},
-        {&message_id_option, LILYQ_OPTION_MESSAGE_IDS},
-        {&digest_option, LILYQ_OPTION_DIGESTS},
-        {&header_option, LILYQ_OPTION_HEADERS},
-        {&origin_header_option, LILYQ_OPTION_ORIGIN_HEADER},
-        {&option_group_by, LILYQ_OPTION_GROUP_BY},
-        {&option_max_body, LILYQ_OPTION_MAX_BODY},
-        {&option_read_audit, LILYQ_OPTION_READ_AUDIT},
-        {0}};
-    enum lilyq_status status =
-        lilyq_set_option_number(invocation->run, LILYQ_OPTION_COLUMNS,
-                                invocation->reporter.output_columns);
+    struct lilyq *const run = invocation->run;
+    const bool passed =
+        option_pass(invocation, &from_queue_option, LILYQ_OPTION_FROM_QUEUES) &&
+        option_pass(invocation, &message_id_option, LILYQ_OPTION_MESSAGE_IDS) &&
+        option_pass(invocation, &digest_option, LILYQ_OPTION_DIGESTS) &&
+        option_pass(invocation, &header_option, LILYQ_OPTION_HEADERS) &&
+        option_pass(invocation, &origin_header_option,
+                    LILYQ_OPTION_ORIGIN_HEADER) &&
+        option_pass(invocation, &option_group_by, LILYQ_OPTION_GROUP_BY) &&
+        option_pass(invocation, &option_read_audit, LILYQ_OPTION_READ_AUDIT) &&
+        lilyq_set_option_number(run, LILYQ_OPTION_MAX_BODY,
+                                option_number(invocation, &option_max_body)) ==
+            LILYQ_OK &&
+        lilyq_set_option_number(run, LILYQ_OPTION_COLUMNS,
+                                invocation->reporter.output_columns) ==
+            LILYQ_OK &&
+        (!invocation->reporter.agent ||
+         lilyq_set_option_text(run, LILYQ_OPTION_CHECK_DLQ, "first") ==
+             LILYQ_OK);
 
-    if (status == LILYQ_OK && invocation->reporter.agent) {
-        status = lilyq_set_option_text(invocation->run, LILYQ_OPTION_CHECK_DLQ,
-                                       "first");
-    }
-    return status == LILYQ_OK ? letters_pass(invocation, passed)
-                              : input_conclude(invocation, status);
+    return passed ? EXIT_DONE : command_out_of_memory(invocation);
 }
 
 enum exit_code letters_failure(struct invocation *invocation,
@@ -339,7 +314,7 @@ void letters_report_undated(const struct invocation *invocation, size_t count)
         report_caveat(&invocation->reporter,
                       "left out %s of unknown age; '--include-undated' "
                       "includes them",
-                      words_count(invocation->arena, count, "message"));
+                      lq_counted(invocation->arena, count, "message"));
     }
 }
 
@@ -349,7 +324,7 @@ void letters_conclude(const struct invocation *invocation,
     struct lq_arena *const arena = invocation->arena;
     const char *const chosen =
         look->ready > 0 ? lq_format(arena, "%zu of %s", look->chosen,
-                                    words_count(arena, look->ready, "message"))
+                                    lq_counted(arena, look->ready, "message"))
                         : "no messages";
 
     report_note(

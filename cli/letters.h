@@ -13,17 +13,7 @@ extern const struct option_row option_read_audit;
 extern const struct option_row option_group_by;
 extern const struct option_row option_max_body;
 
-/* An option of a command, and the option of the run that gets its value. */
-struct passed_option {
-    const struct option_row *row; /* NULL ends a table */
-    enum lilyq_option option;
-};
-
-/* Sets those options of the run. Reports a failure. */
-enum exit_code letters_pass(struct invocation *invocation,
-                            const struct passed_option *table);
-
-/* The same for the options above, and for the width of the screen. */
+/* Passes those that are options of the run on, and the width of the screen. */
 enum exit_code letters_configure(struct invocation *invocation);
 
 /* Shows the problems of a call that has failed, and returns its exit code. */
