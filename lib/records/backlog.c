@@ -87,7 +87,7 @@ static enum lq_status find_linked(const struct lq_records_job *job,
     for (size_t i = 0; i < json_array_size(exchanges); ++i) {
         json_t *const exchange = json_array_get(exchanges, i);
 
-        /* the broker federates neither the default exchange nor internal ones */
+        /* the default exchange and internal ones are never federated */
         if (*lq_json_get_text(exchange, "name", "") &&
             !json_is_true(json_object_get(exchange, "internal"))) {
             (void)lq_map_keep(&in_force, policy_id(exchange, "policy", arena),
