@@ -2,7 +2,6 @@
 
 #include "base/buffer.h"
 #include "base/encoding.h"
-#include "base/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -44,59 +43,25 @@ static enum lq_status pass_on(int file, size_t limit,
     return lq_decoder_finish(&decoder) ? LQ_OK : LQ_NOMEM;
 }
 
-static enum lq_status open_and_pass(const char *path, size_t limit,
-                                    const struct lilyq_sink *sink)
-{
-    const int file = open(path, O_RDONLY | O_CLOEXEC);
-    enum lq_status status = LQ_IO;
-    int reason = errno;
-
-    if (file >= 0) {
-        status = pass_on(file, limit, sink);
-        reason = errno;
-        (void)close(file);
-    }
-    errno = reason;
-    return status;
-}
-
-static enum lq_status report_unreadable(const char *path,
-                                        struct lq_diags *diags)
-{
-    const int reason = errno;
-    const char *const shown = lq_shown(diags->arena, path);
-
-    (void)lq_error(diags, NULL, "cannot read '%s': %s", shown,
-                   strerror(reason));
-    return LQ_IO;
-}
-
-enum lq_status lq_file_too_large(const char *name, size_t limit,
-                                 struct lq_diags *diags)
-{
-    return lq_error(diags, NULL, "%s must be at most %zu MiB", name,
-                    limit / 1024 / 1024);
-}
-
-static enum lq_status report_large(const char *path, size_t limit,
-                                   struct lq_diags *diags)
-{
-    const char *const shown = lq_shown(diags->arena, path);
-    const char *const name = lq_format(diags->arena, "'%s'", shown);
-
-    return lq_file_too_large(name, limit, diags);
-}
-
 enum lq_status lq_pass_file(const char *path, size_t limit,
                             struct lq_diags *diags,
                             const struct lilyq_sink *sink)
 {
-    const enum lq_status status = open_and_pass(path, limit, sink);
+    const int file = open(path, O_RDONLY | O_CLOEXEC);
+    const enum lq_status status = file < 0 ? LQ_IO : pass_on(file, limit, sink);
+    const int reason = errno;
 
-    if (status == LQ_INVALID) {
-        return report_large(path, limit, diags);
+    if (file >= 0) {
+        (void)close(file);
     }
-    return status == LQ_IO ? report_unreadable(path, diags) : status;
+    if (status == LQ_INVALID) {
+        (void)lq_error(diags, NULL, "'%s' must be at most %zu MiB", path,
+                       limit / 1024 / 1024);
+    } else if (status == LQ_IO) {
+        (void)lq_error(diags, NULL, "cannot read '%s': %s", path,
+                       strerror(reason));
+    }
+    return status;
 }
 
 enum lq_status lq_read_file(const char *path, size_t limit,

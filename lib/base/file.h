@@ -32,11 +32,4 @@ enum lq_status lq_pass_file(const char *path, size_t limit,
                             struct lq_diags *diags,
                             const struct lilyq_sink *sink) LQ_CHECK;
 
-/*
- * Reports that a text, given by its printable name, is larger than `limit`, a
- * whole number of MiB: LQ_INVALID or LQ_NOMEM.
- */
-enum lq_status lq_file_too_large(const char *name, size_t limit,
-                                 struct lq_diags *diags) LQ_CHECK;
-
 #endif
