@@ -47,8 +47,11 @@ static void publish(struct lilyq *run, size_t first)
     if (run->stage != LQ_STAGE_LOADING) {
         lq_diags_sum_up(&run->diags);
     }
-    run->problems.count = first;
-    for (size_t i = first; i < run->diags.items.count; ++i) {
+    /* there are fewer if memory ran out in an earlier call */
+    if (run->problems.count > first) {
+        run->problems.count = first;
+    }
+    for (size_t i = run->problems.count; i < run->diags.items.count; ++i) {
         const struct lq_diag *const diag = lq_diags_at(&run->diags, i);
         struct lilyq_problem *const problem =
             lq_alloc(&run->arena, sizeof(*problem));

@@ -398,6 +398,24 @@ static void survives_any_failed_allocation(void **state)
     }
 }
 
+static void counts_only_the_problems_that_memory_allowed(void **state)
+{
+    struct lilyq *const run = lilyq_new();
+    struct page page;
+    const struct lilyq_sink sink = sink_of(&page);
+
+    (void)state;
+    assert_non_null(run);
+    assert_int_equal(lq_error(&run->diags, NULL, "no room for its problem"),
+                     LQ_INVALID);
+    limit_memory(&run->arena, 0);
+    assert_int_equal(lq_session_end(run, 0, LQ_INVALID), LILYQ_NOMEM);
+    assert_int_equal(lilyq_render_report(run, LILYQ_REPORT_JSON, &sink),
+                     LILYQ_NOMEM);
+    assert_int_equal(lilyq_problem_count(run), 0);
+    lilyq_free(run);
+}
+
 static void rejects_a_vhost_whatever_memory_there_is(void **state)
 {
     static const struct lilyq_render_options nowhere = {.vhost = "\xff"};
@@ -503,6 +521,7 @@ int main(void)
         cmocka_unit_test(finds_the_planners_problems_after_a_failed_load),
         cmocka_unit_test(tells_warnings_from_errors),
         cmocka_unit_test(survives_any_failed_allocation),
+        cmocka_unit_test(counts_only_the_problems_that_memory_allowed),
         cmocka_unit_test(rejects_a_vhost_whatever_memory_there_is),
         cmocka_unit_test(counts_what_is_planned),
         cmocka_unit_test(counts_no_dlq_that_is_classic),
