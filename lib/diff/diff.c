@@ -274,11 +274,11 @@ static enum lq_status compare_vhost(struct vhost_diff *job,
         job->live = *request->live;
         return compare_live(job);
     }
-    if (!survey->client) {
+    if (request->source->definitions) {
         status = compare_with_export(job);
-    } else if (survey->client->management) {
+    } else if (survey->client && survey->client->management) {
         status = compare_with_api(job, survey);
-    } else {
+    } else if (survey->client) {
         drift->kind = LILYQ_SOURCE_AMQP;
         status = compare_over_amqp(job, survey->client);
     }
