@@ -20,7 +20,8 @@ void lq_session_write_commands(struct lilyq *run)
     struct lq_buffer lines;
 
     lq_buffer_init(&lines, &run->arena);
-    for (size_t i = 0; i < run->commands.count; ++i) {
+    /* without memory, a list of arguments may lack its NULL */
+    for (size_t i = 0; i < run->commands.count && !run->arena.failed; ++i) {
         lq_buffer_add(&lines, lq_format(&run->arena, "%s\t%s",
                                         commands[i].purpose, commands[i].name));
         write_arguments(&lines, commands[i].arguments);
