@@ -87,6 +87,7 @@ void lq_client_set_vhost(struct lq_client *client, const char *vhost)
     lq_lazy_close(&client->amqp);
     lq_lazy_init(&client->amqp, &client->route, client->hooks, client->diags);
     client->vhost = vhost;
+    client->route.wait_from = lq_now_millis() - client->route.begun;
     for (size_t i = 0; i < client->route.count; ++i) {
         client->route.ways[i].vhost = vhost;
     }

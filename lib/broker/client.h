@@ -45,7 +45,10 @@ enum lq_status lq_client_reopen(const struct lq_client *client,
                                 const struct lilyq_hooks *hooks, bool with_api,
                                 struct lq_client **out) LQ_CHECK;
 
-/* Turns to another virtual host, whose name is borrowed. Disconnects AMQP. */
+/*
+ * Turns to another virtual host, whose name is borrowed. Disconnects AMQP, and
+ * gives the next connection the full time to wait for the broker.
+ */
 void lq_client_set_vhost(struct lq_client *client, const char *vhost);
 
 /* Whether the `stop` hook asks to end the run. */

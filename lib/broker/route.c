@@ -532,8 +532,8 @@ enum lq_status lq_persist(const struct lq_route *route,
 {
     const struct lq_diags before = *diags;
     const unsigned whole = route->ways[0].timeout_millis;
-    const uint64_t limit =
-        whole ? least(route->wait_millis, whole) : route->wait_millis;
+    const uint64_t waited = route->wait_from + route->wait_millis;
+    const uint64_t limit = whole ? least(waited, whole) : waited;
     struct silence silence = {.millis = FIRST_SILENCE_MILLIS};
     uint64_t pause = FIRST_PAUSE_MILLIS;
     enum lq_status status = attempt(data);

@@ -19,6 +19,7 @@ struct lq_route {
     size_t count;
     unsigned wait_millis; /* how long to try again when none leads there */
     uint64_t begun;       /* when the run began: lq_now_millis() */
+    uint64_t wait_from;   /* wait_millis count from this long after `begun` */
     /* lq_route_open() refuses a broker that is not this API's; may be NULL */
     struct lq_management *management;
     enum lilyq_broker_check check; /* for lq_check_broker() */

@@ -6,6 +6,7 @@
 
 #include "../still_clock.h"
 #include "base/clock.h"
+#include "broker/client.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -320,6 +321,29 @@ static void goes_on_by_none_when_told_to_stop(void **state)
     end(&fixture);
 }
 
+static void waits_anew_for_each_vhost(void **state)
+{
+    const struct lilyq_connection connection = {.url = "amqp://u:p@sleeper",
+                                                .wait_millis = 1000};
+    const struct timespec earlier_vhosts = {.tv_sec = 2};
+    struct fixture fixture;
+    struct lq_client *client = NULL;
+
+    (void)state;
+    begin(&fixture, NULL, NULL, NULL);
+    script.wakes_at = 3;
+    assert_int_equal(lq_client_open(&connection, NULL, &fixture.diags, &client),
+                     LQ_OK);
+    (void)nanosleep(&earlier_vhosts, NULL);
+    assert_int_equal(lq_lazy_connect(&client->amqp), LQ_LOST);
+    assert_int_equal(script.tries, 1);
+    lq_client_set_vhost(client, "later");
+    assert_int_equal(lq_lazy_connect(&client->amqp), LQ_OK);
+    assert_int_equal(script.tries, 3);
+    lq_client_close(client);
+    end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -328,6 +352,7 @@ int main(void)
         cmocka_unit_test(lists_every_reason_when_none_leads_there),
         cmocka_unit_test(asks_no_other_after_a_broker_said_no),
         cmocka_unit_test(starts_over_for_as_long_as_it_may_wait),
+        cmocka_unit_test(waits_anew_for_each_vhost),
         cmocka_unit_test(says_at_once_what_it_waits_for),
         cmocka_unit_test(keeps_the_reasons_of_the_last_round_only),
         cmocka_unit_test(tries_no_more_when_the_time_of_the_run_is_over),
