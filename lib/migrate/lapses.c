@@ -100,8 +100,7 @@ static void warn_of_type(const struct lq_queue_facts *before,
         lq_warning(diags, place,
                    "queue '%s' will delete a message after %lld failed "
                    "deliveries, as quorum queues do by default: give it a "
-                   "dead-letter exchange or a delivery-limit, as '--policies' "
-                   "does for entries",
+                   "dead-letter exchange or a delivery-limit",
                    name, (long long)deliveries.number);
     }
 }

@@ -95,7 +95,7 @@ static void warns_of_the_default_delivery_limit(void **state)
                         "lilyq.ini:1: warning: queue 'q.dlq.v2' will delete a "
                         "message after 20 failed deliveries, as quorum queues "
                         "do by default: give it a dead-letter exchange or a "
-                        "delivery-limit, as '--policies' does for entries");
+                        "delivery-limit");
 }
 
 static void refuses_a_federated_queue(void **state)
