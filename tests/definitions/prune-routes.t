@@ -55,11 +55,12 @@ exits 0 'and then goes on'
 
 deploy '.exchanges += [{name: "back", type: "fanout"}] | .queues += [{name: "wait", arguments:
     {"x-queue-type": "quorum", "x-message-ttl": 0, "x-dead-letter-exchange": "back"}}] |
-    '"$(bind in w wait) | $(bind back '' dlq)"
+    '"$(bind in w wait) | $(bind in probe dlq) | $(bind back '' dlq)"
+# The probes show when prune has unbound. In "wait", they could be counted against it.
 run pika 'run = subprocess.Popen(sys.argv[2:])
 try:
     while run.poll() is None:
-        channel.basic_publish("in", "w", b"", mandatory=True)
+        channel.basic_publish("in", "probe", b"", mandatory=True)
         channel.connection.sleep(0.05)
 except pika.exceptions.UnroutableError:
     channel.basic_publish("", "wait", b"late", mandatory=True)
