@@ -172,8 +172,7 @@ void lq_diff_advise(const struct lq_topology *plan, const struct lq_live *live,
                 lq_format(arena, "%s%s", lq_finding_advice(at),
                           lq_lost_bindings_text(plan, live, at, arena));
         }
-        migrates |=
-            plan->entries && lq_finding_mender(at) == LILYQ_MENDS_MIGRATE;
+        migrates |= lq_finding_mender(at) == LILYQ_MENDS_MIGRATE;
     }
     if (migrates) {
         advise_on_queues(plan, live, arena, diff);

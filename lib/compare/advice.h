@@ -15,8 +15,8 @@ const char *lq_lost_bindings_text(const struct lq_topology *plan,
                                   struct lq_arena *arena);
 
 /*
- * Sets `advice` where an exchange differs and has such bindings. With
- * definitions, also sets it, `irreplaceable` and `by_name` where a queue is to
+ * Sets `advice` where an exchange differs and has such bindings. Also
+ * sets it, `irreplaceable` and `by_name` where a queue is to
  * be migrated. A lack of memory is noted in the arena.
  */
 void lq_diff_advise(const struct lq_topology *plan, const struct lq_live *live,

@@ -142,7 +142,10 @@ static void lists_every_difference_of_every_conflict(void **state)
         "7 there, plan says 100000; x-overflow is 1 (integer) there, plan "
         "says 'reject-publish' (string); " QUEUE_ADVICE,
         "lilyq.ini:1: queue 'q.dlq.v2': auto_delete is true there, plan says "
-        "false; " QUEUE_ADVICE,
+        "false; a queue cannot be changed in place, and this one cannot be "
+        "replaced, as it is auto-delete, so reading it deletes it: change the "
+        "file to match, use a new name, or stop its publishers, let its "
+        "consumers empty it, and stop them",
     };
     struct lq_live_argument *argument = NULL;
     struct scene scene;
