@@ -281,6 +281,17 @@ static void add_uncompared(const struct run *run, const struct seen *seen,
     }
 }
 
+static enum lq_finding_code different_code(bool exchange, const char *field)
+{
+    if (lq_is_listed("type, durable, auto_delete, internal, exclusive",
+                     field)) {
+        return exchange ? LQ_EXCHANGE_PROPERTY_DIFFERENT
+                        : LQ_QUEUE_PROPERTY_DIFFERENT;
+    }
+    return exchange ? LQ_EXCHANGE_ARGUMENT_DIFFERENT
+                    : LQ_QUEUE_ARGUMENT_DIFFERENT;
+}
+
 static void add_finding(struct run *run, struct seen *seen)
 {
     const struct lq_meaning *const meaning = &seen->meaning;
@@ -308,14 +319,7 @@ static void add_finding(struct run *run, struct seen *seen)
         if (!seen->managed) {
             return; /* it exists, and nothing more is asked */
         }
-        if (lq_is_listed("type, durable, auto_delete, internal, exclusive",
-                         meaning->field)) {
-            finding.code = exchange ? LQ_EXCHANGE_PROPERTY_DIFFERENT
-                                    : LQ_QUEUE_PROPERTY_DIFFERENT;
-        } else {
-            finding.code = exchange ? LQ_EXCHANGE_ARGUMENT_DIFFERENT
-                                    : LQ_QUEUE_ARGUMENT_DIFFERENT;
-        }
+        finding.code = different_code(exchange, meaning->field);
         finding.field = meaning->field;
         finding.planned = meaning->planned;
         finding.actual = meaning->actual;
