@@ -85,20 +85,22 @@ static enum lq_status write_lines(struct lq_look *look,
                                   size_t *skipped)
 {
     const struct lq_logical *const logical = look->logical;
-    struct lq_arena *const arena = look->session.diags->arena;
-    const struct lq_arena_mark mark = lq_arena_mark(arena);
+    struct lq_arena scratch; /* not the run's, which gets the sink's error */
     enum lq_status status = LQ_OK;
     struct lq_writer writer;
 
+    lq_arena_init(&scratch);
+    (void)lq_alloc(&scratch, 1); /* keeps one block between messages */
     lq_writer_init(&writer, sink);
     for (size_t i = 0; i < lq_look_count(look) && status == LQ_OK; ++i) {
+        const struct lq_arena_mark mark = lq_arena_mark(&scratch);
         struct lq_letter letter;
         struct lq_brief brief;
         size_t *count = NULL;
 
         status = lq_look_read(look, i, &letter);
         if (status == LQ_OK) {
-            status = lq_brief_of(&letter, arena, &brief);
+            status = lq_brief_of(&letter, &scratch, &brief);
         }
         if (status != LQ_OK) {
             break;
@@ -111,11 +113,12 @@ static enum lq_status write_lines(struct lq_look *look,
             lq_write_text(&writer,
                           lq_line_exported(logical->entry->name,
                                            logical->dead_letter_queue, &brief,
-                                           &letter.message, arena));
+                                           &letter.message, &scratch));
         }
-        status = lq_arena_status(arena, LQ_OK);
-        lq_arena_release(arena, &mark);
+        status = lq_arena_status(&scratch, LQ_OK);
+        lq_arena_release(&scratch, &mark);
     }
+    lq_arena_free(&scratch);
     lq_writer_fail(&writer, status);
     return lq_writer_end(&writer);
 }

@@ -67,5 +67,10 @@ run "$lilyq" dlq export --url "$url" orders
 ok 'letters that are published from an export are the same' cmp whole.jsonl "$out_file"
 isnt "$url" "$first" 'in another virtual host'
 
+# So large that the write fails before the last message.
+letters 20 4 '.message.body = "x" * 100000' | put orders
+export_to /dev/full
+like "$status $err" "^1 .*cannot write '/dev/full': No space left" 'a disk that is full halfway is reported'
+
 no_password_shown
 done_testing
