@@ -44,22 +44,16 @@ static uint64_t lesser(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-static bool has_event_id(const struct lq_message *message)
-{
-    struct lq_letter letter;
-
-    lq_letter_read(message, "", &letter);
-    return letter.event_id.length > 0;
-}
-
 /* Whether the same message, with its event id and key, was moved before. */
 static bool is_duplicate(struct lq_seen *seen, const struct lq_message *message,
                          struct lq_arena *scratch)
 {
+    struct lq_letter letter;
     char content[LQ_SHA256_TEXT];
     char digest[LQ_SHA256_TEXT];
 
-    if (!has_event_id(message) ||
+    lq_letter_read(message, "", &letter);
+    if (letter.event_id.length == 0 ||
         lq_digest(message, scratch, content) != LQ_OK) {
         return false;
     }
@@ -96,11 +90,11 @@ static enum lq_status prepare(void *data, struct lq_message *message,
                               struct lq_arena *scratch, bool *drop)
 {
     struct move *const move = data;
-    /* a dead letter of Lily's is kept until it is replayed or discarded */
+    /* an entry keeps a dead letter until it is replayed or discarded */
     const struct lq_republish how = {
         .user = move->execution->session->connection.username,
         .drop_expiration =
-            move->step->role == LQ_ROLE_DEAD_LETTER && has_event_id(message),
+            move->step->logical && move->step->role == LQ_ROLE_DEAD_LETTER,
         .keep_cc = true};
     enum lq_status status = lq_headroom_poll(&move->headroom);
 

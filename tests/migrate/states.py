@@ -77,6 +77,16 @@ def keeps_routing_keys_and_cc(test, earlier_release):
         assert got.headers["CC"] == ["spy", "key0"] and "BCC" not in got.headers, got
 
 
+def keeps_a_dead_letter_without_an_event_id_from_expiring(test):
+    test.run(entry(), "apply")
+    test.vhost.channel.basic_publish("", "jobs.dlq.v2", "malformed",
+                                     pika.BasicProperties(expiration="3600000"))
+    test.run(entry(queue_type="quorum"), "migrate")
+    test.vhost.reconnect()
+    _, got, body = test.vhost.channel.basic_get("jobs.dlq.v2", auto_ack=True)
+    assert (body, got.expiration) == (b"malformed", None), got
+
+
 def migrates_a_full_queue_under_a_publisher(test, before, after):
     test.run(entry(limit=100, queue_type=before), "apply")
     test.fill(range(100))
@@ -462,6 +472,7 @@ CASES = [
     (reverts_into_a_full_defined_queue_at_its_delivery_limit,),
     (keeps_routing_keys_and_cc, False),
     (keeps_routing_keys_and_cc, True),
+    (keeps_a_dead_letter_without_an_event_id_from_expiring,),
 ]
 if broker.version() >= (4, 3):
     CASES.append((waits_for_delayed_retries,))
