@@ -519,6 +519,26 @@ static void check_lost_route(const struct lq_flows *flows,
 }
 
 /*
+ * A queue waits for its consumers until every delay queue is empty. A shorter
+ * expiry than the horizon is among its obstacles.
+ */
+static void check_expires(const struct lq_flows *flows,
+                          const struct demand *demand, struct lq_diags *diags)
+{
+    const uint64_t expires = demand->after.expires_millis;
+
+    if (demand->target->item->why && expires > LQ_EXPIRY_HORIZON_MILLIS &&
+        expires <= flows->run_millis + demand->backlog.messages) {
+        (void)lq_error(diags, demand->target->planned->place,
+                       "queue '%s' would expire after %" PRIu64
+                       " ms, before consumers are back: raise its expiry, "
+                       "or migrate when the delay queues and this queue are "
+                       "empty",
+                       demand->name, expires);
+    }
+}
+
+/*
  * A moved message gets the TTL of a new arrival. Under a TTL that it had as an
  * argument it only lives longer; a policy may be younger than the message.
  */
@@ -629,6 +649,7 @@ static void check_target(const struct lq_flows *flows,
     if (item) {
         check_ttl(flows, &demand, has_dlq, diags);
         check_lost_route(flows, &demand, own, diags);
+        check_expires(flows, &demand, diags);
     }
     if (has_dlq && demand.after.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS &&
         demand.after.ttl_millis < demand.before.ttl_millis) {

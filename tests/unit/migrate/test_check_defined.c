@@ -20,6 +20,9 @@ static const struct lq_binding bindings[] = {{.source = "amq.direct",
                                               .place = &place}};
 
 #define BY_NAME "x-dead-letter-exchange= x-dead-letter-routing-key=jobs"
+#define DELAY                                                                  \
+    "x-dead-letter-exchange=amq.direct x-dead-letter-routing-key=a "           \
+    "x-message-ttl=1200000"
 
 struct scene {
     struct fixture *fixture;
@@ -149,6 +152,18 @@ static void refuses_a_ttl_that_ends_during_the_run(void **state)
     assert_string_equal(check(&scene), "");
 }
 
+static void refuses_an_expiry_that_a_delay_outlasts(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state, "x-expires=1000000", DELAY);
+    define_queue(&scene, JOBS, "x-expires=1000000 x-max-length=99");
+    define_queue(&scene, WAIT, DELAY " x-max-length=99");
+    assert_null(strstr(check(&scene), "before consumers are back"));
+    lq_live_queue(&scene.live, "jobs.wait")->messages = 1;
+    assert_non_null(strstr(check(&scene), "before consumers are back"));
+}
+
 static void refuses_while_dead_letters_may_come_by_name(void **state)
 {
     struct scene scene;
@@ -217,6 +232,7 @@ int main(void)
         TEST(refuses_a_backlog_only_if_the_new_queue_drops_it),
         TEST(refuses_messages_that_may_outgrow_a_byte_limit),
         TEST(refuses_a_ttl_that_ends_during_the_run),
+        TEST(refuses_an_expiry_that_a_delay_outlasts),
         TEST(refuses_while_dead_letters_may_come_by_name),
         TEST(gives_a_delay_queues_policy_to_its_temporary_queue),
         TEST(names_only_the_keys_that_lapse),
