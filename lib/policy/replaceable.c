@@ -399,12 +399,34 @@ static void check_by_name(struct replacement *it, bool bound)
     }
 }
 
+/* Whether an exchange may route a message nowhere because of its key. */
+static bool needs_key(const struct lq_live *live, const char *name)
+{
+    const struct lq_live_exchange *const exchange =
+        lq_live_exchange(live, name);
+    const char *const type = exchange ? exchange->type : "direct";
+    const bool is_topic = lq_str_equal_or_null(type, "topic");
+
+    for (size_t i = 0; is_topic && i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+
+        if (lq_str_equal(at->source, name) &&
+            lq_str_equal(at->routing_key, "#")) {
+            return false;
+        }
+    }
+    return is_topic || lq_str_equal_or_null(type, "direct");
+}
+
 /* The new queue must not lose its dead-letter route by ignoring a policy. */
 static void check_ignored_policy(struct replacement *it)
 {
-    static const char key[] = "dead-letter-exchange";
-    const struct lq_setting route =
-        lq_setting_of(&it->before, "x-dead-letter-exchange");
+    const char *const exchange =
+        lq_setting_of(&it->after, "x-dead-letter-exchange").text;
+    const char *const argument =
+        exchange ? "x-dead-letter-routing-key" : "x-dead-letter-exchange";
+    const char *const key = argument + 2;
+    const struct lq_setting route = lq_setting_of(&it->before, argument);
     const struct lq_live_policy *policy = it->unreplaced.in_force.policy.policy;
     const char *const type =
         it->after.target == LQ_TARGET_QUORUM ? "quorum" : "classic";
@@ -414,10 +436,11 @@ static void check_ignored_policy(struct replacement *it)
         !(policy && lq_live_argument(&policy->definition, key))) {
         policy = lq_policy_named(it->query->after, route.policy->name);
     }
-    if (!route.text || lq_setting_of(&it->after, key).text || !policy ||
+    if (!route.text || lq_setting_of(&it->after, argument).text || !policy ||
         !lq_live_argument(&policy->definition, key) ||
         lq_policy_applies(it->query->live, policy, it->after.target) !=
-            LQ_MATCH_NO) {
+            LQ_MATCH_NO ||
+        (exchange && !needs_key(it->query->live, exchange))) {
         return;
     }
     keys = lq_unsupported_keys(policy, it->after.target, it->after.broker,
@@ -425,8 +448,8 @@ static void check_ignored_policy(struct replacement *it)
     refuse(it, LQ_OBSTACLE_IGNORED_POLICY,
            lq_format(it->arena,
                      "would lose its dead letters, because a %s queue ignores "
-                     "policy '%s', which has its dead-letter exchange",
-                     type, policy->name),
+                     "policy '%s', which has its dead-letter %s",
+                     type, policy->name, exchange ? "routing key" : "exchange"),
            lq_format(
                it->arena, "%s, or give the queue that route as arguments",
                *keys ? lq_format(it->arena, "take %s out of that policy", keys)

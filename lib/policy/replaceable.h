@@ -18,7 +18,7 @@ enum lq_obstacle_kind {
     LQ_OBSTACLE_FEDERATION,
     LQ_OBSTACLE_SHOVEL,
     LQ_OBSTACLE_TEMPORARY_POLICY, /* that would remove its messages */
-    LQ_OBSTACLE_IGNORED_POLICY,   /* that has its dead-letter exchange */
+    LQ_OBSTACLE_IGNORED_POLICY,   /* that has its dead-letter route */
     LQ_OBSTACLE_BY_NAME           /* the only one that an option removes */
 };
 

@@ -217,6 +217,27 @@ refuses_to_ignore_the_policy_with_the_dead_letter_route(void **state)
     assert_int_equal(obstacles(&scene).count, 0);
 }
 
+static void refuses_to_ignore_the_policy_with_the_routing_key(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state, "x-dead-letter-exchange=dlx");
+    plan_arguments(&scene, "x-dead-letter-exchange=dlx x-queue-type=quorum");
+    mirror_exchange(&scene.live, "dlx");
+    (void)add_queue(&scene, "dead", "");
+    (void)mirror_other_binding(&scene.live, "dlx", "failed", "dead");
+    add_policy(&scene.live, "ha ^q", 0,
+               "dead-letter-routing-key=failed ha-mode=all");
+    assert_non_null(strstr(only(&scene, LQ_OBSTACLE_IGNORED_POLICY)->reason,
+                           "its dead-letter routing key"));
+    mirrored_exchange(&scene.live, 1)->type = "fanout";
+    assert_int_equal(obstacles(&scene).count, 0);
+    mirrored_exchange(&scene.live, 1)->type = "topic";
+    assert_true(only(&scene, LQ_OBSTACLE_IGNORED_POLICY)->refuses);
+    (void)mirror_other_binding(&scene.live, "dlx", "#", "dead");
+    assert_int_equal(obstacles(&scene).count, 0);
+}
+
 static void finds_the_shovels_that_name_the_queue(void **state)
 {
     static const char *const here[] = {
@@ -287,6 +308,7 @@ int main(void)
         TEST(refuses_policies_that_empty_the_temporary_queue),
         TEST(refuses_plugin_exchanges_and_federation),
         TEST(refuses_to_ignore_the_policy_with_the_dead_letter_route),
+        TEST(refuses_to_ignore_the_policy_with_the_routing_key),
         TEST(finds_the_shovels_that_name_the_queue),
         TEST(needs_the_users_word_without_a_binding),
         TEST(needs_it_for_dead_letters_that_come_by_name),
