@@ -4,6 +4,8 @@
 #include "input.h"
 #include "policy.h"
 #include "steps.h"
+
+#include "base/text.h"
 #include "watch.h"
 
 static const struct option_row confirm_option = {
@@ -26,7 +28,7 @@ static bool ask(struct invocation *invocation,
 {
     steps_show(invocation);
     report_paragraph(&invocation->reporter, "This takes %s on %s vhost '%s'.",
-                     words_count(invocation->arena, found->steps, "step"),
+                     lq_counted(invocation->arena, found->steps, "step"),
                      found->broker, found->vhost);
     if (interrupt_or_yes("migrate")) {
         return true;

@@ -66,7 +66,7 @@ static bool ask(const struct invocation *invocation, size_t queues)
     steps_show(invocation);
     (void)fprintf(stderr,
                   "To delete %s, type the number; to cancel, press Enter: ",
-                  words_count(invocation->arena, queues, "queue"));
+                  lq_counted(invocation->arena, queues, "queue"));
     (void)fflush(stderr); /* the line has no end */
     if (interrupt_or_line(line, sizeof(line))) {
         line[strcspn(line, "\n")] = '\0';
@@ -89,7 +89,7 @@ static bool agree(struct invocation *invocation,
         report_error(&invocation->reporter,
                      "found %s instead of at most %zu, which '--dry-run' "
                      "shows; nothing was changed",
-                     words_count(invocation->arena, found->steps, "step"),
+                     lq_counted(invocation->arena, found->steps, "step"),
                      max_steps);
         return false;
     }
@@ -102,7 +102,7 @@ static bool agree(struct invocation *invocation,
     }
     report_error(&invocation->reporter,
                  "found %s to delete instead of %zu; nothing was changed",
-                 words_count(invocation->arena, found->queues, "queue"),
+                 lq_counted(invocation->arena, found->queues, "queue"),
                  expected);
     return false;
 }

@@ -122,13 +122,6 @@ enum exit_code output_rendered(struct invocation *invocation,
                : EXIT_FAILED;
 }
 
-enum exit_code rendering_end(struct invocation *invocation,
-                             enum lilyq_status status, struct output *output)
-{
-    invocation->output = *output;
-    return output_rendered(invocation, status);
-}
-
 static int write_error(void *data, const char *bytes, size_t length)
 {
     (void)data;

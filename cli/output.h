@@ -46,10 +46,6 @@ enum exit_code output_finish(struct invocation *invocation);
 enum exit_code output_rendered(struct invocation *invocation,
                                enum lilyq_status status);
 
-/* The same for a sink of `output`. */
-enum exit_code rendering_end(struct invocation *invocation,
-                             enum lilyq_status status, struct output *output);
-
 /*
  * Lists on standard error, unless it is to be quiet, what the last lilyq_diff()
  * or lilyq_import() found. False: out of memory.

@@ -240,7 +240,7 @@ void remedy_report_duplicates(const struct invocation *invocation)
     if (count > 0 && invocation->reporter.quiet) {
         report_error(&invocation->reporter,
                      "copying may have duplicated up to %s",
-                     words_count(invocation->arena, (size_t)count, "message"));
+                     lq_counted(invocation->arena, (size_t)count, "message"));
     }
 }
 

@@ -201,11 +201,6 @@ void report_transient(const struct reporter *reporter, const char *text)
     }
 }
 
-const char *words_shown(struct lq_arena *arena, const char *text)
-{
-    return lq_printable(arena, text, strlen(text));
-}
-
 const char *words_or(struct lq_arena *arena, const char *const *list)
 {
     const char *text = list[0];
@@ -216,12 +211,6 @@ const char *words_or(struct lq_arena *arena, const char *const *list)
         text = lq_format(arena, "%s%s%s", text, link, list[i]);
     }
     return text;
-}
-
-const char *words_count(struct lq_arena *arena, uint64_t count,
-                        const char *noun)
-{
-    return lq_counted(arena, count, noun);
 }
 
 const char *words_time(struct lq_arena *arena, uint64_t millis)

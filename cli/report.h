@@ -80,15 +80,8 @@ void report_transient(const struct reporter *reporter, const char *text);
 
 /* Pieces of messages, in the arena. */
 
-/* Foreign text, safe to show on a terminal. */
-const char *words_shown(struct lq_arena *arena, const char *text);
-
 /* A NULL-terminated list as "a, b or c". */
 const char *words_or(struct lq_arena *arena, const char *const *list);
-
-/* "1 queue", "3 queues"; a noun in -y becomes -ies. */
-const char *words_count(struct lq_arena *arena, uint64_t count,
-                        const char *noun);
 
 /* A duration to about a second: "28 s", "3 min". */
 const char *words_time(struct lq_arena *arena, uint64_t millis);

@@ -52,7 +52,7 @@ bool steps_dry(const struct invocation *invocation)
 static const char *share(struct lq_arena *arena,
                          const struct lilyq_steps_report *report)
 {
-    const char *const all = words_count(arena, report->steps, "step");
+    const char *const all = lq_counted(arena, report->steps, "step");
 
     return report->done == report->steps
                ? all
@@ -68,7 +68,7 @@ static const char *account(const struct invocation *invocation,
     const char *const moved =
         report->moved > 0
             ? lq_format(arena, ", %s moved",
-                        words_count(arena, (size_t)report->moved, "message"))
+                        lq_counted(arena, (size_t)report->moved, "message"))
             : "";
 
     return lq_format(arena, "%s %s vhost '%s': %s in %s%s", stepping->done,
@@ -85,13 +85,13 @@ static void report_rest(const struct invocation *invocation,
     if (report->doubled > 0) {
         report_warning(
             reporter, "up to %s may be duplicated",
-            words_count(invocation->arena, (size_t)report->doubled, "message"));
+            lq_counted(invocation->arena, (size_t)report->doubled, "message"));
     }
     if (report->extras > 0) {
         report_note(reporter,
                     "%s left by former plans: 'lilyq prune' deletes them, "
                     "bindings of main queues only with '--against'",
-                    words_count(invocation->arena, report->extras, "resource"));
+                    lq_counted(invocation->arena, report->extras, "resource"));
     }
 }
 
@@ -132,11 +132,11 @@ static enum exit_code conclude(const struct invocation *invocation,
                         stepping->verb, report->broker, report->vhost);
         } else if (report->ending == LILYQ_STEPS_DRY) {
             report_note(reporter, "would take %s on %s vhost '%s'",
-                        words_count(arena, report->steps, "step"),
+                        lq_counted(arena, report->steps, "step"),
                         report->broker, report->vhost);
             if (report->queues > 0) {
                 report_note(reporter, "to delete %s, use '--expect %zu'",
-                            words_count(arena, report->queues, "queue"),
+                            lq_counted(arena, report->queues, "queue"),
                             report->queues);
             }
         } else {
@@ -174,19 +174,16 @@ static enum exit_code print_steps(struct invocation *invocation,
                                   const struct lilyq_steps_report *report)
 {
     const bool json = option_number(invocation, &format_option) == STEPS_JSON;
-    struct output output = {0};
-    const struct lilyq_sink sink = output_sink(&output);
 
     if (report->ending == LILYQ_STEPS_UNTOUCHED ||
         (!json && (!steps_dry(invocation) || report->steps == 0))) {
         return EXIT_DONE;
     }
-    return rendering_end(
+    return output_rendered(
         invocation,
         lilyq_render_steps(invocation->run,
                            json ? LILYQ_STEPS_JSON : text_format(invocation),
-                           &sink),
-        &output);
+                           &invocation->sink));
 }
 
 /* Calls the library, and says what went wrong, if it cannot report. */
