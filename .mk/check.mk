@@ -97,7 +97,7 @@ VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/disc
 	dlq/incident definitions/oracle migrate/migrate mcp/tools broker/apply \
 	definitions/violations definitions/drift definitions/routes \
 	definitions/migrate definitions/prune definitions/prune-routes \
-	definitions/records definitions/oracle-whole \
+	definitions/records definitions/records-backlog definitions/oracle-whole \
 	cluster/members cluster/balancer cluster/mirrored broker/one-target)
 # 3.13 lies between versions that CI tests. It gets the table of behaviours, the reads
 # and moves of messages, and a cluster with Mnesia and with mirrored queues.
