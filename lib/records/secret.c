@@ -42,9 +42,9 @@ bool lq_is_reference(const char *text)
 bool lq_is_template(const char *text, struct lq_arena *arena)
 {
     static const char pattern[] =
-        /* anywhere: envsubst, Helm, Jinja, ERB */
-        "\\$\\{(?!env:[^}:/@= ]+\\})[A-Za-z_][\\w.]*([-:?=+][^}]*)?\\}"
-        "|\\{\\{[-\\s]*[\\w.$\"].*\\}\\}|<%=.+%>"
+        /* anywhere: envsubst, Terraform, Helm, Jinja, ERB */
+        "\\$\\{(?!env:[^}:/@= ]+\\})[\\s!]*[A-Za-z_][^}]*\\}"
+        "|\\{\\{[-\\s]*[\\w.$\"'(].*\\}\\}|<%=.+%>"
         /* signs that passwords have too: only as a whole, or a whole part */
         "|(^|[:/=])(\\$[A-Z0-9]*(_|PASS|PWD)[A-Z0-9_]*|\\$\\([\\w.-]+\\)"
         "|[#%]\\{[\\w.-]+\\}|\\(\\([\\w./-]+\\)\\)|<[\\w:/#.-]+>"
