@@ -1,12 +1,14 @@
 #include "migrate/stage.h"
 
 #include "base/text.h"
+#include "graph/graph.h"
 #include "letter/digest.h"
 #include "letter/letter.h"
 #include "migrate/exchange.h"
 #include "migrate/headroom.h"
 #include "migrate/private_copy.h"
 #include "migrate/temporary.h"
+#include "policy/pcre.h"
 #include "transfer/drain.h"
 #include "transfer/inspect.h"
 #include "transfer/republish.h"
@@ -299,6 +301,48 @@ static bool may_have_reordered(const struct move *move)
                                  lq_stats_are_proven(&move->target_before)))));
 }
 
+/*
+ * The broker never settles an at-least-once dead letter that the queue took and
+ * its full temporary queue rejected, and 32 such letters block all others. Only
+ * a confirm from a further queue releases them.
+ */
+static void warn_of_stall(const struct move *move)
+{
+    const struct lq_step *const step = move->step;
+    struct lq_session *const session = move->execution->session;
+    struct lq_arena *const arena = session->diags->arena;
+    const char *const holders[] = {step->name, step->to};
+    struct lq_queue_graph graph;
+
+    /* only an entry's temporary queue has a limit of its own */
+    if (move->target->excess == 0 &&
+        (!step->logical ||
+         move->source_before.ready <
+             lq_limits_of_planned(step->planned, NULL, arena).messages)) {
+        return;
+    }
+    lq_arena_note(arena,
+                  lq_queue_graph_build(&session->live, lq_pcre_matcher(arena),
+                                       arena, &graph));
+    for (size_t i = 0; i < sizeof(holders) / sizeof(*holders) && !arena->failed;
+         ++i) {
+        const struct lq_queue_node *const node =
+            lq_graph_node(&graph, holders[i]);
+
+        for (const struct lq_queue_edge *at = node ? node->in : NULL; at;
+             at = at->next_in) {
+            if (lq_limits_of(&at->from->facts).at_least_once) {
+                lq_warning(session->diags, NULL,
+                           "the broker may hold dead letters for queue '%s' "
+                           "even once it has room: if so, give a spare queue "
+                           "the same bindings for 6 min, then delete it",
+                           step->to);
+                return;
+            }
+        }
+    }
+}
+
 static void warn_of_changes(const struct move *move, bool was_over_limit)
 {
     const struct lq_step *const step = move->step;
@@ -321,6 +365,9 @@ static void warn_of_changes(const struct move *move, bool was_over_limit)
                    "queue '%s' is over its limit, and rejects new messages "
                    "until some are consumed",
                    name);
+    }
+    if (lq_is_temporary(step->name) && !step->overlaps) {
+        warn_of_stall(move);
     }
 }
 

@@ -12,6 +12,8 @@ from program import DONE, PARTLY, REFUSED
 from publishers import Publisher
 from state import STATISTICS_LAG
 
+STALL_WARNING = "the broker may hold dead letters for queue"
+
 
 class Trial:
     """One scenario's run, and what the broker held before and after it."""
@@ -94,11 +96,20 @@ class Trial:
     def _collect(self, expected):
         self.census.collect(expected)
 
+    def _bind_spare_queues(self):
+        """Follow the advice of STALL_WARNING. The census does not count a spare's copies."""
+        channel = self.site.vhost.channel
+        for exchange, key, queue in self.after.bindings:
+            if any(f"{STALL_WARNING} '{queue}'" in result.stderr for result in self.results):
+                channel.queue_declare(f"spare.{queue}", exclusive=True)
+                channel.queue_bind(f"spare.{queue}", exchange, key)
+
     def _count(self):
         site = self.site
         saved = self.command.saved_ids(site)
         expected = [message for message in site.ledger.confirmed() if message.id not in saved]
         self.census = Census(site, self.after)
+        self._bind_spare_queues()
         self._collect(expected)
         self.lost = self.census.missing(expected)
         if any(message.group in control.EXPOSED for message in self.lost):

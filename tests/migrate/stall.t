@@ -1,0 +1,16 @@
+#!/bin/bash
+#
+# lilyq migrate warns when a full temporary queue may have stalled at-least-once
+# dead-lettering, and its advice works. The cases are in stall.py.
+
+# shellcheck source=tests/broker/lib.sh
+. "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
+
+# Held dead letters are retried after three seconds instead of three minutes.
+node_ctl eval 'application:set_env(rabbit, dead_letter_worker_publisher_confirm_timeout, 3000).' \
+    >/dev/null || bail_out 'cannot configure the broker'
+
+export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
+tap_done=true # stall.py prints the plan
+LILYQ=$lilyq BROKER_VERSION=$release PYTHONPATH=$root/tests/conservation \
+    /usr/bin/python3 -B "$root/tests/migrate/stall.py"
