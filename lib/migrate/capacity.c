@@ -525,10 +525,23 @@ static void check_lost_route(const struct lq_flows *flows,
 static void check_expires(const struct lq_flows *flows,
                           const struct demand *demand, struct lq_diags *diags)
 {
+    struct lq_replaced *const *const items = flows->migration->replaced.items;
     const uint64_t expires = demand->after.expires_millis;
+    uint64_t run_millis = flows->run_millis;
 
+    /* the steps were planned with statistics, which may lack recent messages */
+    for (size_t i = 0; i < flows->migration->replaced.count; ++i) {
+        const struct lq_replaced *const at = items[i];
+
+        if (at->why && at->planned[LQ_ORIGINAL]->role == LQ_ROLE_RETRY &&
+            at->live[LQ_ORIGINAL]->messages > 0 &&
+            at->ttl_millis != LQ_UNLIMITED &&
+            RUN_MILLIS + at->ttl_millis > run_millis) {
+            run_millis = RUN_MILLIS + at->ttl_millis;
+        }
+    }
     if (demand->target->item->why && expires > LQ_EXPIRY_HORIZON_MILLIS &&
-        expires <= flows->run_millis + demand->backlog.messages) {
+        expires <= run_millis + demand->backlog.messages) {
         (void)lq_error(diags, demand->target->planned->place,
                        "queue '%s' would expire after %" PRIu64
                        " ms, before consumers are back: raise its expiry, "

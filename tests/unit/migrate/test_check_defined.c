@@ -30,6 +30,7 @@ struct scene {
     struct lq_topology plan;
     struct lq_live live;
     struct lq_migration migration;
+    uint64_t recent; /* messages in "jobs.wait" that only a recount finds */
     uint64_t property_bytes; /* of each queue; 0: its messages were not read */
 };
 
@@ -94,6 +95,9 @@ static const char *check(struct scene *scene)
 
         backlog->is_measured = true;
         backlog->property_bytes = scene->property_bytes;
+    }
+    if (scene->recent > 0) {
+        lq_live_queue(&scene->live, "jobs.wait")->messages = scene->recent;
     }
     lq_migration_check(&input, &scene->migration, &diags);
     lq_capacity_check(&flows, &diags);
@@ -160,7 +164,7 @@ static void refuses_an_expiry_that_a_delay_outlasts(void **state)
     define_queue(&scene, JOBS, "x-expires=1000000 x-max-length=99");
     define_queue(&scene, WAIT, DELAY " x-max-length=99");
     assert_null(strstr(check(&scene), "before consumers are back"));
-    lq_live_queue(&scene.live, "jobs.wait")->messages = 1;
+    scene.recent = 1;
     assert_non_null(strstr(check(&scene), "before consumers are back"));
 }
 
