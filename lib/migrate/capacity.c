@@ -519,8 +519,8 @@ static void check_lost_route(const struct lq_flows *flows,
 }
 
 /*
- * A queue waits for its consumers until every delay queue is empty. A shorter
- * expiry than the horizon is among its obstacles.
+ * A queue waits for its consumers until every delay queue is empty. An expiry
+ * within the horizon is among the obstacles of a queue that has no group.
  */
 static void check_expires(const struct lq_flows *flows,
                           const struct demand *demand, struct lq_diags *diags)
@@ -540,7 +540,10 @@ static void check_expires(const struct lq_flows *flows,
             run_millis = RUN_MILLIS + at->ttl_millis;
         }
     }
-    if (demand->target->item->why && expires > LQ_EXPIRY_HORIZON_MILLIS &&
+    if (demand->target->item->why &&
+        (expires > LQ_EXPIRY_HORIZON_MILLIS ||
+         !lq_str_equal(demand->target->planned->group,
+                       demand->target->planned->locked)) &&
         expires <= run_millis + demand->backlog.messages) {
         (void)lq_error(diags, demand->target->planned->place,
                        "queue '%s' would expire after %" PRIu64

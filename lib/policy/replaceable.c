@@ -53,6 +53,15 @@ static void refuse(struct replacement *it, enum lq_obstacle_kind kind,
     add_obstacle(it, kind, true, reason, advice);
 }
 
+/*
+ * Whether the queue is one of a group. Releases have migrated such a queue
+ * despite what loses no message during the run, so that stays a warning.
+ */
+static bool is_in_group(const struct replacement *it)
+{
+    return !lq_str_equal(it->planned->group, it->planned->locked);
+}
+
 static bool is_movable_type(const char *type)
 {
     return !type || lq_str_equal(type, "classic") ||
@@ -115,8 +124,8 @@ static bool check_expires(struct replacement *it)
 {
     const struct lq_setting before = lq_setting_of(&it->before, "x-expires");
     const struct lq_setting after = lq_setting_of(&it->after, "x-expires");
-    const bool is_risky =
-        is_short(&before) && before.number <= RISKY_EXPIRES_MILLIS;
+    const bool is_risky = !is_in_group(it) && is_short(&before) &&
+                          before.number <= RISKY_EXPIRES_MILLIS;
     const bool is_sooner = !is_risky && is_short(&after) &&
                            (before.number < 0 || after.number < before.number);
     const struct lq_setting *const expires = is_sooner ? &after : &before;
@@ -232,13 +241,14 @@ static void check_source(struct replacement *it,
             "stop its publishers, delete that exchange, and declare it again "
             "with all its bindings, which go with it, other teams' too");
     } else if (!is_core_exchange(delayed ? delayed->text : source->type)) {
-        refuse(it, LQ_OBSTACLE_PLUGIN_EXCHANGE,
-               lq_format(it->arena,
-                         "is bound to exchange '%s' of type '%s', which may "
-                         "route differently once a queue is bound anew",
-                         source->name, source->type),
-               "stop the publishers of that exchange, unbind the queue, and "
-               "migrate with '" LQ_PUBLISHERS_STOPPED "'");
+        add_obstacle(
+            it, LQ_OBSTACLE_PLUGIN_EXCHANGE, !is_in_group(it),
+            lq_format(it->arena,
+                      "is bound to exchange '%s' of type '%s', which may "
+                      "route differently once a queue is bound anew",
+                      source->name, source->type),
+            "stop the publishers of that exchange, unbind the queue, and "
+            "migrate with '" LQ_PUBLISHERS_STOPPED "'");
     }
 }
 
@@ -369,10 +379,8 @@ dead_letter_source(struct lq_replace_query *query, const char *target)
  */
 static bool is_group_declared(const struct replacement *it)
 {
-    const struct lq_queue *const queue = it->planned;
-
-    return !lq_str_equal(queue->group, queue->locked) &&
-           lq_live_queue(it->query->live, queue->locked);
+    return is_in_group(it) &&
+           lq_live_queue(it->query->live, it->planned->locked);
 }
 
 /* The default exchange cannot be redirected to the temporary queue. */
@@ -487,8 +495,8 @@ struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
     it.temporary.planned = it.early.planned = NULL;
 
     if (planned->auto_delete && (it.live->messages > 0 || !it.live->counted)) {
-        refuse(
-            &it, LQ_OBSTACLE_AUTO_DELETE,
+        add_obstacle(
+            &it, LQ_OBSTACLE_AUTO_DELETE, !is_in_group(&it),
             "would be auto-delete, so its first consumer to leave would delete "
             "the moved messages",
             empty_and_apply);

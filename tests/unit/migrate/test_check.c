@@ -281,6 +281,26 @@ static void accepts_an_expiry_that_outlasts_the_run(void **state)
     assert_int_equal(check(&scene), LQ_REFUSED);
 }
 
+static void only_warns_of_what_loses_nothing_during_the_run(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state);
+    scene.entries[1].queue_type = LQ_CLASSIC;
+    scene.entries[1].auto_delete = true;
+    mirror_exchange(&scene.live, "ring");
+    mirrored_exchange(&scene.live, scene.live.exchanges.count - 1)->type =
+        "x-consistent-hash";
+    (void)mirror_other_binding(&scene.live, "ring", "1", "q");
+    add_policy(&scene.live, "idle q", 0, "expires=600000");
+    add_policy(&scene.live, "other migrate", 2, "max-length=99");
+    assert_int_equal(check(&scene), LQ_OK);
+    assert_int_equal(scene.fixture->diags.items.count, 3);
+    lq_live_queue(&scene.live, "q")->messages = 0;
+    add_policy(&scene.live, "brief q", 1, "expires=20000");
+    assert_int_equal(check(&scene), LQ_REFUSED);
+}
+
 static void accepts_drop_head_only_far_from_the_limit(void **state)
 {
     struct scene scene;
@@ -325,6 +345,7 @@ int main(void)
         TEST(counts_headers_where_the_broker_does),
         TEST(accepts_a_queue_that_is_over_an_unchanged_limit),
         TEST(accepts_an_expiry_that_outlasts_the_run),
+        TEST(only_warns_of_what_loses_nothing_during_the_run),
         TEST(accepts_drop_head_only_far_from_the_limit),
         TEST(needs_a_lock_and_one_temporary_queue),
     };
