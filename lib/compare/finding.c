@@ -454,7 +454,7 @@ static const struct finding_row rows[] = {
          "'rabbitmqctl update_vhost_metadata VHOST --default-queue-type TYPE'"},
     [LQ_OPERATOR_POLICY_IN_FORCE] =
         {"operator-policy-in-force", LILYQ_NOTE, LQ_REMEDY_LEAVE, false,
-         "the file lists no operator policy, so this is not counted as drift: "
+         "the file gives no value for this, so it is not counted as drift: "
          "ask the broker's operator if the value does not suit the queue"},
 };
 

@@ -277,7 +277,7 @@ struct shadow {
     struct lq_differ differ;
     const struct lq_topology *plan;
     struct lq_policies policies;
-    struct lq_array said; /* struct said */
+    struct lq_array said;       /* struct said */
     struct lq_policies defined; /* those that the plan has */
     struct lq_map defined_names;
     const struct lq_topology *input; /* lq_input_of() the resource */
@@ -440,8 +440,8 @@ static void check_key(struct shadow *shadow, const struct key *key,
         (key->removes == IN_DLQ &&
          actual->planned->role == LQ_ROLE_DEAD_LETTER);
     add(shadow,
-        value.source == LQ_SET_BY_OPERATOR_POLICY &&
-                shadow->input->allows_operator_policies
+        value.source == LQ_SET_BY_OPERATOR_POLICY && !meant.policy &&
+                !argument && shadow->input->allows_operator_policies
             ? LQ_OPERATOR_POLICY_IN_FORCE
             : LQ_QUEUE_SHADOWED,
         key->name, wanted, found, &value);

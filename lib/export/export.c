@@ -2,6 +2,7 @@
 
 #include "apply/policy_order.h"
 #include "base/text.h"
+#include "compare/compare.h"
 #include "live/cluster.h"
 #include "live/defaults.h"
 #include "live/object.h"
@@ -9,9 +10,11 @@
 #include "live/source.h"
 #include "live/system.h"
 #include "migrate/temporary.h"
+#include "policy/pcre.h"
 #include "records/records.h"
 #include "rehearse/scratch.h"
 #include "render/plan.h"
+#include "json/value.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +27,7 @@ struct export_job {
     bool whole;                   /* every virtual host, and the records */
     struct lq_records records;    /* if `whole` */
     struct lq_topology *topology; /* the first of those that were read */
+    json_t *parameters; /* else {"parameters": [...]}, or NULL for none */
 };
 
 /* A live object, and the text that it is sorted by. */
@@ -176,11 +180,54 @@ static void take_policies(const struct lq_live *live, struct lq_topology *out)
     }
 }
 
+/* Whether diff would call it drift that an operator policy is in force. */
+static bool is_overridden(struct lq_topology plan, const struct lq_live *live)
+{
+    struct lq_arena *const arena = live->arena;
+    struct lq_diff diff = {.counts = {0}};
+    bool found = false;
+
+    plan.allows_operator_policies = true;
+    lq_arena_note(arena, lq_diff_shadowed(&plan, live, lq_pcre_matcher(arena),
+                                          arena, &diff));
+    for (size_t i = 0; i < diff.findings.count; ++i) {
+        const struct lq_finding *const finding = lq_diff_at(&diff, i);
+
+        found |= finding->by_operator && finding->code == LQ_QUEUE_SHADOWED;
+    }
+    return found;
+}
+
+/* Returns the operator policies, sorted, as the broker's export lists them. */
+static json_t *list_operator_policies(const struct lq_live *live)
+{
+    struct lq_arena *const arena = live->arena;
+    struct lq_live only = *live;
+    struct lq_topology sorted = {.policies = NULL};
+    json_t *const list = lq_json_keep(json_array(), arena);
+
+    only.policies = live->operator_policies;
+    take_policies(&only, &sorted);
+    for (size_t i = 0; list && i < sorted.policy_count; ++i) {
+        json_t *const value = lq_policy_json(&sorted.policies[i]);
+
+        (void)json_object_del(value, "name");
+        if (json_array_append_new(
+                list, json_pack("{ss so so so}", "component", "operator_policy",
+                                "name", lq_json_string(sorted.policies[i].name),
+                                "value", value, "vhost",
+                                lq_json_string(live->vhost)))) {
+            lq_arena_note(arena, LQ_NOMEM);
+        }
+    }
+    return lq_json_keep(json_pack("{sO}", "parameters", list), arena);
+}
+
 /*
  * Reads the lists: they are the same for every user, and have the true types.
  * `record` is that of the virtual host, or NULL.
  */
-static enum lq_status read_vhost(const struct export_job *job,
+static enum lq_status read_vhost(struct export_job *job,
                                  const struct lq_record *record,
                                  struct lq_topology *out)
 {
@@ -213,6 +260,10 @@ static enum lq_status read_vhost(const struct export_job *job,
     take_queues(&live, job->diags, out);
     take_bindings(&live, out);
     take_policies(&live, out);
+    if (!record && live.operator_policies.count > 0 &&
+        is_overridden(*out, &live)) {
+        job->parameters = list_operator_policies(&live);
+    }
     return lq_arena_status(job->arena, LQ_OK);
 }
 
@@ -290,7 +341,7 @@ enum lq_status lq_export(struct lq_client *client, bool whole,
                ? lq_whole_definitions_render(
                      &topology,
                      whole ? lq_records_document(&job.records, job.arena)
-                           : NULL,
+                           : job.parameters,
                      NULL, sink)
                : status;
 }

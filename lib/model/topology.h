@@ -183,7 +183,7 @@ struct lq_topology {
     /* Those that the files list. They are expected, but never set. */
     const struct lq_policy *operator_policies;
     size_t operator_policy_count;
-    /* They list none, and are not the whole file: any may be in force. */
+    /* They list none, and are not the whole file: any may add values. */
     bool allows_operator_policies;
     bool skips_policies; /* the files' policies were left out */
     bool has_parameters; /* the files have some, for whichever vhost */

@@ -30,19 +30,28 @@ api DELETE "policies/$vhost/lilyq-former-first"
 
 api PUT "operator-policies/$vhost/cap" \
     '{"pattern": "^a", "apply-to": "queues", "definition": {"max-length": 1}}'
-is "$(codes d.json)" operator-policy-in-force "an operator policy below the file's limit is a note"
-run "$lilyq" diff -o json --whole-file --url "$url" "${managed[@]}" d.json
-is "$status $(jq -r '.findings[].code' <<<"$out")" '3 queue-shadowed' 'but drift for the whole file'
+is "$(codes d.json)" queue-shadowed "an operator policy below the file's limit is drift"
+api PUT "operator-policies/$vhost/rest" \
+    '{"pattern": "^b", "apply-to": "queues", "definition": {"message-ttl": 9000}}'
 new_user tenant '.*' '.*' '.*'
 for tags in administrator policymaker management; do
     api PUT "users/$user" "{\"password\": \"$user_password\", \"tags\": \"$tags\"}"
     LILYQ_PASSWORD=$user_password "$lilyq" export -q --url "$user_url" "${managed[@]}" >own.json
     LILYQ_PASSWORD=$user_password run "$lilyq" diff --url "$user_url" "${managed[@]}" own.json
-    exits 0 "so the export of a user with the tag $tags is in sync"
+    exits 0 "the export of a user with the tag $tags is in sync"
 done
+"$lilyq" export -q --url "$url" "${managed[@]}" >own.json
+is "$(jq -c '[.parameters[].name]' own.json)" '["cap","rest"]' 'for it lists the operator policies'
+apply own.json "${managed[@]}"
+exits 0 'and apply takes it'
 api GET "definitions/$vhost" >export.json
-is "$(codes export.json)" '' 'an export that lists it expects it'
+is "$(codes export.json)" '' "the broker's export expects them too"
 api DELETE "operator-policies/$vhost/cap"
+is "$(codes d.json)" operator-policy-in-force 'a value that the file does not give is a note'
+run "$lilyq" diff -o json --whole-file --url "$url" "${managed[@]}" d.json
+has "$status $(jq -r '[.findings[].code] | join(" ")' <<<"$out")" '3 queue-shadowed' 'but drift for the whole file'
+is "$("$lilyq" export -q --url "$url" "${managed[@]}" | jq .parameters)" null 'and no reason to export it'
+api DELETE "operator-policies/$vhost/rest"
 
 api PUT "policies/$vhost/theirs" \
     '{"pattern": "^a", "priority": 1, "definition": {"dead-letter-exchange": "rest"}}'
