@@ -49,9 +49,6 @@ static enum lq_status count(struct lq_client *client,
     if (client->management) {
         status = lq_stock_manage(client, plan, rows);
         *source = lq_client_api_address(client);
-        if (status == LQ_OK && plan) {
-            status = lq_live_check_path(client);
-        }
         return status == LQ_OK ? lq_check_broker(client) : status;
     }
     status = lq_lazy_connect(&client->amqp);

@@ -5,6 +5,7 @@
 #include "broker/url.h"
 #include "compare/unfinished.h"
 #include "dlq/discover.h"
+#include "live/source.h"
 #include "model/names.h"
 #include "policy/settings.h"
 #include "transfer/count.h"
@@ -82,7 +83,10 @@ static enum lq_status read_statistics(const struct reading *reading,
 {
     static const char query[] =
         "columns=name,type,arguments,effective_policy_definition,delivery_"
-        "limit,message_bytes,consumers";
+        "limit,message_bytes,consumers,vhost";
+    const char *const vhost = reading->client->vhost;
+    size_t own = 0;
+    size_t foreign = 0;
     enum lq_status status = LQ_OK;
     uint64_t pages = rows->count > 0;
 
@@ -95,12 +99,20 @@ static enum lq_status read_statistics(const struct reading *reading,
             struct lq_stock *const row =
                 lq_map_get(rows, lq_json_get_text(queue, "name", ""));
 
+            if (lq_str_equal(lq_json_get_text(queue, "vhost", vhost), vhost)) {
+                ++own;
+            } else {
+                ++foreign;
+            }
             if (row) {
                 take_statistics(queue, row);
             }
         }
     }
-    return status;
+    /* either may mean that a proxy has let another vhost answer */
+    return status == LQ_OK && reading->plan && (own == 0 || foreign > 0)
+               ? lq_live_check_path(reading->client)
+               : status;
 }
 
 /* For each page the broker asks every queue, so two pages cost more than all.
