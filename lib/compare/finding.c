@@ -623,12 +623,12 @@ const char *lq_finding_advice(const struct lq_finding *finding)
 {
     const struct finding_row *const row = &rows[finding->code];
 
-    if (finding->advice) {
-        return finding->advice;
-    }
     if (is_exclusive(finding)) {
         return "another connection owns an exclusive queue of this name: close "
-               "that connection, or rename the entry";
+               "that connection, or use another name";
+    }
+    if (finding->advice) {
+        return finding->advice;
     }
     if (finding->reweights) {
         return REWEIGHT;
