@@ -29,11 +29,11 @@ apply -q old.ini
 
 policy policies 'migrate$' '{"message-ttl":1000}'
 stops 'a policy that removes messages from a stand-in' \
-    "policy 'bite' would set message-ttl = 1000 for temporary queue 'orders.lilyq-migrate': exclude that queue from the pattern"
+    "'orders.lilyq-migrate', for which policy 'bite' would set message-ttl = 1000: exclude that queue with the pattern"
 api DELETE "policies/$vhost/bite"
 policy operator-policies '^orders' '{"expires":60000}'
 stops 'an operator policy that deletes idle queues' \
-    "operator policy 'bite' would set expires = 60000 for temporary queue 'orders.lilyq-migrate'"
+    "'orders.lilyq-migrate', for which operator policy 'bite' would set expires = 60000"
 api DELETE "operator-policies/$vhost/bite"
 
 at_exit 'node_ctl set_vm_memory_high_watermark 0.4 >ctl.out 2>&1'
