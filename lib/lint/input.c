@@ -372,6 +372,7 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
 {
     const struct lq_vhost *const first = &request->wanted->first;
     const bool has_files = first->plan && first->plan->entries;
+    const bool all_queues = request->all_queues;
     struct lq_diags *const diags = request->diags;
     struct lint_input input = {.request = request,
                                .diags = diags,
@@ -388,10 +389,10 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
                         "lint checks either a definitions file or a broker: "
                         "leave out one of them");
     }
-    if (!first->plan && !request->all_queues) {
+    if (!first->plan && !all_queues) {
         return lq_error(diags, NULL, "there is no plan to judge");
     }
-    if (has_files || request->all_queues) {
+    if (has_files || all_queues) {
         status = lq_accepted_parse(request->accepted, diags, &input.accepted);
     }
     if (status == LQ_OK) {
@@ -402,8 +403,8 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
         return status;
     }
     if (!has_files) {
-        return request->all_queues ? lint_queues(&input, NULL, out)
-                                   : lint_entries(&input, first, out);
+        return all_queues ? lint_queues(&input, NULL, out)
+                          : lint_entries(&input, first, out);
     }
     read_files(&input);
     return first->name ? lint_vhosts(&input, out)
