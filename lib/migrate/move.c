@@ -312,13 +312,14 @@ static void warn_of_stall(const struct move *move)
     struct lq_session *const session = move->execution->session;
     struct lq_arena *const arena = session->diags->arena;
     const char *const holders[] = {step->name, step->to};
+    const struct lq_queue *const temporary =
+        lq_temporary_queue(step->planned, NULL, NULL, arena);
     struct lq_queue_graph graph;
 
-    /* only an entry's temporary queue has a limit of its own */
-    if (move->target->excess == 0 &&
-        (!step->logical ||
+    if (!temporary ||
+        (move->target->excess == 0 &&
          move->source_before.ready <
-             lq_limits_of_planned(step->planned, NULL, arena).messages)) {
+             lq_limits_of_planned(temporary, NULL, arena).messages)) {
         return;
     }
     lq_arena_note(arena,
