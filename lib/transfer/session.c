@@ -165,7 +165,6 @@ enum lq_status lq_session_connect(struct lq_session *session)
     status = lq_route_open(&route, session->hooks, session->diags, &used,
                            &session->control);
     session->url = used ? (size_t)(used - client->route.ways) : 0;
-
     if (status != LQ_OK) {
         return status;
     }
@@ -175,8 +174,9 @@ enum lq_status lq_session_connect(struct lq_session *session)
                                  "rule out that it loses messages on %s",
                                  session->control->foreign);
     }
-    session->address = lq_connection_address(session->diags->arena, used);
-    session->connection = *used;
+    session->connection = client->route.ways[session->url];
+    session->address =
+        lq_connection_address(session->diags->arena, &session->connection);
     session->connection.deadline = lq_route_deadline(&client->route);
     session->connection.heartbeat_seconds = HEARTBEAT_SECONDS;
     session->connection.stop = session->hooks->stop;
