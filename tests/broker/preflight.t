@@ -104,8 +104,7 @@ has "$err" 'x-expires is 100000 there, plan does not set it' \
     'and what is set, but not planned'
 has "$err" "'lilyq migrate' replaces the queue, but it has no binding" \
     'and says what can be done'
-has "$err" 'this one cannot be replaced, as it is deleted with its messages after 100000 ms' \
-    'and what migrate would refuse'
+hasnt "$err" 'cannot be replaced' 'since the expiry of an entry is no reason for migrate to refuse'
 has "$err" "warning: queue 'orders.created': x-zone is 'a' there, plan does not set it" \
     'warns of what the broker does not compare'
 has "$err" '3 conflicts, nothing written to' 'and counts the conflicts'
