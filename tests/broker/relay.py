@@ -301,8 +301,9 @@ class HttpProxy(Link):
         super().run()
 
 
-MODES = {"record": Record, "foreign": Foreign, "unavailable": Unavailable, "decoding": Decoding, "delay": Delay,
-         "throttle": Throttle, "gate": Gate, "faults": Faults, "http-proxy": HttpProxy}
+MODES = {"record": Record, "foreign": Foreign, "unavailable": Unavailable, "decoding": Decoding,
+         "delay": Delay, "throttle": Throttle, "gate": Gate, "faults": Faults,
+         "http-proxy": HttpProxy}
 
 
 def main(port, mode="record", *arguments):
