@@ -169,13 +169,25 @@ for ((i = 1; i <= 40; i++)); do
     queue "many$i" 'retry_attempts = 3'
 done >many.ini
 planned want.json many.ini
+# Whether another client of the user gets a channel. RabbitMQ 3.10 sometimes goes on
+# counting a channel of a connection that has ended, and then no client gets any.
+gets_a_channel() {
+    /usr/bin/python3 -c 'import sys, pika
+with pika.BlockingConnection(pika.URLParameters(sys.argv[1])) as connection:
+    connection.channel()' "amqp://$user:$user_password@${user_url#*@}" 2>/dev/null
+}
+
 for most in 3 1; do
-    new_vhost
-    new_user "few$most" '.*' '.*' '.*'
-    user_limits "{\"max-channels\": $most}"
-    LILYQ_PASSWORD=$user_password run "$lilyq" diff --url "$user_url" many.ini
-    exits 3 "a user of $most channels may look at many queues"
-    LILYQ_PASSWORD=$user_password apply_to "$user_url" many.ini
+    for try in a b c; do
+        new_vhost
+        new_user "few$most$try" '.*' '.*' '.*'
+        user_limits "{\"max-channels\": $most}"
+        LILYQ_PASSWORD=$user_password run "$lilyq" diff --url "$user_url" many.ini
+        looked=$status
+        LILYQ_PASSWORD=$user_password apply_to "$user_url" many.ini
+        if ((status == 0)) || gets_a_channel; then break; fi
+    done
+    is "$looked" 3 "a user of $most channels may look at many queues"
     exits 0 "a user of $most channels may declare many queues"
     hasnt "$err" 'number of channels' 'and is not told of that limit'
     definitions got.json
