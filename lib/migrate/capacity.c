@@ -542,8 +542,7 @@ static void check_expires(const struct lq_flows *flows,
     }
     if (demand->target->item->why &&
         (expires > LQ_EXPIRY_HORIZON_MILLIS ||
-         !lq_str_equal(demand->target->planned->group,
-                       demand->target->planned->locked)) &&
+         lq_queue_is_grouped(demand->target->planned)) &&
         expires <= run_millis + demand->backlog.messages) {
         (void)lq_error(diags, demand->target->planned->place,
                        "queue '%s' would expire after %" PRIu64

@@ -97,7 +97,7 @@ static void index_plan(struct planner *planner)
             !queue->auto_delete) {
             (void)lq_planned_set_type(queue, type, planner->arena);
         }
-        if (lq_str_equal(queue->group, queue->locked)) {
+        if (!lq_queue_is_grouped(queue)) {
             queue->role = live_role(planner, queue);
         }
     }
@@ -520,7 +520,7 @@ static void bind_if_missing(struct planner *planner, struct queue_state *state)
         }
     }
     /* a queue that is a group by itself may get messages by name */
-    if (unbound && !lq_str_equal(queue->group, queue->locked)) {
+    if (unbound && lq_queue_is_grouped(queue)) {
         lq_array_add(&planner->out->unbound, &queue, planner->arena);
     }
 }

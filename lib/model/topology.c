@@ -154,6 +154,11 @@ json_t *lq_policy_json(const struct lq_policy *policy)
                         lq_arguments_json(policy->keys, policy->key_count));
 }
 
+bool lq_queue_is_grouped(const struct lq_queue *queue)
+{
+    return !lq_str_equal(queue->group, queue->locked);
+}
+
 const char *lq_binding_arguments_text(const struct lq_binding *binding,
                                       struct lq_arena *arena)
 {

@@ -276,6 +276,9 @@ void lq_json_arguments(struct lq_json *json, const char *key,
 /* Returns a policy as a new JSON object, as in the export of a virtual host. */
 struct json_t *lq_policy_json(const struct lq_policy *policy);
 
+/* Whether a queue shares its group with others, as those of an entry do. */
+bool lq_queue_is_grouped(const struct lq_queue *queue);
+
 /* The arguments of a binding as printable JSON; "" if it has none. */
 const char *lq_binding_arguments_text(const struct lq_binding *binding,
                                       struct lq_arena *arena);

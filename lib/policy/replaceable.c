@@ -53,15 +53,6 @@ static void refuse(struct replacement *it, enum lq_obstacle_kind kind,
     add_obstacle(it, kind, true, reason, advice);
 }
 
-/*
- * Whether the queue is one of a group. Releases have migrated such a queue
- * despite what loses no message during the run, so that stays a warning.
- */
-static bool is_in_group(const struct replacement *it)
-{
-    return !lq_str_equal(it->planned->group, it->planned->locked);
-}
-
 static bool is_movable_type(const char *type)
 {
     return !type || lq_str_equal(type, "classic") ||
@@ -124,7 +115,8 @@ static bool check_expires(struct replacement *it)
 {
     const struct lq_setting before = lq_setting_of(&it->before, "x-expires");
     const struct lq_setting after = lq_setting_of(&it->after, "x-expires");
-    const bool is_risky = !is_in_group(it) && is_short(&before) &&
+    const bool is_risky = !lq_queue_is_grouped(it->planned) &&
+                          is_short(&before) &&
                           before.number <= RISKY_EXPIRES_MILLIS;
     const bool is_sooner = !is_risky && is_short(&after) &&
                            (before.number < 0 || after.number < before.number);
@@ -242,7 +234,7 @@ static void check_source(struct replacement *it,
             "with all its bindings, which go with it, other teams' too");
     } else if (!is_core_exchange(delayed ? delayed->text : source->type)) {
         add_obstacle(
-            it, LQ_OBSTACLE_PLUGIN_EXCHANGE, !is_in_group(it),
+            it, LQ_OBSTACLE_PLUGIN_EXCHANGE, !lq_queue_is_grouped(it->planned),
             lq_format(it->arena,
                       "is bound to exchange '%s' of type '%s', which may "
                       "route differently once a queue is bound anew",
@@ -379,7 +371,7 @@ dead_letter_source(struct lq_replace_query *query, const char *target)
  */
 static bool is_group_declared(const struct replacement *it)
 {
-    return is_in_group(it) &&
+    return lq_queue_is_grouped(it->planned) &&
            lq_live_queue(it->query->live, it->planned->locked);
 }
 
@@ -464,6 +456,10 @@ static void check_ignored_policy(struct replacement *it)
                      : "set apply-to of that policy to 'queues'"));
 }
 
+/*
+ * Releases have migrated a grouped queue despite what loses no message during
+ * the run, so such an obstacle is only a warning there.
+ */
 struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
                                      const struct lq_queue *planned)
 {
@@ -496,7 +492,7 @@ struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
 
     if (planned->auto_delete && (it.live->messages > 0 || !it.live->counted)) {
         add_obstacle(
-            &it, LQ_OBSTACLE_AUTO_DELETE, !is_in_group(&it),
+            &it, LQ_OBSTACLE_AUTO_DELETE, !lq_queue_is_grouped(planned),
             "would be auto-delete, so its first consumer to leave would delete "
             "the moved messages",
             empty_and_apply);
