@@ -111,7 +111,6 @@ own_text() {
     'dlq replay' | 'dlq discard' | 'dlq restore') part lilyq-dlq-replay.1 "lilyq $1" ;;
     'dlq '*) part lilyq-dlq.1 "lilyq $1" ;;
     dlq) part lilyq-dlq.1 NAME ;;
-    migrate | prune) part lilyq-migrate.1 "lilyq $1" ;;
     init | keys | completion | help) part lilyq.1 "lilyq $1" ;;
     *) part "lilyq-$1.1" OPTIONS ;;
     esac
