@@ -123,9 +123,11 @@ static void advise_on_queue(const struct lq_topology *plan,
             finding->advice = lq_format(
                 arena,
                 "a queue cannot be changed in place, and this one cannot be "
-                "replaced, as it %s: change the file to match, use a new name, "
-                "or %s%s",
-                at->reason, at->advice,
+                "replaced, as it %s: change the file to match, %s%s",
+                at->reason,
+                at->advice
+                    ? lq_format(arena, "use a new name, or %s", at->advice)
+                    : "or use a new name",
                 at->deletes
                     ? lq_lost_bindings_text(plan, query->live, finding, arena)
                     : "");
