@@ -179,9 +179,9 @@ static bool is_stand_in(const struct undefined_search *search,
 }
 
 /*
- * The place in a file that a further binding contradicts, or NULL: that of its
- * queue, or of one of its ends if it leads from what is planned or predeclared
- * to what is managed.
+ * The place in a file that a further binding contradicts, or NULL: that of one
+ * of its ends if it leads from what is planned to what is managed. A binding
+ * from any other exchange may be how another team feeds the destination.
  */
 static const struct lq_place *
 contradicted_place(const struct undefined_search *search,
@@ -193,8 +193,7 @@ contradicted_place(const struct undefined_search *search,
         find(search, binding->to_exchange ? LQ_EXCHANGE : LQ_QUEUE,
              binding->destination);
 
-    if (!destination->managed || (binding->to_exchange && !source->planned &&
-                                  !lq_name_is_reserved(binding->source))) {
+    if (!destination->managed || !source->planned) {
         return NULL;
     }
     return destination->place ? destination->place : source->place;

@@ -94,7 +94,7 @@ enum lq_finding_code {
     /* what only definitions files cause: compare/defined.h and lq_change() */
     LQ_EXCHANGE_PROPERTY_CHANGED,
     LQ_EXCHANGE_ARGUMENT_CHANGED,
-    LQ_BINDING_EXTRA, /* to a queue of the file, or between its objects */
+    LQ_BINDING_EXTRA, /* between objects that the input has */
     LQ_POLICY_MISSING,
     LQ_POLICY_DIFFERENT,
     LQ_POLICY_CREATED,

@@ -321,32 +321,6 @@ static void advise_on_kept(const struct adviser *it,
     }
 }
 
-/* What prune is for, and whom else it may concern. */
-static const char *prune_purpose(const struct adviser *it,
-                                 const struct lq_steps *steps)
-{
-    const char *source = NULL;
-    bool several = false;
-    size_t count = 0;
-
-    for (size_t i = 0; i < steps->items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(steps, i);
-
-        if (step->foreign) {
-            source = source ? source : step->binding->source;
-            several |= !lq_str_equal(source, step->binding->source);
-            ++count;
-        }
-    }
-    return !source ? "to delete what is left over"
-                   : lq_format(it->arena,
-                               "to delete what is left over, also %s from "
-                               "exchange '%s'%s, which may be another team's",
-                               lq_counted(it->arena, count, "binding"),
-                               lq_shown(it->arena, source),
-                               several ? " and others" : "");
-}
-
 /* Derives prune's steps for the broker as the other commands will leave it. */
 static void advise_prune(const struct adviser *it, const struct lq_live *live)
 {
@@ -382,7 +356,7 @@ static void advise_prune(const struct adviser *it, const struct lq_live *live)
     agreement[2] = "--max-steps";
     agreement[3] = lq_format(it->arena, "%zu", steps.items.count);
     add_command(it,
-                (struct lilyq_command){.purpose = prune_purpose(it, &steps),
+                (struct lilyq_command){.purpose = "to delete what is left over",
                                        .name = "prune",
                                        .agreement = agreement},
                 NULL, about.only);

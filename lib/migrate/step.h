@@ -56,7 +56,6 @@ struct lq_step {
     bool is_fed;         /* a move from a queue that is still bound */
     bool both_bound;     /* a move between queues that were found bound alike */
     bool reorders;       /* a move to a queue that may hold newer messages */
-    bool foreign;        /* unbinds from an exchange that no file has */
     bool amqp10;         /* a move of messages that may be AMQP 1.0's */
     bool fewer_replicas; /* declares a queue on fewer nodes than its former */
     bool late;           /* sets a policy that has waited for its routes */

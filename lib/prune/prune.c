@@ -130,14 +130,12 @@ static bool has_entry(const struct lq_topology *plan, const char *name)
 
 /* Whether either plan, or the broker, has an object of that name. */
 static bool has_object(const struct lq_prune_case *about, const char *name,
-                       struct lq_arena *arena)
+                       const struct lq_map *policies)
 {
-    const struct lq_map policies = lq_policy_index(about->live, arena);
-
     return lq_topology_has(lq_whole(about->plan), name) ||
            (about->before && lq_topology_has(about->before, name)) ||
            lq_live_queue(about->live, name) ||
-           lq_live_exchange(about->live, name) || lq_map_get(&policies, name);
+           lq_live_exchange(about->live, name) || lq_map_get(policies, name);
 }
 
 /* Checks the earlier plan and the chosen names, and finds the part to prune. */
@@ -148,6 +146,7 @@ static enum lq_status choose(const struct lq_steps_job *job,
     const struct lq_topology *const all = job->wanted->first.all;
     const struct lq_topology *const before = about->before;
     struct lq_diags *const diags = job->diags;
+    const struct lq_map policies = lq_policy_index(about->live, diags->arena);
     enum lq_status status = LQ_OK;
 
     if (before && before->entries && !all->entries) {
@@ -166,7 +165,7 @@ static enum lq_status choose(const struct lq_steps_job *job,
     for (const char *const *name = about->only; name && *name; ++name) {
         const struct lq_logical *logical = NULL;
 
-        if (all->entries && !has_object(about, *name, diags->arena)) {
+        if (all->entries && !has_object(about, *name, &policies)) {
             status =
                 lq_error(diags, NULL,
                          "no queue, exchange or policy is named '%s'", *name);

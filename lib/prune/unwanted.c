@@ -514,25 +514,6 @@ static struct lq_step step_of(const struct unwanted_search *search,
         .type = node && lq_queue_is(node, "quorum") ? LQ_QUORUM : LQ_CLASSIC};
 }
 
-static bool has_exchange(const struct lq_topology *plan, const char *name)
-{
-    for (size_t i = 0; plan && i < plan->exchange_count; ++i) {
-        if (lq_str_equal(plan->exchanges[i].name, name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Whether a step unbinds from an exchange that may be another team's. */
-static bool is_foreign(const struct lq_prune_case *about,
-                       const struct lq_step *step)
-{
-    return step->binding && !about->before && !about->owns_vhost &&
-           !lq_name_is_reserved(step->binding->source) &&
-           !has_exchange(lq_whole(about->plan), step->binding->source);
-}
-
 static void add_steps(const struct unwanted_search *search,
                       enum lq_resource resource, bool late,
                       struct lq_diags *diags, struct lq_steps *steps)
@@ -547,7 +528,6 @@ static void add_steps(const struct unwanted_search *search,
             continue;
         }
         step = step_of(search, object->finding);
-        step.foreign = is_foreign(search->about, &step);
         if (!object->stays) {
             lq_steps_add(steps, &step, search->arena);
         } else if (!search->about->quiet) {

@@ -76,16 +76,7 @@ static bool is_bucket_unbound(const struct lq_step *step)
     return step->kind == LQ_STEP_UNBIND && step->role == LQ_ROLE_RETRY;
 }
 
-static bool is_foreign(const struct lq_step *step)
-{
-    return step->foreign;
-}
-
 static const struct risk risks[] = {
-    {"foreign-binding", is_foreign,
-     "an exchange that no file has may be another team's, whose messages no "
-     "longer arrive once it is unbound",
-     "prune", false},
     {"consumers", replaces_main,
      "there must be no consumers until everything is done", NULL, false},
     {"former-consumers", is_bucket_unbound,

@@ -25,10 +25,16 @@ verdict() {
     echo "$status$(jq -j '[.findings[].code] | unique[] | " " + .' <<<"$out")"
 }
 
-for source in in amq.topic; do
-    holds "bind(\"$source\"; \"exchange\"; \"eu\")" d.json
-    is "$(verdict d.json)" '3 binding-extra' "a further binding from $source to an exchange is drift"
+holds 'bind("in"; "exchange"; "eu")' d.json
+is "$(verdict d.json)" '3 binding-extra' 'a further binding between two exchanges is drift'
+for source in theirs amq.topic; do
+    holds "exchange(\"theirs\") | bind(\"$source\"; \"queue\"; \"work\")" d.json
+    is "$(verdict d.json)" 0 "one from $source, which the file lacks, is not"
+    has "$(verdict --owns-vhost d.json)" '3 binding-undefined' "except with '--owns-vhost'"
 done
+jq '.bindings += [{source: "amq.topic", destination: "work", routing_key: "mine"}]' d.json >uses.json
+holds 'bind("amq.topic"; "queue"; "work")' uses.json
+is "$(verdict uses.json)" '3 binding-extra' 'or if the file uses that exchange'
 holds 'exchange("theirs") | bind("theirs"; "exchange"; "in") | bind("in"; "exchange"; "theirs")' d.json
 is "$(verdict d.json)" 0 "one with a neighbour's exchange is not"
 

@@ -136,11 +136,20 @@ like "$said" 'cannot be replaced, as it is of type .stream' 'and a stream is not
 deploy .
 declare_exchange theirs '{"type": "fanout"}'
 api POST "bindings/$vhost/e/theirs/q/work" '{}'
+api POST "bindings/$vhost/e/amq.topic/q/work" '{"routing_key": "sensor.#"}'
+api POST "bindings/$vhost/e/amq.fanout/e/shop" '{}'
+before=$(contents)
 on_broker diff base.json
-has "$err" "exchange 'theirs', which may be another team's: lilyq prune" "diff names a neighbour's binding"
-has "$err" '--expect 0 --max-steps 1 ' 'and its command agrees to that binding alone'
-on_broker prune base.json --dry-run
-has "$out" "another team's" 'and so does prune'
+like "$status $err" '^0 .*4 resources may belong to another topology' \
+    'a binding from an exchange that the file lacks is no drift'
+on_broker prune base.json --expect 0
+is "$status $(contents)" "0 $before" 'and stays'
+jq '.bindings += [{source: "amq.fanout", destination: "shop", destination_type: "exchange"}]' \
+    base.json >before.json
+on_broker prune base.json --against before.json --expect 0
+is "$status $(contents | jq '.bindings | length')" '0 5' 'unless the earlier file had it'
+follow --owns-vhost base.json
+is "$status $failures$(contents | jq '.bindings | length')" '0 3' 'or the file owns the vhost'
 
 # beside entries, each kind of input leaves the other's objects alone
 new_vhost
