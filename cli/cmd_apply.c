@@ -56,23 +56,13 @@ static const struct option_row passwords_option = {
     .name = "update-passwords",
     .help = "with --whole-file, set the file's passwords where the broker has "
             "others"};
-static const struct option_row backlog_option = {
-    .name = "drop-backlog",
-    .help =
-        "with --whole-file, restart federation links and shovels even if that "
-        "deletes the messages that wait for them"};
 
-static const struct option_row *const options[] = {&format_option,
-                                                   &option_input,
-                                                   &option_env,
-                                                   &option_only,
-                                                   &option_policies,
-                                                   &option_no_policies,
-                                                   &option_whole_file,
-                                                   &update_option,
-                                                   &passwords_option,
-                                                   &backlog_option,
-                                                   NULL};
+static const struct option_row *const options[] = {
+    &format_option,     &option_input,
+    &option_env,        &option_only,
+    &option_policies,   &option_no_policies,
+    &option_whole_file, &update_option,
+    &passwords_option,  NULL};
 static const struct option_row *const apply_options[] = {
     &dry_run_option,    &no_preflight_option,   &max_in_flight_option,
     &pause_option,      &fail_option,           &confirm_option,
@@ -480,8 +470,8 @@ static bool is_consistent(const struct invocation *invocation)
         {&confirm_option, &no_confirm_option},
         {&option_whole_file, &no_preflight_option},
     };
-    static const struct option_row *const updates[] = {
-        &update_option, &passwords_option, &backlog_option, NULL};
+    static const struct option_row *const updates[] = {&update_option,
+                                                       &passwords_option, NULL};
 
     return (option_text(invocation, &option_whole_file) ||
             options_absent(invocation, updates, "needs '--whole-file'")) &&
@@ -517,8 +507,7 @@ static enum exit_code run_command(struct invocation *invocation)
                      LILYQ_OPTION_EXPECT_DROPPED) ||
         !option_pass(invocation, &update_option, LILYQ_OPTION_UPDATE) ||
         !option_pass(invocation, &passwords_option,
-                     LILYQ_OPTION_UPDATE_PASSWORDS) ||
-        !option_pass(invocation, &backlog_option, LILYQ_OPTION_DROP_BACKLOG)) {
+                     LILYQ_OPTION_UPDATE_PASSWORDS)) {
         return command_out_of_memory(invocation);
     }
     code = find_consent(invocation, &asks);

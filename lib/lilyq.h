@@ -165,9 +165,6 @@ enum lilyq_option {
     LILYQ_OPTION_PUBLISHERS_STOPPED,
     /* 0 or 1: the text of a report omits conflicts that are problems too */
     LILYQ_OPTION_CONFLICTS_SHOWN,
-    /* 0 or 1: lilyq_apply() may restart federation links and shovels, although
-     * the broker then deletes their backlog */
-    LILYQ_OPTION_DROP_BACKLOG,
     /* 0 or 1: lilyq_dlq_list() succeeds even if a queue is not scanned in full
      */
     LILYQ_OPTION_PARTIAL_SCAN,
@@ -1435,9 +1432,9 @@ lilyq_prune(struct lilyq *run, const struct lilyq_connection *connection,
             const struct lilyq_hooks *hooks, struct lilyq_steps_report *out);
 
 enum lilyq_steps_format {
-    LILYQ_STEPS_TEXT,  /* neighbours that are alike share a line */
-    LILYQ_STEPS_WHOLE, /* the same with a line for each step */
-    LILYQ_STEPS_JSON,  /* the lilyq-steps document, format_version 1 */
+    LILYQ_STEPS_TEXT,   /* neighbours that are alike share a line */
+    LILYQ_STEPS_WHOLE,  /* the same with a line for each step */
+    LILYQ_STEPS_JSON,   /* the lilyq-steps document, format_version 1 */
     LILYQ_STEPS_SUMMARY /* a few lines for each queue that is replaced */
 };
 

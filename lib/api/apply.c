@@ -102,9 +102,7 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
                         lq_option_number(run, LILYQ_OPTION_OWNS_VHOST),
                     .update = lq_option_number(run, LILYQ_OPTION_UPDATE),
                     .update_passwords =
-                        lq_option_number(run, LILYQ_OPTION_UPDATE_PASSWORDS),
-                    .drop_backlog =
-                        lq_option_number(run, LILYQ_OPTION_DROP_BACKLOG)},
+                        lq_option_number(run, LILYQ_OPTION_UPDATE_PASSWORDS)},
         .render_definitions = render_definitions};
     const enum lq_status status =
         lq_session_plan(run)

@@ -1,5 +1,6 @@
 #include "apply/apply.h"
 
+#include "apply/backlog.h"
 #include "apply/job.h"
 #include "apply/policy_guard.h"
 #include "base/clock.h"
@@ -10,7 +11,6 @@
 #include "policy/options.h"
 #include "vhosts/survey.h"
 
-#include <inttypes.h>
 #include <poll.h>
 
 /* One virtual host, from its check to its writes. */
@@ -31,7 +31,8 @@ struct apply_run {
     struct lq_survey survey;
     struct lq_policy_wants own_policies; /* if the request has `policies` */
     struct lq_drop_consent consent;
-    uint64_t dropped;    /* messages that the policies of all vhosts may drop */
+    struct lq_backlogs backlogs;
+    uint64_t dropped;    /* messages that the writes of all vhosts may drop */
     uint64_t durable_at; /* as in struct lq_apply_options */
     bool conflict;       /* in the check, or in a write */
     bool wrote;          /* to a topology or a policy */
@@ -276,7 +277,8 @@ static enum lq_status check_vhost(struct apply_run *run,
                  : lq_lazy_connect(&client->amqp);
     if (records) {
         job->options.durable_at = &run->durable_at;
-        job->policies.consent.least = 0; /* that is checked for the sum */
+        run->backlogs.client = client;
+        job->policies.consent.backlogs = &run->backlogs;
         job->policies.consent.counted = &run->dropped;
         if (plan->default_queue_type && records->update) {
             job->live.default_queue_type = plan->default_queue_type;
@@ -291,6 +293,10 @@ static enum lq_status check_vhost(struct apply_run *run,
     if (status == LQ_OK && records && exists) {
         status =
             lq_operator_policy_guard(records, &job->policies, plan, &job->live);
+    }
+    if (status == LQ_OK && records) {
+        status = lq_parameter_guard(records, &job->policies.consent, plan,
+                                    &job->live);
     }
     if (status != LQ_OK) {
         return status;
@@ -464,12 +470,14 @@ static enum lq_status each_vhost(struct apply_run *run,
 /* LQ_REFUSED if the checks have found anything in the way. */
 static enum lq_status refuse_conflicts(struct apply_run *run)
 {
-    if (run->dropped > 0 && run->dropped < run->consent.least) {
+    const char *const advice =
+        run->dropped > 0
+            ? lq_drop_advice(&run->consent, run->dropped, run->diags->arena)
+            : NULL;
+
+    if (advice) {
         run->conflict = true;
-        (void)lq_error(run->diags, NULL,
-                       "the policies drop up to %" PRIu64
-                       " messages in all, which is not what '--expect' says",
-                       run->dropped);
+        (void)lq_error(run->diags, NULL, "%s", advice);
     }
     run->conflict |= run->survey.records.conflict;
     run->report->cause = run->conflict ? LILYQ_CAUSE_CONFLICT : LILYQ_NO_CAUSE;

@@ -8,12 +8,15 @@
 #include "policy/conflict.h"
 #include "policy/own_policies.h"
 
-/* How many messages the user agrees that new policies drop. */
+struct lq_backlogs;
+
+/* How many messages the user agrees that the writes of a run drop. */
 struct lq_drop_consent {
     bool given;
     uint64_t least;
     uint64_t most;
     uint64_t *counted; /* the sum of all vhosts so far; NULL: there is one */
+    struct lq_backlogs *backlogs; /* of all vhosts; NULL: there is one */
 };
 
 /* Policies to be set on a broker; results live in the arena of `diags`. */

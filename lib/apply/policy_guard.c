@@ -1,8 +1,10 @@
 #include "apply/policy_guard.h"
 
+#include "apply/backlog.h"
 #include "apply/policy_loss.h"
 #include "base/text.h"
 #include "broker/check.h"
+#include "live/planned.h"
 #include "live/source.h"
 #include "transfer/depth.h"
 
@@ -29,6 +31,12 @@ struct risk_count {
     struct lq_live statistics; /* apart from the counts that a caller has */
     struct lq_array queues;    /* struct counted_queue * */
     struct lq_map by_name;     /* the same */
+};
+
+/* A link that a policy restarts. */
+struct restarted_link {
+    const struct lq_policy *policy;
+    const struct lq_backlog *backlog;
 };
 
 static struct counted_queue *queue_at(const struct risk_count *count,
@@ -272,100 +280,240 @@ static const char *loss_text(const struct risk_count *count,
         lq_depth_text(item->depth, arena), arrivals_text(count, risk));
 }
 
-static const char *advice_for(struct lq_loss total,
-                              const struct lq_drop_consent *consent,
-                              struct lq_arena *arena)
+const char *lq_drop_advice(const struct lq_drop_consent *consent,
+                           uint64_t total, struct lq_arena *arena)
 {
-    const char *const messages = lq_counted(arena, total.messages, "message");
+    const char *const messages = lq_counted(arena, total, "message");
 
-    if (!total.known) {
-        return "try again once the queues can be counted, or set the policy "
-               "by hand";
-    }
-    if (consent->given) {
+    if (!consent->given) {
         return lq_format(arena,
-                         "up to %s in all, which is not what '--expect' says: "
-                         "give that number, or for queues in use a range such "
-                         "as '--expect 0-%" PRIu64 "'",
-                         messages, 2 * total.messages);
+                         "let the messages be consumed first, or agree to drop "
+                         "up to %s in all with '--expect %" PRIu64 "'",
+                         messages, total);
     }
-    return lq_format(arena,
-                     "let the messages be consumed first, or agree to drop up "
-                     "to %s in all with '--expect %" PRIu64 "'",
-                     messages, total.messages);
+    return consent->least <= total && total <= consent->most
+               ? NULL
+               : lq_format(arena,
+                           "up to %s in all, which is not what '--expect' "
+                           "says: give that number, or for queues in use a "
+                           "range such as '--expect 0-%" PRIu64 "'",
+                           messages, 2 * total);
 }
 
-static void judge(struct lq_policy_job *job, const struct risk_count *count)
+/* NULL if the user agrees to a loss; otherwise advice. */
+static const char *ask_consent(const struct lq_drop_consent *consent,
+                               uint64_t messages, struct lq_arena *arena)
+{
+    if (!consent->counted) {
+        return lq_drop_advice(consent, messages, arena);
+    }
+    /* only the sum of all vhosts can be advised, once it is known */
+    *consent->counted += messages;
+    return consent->given && *consent->counted <= consent->most
+               ? NULL
+               : "that needs '--expect'";
+}
+
+/* Refuses a policy, or without `advice` warns of it. */
+static void report_policy(struct lq_policy_job *job,
+                          const struct lq_policy *policy, const char *text,
+                          const char *advice, bool drops)
+{
+    if (advice && drops) {
+        lq_policy_job_refuse(job, (size_t)(policy - job->policies->list), text,
+                             advice);
+    } else {
+        lq_warning(job->diags, policy->place, "policy '%s': %s%s", policy->name,
+                   text, drops ? "; '--expect' agrees to that" : "");
+    }
+}
+
+static void judge(struct lq_policy_job *job, const struct risk_count *count,
+                  const struct lq_array *links)
 {
     struct lq_arena *const arena = job->diags->arena;
-    const struct lq_drop_consent *const consent = &job->consent;
+    const struct restarted_link *const restarted = links->items;
     struct lq_array losses;
     struct lq_loss total =
         lq_policy_losses(&job->risks, &count->by_name, arena, &losses);
     const char *advice = NULL;
-    bool agreed = false;
 
-    /* one consent covers all that the guards of a run have counted */
-    if (consent->counted) {
-        *consent->counted += total.messages;
-        total.messages = *consent->counted;
+    for (size_t i = 0; i < links->count; ++i) {
+        total.messages += restarted[i].backlog->messages.value;
     }
-    agreed = consent->given && total.known &&
-             consent->least <= total.messages &&
-             total.messages <= consent->most;
-    advice =
-        job->deletes
-            ? "let the messages be consumed first, or delete the policy by hand"
-            : advice_for(total, consent, arena);
+    advice = ask_consent(&job->consent, total.messages, arena);
+    if (job->deletes) {
+        advice = "let the messages be consumed first, or delete the policy by "
+                 "hand";
+    } else if (!total.known) {
+        advice = "try again once the queues can be counted, or set the policy "
+                 "by hand";
+    }
     for (size_t i = 0; i < losses.count; ++i) {
         const struct lq_queue_loss *const loss =
             (const struct lq_queue_loss *)losses.items + i;
-        const struct lq_policy *const policy = loss->risk->policy;
 
-        if (agreed) {
-            lq_warning(job->diags, policy->place,
-                       "policy '%s': %s; '--expect' agrees to that",
-                       policy->name, loss_text(count, loss));
-        } else {
-            lq_policy_job_refuse(job, (size_t)(policy - job->policies->list),
-                                 loss_text(count, loss), advice);
-        }
+        report_policy(job, loss->risk->policy, loss_text(count, loss), advice,
+                      true);
+    }
+    for (size_t i = 0; i < links->count; ++i) {
+        const struct lq_backlog *const link = restarted[i].backlog;
+
+        report_policy(job, restarted[i].policy,
+                      lq_format(arena, "the change %s", link->text), advice,
+                      link->messages.value > 0 ||
+                          (job->deletes && !link->messages.known));
     }
 }
 
-enum lq_status lq_policy_guard(struct lq_policy_job *job,
-                               struct lq_session *session)
+/* Takes the risks of exchanges out of the job, and lists their links once. */
+static enum lq_status list_links(struct lq_policy_job *job,
+                                 struct lq_array *out)
 {
-    struct lq_client *const client = job->client;
-    struct lq_session own = {.client = NULL};
-    struct risk_count count = {.session = session ? session : &own};
+    struct lq_backlogs own = {.client = job->client};
+    struct lq_backlogs *const backlogs =
+        job->consent.backlogs ? job->consent.backlogs : &own;
+    struct lq_policy_risk *const risks = job->risks.items;
+    size_t kept = 0;
     enum lq_status status = LQ_OK;
 
-    if (job->risks.count == 0) {
-        return LQ_OK;
+    for (size_t i = 0; status == LQ_OK && i < job->risks.count; ++i) {
+        if (!risks[i].exchange) {
+            risks[kept++] = risks[i];
+            continue;
+        }
+        status = lq_backlogs_read(backlogs);
+        for (size_t j = 0; j < backlogs->links.count; ++j) {
+            struct lq_backlog *const link =
+                (struct lq_backlog *)backlogs->links.items + j;
+
+            if (!link->reported &&
+                lq_str_equal(link->exchange, risks[i].exchange) &&
+                lq_str_equal(link->vhost, job->client->vhost)) {
+                link->reported = true;
+                lq_array_add(out,
+                             &(struct restarted_link){risks[i].policy, link},
+                             job->diags->arena);
+            }
+        }
     }
-    if (!session) {
-        lq_session_use(&own, client);
-        status = lq_session_connect(&own);
-    }
-    if (status == LQ_OK && client->route.is_default) {
+    job->risks.count = kept;
+    return status;
+}
+
+/* Counts the queues at risk, over AMQP. */
+static enum lq_status count_queues(struct risk_count *count,
+                                   const struct lq_array *risks)
+{
+    struct lq_client *const client = count->session->client;
+    enum lq_status status = LQ_OK;
+
+    if (client->route.is_default) {
         /* what answers on localhost may be another broker, with empty queues */
         client->checked &= client->route.check == LILYQ_CHECK_NAME;
         client->route.check = LILYQ_CHECK_NAME;
         status = lq_check_broker(client);
     }
     if (status == LQ_OK) {
-        list_queues(&count, &job->risks);
-        status = job->diags->arena->failed ? LQ_NOMEM : read_depths(&count);
+        list_queues(count, risks);
+        status = client->diags->arena->failed ? LQ_NOMEM : read_depths(count);
+    }
+    return status == LQ_OK ? read_statistics(count) : status;
+}
+
+enum lq_status lq_policy_guard(struct lq_policy_job *job,
+                               struct lq_session *session)
+{
+    struct lq_session own = {.client = NULL};
+    struct risk_count count = {.session = session ? session : &own};
+    struct lq_array links = {.item_size = sizeof(struct restarted_link)};
+    enum lq_status status = list_links(job, &links);
+
+    if (status == LQ_OK && job->risks.count > 0 && !session) {
+        lq_session_use(&own, job->client);
+        status = lq_session_connect(&own);
+    }
+    if (status == LQ_OK && job->risks.count > 0) {
+        status = count_queues(&count, &job->risks);
     }
     if (status == LQ_OK) {
-        status = read_statistics(&count);
-    }
-    if (status == LQ_OK) {
-        judge(job, &count);
+        judge(job, &count, &links);
     }
     lq_session_close(&own);
     return lq_arena_status(job->diags->arena, status);
+}
+
+/* Refuses the record at `index` for each loss, or warns of it. */
+static void judge_record(struct lq_records_job *records, size_t index,
+                         const struct lq_drop_consent *consent,
+                         const struct lq_array *losses)
+{
+    struct lq_arena *const arena = records->diags->arena;
+    const struct lq_record *const record = lq_record_at(records->wanted, index);
+
+    for (size_t i = 0; i < losses->count; ++i) {
+        struct lq_backlog *const loss =
+            ((struct lq_backlog **)losses->items)[i];
+        const char *const advice =
+            loss->reported || loss->messages.value == 0
+                ? NULL
+                : ask_consent(consent, loss->messages.value, arena);
+
+        if (advice) {
+            lq_records_refuse(
+                records, index,
+                lq_format(arena, "writing it %s; %s", loss->text, advice));
+        } else if (!loss->reported) {
+            lq_warning(records->diags, &record->place, "%s: writing it %s",
+                       lq_record_label(record, arena), loss->text);
+        }
+        loss->reported = true;
+    }
+}
+
+enum lq_status lq_parameter_guard(struct lq_records_job *records,
+                                  const struct lq_drop_consent *consent,
+                                  const struct lq_topology *plan,
+                                  const struct lq_live *live)
+{
+    struct lq_arena *const arena = records->diags->arena;
+    struct lq_live after = {.arena = NULL};
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; status == LQ_OK && i < records->wanted->items.count;
+         ++i) {
+        const struct lq_record *const record = lq_record_at(records->wanted, i);
+        const struct lq_record_step *const step = &records->steps[i];
+        const json_t *const value = json_object_get(step->body, "value");
+        struct lq_array losses = {.item_size = sizeof(struct lq_backlog *)};
+
+        if (record->kind != LQ_RECORD_PARAMETER || !value) {
+            continue;
+        }
+        /* a new shovel has no queue yet */
+        if (lq_str_equal(record->vhost, live->vhost) &&
+            (step->actual || !json_object_get(value, "src-uri"))) {
+            status = lq_record_backlogs(consent->backlogs,
+                                        step->actual ? step->actual : record,
+                                        &losses);
+        }
+        if (status == LQ_OK && json_object_get(value, "dest-exchange")) {
+            if (!after.arena) {
+                status = lq_live_of(plan, arena, &after);
+                lq_live_add_missing(&after, live);
+                after.vhost = live->vhost;
+                after.policies =
+                    lq_live_with_policies(live, plan->policies,
+                                          plan->policy_count, arena)
+                        .policies;
+            }
+            status =
+                lq_worse(status, lq_shovel_discards(consent->backlogs, value,
+                                                    &after, &losses));
+        }
+        judge_record(records, i, consent, &losses);
+    }
+    return lq_arena_status(arena, status);
 }
 
 enum lq_status lq_operator_policy_guard(struct lq_records_job *records,

@@ -1,4 +1,7 @@
-/* Keeps new policies from removing messages that the user has not agreed to. */
+/*
+ * Keeps policies, federation upstreams and shovels from removing messages that
+ * the user has not agreed to.
+ */
 
 #ifndef LQ_APPLY_POLICY_GUARD_H
 #define LQ_APPLY_POLICY_GUARD_H
@@ -10,8 +13,9 @@
 /*
  * Counts the messages at the job's `risks`, and makes a conflict of each policy
  * that would remove some, or may, unless the job's `consent` covers them all.
- * Without `session`, it connects if there are risks. LQ_OK even with conflicts;
- * otherwise as in transfer/session.h.
+ * Warns of a restarted link whose backlog cannot be counted. Without `session`,
+ * it connects if queues are at risk. LQ_OK even with conflicts; otherwise as in
+ * transfer/session.h.
  */
 enum lq_status lq_policy_guard(struct lq_policy_job *job,
                                struct lq_session *session) LQ_CHECK;
@@ -22,6 +26,20 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
  */
 enum lq_status lq_drop_consent_read(const char *text, struct lq_diags *diags,
                                     struct lq_drop_consent *out) LQ_CHECK;
+
+/* NULL if the consent covers a total of dropped messages; otherwise advice. */
+const char *lq_drop_advice(const struct lq_drop_consent *consent,
+                           uint64_t total, struct lq_arena *arena);
+
+/*
+ * As lq_policy_guard() for the upstreams and shovels that `records` would write
+ * in the vhost of `live`, and for shovels into it once it has `plan`. The
+ * consent has `counted` and `backlogs`.
+ */
+enum lq_status lq_parameter_guard(struct lq_records_job *records,
+                                  const struct lq_drop_consent *consent,
+                                  const struct lq_topology *plan,
+                                  const struct lq_live *live) LQ_CHECK;
 
 /*
  * As lq_policy_guard() for the operator policies that `records` would write in

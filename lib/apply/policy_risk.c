@@ -366,6 +366,30 @@ static void check_object(struct risk_search *search,
     }
 }
 
+/* Any change of the policies in force restarts the links of an exchange. */
+static void check_links(struct risk_search *search,
+                        const struct lq_affected *object)
+{
+    const struct lq_live_policy *const policy =
+        object->facts.in_force.policy.policy;
+    bool federated = false;
+
+    for (size_t i = 0; policy && i < policy->definition.count; ++i) {
+        federated |= lq_has_prefix(policy->definition.items[i].key,
+                                   "federation-upstream");
+    }
+    for (const struct lq_candidate *at = object->candidates;
+         federated && object->facts.target == LQ_TARGET_EXCHANGE && at->write;
+         ++at) {
+        if (lq_may_be_in_force(object, at, at->is_new ? LQ_FINAL_STATE : 0)) {
+            lq_array_add(search->risks,
+                         &(struct lq_policy_risk){.policy = at->write->wanted,
+                                                  .exchange = object->name},
+                         search->arena);
+        }
+    }
+}
+
 /* 2. Where messages end that leave a queue. */
 
 static bool ends_key(const struct lq_queue_edge *edge)
@@ -535,8 +559,10 @@ static void check_room(struct risk_search *search,
         cause = find_new_source(search, node, &limits);
     }
     for (size_t i = 0; cause.policy && i < 2; ++i) {
-        const struct lq_policy_risk risk = {cause.policy, cause.key, bounds[i],
-                                            i == 1,       NULL,      0};
+        const struct lq_policy_risk risk = {.policy = cause.policy,
+                                            .key = cause.key,
+                                            .most = bounds[i],
+                                            .in_bytes = i == 1};
         const struct lq_risk_part own = {node->queue, false, limits.drops_head};
         struct lq_risk_part *const parts =
             bounds[i] != LQ_UNLIMITED ? add_risk(search, risk, own, true)
@@ -572,6 +598,7 @@ enum lq_status lq_policy_risks(const struct lq_transition *transition,
         lq_alloc_array(arena, search.after.count, sizeof(*search.states));
     for (size_t i = 0; i < transition->objects.count && !arena->failed; ++i) {
         check_object(&search, lq_affected_at(&transition->objects, i));
+        check_links(&search, lq_affected_at(&transition->objects, i));
     }
     for (size_t i = 0;
          search.flow_changes && i < search.after.count && !arena->failed; ++i) {

@@ -23,6 +23,9 @@ struct lq_policy_risk {
        way to it. */
     const struct lq_risk_part *parts;
     size_t part_count;
+    /* Not NULL: the links of this federated exchange restart. Such a risk has
+       only `policy`, and no parts. */
+    const char *exchange;
 };
 
 /*

@@ -221,7 +221,8 @@ static struct name_list find_busy(const struct adviser *it,
         const struct lq_policy_risk *const risk =
             (const struct lq_policy_risk *)risks.items + i;
 
-        if (risk->parts->queue->messages > (risk->in_bytes ? 0 : risk->most)) {
+        if (risk->parts &&
+            risk->parts->queue->messages > (risk->in_bytes ? 0 : risk->most)) {
             add_name(&busy, risk->policy->name);
         }
     }

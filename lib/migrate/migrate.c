@@ -137,7 +137,7 @@ static void drop_risks_of_old_queues(const struct lq_migration *migration,
         }
     }
     for (size_t i = 0; i < risks->count; ++i) {
-        if (!lq_map_get(&old, list[i].parts->queue->name)) {
+        if (list[i].exchange || !lq_map_get(&old, list[i].parts->queue->name)) {
             list[kept++] = list[i];
         }
     }

@@ -396,9 +396,6 @@ enum lq_status lq_records_check(struct lq_records_job *job)
          ++i) {
         decided = lq_worse(decided, decide(&check, i));
     }
-    if (status == LQ_OK && decided == LQ_OK && !check.arena->failed) {
-        decided = lq_records_guard_backlogs(job);
-    }
     return lq_arena_status(check.arena, status == LQ_OK ? decided : status);
 }
 

@@ -42,24 +42,6 @@ const char *lq_record_user(const struct lq_record *record);
 /* Whether a JSON array has that string. */
 bool lq_has_word(const json_t *list, const char *word);
 
-/* Sets a member, and takes the reference. A failure is noted in the arena. */
-void lq_set_member(json_t *object, const char *key, json_t *value,
-                   struct lq_arena *arena);
-
-/* Whether a regular expression matches a text; unknown if it is invalid. */
-enum lq_match lq_matches(const char *pattern, const char *text,
-                         struct lq_arena *arena);
-
-/* check.c: makes a conflict of a wanted record, and reports it. NULL: none. */
-void lq_records_refuse(struct lq_records_job *job, size_t index,
-                       const char *reason);
-
-/*
- * backlog.c: refuses the pending steps that delete the queue of a federation
- * link or shovel, or with `drop_backlog` warns of them. As lq_management_get().
- */
-enum lq_status lq_records_guard_backlogs(struct lq_records_job *job) LQ_CHECK;
-
 /* read.c: reads the lists of an API, each under its name in a file. */
 void lq_records_take(json_t *lists, struct lq_diags *diags,
                      struct lq_records *out);

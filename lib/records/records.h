@@ -62,6 +62,14 @@ const struct lq_record *lq_records_vhost(const struct lq_records *records,
 /* Whether it is a shovel that deletes itself once it has moved messages. */
 bool lq_record_runs_once(const struct lq_record *record);
 
+/* Sets a member, and takes the reference. A failure is noted in the arena. */
+void lq_set_member(json_t *object, const char *key, json_t *value,
+                   struct lq_arena *arena);
+
+/* Whether a regular expression matches a text; unknown if it is invalid. */
+enum lq_match lq_matches(const char *pattern, const char *text,
+                         struct lq_arena *arena);
+
 /* Reading. A broker's identity is left out of every source. */
 
 enum lq_records_source {
@@ -130,7 +138,6 @@ struct lq_records_job {
     bool owns_vhosts;      /* all that is in the files' vhosts is theirs */
     bool update;           /* records that differ may be changed */
     bool update_passwords; /* so may passwords, and credentials in URIs */
-    bool drop_backlog; /* so may what deletes the backlog of a link or shovel */
     /* set by lq_records_compare() */
     struct lq_array findings; /* struct lq_record_finding */
     size_t counts[LILYQ_FINDING_COUNT];
@@ -174,6 +181,10 @@ enum lq_status lq_records_write(struct lq_records_job *job,
 /* An operator policy as a policy; false if it has a wrong shape. */
 bool lq_record_policy(const struct lq_record *record, struct lq_arena *arena,
                       struct lq_policy *out);
+
+/* Makes a conflict of a wanted record, and reports it. NULL: none. */
+void lq_records_refuse(struct lq_records_job *job, size_t index,
+                       const char *reason);
 
 /* Makes a conflict of the wanted record at `index`, without an error. */
 void lq_records_mark_conflict(struct lq_records_job *job, size_t index,

@@ -1,7 +1,7 @@
 #!/bin/bash
 #
-# apply --whole-file writes no upstream, upstream set or shovel whose restart would delete
-# waiting messages, unless --drop-backlog is given. Other writes need no option.
+# A write that restarts a federation link, or restarts or starts a shovel, drops waiting
+# messages only with --expect. Where they cannot be counted, it warns.
 
 # shellcheck disable=SC2034 # for node.sh
 node_plugins=rabbitmq_shovel,rabbitmq_federation
@@ -53,7 +53,7 @@ accepted() {
 guarded() {
     local -r before=$(api GET parameters | jq -S sort)
     whole "$2"' | .vhosts += [{name: "further"}]' "${@:3}"
-    like "$status $err" "^4 .*$1.*add '--drop-backlog'" "refused: $1"
+    like "$status $err" "^4 .*$1.*agree to drop up to [0-9]+ messages in all" "refused: $1"
     is "$(api GET parameters | jq -S sort) $(api GET vhosts | grep -c further)" "$before 0" \
         'and nothing is written'
 }
@@ -74,19 +74,31 @@ await_bindings() {
     done
 }
 
-# The messages in the link's queue and in the shovel's.
+# waiting PREFIX: the messages in the link's queue or in the shovel's
 waiting() {
-    node_ctl -q list_queues -p far name messages --no-table-headers |
-        awk '/^(federation:|amq\.gen)/ { sum += $NF } END { print sum + 0 }'
+    api GET 'queues/far?disable_stats=true&enable_queue_totals=true' |
+        jq --arg prefix "$1" 'map(select(.name | startswith($prefix)).messages) | add'
 }
+
+fill() {
+    await_bindings
+    url=$url/far pika 'for _ in range(50): channel.basic_publish("events", "k", "m")'
+}
+
+# Wide enough for the few messages that a link or shovel has passed on meanwhile.
+some='(4[0-9]|50) messages'
+link="link of exchange 'events' in vhost 'near' to upstream"
+used="$link 'used', which deletes its queue .* with $some"
 
 accepted 'a first apply needs no option' .
 await_bindings
-url=$url/far pika 'for _ in range(50): channel.basic_publish("events", "k", "m")'
-accepted 'nor does a second one' . --update-passwords
+accepted 'an idle link and shovel may be restarted' '.parameters[0, 2].value["reconnect-delay"] = 1'
+like "$err" "'used': writing it restarts the $link 'used', .* with 0 messages" 'which names the link'
+like "$err" "'of-exchange': writing it restarts the shovel, .* with 0 messages" 'and the shovel'
+fill
+accepted 'a second apply needs no option' . --update-passwords
 
-used="links of upstream 'used' in vhost 'near'"
-LINK_PASSWORD=hunter3 guarded "'used': .*$used.*'of-exchange': .*restarts the shovel" . \
+LINK_PASSWORD=hunter3 guarded "'used': .*$used.*'of-exchange': .*restarts the shovel.* $some" . \
     --update-passwords
 unlike "$err" "'(unused|of-queue)':" 'which names nothing else'
 guarded "$used" '.parameters[0].value.expires = 900000' --dry-run
@@ -96,24 +108,79 @@ guarded "$used" '.parameters += [{vhost: "other", component: "federation-upstrea
     name: "set", value: [{upstream: "used"}]}]'
 guarded 'restarts the shovel' '.parameters[2].value |= del(.["src-exchange", "src-exchange-key"])
     + {"src-queue": "idle"}'
+
+guarded "policy 'federate': the change restarts the $used" '.policies[0].priority = 1' --policies
+guarded "policy 'above': the change restarts the $used" \
+    '.policies += [{vhost: "near", name: "above", pattern: "^ev", priority: 1,
+                    definition: {"alternate-exchange": "amq.fanout"}}]'
+guarded "policy 'all': the change restarts the $used" \
+    '.parameters += [{vhost: "near", component: "operator_policy", name: "all",
+                      value: {pattern: "^events", definition: {"max-length": 9}}}]'
+write '{policies: [.policies[0] | .priority = 1]}'
+run "$lilyq" apply --policies --url "$url/near" "${managed[@]}" d.json
+like "$status $err" "^4 .*$used; .*'--expect [0-9]+'" 'a policy is guarded without --whole-file too'
+
+accepted 'a policy that is outranked may be set' '.policies += [{vhost: "near", name: "below",
+    pattern: "^ev", priority: -1, definition: {"alternate-exchange": "amq.fanout"}}]'
 accepted 'an upstream without a link may change' '.parameters[1].value.expires = 900000'
 accepted 'so may a shovel from a queue' '.parameters[3].value["reconnect-delay"] = 9'
-ok 'and the messages still wait' test "$(waiting)" -ge 90
+is "$err" "$(grep -v warning <<<"$err")" 'without a warning'
+ok 'and the messages still wait' test "$(($(waiting federation:) + $(waiting amq.gen)))" -ge 90
 
-accepted '--drop-backlog goes ahead' '.parameters[0].value["resource-cleanup-mode"] = "never" |
-    .parameters[2].value["reconnect-delay"] = 9' --drop-backlog
+# The policy and the upstream restart one link, whose backlog counts once.
+change='.parameters[0].value["resource-cleanup-mode"] = "never" | .policies[0].priority = 2 |
+    .parameters[2].value["reconnect-delay"] = 9'
+total=$(($(waiting federation:) + $(waiting amq.gen)))
+whole "$change" --policies --expect 1
+like "$status $err" "^4 .*up to $total messages in all, which is not what" 'another number is refused'
+accepted 'the sum goes ahead' "$change" --policies --expect "$total"
 like "$err" "warning: .*$used.*warning: .*restarts the shovel" 'with warnings'
+fill
 accepted 'a link that keeps its queue may be restarted' '.parameters[0].value.expires = 900000'
+has "$err" "$link 'used', which keeps its queue" 'and is named'
 accepted 'also by a set' '.parameters += [{vhost: "near", component: "federation-upstream-set",
     name: ("plain", "keeping"), value: [{upstream: "unused"}]}] |
     .parameters[-1].value[0]["resource-cleanup-mode"] = "never"'
 
 for definition in '"federation-upstream-set": "'{all,plain}'"' '"federation-upstream-pattern": "^un"'; do
     federates "$definition"
-    guarded "links of upstream 'unused'" '.parameters[1].value.expires = 800000'
+    whole '.parameters[1].value.expires = 800000' --dry-run
+    has "$err" "$link 'unused', which deletes" "the link of $definition is found"
 done
 federates '"federation-upstream-set": "keeping"'
 accepted "the mode of a set's member counts" '.parameters[1].value.expires = 800000'
+has "$err" "$link 'unused', which keeps" 'and is named'
+
+reserve_port
+accepted 'links and shovels to another broker are written' ".parameters += [
+    {vhost: \"other\", component: \"federation-upstream\", name: \"away\", value: {uri: \"amqp://$closed\"}},
+    {vhost: \"other\", component: \"shovel\", name: \"away\", value: {\"src-protocol\": \"amqp10\",
+     \"src-uri\": \"amqp://$closed\", \"src-address\": \"/exchange/events/k\",
+     \"dest-uri\": \"amqp:///other\", \"dest-queue\": \"in\"}}] |
+    .policies += [{vhost: \"other\", name: \"away\", pattern: \"^amq.topic\",
+                   definition: {\"federation-upstream\": \"away\"}}]"
+accepted 'and changed' '.parameters[-2, -1].value["reconnect-delay"] = 9'
+is "$(grep -c "'away': writing it restarts .* messages that lilyq cannot count" <<<"$err")" 2 \
+    'with a warning for each'
+
+url=$url/other pika 'channel.queue_declare("full", durable=True)
+for _ in range(7): channel.basic_publish("", "full", "m")'
+move='.exchanges += [{vhost: "near", name: "new", type: "direct"}] |
+    .parameters += [{vhost: "other", component: "shovel", name: "move", value: {
+        "src-uri": "amqp:///other", "src-queue": "full",
+        "dest-uri": "amqp:///near", "dest-exchange": "new", "dest-exchange-key": "k"}}]'
+bound='.queues += [{vhost: "near", name: "moved"}] |
+    .bindings += [{vhost: "near", source: "new", destination: "moved", routing_key: "k"}]'
+guarded "'move': .*routes to no queue.* 7 messages" "$move"
+guarded "'move': .*routes to no queue.* 7 messages" "$move | $bound | .bindings[-1].routing_key = \"j\""
+api PUT exchanges/near/new '{"type": "direct", "durable": true}'
+write "$move"
+url=$url/near run pika 'channel.queue_bind(channel.queue_declare("", exclusive=True).method.queue, "new", "k")
+sys.exit(subprocess.run(sys.argv[2:], check=False).returncode)' \
+    "$lilyq" apply --whole-file --dry-run --url "$url" "${managed[@]}" d.json
+exits 3 "a subscriber's exclusive queue is a destination"
+accepted 'so is a queue that the file binds' "$move | $bound"
+hasnt "$err" "'move'" 'without a warning'
 
 unlike "$(<"$seen")" hunter 'no output shows a password'
 done_testing
