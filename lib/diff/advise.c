@@ -363,12 +363,9 @@ static void advise_prune(const struct adviser *it, const struct lq_live *live)
                 NULL, about.only);
 }
 
-bool lq_advice_needs_figures(const struct lq_live *live,
-                             const struct lq_diff *diff, bool owns_vhost)
+bool lq_advice_has_prune(const struct lq_diff *diff, bool owns_vhost)
 {
-    for (size_t i = 0;
-         !lq_live_has(live, LQ_LIVE_HAS_FIGURES) && i < diff->findings.count;
-         ++i) {
+    for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
 
         if (finding->code == LQ_BINDING_EXTRA ||

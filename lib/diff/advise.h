@@ -16,9 +16,8 @@ struct lq_advice {
     struct lq_array *commands; /* struct lilyq_command, in the order to run */
 };
 
-/* Whether the advice about these findings needs counts that `live` lacks. */
-bool lq_advice_needs_figures(const struct lq_live *live,
-                             const struct lq_diff *diff, bool owns_vhost);
+/* Whether the advice may have a prune, which depends on counts and shovels. */
+bool lq_advice_has_prune(const struct lq_diff *diff, bool owns_vhost);
 
 /* Completes the advice of the findings, and with definitions adds commands. */
 void lq_advise_diff(const struct lq_advice *advice, struct lq_diff *diff);

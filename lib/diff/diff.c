@@ -9,6 +9,7 @@
 #include "compare/unfinished.h"
 #include "diff/advise.h"
 #include "lint/lint.h"
+#include "live/status.h"
 #include "policy/options.h"
 #include "transfer/depth.h"
 #include "vhosts/survey.h"
@@ -65,6 +66,7 @@ static enum lq_status compare_with_api(struct vhost_diff *job,
     struct lq_live *const live = &job->live;
     struct lq_diff *const diff = &job->drift.diff;
     enum lq_status status = lq_survey_read(survey, plan, &wants, live);
+    bool prunes = false;
 
     if (status == LQ_OK) {
         status = compare_live(job);
@@ -72,9 +74,13 @@ static enum lq_status compare_with_api(struct vhost_diff *job,
     if (status != LQ_OK || !lq_survey_has_vhost(survey)) {
         return status;
     }
+    prunes = lq_advice_has_prune(diff, job->request->owns_vhost);
     if (lq_diff_needs_figures(job->whole, live, diff) ||
-        lq_advice_needs_figures(live, diff, job->request->owns_vhost)) {
+        (prunes && !lq_live_has(live, LQ_LIVE_HAS_FIGURES))) {
         status = lq_live_fetch_counts(client, live);
+    }
+    if (status == LQ_OK && prunes) {
+        status = lq_live_ask_shovels(client->management, live);
     }
     if (status == LQ_OK && lq_live_has(live, LQ_LIVE_HAS_FIGURES)) {
         status = lq_totals_update_live(client->management, job->diags, live);

@@ -103,12 +103,14 @@ struct lq_live_policy {
     struct lq_live_arguments definition;
 };
 
-/* One end of a dynamic shovel that names a queue. */
+/* One end of a dynamic shovel that names a queue or an exchange. */
 struct lq_live_shovel {
     const char *name;
     const char *vhost; /* in which the shovel is defined */
-    const char *queue;
+    const char *queue; /* "": it names an exchange */
     bool is_source;
+    const char *exchange; /* NULL: it names a queue */
+    const char *key; /* that messages get at a destination; NULL: their own */
 };
 
 /* What a source shows; nothing else is known. A set of bits. */

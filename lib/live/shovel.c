@@ -9,6 +9,7 @@
 struct shovel_end {
     const char *uri;
     const char *queue;
+    const char *exchange;
     const char *address; /* of AMQP 1.0 */
 };
 
@@ -54,41 +55,55 @@ static bool may_lead_here(const struct lq_live *live, const json_t *uris,
     return false;
 }
 
-static const char *queue_of(const json_t *value, const struct shovel_end *end,
-                            struct lq_arena *arena)
+/* Finds the queue or else the exchange of an end; both may stay NULL. */
+static void read_end(const json_t *value, const struct shovel_end *end,
+                     struct lq_arena *arena, struct lq_live_shovel *out)
 {
     const char *const address = lq_json_get_text(value, end->address, NULL);
 
     if (!address) {
-        return lq_json_get_text(value, end->queue, NULL);
+        out->queue = lq_json_get_text(value, end->queue, NULL);
+        /* without a destination, messages keep the exchange they came from */
+        out->exchange =
+            lq_json_get_text(value, end->exchange,
+                             lq_json_get_text(value, "src-exchange", NULL));
+    } else if (lq_has_prefix(address, "/exchange")) {
+        /* "/exchange/NAME/KEY" or "/exchanges/NAME/KEY" */
+        const char *const name = address + 1 + strcspn(address + 1, "/");
+
+        out->exchange =
+            *name ? last_segment(
+                        lq_strndup(arena, name, 1 + strcspn(name + 1, "/")),
+                        arena)
+                  : NULL;
+    } else {
+        out->queue = *address == '/' ? last_segment(address, arena) : address;
     }
-    if (strncmp(address, "/exchange", strlen("/exchange")) == 0) {
-        return NULL;
-    }
-    return *address == '/' ? last_segment(address, arena) : address;
 }
 
 void lq_live_add_shovel(struct lq_live *live, const json_t *parameter)
 {
     static const struct shovel_end ends[] = {
-        {"src-uri", "src-queue", "src-address"},
-        {"dest-uri", "dest-queue", "dest-address"}};
+        {"src-uri", "src-queue", "src-exchange", "src-address"},
+        {"dest-uri", "dest-queue", "dest-exchange", "dest-address"}};
     struct lq_arena *const arena = live->arena;
     const json_t *const value = json_object_get(parameter, "value");
     const char *const owner = lq_json_get_text(parameter, "vhost", live->vhost);
+    const char *const key = lq_json_get_text(value, "dest-exchange-key", NULL);
 
     for (size_t i = 0; i < 2 && live->vhost; ++i) {
-        const char *const queue = queue_of(value, &ends[i], arena);
-        struct lq_live_shovel *const place =
-            queue && may_lead_here(live, json_object_get(value, ends[i].uri),
-                                   owner)
-                ? lq_array_push(&live->shovels, arena)
-                : NULL;
+        struct lq_live_shovel end = {.is_source = i == 0};
 
-        if (place) {
-            *place = (struct lq_live_shovel){
-                lq_strdup(arena, lq_json_get_text(parameter, "name", "")),
-                lq_strdup(arena, owner), lq_strdup(arena, queue), i == 0};
+        read_end(value, &ends[i], arena, &end);
+        if ((end.queue || end.exchange) &&
+            may_lead_here(live, json_object_get(value, ends[i].uri), owner)) {
+            end.name =
+                lq_strdup(arena, lq_json_get_text(parameter, "name", ""));
+            end.vhost = lq_strdup(arena, owner);
+            end.exchange = end.queue ? NULL : lq_strdup(arena, end.exchange);
+            end.queue = end.queue ? lq_strdup(arena, end.queue) : "";
+            end.key = key ? lq_strdup(arena, key) : NULL;
+            lq_array_add(&live->shovels, &end, arena);
         }
     }
 }

@@ -4,6 +4,7 @@
 #include "compare/compare.h"
 #include "model/own.h"
 #include "policy/pcre.h"
+#include "prune/feed.h"
 
 static void add_leftover(struct lq_leftovers *left, struct lq_map *index,
                          struct lq_leftover item)
@@ -160,13 +161,37 @@ static bool has_other_destination(const struct lq_leftovers *left,
     return false;
 }
 
+/* The `why` of a feed whose messages take a binding of an entry, or NULL. */
+static const char *find_feed(const struct lq_leftovers *left,
+                             const struct lq_binding *binding)
+{
+    const struct lq_feed *const feeds = left->feeds.items;
+
+    for (size_t i = 0; i < left->feeds.count; ++i) {
+        const char *passed = NULL;
+
+        (void)lq_router_route(left->graph.router, feeds[i].exchange,
+                              LQ_EXACT_KEY(binding->routing_key));
+        for (size_t at = 0; (passed = lq_router_passed(left->graph.router, at));
+             ++at) {
+            if (lq_str_equal(passed, binding->source) &&
+                may_be_key(feeds[i].key, binding->routing_key)) {
+                return feeds[i].why;
+            }
+        }
+    }
+    return NULL;
+}
+
 static void add_unless_needed(struct lq_leftovers *left,
                               const struct lq_binding *binding, const char *why)
 {
     const char *const source = lq_left_dead_letter_source(left, binding);
+    const char *const feed = find_feed(left, binding);
 
-    if (source && !has_other_destination(left, binding)) {
-        lq_array_add(&left->kept, &(struct lq_kept_binding){binding, source},
+    if ((source || feed) && !has_other_destination(left, binding)) {
+        lq_array_add(&left->kept,
+                     &(struct lq_kept_binding){binding, source, feed},
                      left->arena);
     } else {
         add_leftover(left, &left->bindings,
@@ -189,23 +214,22 @@ static void take_binding(struct lq_leftovers *left,
     }
     /* Anybody may bind a main queue, so its keys say nothing of their owner. */
     if (!left->about->before && binding->role == LQ_ROLE_MAIN) {
-        lq_array_add(&left->kept, &(struct lq_kept_binding){binding, NULL},
+        lq_array_add(&left->kept,
+                     &(struct lq_kept_binding){binding, NULL, NULL},
                      left->arena);
         return;
     }
     add_unless_needed(left, binding, reason_of(finding));
 }
 
-/* Whether an exchange is a dead-letter or alternate exchange of what stays. */
+/* Whether the broker sends messages to an exchange for what stays. */
 static bool is_referenced(const struct lq_leftovers *left, const char *exchange)
 {
     const struct lq_live *const live = left->live;
-    const struct lq_live_exchange *const *const exchanges =
-        live->exchanges.items;
+    const struct lq_feed *const feeds = left->feeds.items;
 
-    for (size_t i = 0; i < live->exchanges.count; ++i) {
-        if (has_text(&exchanges[i]->arguments, "alternate-exchange",
-                     exchange)) {
+    for (size_t i = 0; i < left->feeds.count; ++i) {
+        if (lq_str_equal(feeds[i].exchange, exchange)) {
             return true;
         }
     }
@@ -424,6 +448,7 @@ enum lq_status lq_leftovers_find(struct lq_leftovers *left)
                                       left->arena, &left->graph);
     }
     if (status == LQ_OK) {
+        left->feeds = lq_feeds_list(&left->graph, &left->about->live->shovels);
         /* What may go of each kind depends on the kinds before it. */
         take(left, &earlier, &diff, LQ_QUEUE);
         take(left, &earlier, &diff, LQ_BINDING);

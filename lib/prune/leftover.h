@@ -26,7 +26,10 @@ struct lq_leftover {
 struct lq_kept_binding {
     const struct lq_binding *binding;
     const char *needed_by; /* a queue that dead-letters through the binding;
-                              NULL: no former plan is known to have had it */
+                              or NULL */
+    /* Else the `why` of a struct lq_feed that needs it; NULL too: no former
+       plan is known to have had it. */
+    const char *why;
 };
 
 struct lq_leftovers {
@@ -39,6 +42,7 @@ struct lq_leftovers {
     struct lq_array all;  /* struct lq_leftover * */
     struct lq_array kept; /* struct lq_kept_binding */
     struct lq_queue_graph graph;
+    struct lq_array feeds;  /* struct lq_feed */
     struct lq_map queues;   /* of `all`, by name */
     struct lq_map bindings; /* the first to each queue */
     struct lq_map exchanges;

@@ -41,18 +41,25 @@ static void check_kept(const struct pruner *pruner)
 
     for (size_t i = 0; i < pruner->left.kept.count; ++i) {
         const char *const queue = kept[i].binding->destination;
+        const bool goes = lq_map_get(&pruner->left.queues, queue);
+        const char *why = kept[i].why;
 
-        if (kept[i].needed_by && lq_map_get(&pruner->left.queues, queue)) {
+        if (kept[i].needed_by) {
+            why = lq_format(pruner->arena,
+                            "queue '%s' dead-letters with that key",
+                            kept[i].needed_by);
+        }
+        if (goes && kept[i].needed_by) {
             refuse_dead_letter_target(pruner, queue, kept[i].needed_by);
+        } else if (goes && why) {
+            (void)lq_error(pruner->diags, NULL, "cannot delete queue '%s': %s",
+                           queue, why);
         } else if (!pruner->about->quiet) {
             lq_warning(
                 pruner->diags, NULL,
                 "queue '%s' stays bound to exchange '%s' with key '%s': %s",
                 queue, kept[i].binding->source, kept[i].binding->routing_key,
-                kept[i].needed_by
-                    ? lq_format(pruner->arena,
-                                "queue '%s' dead-letters with that key",
-                                kept[i].needed_by)
+                why ? why
                     : "if a former plan had that key, name its file with "
                       "'--against'");
         }
@@ -65,7 +72,7 @@ static bool is_kept(const struct pruner *pruner,
     const struct lq_kept_binding *const kept = pruner->left.kept.items;
 
     for (size_t i = 0; i < pruner->left.kept.count; ++i) {
-        if (kept[i].needed_by &&
+        if ((kept[i].needed_by || kept[i].why) &&
             lq_str_equal(kept[i].binding->source, binding->source) &&
             lq_str_equal(kept[i].binding->destination, binding->destination) &&
             lq_str_equal(kept[i].binding->routing_key, binding->routing_key)) {
@@ -288,6 +295,28 @@ static void check_successors(const struct pruner *pruner)
     }
 }
 
+/* A shovel would drop what it sends to an entry's queue, or declare that anew.
+ */
+static void check_shovels(const struct pruner *pruner)
+{
+    const struct lq_live *const live = pruner->about->live;
+    const struct lq_live_shovel *const ends = live->shovels.items;
+
+    if (live->shovels_denied && !pruner->about->quiet) {
+        lq_warning(pruner->diags, NULL,
+                   "the management API does not show shovels to this user: "
+                   "check that none needs what is deleted");
+    }
+    for (size_t i = 0; i < live->shovels.count; ++i) {
+        if (lq_map_get(&pruner->left.queues, ends[i].queue)) {
+            (void)lq_error(
+                pruner->diags, NULL,
+                "cannot delete queue '%s': it is an end of shovel '%s'",
+                ends[i].queue, ends[i].name);
+        }
+    }
+}
+
 /* Adds an error for each thing that is in the way of the steps. */
 static enum lq_status check(const struct pruner *pruner)
 {
@@ -302,6 +331,7 @@ static enum lq_status check(const struct pruner *pruner)
     check_migrations(pruner, about->plan, &checked);
     check_migrations(pruner, about->before, &checked);
     check_bindings(pruner);
+    check_shovels(pruner);
     if (about->plan->entries &&
         !lq_live_has(about->live, LQ_LIVE_HAS_POLICIES)) {
         (void)lq_error(pruner->diags, NULL,

@@ -10,6 +10,10 @@
 #include "transfer/depth.h"
 #include "vhosts/choose.h"
 
+/* Between readings of the result; together, the lag of the API's node. */
+#define FIRST_PAUSE_MILLIS 300
+#define LAST_PAUSE_MILLIS 2400
+
 /* Observes a queue, unless it is missing or cannot be counted. */
 static void list_queue(const struct lq_live *live, const char *name,
                        struct lq_map *listed, struct lq_array *depths)
@@ -56,8 +60,7 @@ static enum lq_status count_messages(struct lq_session *session,
 
 /*
  * Counts the queues that definitions may delete and, if a binding may go, those
- * whose messages may need it as dead letters. Also finds the shovels of any
- * vhost.
+ * whose messages may need it as dead letters.
  */
 static enum lq_status count_unwanted(struct lq_steps_job *job,
                                      const struct lq_prune_case *about)
@@ -68,8 +71,8 @@ static enum lq_status count_unwanted(struct lq_steps_job *job,
     struct lq_diff entries;
     struct lq_array depths = {.item_size = sizeof(struct lq_depth)};
     struct lq_map listed = {.arena = arena};
-    struct lq_session *const session = &job->session;
-    enum lq_status status = lq_unwanted_find(about, arena, &files, &entries);
+    const enum lq_status status =
+        lq_unwanted_find(about, arena, &files, &entries);
     bool unbinds = false;
 
     for (size_t i = 0; i < files.findings.count; ++i) {
@@ -86,10 +89,7 @@ static enum lq_status count_unwanted(struct lq_steps_job *job,
             list_queue(about->live, whole->queues[i].name, &listed, &depths);
         }
     }
-    if (status == LQ_OK && depths.count > 0) {
-        status = lq_live_ask_shovels(session->management, &session->live);
-    }
-    return status == LQ_OK ? count_messages(session, &depths) : status;
+    return status == LQ_OK ? count_messages(&job->session, &depths) : status;
 }
 
 /* Refuses to delete policies if that would remove messages, or may. */
@@ -232,6 +232,67 @@ static enum lq_status lock(struct lq_steps_job *job)
     return status;
 }
 
+/* Whether the broker has what a step has deleted. */
+static bool remains(const struct lq_step *step, struct lq_binding_index *bound,
+                    const struct lq_map *policies)
+{
+    if (step->binding) {
+        return lq_binding_index_has(bound, step->binding) != LQ_LIVE_NO;
+    }
+    return (step->kind == LQ_STEP_DELETE_QUEUE &&
+            lq_live_queue(bound->live, step->name)) ||
+           (step->kind == LQ_STEP_DELETE_EXCHANGE &&
+            lq_live_exchange(bound->live, step->name)) ||
+           (step->kind == LQ_STEP_DELETE_POLICY &&
+            lq_map_get(policies, step->name));
+}
+
+/*
+ * Reads the vhost again, as a broker also confirms an unbind that removes
+ * nothing. What remains is an error once lag no longer explains it.
+ */
+static enum lq_status verify(struct lq_steps_job *job)
+{
+    const struct lq_steps *const steps = &job->document.steps;
+    struct lq_session *const session = &job->session;
+    struct lq_arena *const arena = job->diags->arena;
+    enum lq_status status = LQ_OK;
+
+    session->figures = false;
+    for (uint64_t pause = FIRST_PAUSE_MILLIS; status == LQ_OK; pause *= 2) {
+        struct lq_binding_index bound = {&session->live, {.arena = arena}};
+        struct lq_map policies;
+        size_t left = 0;
+
+        status = lq_session_survey(session);
+        policies = lq_policy_index(&session->live, arena);
+        for (size_t i = 0; status == LQ_OK && i < steps->items.count; ++i) {
+            const struct lq_step *const step = lq_step_at(steps, i);
+
+            if (!remains(step, &bound, &policies)) {
+                continue;
+            }
+            ++left;
+            if (pause > LAST_PAUSE_MILLIS) {
+                (void)lq_error(
+                    job->diags, NULL, "the step to %s has had no effect: %s",
+                    lq_step_text(step, arena),
+                    step->binding
+                        ? "a client has bound it again, or the broker imported "
+                          "it without 'routing_key', and deletes it only with "
+                          "its queue or exchange"
+                        : "somebody has declared it again");
+            }
+        }
+        if (left == 0 || pause > LAST_PAUSE_MILLIS) {
+            job->document.report.done -= left;
+            return left > 0 ? LQ_REFUSED : lq_arena_status(arena, status);
+        }
+        status = lq_session_sleep(session, pause);
+    }
+    return status;
+}
+
 enum lq_status lq_prune_vhost(struct lq_steps_job *job,
                               const struct lq_prune_request *request)
 {
@@ -254,6 +315,10 @@ enum lq_status lq_prune_vhost(struct lq_steps_job *job,
     if (status == LQ_OK) {
         status = choose(job, request->against, &about);
     }
+    if (status == LQ_OK) {
+        status =
+            lq_live_ask_shovels(job->session.management, &job->session.live);
+    }
     if (status == LQ_OK && vhost->all->entries) {
         status = count_unwanted(job, &about);
     }
@@ -269,12 +334,15 @@ enum lq_status lq_prune_vhost(struct lq_steps_job *job,
             lq_step_at(&document->steps, i)->kind == LQ_STEP_DELETE_QUEUE;
     }
     status = lq_steps_job_review(job, status, &take);
-    /* Lock, and delete. */
+    /* Lock, delete, and read the result. */
     if (take) {
         status = lock(job);
     }
     if (take && status == LQ_OK) {
         status = lq_steps_job_execute(job, &execution);
+    }
+    if (take && status == LQ_OK) {
+        status = verify(job);
     }
     return lq_steps_job_close(job, status);
 }

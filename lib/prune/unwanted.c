@@ -13,6 +13,7 @@
 #include "live/planned.h"
 #include "live/system.h"
 #include "policy/pcre.h"
+#include "prune/feed.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -120,7 +121,6 @@ static void index_objects(struct unwanted_search *search)
 static void keep_unprovable(struct unwanted_search *search)
 {
     const struct lq_live *const live = search->live;
-    const struct lq_live_shovel *const shovels = live->shovels.items;
 
     for (size_t i = 0; i < live->queues.count; ++i) {
         const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
@@ -135,9 +135,30 @@ static void keep_unprovable(struct unwanted_search *search)
                  "a stream cannot be proven empty; delete it by hand", NULL);
         }
     }
+}
+
+/* Keeps what shovels name, and the bindings of a queue that only they need. */
+static void keep_shovel_ends(struct unwanted_search *search)
+{
+    static const char why[] = "it is an end of shovel";
+    const struct lq_live *const live = search->live;
+
     for (size_t i = 0; i < live->shovels.count; ++i) {
-        keep(search, find(search, LQ_QUEUE, shovels[i].queue),
-             "it is an end of shovel", shovels[i].name);
+        const struct lq_live_shovel *const end =
+            (const struct lq_live_shovel *)live->shovels.items + i;
+        struct unwanted_object *const queue =
+            find(search, LQ_QUEUE, end->queue);
+
+        keep(search, queue, why, end->name);
+        keep(search, find(search, LQ_EXCHANGE, end->exchange), why, end->name);
+        for (const struct lq_live_binding *at =
+                 lq_live_bindings_to(live, end->queue);
+             at && queue && end->is_source; at = at->next) {
+            keep(
+                search,
+                find(search, LQ_BINDING, lq_live_binding_id(at, search->arena)),
+                "it feeds shovel", end->name);
+        }
     }
 }
 
@@ -299,11 +320,10 @@ static bool is_former_key(const struct unwanted_search *search,
 
 /* A queue that goes with its client, such as a tap, is no end of a route. */
 static bool stays_routed(const struct unwanted_search *search,
-                         const struct lq_queue_node *node,
-                         struct lq_routing_key key)
+                         const char *exchange, struct lq_routing_key key)
 {
     const struct lq_routing routing =
-        lq_router_route(search->after.router, node->exchange, key);
+        lq_router_route(search->after.router, exchange, key);
     bool routed = routing.routed == LQ_MATCH_YES;
 
     for (size_t i = 0; i < routing.count; ++i) {
@@ -319,21 +339,21 @@ static bool stays_routed(const struct unwanted_search *search,
     return routed;
 }
 
-/* Whether a binding may take dead letters that nothing else will. */
+/* Whether a binding may take messages of a feed that nothing else will. */
 static bool is_needed(const struct unwanted_search *search,
-                      const struct lq_queue_edge *edge,
+                      const struct lq_feed *feed,
                       const struct lq_live_binding *binding)
 {
     const struct lq_routing_key keys =
         lq_binding_keys(search->before.router, binding);
 
-    if (!edge->key.is_pattern) {
+    if (!feed->key.is_pattern) {
         return keys.is_pattern
-                   ? lq_topic_match(keys.text, edge->key) != LQ_MATCH_NO
-                   : is_same_key(keys, edge->key);
+                   ? lq_topic_match(keys.text, feed->key) != LQ_MATCH_NO
+                   : is_same_key(keys, feed->key);
     }
-    return lq_topic_match(keys.text, edge->key) != LQ_MATCH_NO &&
-           !stays_routed(search, edge->from, keys);
+    return lq_topic_match(keys.text, feed->key) != LQ_MATCH_NO &&
+           !stays_routed(search, feed->exchange, keys);
 }
 
 /* The bindings that are left over at the exchanges of the last route. */
@@ -351,29 +371,26 @@ static struct unwanted_object *next_passed(const struct unwanted_search *search,
     return next;
 }
 
-/* Keeps the route of the dead letters with the key of an edge, if need be. */
+/* Keeps the route of the messages of a feed, unless they have another. */
 static void keep_route(struct unwanted_search *search,
-                       const struct lq_queue_edge *edge)
+                       const struct lq_feed *feed)
 {
-    static const char why[] = "it is on the dead-letter route of queue";
-    const struct lq_queue_node *const node = edge->from;
     struct unwanted_object *at = NULL;
     struct lq_routing routing;
 
-    if (stays_routed(search, node, edge->key) ||
-        is_former_key(search, node, edge->key)) {
+    if (stays_routed(search, feed->exchange, feed->key)) {
         return;
     }
-    routing = lq_router_route(search->before.router, node->exchange, edge->key);
+    routing = lq_router_route(search->before.router, feed->exchange, feed->key);
     for (size_t i = 0; i < routing.count; ++i) {
         if (!routing.items[i].binding) {
             keep(search, find(search, LQ_QUEUE, routing.items[i].queue->name),
-                 why, node->queue->name);
+                 feed->why, NULL);
         }
     }
     for (size_t i = 0; (at = next_passed(search, at, &i));) {
-        if (!at->stays && is_needed(search, edge, at->binding)) {
-            keep(search, at, why, node->queue->name);
+        if (!at->stays && is_needed(search, feed, at->binding)) {
+            keep(search, at, feed->why, NULL);
         }
     }
 }
@@ -410,7 +427,7 @@ static void keep_unknown_keys(struct unwanted_search *search,
     for (size_t i = 0; (at = next_passed(search, at, &i));) {
         if (!at->stays &&
             !stays_routed(
-                search, node,
+                search, node->exchange,
                 lq_binding_keys(search->before.router, at->binding)) &&
             !serves_another(search, node, at->binding)) {
             keep(search, at,
@@ -428,8 +445,15 @@ static void check_queue(struct unwanted_search *search,
     keep(search, find(search, LQ_EXCHANGE, node->exchange),
          "it is the dead-letter exchange of queue", node->queue->name);
     for (const struct lq_queue_edge *at = node->out; at; at = at->next_out) {
-        if (!at->next_out || !is_same_key(at->key, at->next_out->key)) {
-            keep_route(search, at);
+        if ((!at->next_out || !is_same_key(at->key, at->next_out->key)) &&
+            !is_former_key(search, node, at->key)) {
+            keep_route(
+                search,
+                &(struct lq_feed){
+                    node->exchange, at->key,
+                    lq_format(search->arena,
+                              "it is on the dead-letter route of queue '%s'",
+                              node->queue->name)});
         }
     }
     if (node->exchange && !node->key && search->by_source.count > 0 &&
@@ -464,6 +488,7 @@ static enum lq_status run_round(struct unwanted_search *search,
                                 struct lq_live *after)
 {
     const struct lq_live_exchange *const *exchanges = NULL;
+    struct lq_array feeds;
 
     search->changed = false;
     build_after(search, after);
@@ -482,6 +507,10 @@ static enum lq_status run_round(struct unwanted_search *search,
     for (size_t i = 0; i < search->after.count; ++i) {
         check_queue(search, lq_graph_node(&search->before,
                                           search->after.nodes[i].queue->name));
+    }
+    feeds = lq_feeds_list(&search->after, &search->live->shovels);
+    for (size_t i = 0; i < feeds.count; ++i) {
+        keep_route(search, (const struct lq_feed *)feeds.items + i);
     }
     return LQ_OK;
 }
@@ -600,6 +629,7 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
     before =
         lq_live_without_policies(about->live, &search.index[LQ_POLICY], arena);
     keep_unprovable(&search);
+    keep_shovel_ends(&search);
     keep_system_objects(&search);
     if (lq_queue_graph_build(&before, lq_pcre_matcher(arena), arena,
                              &search.before) != LQ_OK) {

@@ -26,12 +26,12 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
  * exchanges, queues, then the routes of their dead letters. `after` is what the
  * broker holds then. These stay, each with a warning:
  *
- *  - a binding or queue without which a dead letter may reach no queue;
+ *  - a binding or queue without which a dead letter, or a message of an
+ *    alternate exchange or a shovel, may reach no queue;
  *  - an end of a binding that stays, such as another team's;
  *  - a dead-letter or alternate exchange of what stays;
  *  - the last binding of an auto-delete exchange that stays;
- *  - a stream, an exclusive queue, a system object, and a queue that a shovel
- * names.
+ *  - a stream, an exclusive queue, a system object, and what a shovel names.
  *
  * It does not ask whether a queue to delete is empty. LQ_OK or LQ_NOMEM.
  */

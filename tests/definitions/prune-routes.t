@@ -91,5 +91,18 @@ like "$status $err" "^2 .*planned for vhost '$vhost'" 'it says nothing of anothe
 run "$lilyq" diff base.json --definitions export.json --owns-vhost
 like "$err" "lilyq prune .*--vhost $vhost " 'and the command after a diff with it names its vhost'
 
+# The broker confirms the unbind of a binding that it imported without a key, and keeps it.
+deploy .
+api POST "definitions/$vhost" '{"bindings": [
+    {"source": "in", "destination": "dlq", "destination_type": "queue", "arguments": {}}]}'
+before=$(bound)
+prune base.json --expect 0
+if [[ $(bound) == "$before" ]]; then
+    like "$status $err" "^5 .*unbind queue 'dlq' from exchange 'in' .* has had no effect.*0 of 1 step" \
+        'an unbind that removes nothing is found'
+else
+    is "$status $(bound)" '0 dead>a>dlq in>a>work' 'this broker removes a binding without a key'
+fi
+
 no_password_shown
 done_testing

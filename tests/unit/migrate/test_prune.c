@@ -330,6 +330,33 @@ static void says_who_else_uses_what_would_go(void **state)
                            "remove that binding if nobody needs it");
 }
 
+static void keeps_the_queue_of_an_entry_that_a_shovel_needs(void **state)
+{
+    static const struct {
+        struct lq_live_shovel end;
+        const char *line;
+    } cases[] = {
+        {{.name = "in", .queue = "gone"},
+         "cannot delete queue 'gone': it is an end of shovel 'in'"},
+        {{.name = "in", .queue = "", .exchange = "shop", .key = "gone"},
+         "cannot delete queue 'gone': it is on the route of shovel 'in'"},
+        {{.name = "in", .queue = "", .exchange = "shop", .key = "else"}, NULL}};
+    struct scene scene;
+
+    for (size_t i = 0; i < COUNT(cases); ++i) {
+        restart(*state, SIZE_MAX);
+        build_change(&scene, *state, "an entry less, with its exchange");
+        assert_int_equal(derive(&scene), LQ_OK);
+        lq_array_add(&scene.live.shovels, &cases[i].end, scene.live.arena);
+        assert_int_equal(
+            lq_prune(&scene.about, &scene.fixture->diags, &scene.steps),
+            cases[i].line ? LQ_REFUSED : LQ_OK);
+        if (cases[i].line) {
+            assert_one_reported(scene.fixture, cases[i].line);
+        }
+    }
+}
+
 static void wants_an_earlier_migration_to_be_finished(void **state)
 {
     struct scene scene;
@@ -384,6 +411,7 @@ int main(void)
         TEST(says_which_messages_are_in_the_way),
         TEST(does_not_let_a_bucket_lose_what_it_holds),
         TEST(says_who_else_uses_what_would_go),
+        TEST(keeps_the_queue_of_an_entry_that_a_shovel_needs),
         TEST(wants_an_earlier_migration_to_be_finished),
         TEST(wants_the_plan_to_be_there_first),
         TEST(survives_any_failed_allocation),

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "definitions/definitions.h"
 #include "live/planned.h"
+#include "live/shovel.h"
 
 #include "../plan/fixture.h"
 
@@ -48,6 +49,7 @@ struct pruning {
     const char *file;
     const char *before; /* NULL: the file owns the vhost */
     uint64_t messages;  /* in the queue 'work' */
+    const char *shovel; /* members of one within the vhost, or NULL */
     struct lq_live live;
     struct lq_steps steps;
 };
@@ -74,6 +76,15 @@ static const char *prune(void **state, struct pruning *it)
             ->counted = true;
     }
     lq_live_queue(&it->live, "work")->messages = it->messages;
+    if (it->shovel) {
+        it->live.vhost = "/";
+        lq_live_add_shovel(
+            &it->live,
+            lq_json_keep(
+                json_loads(lq_format(arena, "{\"value\":{%s}}", it->shovel), 0,
+                           NULL),
+                arena));
+    }
     lq_array_init(&it->steps.items, sizeof(struct lq_step));
     assert_int_equal(lq_unwanted_find(&about, arena, &files, &entries), LQ_OK);
     assert_int_equal(
@@ -247,6 +258,55 @@ static void deletes_the_least_policy_first(void **state)
                         "delete-policy b; delete-policy a; ");
 }
 
+static void keeps_the_route_behind_an_alternate_exchange(void **state)
+{
+#define SHOP                                                                   \
+    "{'name':'shop','type':'direct','arguments':{'alternate-exchange':'rest'}" \
+    "}"
+#define REST EXCHANGE("rest", "fanout")
+#define SORT EXCHANGE("sort", "topic")
+#define PLAIN QUEUE("work", "")
+#define SORTED CHAIN("rest", "sort") "," BIND("sort", "a.#", "dlq")
+    struct pruning it = {
+        .broker = FILE_OF(SHOP "," REST "," SORT, PLAIN "," DLQ, SORTED, ""),
+        .file = FILE_OF(SHOP, PLAIN, "", "")};
+
+    assert_string_equal(prune(state, &it), "");
+    it.file = FILE_OF("", PLAIN, "", "");
+    assert_non_null(strstr(prune(state, &it), "delete-queue dlq; "));
+    it.broker = FILE_OF(SHOP "," REST "," SORT, PLAIN "," DLQ,
+                        SORTED "," BIND("rest", "", "work"), "");
+    it.file = FILE_OF(SHOP "," REST, PLAIN, BIND("rest", "", "work"), "");
+    assert_non_null(strstr(prune(state, &it), "delete-queue dlq; "));
+}
+
+static void keeps_what_a_shovel_needs(void **state)
+{
+    static const char *const cases[][2] = {
+        {"\"dest-exchange\":\"sort\"", ""},
+        {"\"src-exchange\":\"sort\"", ""},
+        {"\"dest-address\":\"/exchange/sort/a\"", ""},
+        {"\"dest-address\":\"/exchanges/s%6Frt\"", ""},
+        {"\"dest-exchange\":\"sort\",\"dest-exchange-key\":\"b\"",
+         "unbind sort>a>work; "},
+        {"\"src-queue\":\"dlq\"", "unbind sort>a>work; "},
+        {"\"src-exchange\":\"sort\",\"dest-queue\":\"dlq\"",
+         "unbind sort>b>dlq; unbind sort>a>work; "},
+        {"\"dest-uri\":\"amqp:///other\",\"dest-exchange\":\"sort\"",
+         "unbind sort>b>dlq; unbind sort>a>work; delete-exchange sort; "
+         "delete-queue dlq; "}};
+    struct pruning it = {
+        .broker =
+            FILE_OF(SORT, PLAIN "," DLQ,
+                    BIND("sort", "a", "work") "," BIND("sort", "b", "dlq"), ""),
+        .file = FILE_OF("", PLAIN, "", "")};
+
+    for (size_t i = 0; i < COUNT(cases); ++i) {
+        it.shovel = cases[i][0];
+        assert_string_equal(prune(state, &it), cases[i][1]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -260,6 +320,8 @@ int main(void)
         TEST(deletes_the_route_of_an_empty_queue_beside_a_full_one),
         TEST(deletes_nothing_of_others_with_its_own),
         TEST(deletes_the_least_policy_first),
+        TEST(keeps_the_route_behind_an_alternate_exchange),
+        TEST(keeps_what_a_shovel_needs),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
