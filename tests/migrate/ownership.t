@@ -89,6 +89,10 @@ keeps_exchanges_that_others_name() {
     api PUT "policies/$vhost/theirs" \
         '{"pattern":"^theirs","definition":{"dead-letter-exchange":"shop.dlx.v2"}}'
     prune --expect 3 --against before.ini
+    like "$status $err" "^4 .*delete queue 'cart': it is on the route of the alternate exchange of 'theirs'" \
+        'a queue that gets the messages of an alternate exchange stays'
+    api DELETE "bindings/$vhost/e/shop/q/cart/cart"
+    prune --expect 3 --against before.ini
     is "$(names exchanges shop)" 'shop shop.dlx.v2' 'alternate and dead-letter exchanges stay'
 }
 
