@@ -11,6 +11,7 @@
 #define LQ_ANSWER_TIMEOUT_MILLIS 90000
 
 struct lq_binding;
+struct lq_link;
 
 /* How to reach a broker. Strings are borrowed; NULL means the default. */
 struct lq_connection {
@@ -40,6 +41,12 @@ struct lq_connection {
      * counts as lost.
      */
     unsigned heartbeat_seconds;
+    /*
+     * The list of the run's AMQP connections, which all copies share. Whatever
+     * waits for one of them, or for the management API, keeps them all from
+     * being idle. May be NULL.
+     */
+    struct lq_link **links;
     /*
      * Asked several times a second during every wait: true gives up a login. A
      * consumer and a publisher say what else it does. May be NULL.

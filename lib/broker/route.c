@@ -323,6 +323,8 @@ enum lq_status lq_resolve(const struct lilyq_connection *connection,
     const struct endpoint *const api =
         endpoint_of(connection->read_management_url);
     const struct lilyq_url *url = connection->read_url;
+    struct lq_link **const links =
+        lq_alloc(diags->arena, sizeof(struct lq_link *));
     enum lq_status status =
         url ? LQ_OK : lq_read_broker_url(connection->url, NULL, diags, &url);
     const struct endpoint *const broker = endpoint_of(url);
@@ -339,7 +341,7 @@ enum lq_status lq_resolve(const struct lilyq_connection *connection,
         .check_writes = api && api->check_writes,
         .is_default = broker->is_default,
     };
-    if (!out->ways) {
+    if (!out->ways || !links) {
         return LQ_NOMEM;
     }
     memcpy(out->ways, broker->ways, out->count * sizeof(*out->ways));
@@ -347,6 +349,7 @@ enum lq_status lq_resolve(const struct lilyq_connection *connection,
         status =
             check_parameters(&out->ways[i], connection, &broker->place, diags);
         complete(&out->ways[i], connection);
+        out->ways[i].links = links;
         if (status == LQ_OK) {
             status = compare_ways(&out->ways[0], &out->ways[i], &broker->place,
                                   diags);
@@ -409,6 +412,7 @@ enum lq_status lq_resolve_management(const struct lilyq_connection *connection,
     }
     status = find_login(way, &management->place, diags, peer);
     peer->vhost = way->vhost;
+    peer->links = way->links;
     peer->insecure = way->insecure;
     peer->connect_timeout_millis = way->connect_timeout_millis;
     peer->timeout_millis = way->timeout_millis;

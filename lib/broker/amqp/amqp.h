@@ -36,6 +36,12 @@ struct lq_amqp_server {
 /* Describes an open broker of lq_amqp_open(). */
 struct lq_amqp_server lq_amqp_server(const struct lq_broker *broker);
 
+/*
+ * Sends a heartbeat on each link of a list that has been silent for a while:
+ * see `links` of struct lq_connection. Does not wait. NULL is fine.
+ */
+void lq_amqp_keep_alive(struct lq_link *const *links);
+
 /* Says goodbye if the peer still listens, and hangs up. NULL is fine. */
 void lq_amqp_close(struct lq_broker *broker);
 

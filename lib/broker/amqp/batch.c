@@ -111,8 +111,7 @@ static enum lq_status take_close(struct lq_flight *flight,
         lq_amqp_denial(link, close->reply_code, close->reply_text);
     const char *const text = denial.text;
 
-    (void)amqp_send_method(link->state, 0, AMQP_CONNECTION_CLOSE_OK_METHOD,
-                           &ok);
+    (void)lq_amqp_send(link, 0, AMQP_CONNECTION_CLOSE_OK_METHOD, &ok);
     /* one channel too many may have ended it, and fewer may be enough */
     if (denial.code == AMQP_NOT_ALLOWED && strstr(text, CHANNELS) &&
         !strstr(text, "limit of 0") && !strstr(text, "limit of (0)") &&

@@ -37,7 +37,6 @@ enum lq_status lq_carrier_open(struct lq_carrier *carrier,
     const enum lq_status status =
         lq_amqp_open_carrier(connection, diags, &carrier->link);
 
-    carrier->output.wrote = lq_now_millis();
     /* a barrier has used the same channel */
     carrier->channel_open =
         status == LQ_OK && carrier->link->channels[0].state == LQ_CHANNEL_OPEN;
@@ -48,27 +47,7 @@ enum lq_status lq_carrier_put(struct lq_carrier *carrier,
                               amqp_method_number_t id, void *method)
 {
     return carrier_status(
-        carrier, lq_output_method(&carrier->output, carrier->link, id, method));
-}
-
-/*
- * Writes what the peer takes at once. Returns the events to poll for when it
- * does not take all, else 0.
- */
-static short flush(struct lq_carrier *carrier)
-{
-    short events = 0;
-
-    if (carrier->write_error == AMQP_STATUS_OK) {
-        carrier->write_error =
-            lq_output_write(&carrier->output, carrier->link, &events);
-    }
-    return events;
-}
-
-void lq_carrier_flush(struct lq_carrier *carrier)
-{
-    (void)flush(carrier);
+        carrier, lq_amqp_put(carrier->link, LQ_CARRIER_CHANNEL, id, method));
 }
 
 /* Hands out a message all of which is there. */
@@ -143,10 +122,8 @@ static enum lq_status take_frame(struct lq_carrier *carrier,
     out->method = in->method;
     if (id == AMQP_CONNECTION_CLOSE_METHOD) {
         status = lq_amqp_closed(carrier->link, in->method.decoded);
-        if (lq_carrier_put(carrier, AMQP_CONNECTION_CLOSE_OK_METHOD,
-                           &(amqp_connection_close_ok_t){0}) == LQ_OK) {
-            lq_carrier_flush(carrier);
-        }
+        (void)lq_amqp_send(carrier->link, 0, AMQP_CONNECTION_CLOSE_OK_METHOD,
+                           &(amqp_connection_close_ok_t){0});
         return lose(carrier, status);
     }
     if (id == AMQP_CONNECTION_BLOCKED_METHOD ||
@@ -183,24 +160,12 @@ static enum lq_status take_frame(struct lq_carrier *carrier,
     return LQ_OK;
 }
 
-/* Says that this side is still there, when it has said nothing for a while. */
-static enum lq_status keep_alive(struct lq_carrier *carrier)
-{
-    const uint64_t interval = carrier->link->heartbeat_millis;
-
-    if (interval == 0 || carrier->output.start < carrier->output.end ||
-        lq_now_millis() - carrier->output.wrote < interval / 2) {
-        return LQ_OK;
-    }
-    return lq_output_heartbeat(&carrier->output) ? LQ_OK
-                                                 : lose(carrier, LQ_NOMEM);
-}
-
 void lq_carrier_heartbeat(struct lq_carrier *carrier)
 {
-    if (carrier->link->open && keep_alive(carrier) == LQ_OK) {
-        lq_carrier_flush(carrier);
+    if (carrier->link->open) {
+        (void)lq_amqp_flush(carrier->link);
     }
+    lq_amqp_keep_alive(carrier->link->connection.links);
 }
 
 /* Whether there is still time, now that nothing is left to be read. */
@@ -231,9 +196,10 @@ static enum lq_status check_time(struct lq_carrier *carrier)
 static enum lq_status exchange(struct lq_carrier *carrier,
                                struct lq_carried *out, short *events)
 {
-    enum lq_status status = keep_alive(carrier);
-    const short to_write = flush(carrier);
+    const short to_write = lq_amqp_flush(carrier->link);
+    enum lq_status status = LQ_OK;
 
+    lq_amqp_keep_alive(carrier->link->connection.links);
     while (status == LQ_OK && out->kind == LQ_CARRIED_NOTHING) {
         struct lq_incoming in = {0};
         const int result = lq_amqp_take(carrier->link, &in, events);
@@ -243,7 +209,7 @@ static enum lq_status exchange(struct lq_carrier *carrier,
         }
         if (result == AMQP_STATUS_TIMEOUT) {
             *events = (short)(*events | to_write);
-            return carrier_status(carrier, carrier->write_error);
+            return carrier_status(carrier, carrier->link->output.error);
         }
         status = result == AMQP_STATUS_OK ? take_frame(carrier, &in, out)
                                           : carrier_status(carrier, result);
@@ -381,16 +347,9 @@ void lq_carrier_close(struct lq_carrier *carrier)
 {
     struct lq_link *const link = carrier->link;
 
-    if (link && link->open) {
-        lq_carrier_flush(carrier);
-        /* a goodbye must not land within a frame */
-        link->open = carrier->output.start == carrier->output.end;
-    }
     if (link) {
         lq_amqp_close(&link->broker);
     }
-    free(carrier->output.bytes);
     free(carrier->parcel.bytes);
-    carrier->output.bytes = NULL;
     carrier->parcel.bytes = NULL;
 }

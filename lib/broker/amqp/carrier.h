@@ -7,7 +7,7 @@
 
 #define LQ_CARRIER_CHANNEL 1
 
-/* carrier_io.c: what comes in, and what goes out */
+/* carrier_io.c: what comes in */
 
 enum lq_parcel_state {
     LQ_PARCEL_WHOLE, /* no message is coming in */
@@ -39,50 +39,18 @@ int lq_parcel_add(struct lq_parcel *parcel,
 /* The properties and the body; valid until another message begins. */
 struct lq_message lq_parcel_message(const struct lq_parcel *parcel);
 
-/* What is still to be written: from start to end. It starts as zeros. */
-struct lq_output {
-    uint8_t *bytes;
-    size_t room;
-    size_t start;
-    size_t end;
-    uint64_t wrote; /* when something last was: lq_now_millis() */
-};
-
-/*
- * Where the next `size` bytes go; NULL when out of memory. The caller fills
- * them and adds what it filled to `end`.
- */
-uint8_t *lq_output_reserve(struct lq_output *output, size_t size);
-
-/* Adds a method. Returns an AMQP_STATUS. */
-int lq_output_method(struct lq_output *output, const struct lq_link *link,
-                     amqp_method_number_t id, void *method) LQ_CHECK;
-
-/* Adds a heartbeat; false when out of memory. */
-bool lq_output_heartbeat(struct lq_output *output) LQ_CHECK;
-
-/*
- * Writes what the peer takes at once; `events` are what to poll for when it
- * does not take all, else 0. Returns an AMQP_STATUS.
- */
-int lq_output_write(struct lq_output *output, struct lq_link *link,
-                    short *events);
-
 /* carrier.c */
 
 struct lq_carrier {
     struct lq_link *link;
     bool channel_open;
     struct lq_answer closed; /* why the channel is not, if the broker did it */
-    struct lq_output output;
     struct lq_parcel parcel;
     const void *reply; /* of lq_carrier_ask(); valid until the next call */
     uint64_t last_tag; /* of the deliveries on this channel; 0: none */
     size_t surplus;    /* deliveries that came in while something was asked */
     bool cancelled;    /* by the broker */
     bool stopped;      /* a stop has ended a wait */
-    /* Why nothing can be written any more, but perhaps read; an AMQP_STATUS. */
-    int write_error;
 };
 
 enum lq_carried_kind {
@@ -113,10 +81,6 @@ void lq_carrier_close(struct lq_carrier *carrier);
 enum lq_status lq_carrier_put(struct lq_carrier *carrier,
                               amqp_method_number_t id, void *method) LQ_CHECK;
 
-/* Writes what the peer takes at once. If that fails, the next read reports it.
- */
-void lq_carrier_flush(struct lq_carrier *carrier);
-
 /*
  * Takes what comes in next, waiting for it until `until`, and writes and keeps
  * the connection alive meanwhile. Only the first stop ends a wait.
@@ -124,7 +88,7 @@ void lq_carrier_flush(struct lq_carrier *carrier);
 enum lq_status lq_carrier_next(struct lq_carrier *carrier, uint64_t until,
                                struct lq_carried *out) LQ_CHECK;
 
-/* Sends a heartbeat if one is due, without reading. */
+/* Writes what is pending, and the heartbeats that are due, without reading. */
 void lq_carrier_heartbeat(struct lq_carrier *carrier);
 
 /* Opens the channel, for the first time or again. */

@@ -1,8 +1,5 @@
 #include "broker/amqp/carrier.h"
 
-#include "base/clock.h"
-#include "model/table.h"
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -85,77 +82,4 @@ struct lq_message lq_parcel_message(const struct lq_parcel *parcel)
     return (struct lq_message){
         .properties = {properties, parcel->properties_length},
         .body = {properties + parcel->properties_length, parcel->body_length}};
-}
-
-#define METHOD_SIZE 4 /* class and method */
-#define CLASS_CONNECTION 10
-
-uint8_t *lq_output_reserve(struct lq_output *output, size_t size)
-{
-    const size_t length = output->end - output->start;
-
-    if (output->room - output->end < size && output->start > 0) {
-        memmove(output->bytes, output->bytes + output->start, length);
-        output->start = 0;
-        output->end = length;
-    }
-    return lq_grow(&output->bytes, &output->room, output->end + size)
-               ? output->bytes + output->end
-               : NULL;
-}
-
-int lq_output_method(struct lq_output *output, const struct lq_link *link,
-                     amqp_method_number_t id, void *method)
-{
-    uint8_t *const frame = lq_output_reserve(output, link->frame_max);
-    amqp_bytes_t room = {.len =
-                             link->frame_max - LQ_FRAME_OVERHEAD - METHOD_SIZE};
-    int length = 0;
-
-    if (!frame) {
-        return AMQP_STATUS_NO_MEMORY;
-    }
-    room.bytes = lq_put_u32(frame + LQ_FRAME_OVERHEAD - 1, id);
-    length = amqp_encode_method(id, method, room);
-    if (length < 0) {
-        return length;
-    }
-    (void)lq_frame_put(frame, LQ_FRAME_METHOD,
-                       id >> 16 == CLASS_CONNECTION ? 0 : LQ_CARRIER_CHANNEL,
-                       (size_t)length + METHOD_SIZE);
-    output->end += (size_t)length + METHOD_SIZE + LQ_FRAME_OVERHEAD;
-    return AMQP_STATUS_OK;
-}
-
-bool lq_output_heartbeat(struct lq_output *output)
-{
-    uint8_t *const frame = lq_output_reserve(output, LQ_FRAME_OVERHEAD);
-
-    if (frame) {
-        (void)lq_frame_put(frame, LQ_FRAME_HEARTBEAT, 0, 0);
-        output->end += LQ_FRAME_OVERHEAD;
-    }
-    return frame;
-}
-
-int lq_output_write(struct lq_output *output, struct lq_link *link,
-                    short *events)
-{
-    *events = 0;
-    while (output->start < output->end) {
-        const struct lq_bytes bytes = {output->bytes + output->start,
-                                       output->end - output->start};
-        size_t count = 0;
-        const int result = lq_amqp_write(link, bytes, &count, events);
-
-        if (result != AMQP_STATUS_OK) {
-            return result == AMQP_STATUS_TIMEOUT ? AMQP_STATUS_OK : result;
-        }
-        *events = 0;
-        output->start += count;
-        output->wrote = lq_now_millis();
-    }
-    output->start = 0;
-    output->end = 0;
-    return AMQP_STATUS_OK;
 }

@@ -35,8 +35,7 @@ static int send_queue(struct lq_link *link, amqp_channel_t channel,
             .if_unused = kind == LQ_DELETE_IDLE_QUEUE,
             .if_empty = kind == LQ_DELETE_IDLE_QUEUE};
 
-        return amqp_send_method(link->state, channel, AMQP_QUEUE_DELETE_METHOD,
-                                &deletion);
+        return lq_amqp_send(link, channel, AMQP_QUEUE_DELETE_METHOD, &deletion);
     }
     if (!method.passive) {
         method.durable = queue->durable;
@@ -48,8 +47,7 @@ static int send_queue(struct lq_link *link, amqp_channel_t channel,
             return AMQP_STATUS_NO_MEMORY;
         }
     }
-    return amqp_send_method(link->state, channel, AMQP_QUEUE_DECLARE_METHOD,
-                            &method);
+    return lq_amqp_send(link, channel, AMQP_QUEUE_DECLARE_METHOD, &method);
 }
 
 static int send_exchange(struct lq_link *link, amqp_channel_t channel,
@@ -68,8 +66,8 @@ static int send_exchange(struct lq_link *link, amqp_channel_t channel,
     if (kind == LQ_DELETE_EXCHANGE) {
         amqp_exchange_delete_t deletion = {.exchange = method.exchange};
 
-        return amqp_send_method(link->state, channel,
-                                AMQP_EXCHANGE_DELETE_METHOD, &deletion);
+        return lq_amqp_send(link, channel, AMQP_EXCHANGE_DELETE_METHOD,
+                            &deletion);
     }
     if (!lq_amqp_arguments(link, exchange->arguments, exchange->argument_count,
                            kind == LQ_COMPARE_EXCHANGE ? &exchange_barrier
@@ -77,8 +75,7 @@ static int send_exchange(struct lq_link *link, amqp_channel_t channel,
                            &method.arguments)) {
         return AMQP_STATUS_NO_MEMORY;
     }
-    return amqp_send_method(link->state, channel, AMQP_EXCHANGE_DECLARE_METHOD,
-                            &method);
+    return lq_amqp_send(link, channel, AMQP_EXCHANGE_DECLARE_METHOD, &method);
 }
 
 static int send_binding(struct lq_link *link, amqp_channel_t channel,
@@ -97,8 +94,8 @@ static int send_binding(struct lq_link *link, amqp_channel_t channel,
                                          .routing_key = ends.routing_key,
                                          .arguments = ends.arguments};
 
-        return amqp_send_method(link->state, channel,
-                                AMQP_EXCHANGE_UNBIND_METHOD, &method);
+        return lq_amqp_send(link, channel, AMQP_EXCHANGE_UNBIND_METHOD,
+                            &method);
     }
     if (binding->to_exchange) {
         amqp_exchange_bind_t method = {.destination = ends.queue,
@@ -107,8 +104,7 @@ static int send_binding(struct lq_link *link, amqp_channel_t channel,
                                        .nowait = quiet,
                                        .arguments = ends.arguments};
 
-        return amqp_send_method(link->state, channel, AMQP_EXCHANGE_BIND_METHOD,
-                                &method);
+        return lq_amqp_send(link, channel, AMQP_EXCHANGE_BIND_METHOD, &method);
     }
     if (kind == LQ_BIND_QUEUE) {
         amqp_queue_bind_t method = {.queue = ends.queue,
@@ -117,11 +113,9 @@ static int send_binding(struct lq_link *link, amqp_channel_t channel,
                                     .nowait = quiet,
                                     .arguments = ends.arguments};
 
-        return amqp_send_method(link->state, channel, AMQP_QUEUE_BIND_METHOD,
-                                &method);
+        return lq_amqp_send(link, channel, AMQP_QUEUE_BIND_METHOD, &method);
     }
-    return amqp_send_method(link->state, channel, AMQP_QUEUE_UNBIND_METHOD,
-                            &ends);
+    return lq_amqp_send(link, channel, AMQP_QUEUE_UNBIND_METHOD, &ends);
 }
 
 static int send_request(struct lq_link *link, amqp_channel_t channel,
@@ -242,8 +236,8 @@ enum lq_status lq_channel_send(struct lq_flight *flight,
         amqp_channel_open_t method = {0};
 
         channel->state = LQ_CHANNEL_OPENING;
-        result = amqp_send_method(link->state, channel->number,
-                                  AMQP_CHANNEL_OPEN_METHOD, &method);
+        result = lq_amqp_send(link, channel->number, AMQP_CHANNEL_OPEN_METHOD,
+                              &method);
     }
     if (channel->sent == channel->tail) {
         *slot(channel, channel->tail++) = flight->next;
@@ -271,8 +265,8 @@ enum lq_status lq_channel_ask(const struct lq_flight *flight,
     }
     channel->asked = channel->sent;
     return lq_amqp_status(flight->link,
-                          amqp_send_method(flight->link->state, channel->number,
-                                           AMQP_BASIC_QOS_METHOD, &method));
+                          lq_amqp_send(flight->link, channel->number,
+                                       AMQP_BASIC_QOS_METHOD, &method));
 }
 
 /* Ends the doubt of a channel, if there is any. */
@@ -340,9 +334,9 @@ static enum lq_status denied(struct lq_flight *flight,
     channel->window = 1;
     channel->state = LQ_CHANNEL_CLOSED;
     channel->shut = lq_now_millis();
-    return lq_amqp_status(link, amqp_send_method(link->state, channel->number,
-                                                 AMQP_CHANNEL_CLOSE_OK_METHOD,
-                                                 &method));
+    return lq_amqp_status(link,
+                          lq_amqp_send(link, channel->number,
+                                       AMQP_CHANNEL_CLOSE_OK_METHOD, &method));
 }
 
 /* Notes what the declaration of a queue tells. */

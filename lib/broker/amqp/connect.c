@@ -4,117 +4,15 @@
 #include "broker/amqp/barrier.h"
 #include "broker/amqp/link.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <netdb.h>
 #include <poll.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/socket.h>
-#include <sys/time.h>
+#include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
 
-#define PROBE_MILLIS 1000
 #define GOODBYE_MILLIS 2000
 #define REOPEN_MILLIS 200 /* until a broker has forgotten what was closed */
 #define BARRIER_ATTEMPTS 3
 #define BARRIER_MILLIS 5000 /* of each attempt but the last */
-
-/* Tries one address and returns its errno; 0 when it connects. */
-static int probe(const struct addrinfo *address)
-{
-    const int fd =
-        socket(address->ai_family, address->ai_socktype, address->ai_protocol);
-    struct pollfd poll_fd = {.fd = fd, .events = POLLOUT};
-    int error = 0;
-    socklen_t size = sizeof(error);
-
-    if (fd < 0) {
-        return errno;
-    }
-    if (fcntl(fd, F_SETFL, O_NONBLOCK) ||
-        connect(fd, address->ai_addr, address->ai_addrlen)) {
-        error = errno;
-    }
-    if (error == EINPROGRESS && poll(&poll_fd, 1, PROBE_MILLIS) != 1) {
-        error = ETIMEDOUT;
-    } else if (error == EINPROGRESS &&
-               getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size)) {
-        error = errno;
-    }
-    (void)close(fd);
-    return error;
-}
-
-/* Why there is no TCP connection. */
-static const char *why_unreachable(struct lq_arena *arena, const char *host,
-                                   unsigned port)
-{
-    /* rabbitmq-c says no more than "a socket error occurred" */
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *list = NULL;
-    char service[16];
-    int error = 0;
-
-    (void)snprintf(service, sizeof(service), "%u", port);
-    error = getaddrinfo(host, service, &hints, &list);
-    if (error == EAI_MEMORY) {
-        lq_arena_note(arena, LQ_NOMEM);
-        return "";
-    }
-    if (error) {
-        return lq_format(arena, "the host name cannot be resolved: %s",
-                         gai_strerror(error));
-    }
-    for (const struct addrinfo *at = list; at; at = at->ai_next) {
-        error = probe(at);
-    }
-    freeaddrinfo(list);
-    return lq_format(arena, "cannot connect: %s",
-                     error ? strerror(error) : "the connection broke");
-}
-
-/* TCP and TLS. */
-static enum lq_status open_socket(struct lq_link *link)
-{
-    const struct lq_connection *const connection = &link->connection;
-    const uint64_t millis = lq_millis_until(link->connect_deadline);
-    const struct timeval limit = {.tv_sec = (time_t)(millis / 1000),
-                                  .tv_usec =
-                                      (suseconds_t)(millis % 1000 * 1000)};
-    amqp_socket_t *socket =
-        connection->tls ? NULL : amqp_tcp_socket_new(link->state);
-    const enum lq_status status =
-        connection->tls ? lq_amqp_tls_socket(link, &socket) : LQ_OK;
-    int result = 0;
-
-    if (status != LQ_OK || !socket) {
-        return socket ? status : LQ_NOMEM;
-    }
-    result = amqp_socket_open_noblock(socket, connection->host,
-                                      (int)connection->port, &limit);
-    if (result == AMQP_STATUS_OK && connection->tls && !link->tls) {
-        result = AMQP_STATUS_SSL_ERROR; /* the peer showed no certificate */
-    }
-    switch (result) {
-    case AMQP_STATUS_TIMEOUT:
-        return lq_amqp_late(link, "no connection", link->connect_millis, "");
-    case AMQP_STATUS_HOSTNAME_RESOLUTION_FAILED:
-    case AMQP_STATUS_SOCKET_ERROR:
-        return lq_amqp_fail(link, LQ_LOST, "%s",
-                            why_unreachable(link->diags->arena,
-                                            connection->host,
-                                            connection->port));
-    case AMQP_STATUS_SSL_ERROR:
-    case AMQP_STATUS_SSL_CONNECTION_FAILED:
-    case AMQP_STATUS_SSL_PEER_VERIFY_FAILED:
-    case AMQP_STATUS_SSL_HOSTNAME_VERIFY_FAILED:
-        return lq_amqp_tls_failed(link);
-    default:
-        return lq_amqp_status(link, result);
-    }
-}
 
 /* Connects and logs in; the caller cleans up. */
 static enum lq_status connect_link(struct lq_link *link)
@@ -128,11 +26,18 @@ static enum lq_status connect_link(struct lq_link *link)
         given < left ? given : link->connection.timeout_millis;
     link->connect_deadline = lq_now_millis() + (given < left ? given : left);
     link->greeted = false;
-    link->state = amqp_new_connection();
-    if (!link->state || !lq_amqp_reader_init(link)) {
+    if (!lq_amqp_reader_init(link)) {
         return LQ_NOMEM;
     }
-    status = open_socket(link);
+    link->next = *link->connection.links;
+    *link->connection.links = link;
+    status = link->connection.tls ? lq_amqp_tls_open(link) : LQ_OK;
+    if (status == LQ_OK) {
+        status = lq_amqp_open_socket(link);
+    }
+    if (status == LQ_OK && link->tls) {
+        status = lq_amqp_tls_connect(link);
+    }
     if (status == LQ_OK) {
         status = lq_amqp_log_in(link);
     }
@@ -161,6 +66,10 @@ static enum lq_status open_link(const struct lq_connection *given,
     link->connection = *given;
     connection = &link->connection;
     lq_connection_settle(connection);
+    if (!connection->links) {
+        connection->links = &link->alone;
+    }
+    link->fd = -1;
     link->deadline = lq_connection_deadline(connection);
     for (size_t i = 0; i < LQ_CHANNELS; ++i) {
         link->channels[i].number = (amqp_channel_t)(i + 1);
@@ -281,14 +190,13 @@ static void say_goodbye(struct lq_link *link)
         patience < link->deadline ? patience : link->deadline;
     amqp_connection_close_t method = {.reply_code = AMQP_REPLY_SUCCESS};
     struct lq_incoming in = {0};
-    /* rabbitmq-c would wait without a limit for a peer that reads nothing */
-    int result = lq_amqp_await(link, POLLOUT, lq_millis_until(until));
+    int result = AMQP_STATUS_OK;
 
-    if (result != AMQP_STATUS_OK || !lq_amqp_is_writable(link)) {
-        return;
+    link->open = false; /* no heartbeat follows the goodbye */
+    if (lq_amqp_flush(link) && link->carries) {
+        return; /* the peer is blocked, and would not read it */
     }
-    result =
-        amqp_send_method(link->state, 0, AMQP_CONNECTION_CLOSE_METHOD, &method);
+    result = lq_amqp_send(link, 0, AMQP_CONNECTION_CLOSE_METHOD, &method);
     while (result == AMQP_STATUS_OK &&
            in.method.id != AMQP_CONNECTION_CLOSE_OK_METHOD &&
            lq_millis_until(until) > 0) {
@@ -298,9 +206,20 @@ static void say_goodbye(struct lq_link *link)
 
 static void hang_up(struct lq_link *link)
 {
+    struct lq_link **at = link->connection.links;
+
+    while (*at != link) {
+        at = &(*at)->next;
+    }
+    *at = link->next;
     lq_amqp_reader_free(link);
-    (void)amqp_destroy_connection(link->state);
-    link->state = NULL;
+    lq_amqp_tls_close(link);
+    if (link->fd >= 0) {
+        (void)close(link->fd);
+    }
+    free(link->output.bytes);
+    link->output = (struct lq_output){.bytes = NULL};
+    link->fd = -1;
     link->open = false;
 }
 
@@ -323,7 +242,7 @@ void lq_amqp_close(struct lq_broker *broker)
 {
     struct lq_link *const link = (struct lq_link *)broker;
 
-    if (!link || !link->state) {
+    if (!link || !link->input) {
         return;
     }
     if (link->open) {
@@ -343,7 +262,6 @@ enum lq_status lq_amqp_reopen(struct lq_link *link)
     }
     hang_up(link);
     (void)nanosleep(&pause, NULL);
-    link->tls = NULL;
     link->blocked = false;
     link->short_of_channels = false;
     link->limited = true;

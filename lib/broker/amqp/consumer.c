@@ -322,7 +322,7 @@ static enum lq_status tell(struct lq_consumer *consumer,
         return LQ_REFUSED;
     }
     status = lq_carrier_put(carrier, id, method);
-    lq_carrier_flush(carrier);
+    (void)lq_amqp_flush(carrier->link);
     return status;
 }
 

@@ -27,9 +27,9 @@ struct lq_consumer;
  * return LQ_LOST when no answer comes within answer_timeout_millis, or within 5
  * s once the connection's stop says true.
  *
- * Only these functions send heartbeats and listen for them: with a heartbeat,
- * call lq_consumer_next() at least twice in each interval, even if only with a
- * moment that has passed.
+ * With a heartbeat, the run must wait for one of its connections, or call
+ * lq_consumer_heartbeat(), at least twice in each interval. Only these
+ * functions notice that the broker's heartbeats have stopped.
  */
 
 /* Connects as lq_amqp_open() does, and opens a channel. */
@@ -131,7 +131,7 @@ struct lq_delivery {
 enum lq_status lq_consumer_next(struct lq_consumer *consumer, uint64_t until,
                                 struct lq_delivery *out) LQ_CHECK;
 
-/* Sends a heartbeat if one is due, without taking a delivery. */
+/* Sends the run's heartbeats that are due, without taking a delivery. */
 void lq_consumer_heartbeat(struct lq_consumer *consumer);
 
 /* Whether this broker's frame_max lets the message be published. */

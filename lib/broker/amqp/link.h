@@ -14,12 +14,8 @@
 /* its headers moved in 0.12 */
 #if __has_include(<rabbitmq-c/amqp.h>)
 #include <rabbitmq-c/amqp.h>
-#include <rabbitmq-c/ssl_socket.h>
-#include <rabbitmq-c/tcp_socket.h>
 #else
 #include <amqp.h>
-#include <amqp_ssl_socket.h>
-#include <amqp_tcp_socket.h>
 #endif
 
 #define LQ_CHANNELS 64           /* at most, on a connection */
@@ -56,14 +52,29 @@ struct lq_channel {
     uint64_t shut; /* when a denial closed it: lq_now_millis() */
 };
 
+/* What is still to be written: from start to end. It starts as zeros. */
+struct lq_output {
+    uint8_t *bytes;
+    size_t room;
+    size_t start;
+    size_t end;
+    uint64_t wrote; /* when something last was: lq_now_millis() */
+    /* Why nothing can be written any more, but perhaps read; an AMQP_STATUS. */
+    int error;
+};
+
 /* A connection, and the broker that its users see. */
 struct lq_link {
     struct lq_broker broker;         /* first, so that it can be cast back */
     struct lq_connection connection; /* to open it again */
     struct lq_diags *diags;
     const char *name; /* "broker HOST:PORT (vhost 'V', user 'U')" */
-    amqp_connection_state_t state;
+    struct lq_link *next;  /* in `connection.links` */
+    struct lq_link *alone; /* that list, if the connection names none */
+    int fd;                /* does not block; -1: not connected */
     struct ssl_st *tls; /* of that connection; NULL without TLS */
+    struct bio_method_st *tls_writer;
+    struct lq_output output;
     uint8_t *input;     /* unused bytes are from start to end */
     size_t input_room;
     size_t input_start;
@@ -91,7 +102,6 @@ struct lq_link {
     uint64_t connect_deadline; /* the moment at which that limit ends */
 
     bool needs_passphrase; /* a key file turned out to */
-    int verify_error;      /* X509_V_ERR_* of the TLS handshake */
     struct lq_channel channels[LQ_CHANNELS];
     size_t channel_count;        /* usable ones */
     bool short_of_channels;      /* the peer closed it: too many channels */
@@ -136,6 +146,37 @@ bool lq_grow(uint8_t **bytes, size_t *room, size_t size) LQ_CHECK;
  */
 enum lq_status lq_amqp_log_in(struct lq_link *link) LQ_CHECK;
 
+/* output.c */
+
+/*
+ * Where the next `size` bytes go; NULL when out of memory. The caller fills
+ * them and adds what it filled to `end`.
+ */
+uint8_t *lq_output_reserve(struct lq_output *output, size_t size);
+
+/* Adds a method to the output. Returns an AMQP_STATUS. */
+int lq_amqp_put(struct lq_link *link, amqp_channel_t channel,
+                amqp_method_number_t id, void *method) LQ_CHECK;
+
+/*
+ * Writes what the peer takes at once. Returns the events to poll for when it
+ * does not take all, else 0. A failure is left to the next read, which may
+ * find the peer's reason.
+ */
+short lq_amqp_flush(struct lq_link *link);
+
+/* Puts and flushes; lq_amqp_read() writes the rest. Returns an AMQP_STATUS. */
+int lq_amqp_send(struct lq_link *link, amqp_channel_t channel,
+                 amqp_method_number_t id, void *method);
+
+/* socket.c */
+
+/*
+ * Sets `fd` to a TCP connection with the first address of the host that
+ * answers. LQ_OK, LQ_LOST or LQ_NOMEM.
+ */
+enum lq_status lq_amqp_open_socket(struct lq_link *link) LQ_CHECK;
+
 /* server.c */
 
 /* Tells RabbitMQ from other servers by the greeting, and warns of those. */
@@ -143,12 +184,14 @@ void lq_amqp_recognise(struct lq_link *link, const char *platform);
 
 /* tls.c */
 
-/* Makes a TLS socket with its certificates and checks set up. */
-enum lq_status lq_amqp_tls_socket(struct lq_link *link,
-                                  amqp_socket_t **out) LQ_CHECK;
+/* Sets `tls`, with its certificates and checks. As lq_amqp_open(). */
+enum lq_status lq_amqp_tls_open(struct lq_link *link) LQ_CHECK;
 
-/* Reports why a TLS handshake failed. */
-enum lq_status lq_amqp_tls_failed(struct lq_link *link) LQ_CHECK;
+/* Makes the TLS handshake over `fd`. As lq_amqp_open(). */
+enum lq_status lq_amqp_tls_connect(struct lq_link *link) LQ_CHECK;
+
+/* Ends and frees `tls`, if there is any. */
+void lq_amqp_tls_close(struct lq_link *link);
 
 /*
  * Reads what there is; without any, AMQP_STATUS_TIMEOUT, and `events` are what
@@ -217,7 +260,7 @@ int lq_amqp_write(struct lq_link *link, struct lq_bytes bytes, size_t *count,
 /* Waits up to `millis` for some of poll's `events`. Returns an AMQP_STATUS. */
 int lq_amqp_await(const struct lq_link *link, short events, uint64_t millis);
 
-/* Whether a method can be written without waiting for the peer to read. */
+/* Whether the output is written, and the peer takes more at once. */
 bool lq_amqp_is_writable(const struct lq_link *link);
 
 /* Whether the connection's `stop` asks to end the run. */

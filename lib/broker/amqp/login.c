@@ -14,8 +14,7 @@ static enum lq_status turned_away(struct lq_link *link,
     const char *const text = lq_printable(
         link->diags->arena, close->reply_text.bytes, close->reply_text.len);
 
-    (void)amqp_send_method(link->state, 0, AMQP_CONNECTION_CLOSE_OK_METHOD,
-                           &ok);
+    (void)lq_amqp_send(link, 0, AMQP_CONNECTION_CLOSE_OK_METHOD, &ok);
     if (close->reply_code == AMQP_ACCESS_REFUSED) {
         return lq_amqp_fail(link, LQ_REFUSED,
                             "the broker does not know this user and password: "
@@ -114,7 +113,7 @@ static enum lq_status expect(struct lq_link *link, amqp_method_number_t id,
 static enum lq_status tell(struct lq_link *link, amqp_method_number_t id,
                            void *method)
 {
-    return login_status(link, amqp_send_method(link->state, 0, id, method));
+    return login_status(link, lq_amqp_send(link, 0, id, method));
 }
 
 static const char *mechanism_of(const struct lq_connection *connection)
@@ -135,15 +134,18 @@ static const char *property(const struct lq_link *link,
 
 static enum lq_status greet(struct lq_link *link)
 {
-
+    static const uint8_t header[] = {'A', 'M', 'Q', 'P', 0, 0, 9, 1};
     const char *const mechanism = mechanism_of(&link->connection);
 
     struct lq_incoming in = {0};
     struct lq_greeting greeting;
     struct lq_bytes name = lq_bytes_of("");
-    enum lq_status status = login_status(link, amqp_send_header(link->state));
+    uint8_t *const room = lq_output_reserve(&link->output, sizeof(header));
+    enum lq_status status = LQ_NOMEM;
 
-    if (status == LQ_OK) {
+    if (room) {
+        memcpy(room, header, sizeof(header));
+        link->output.end += sizeof(header);
         status = expect(link, AMQP_CONNECTION_START_METHOD, &in);
     }
     if (status != LQ_OK) {
@@ -245,7 +247,7 @@ static enum lq_status tune(struct lq_link *link)
     answer.frame_max =
         lesser(offer->frame_max,
                link->carries ? LQ_MESSAGE_FRAME_MAX : LQ_AMQP_FRAME_MAX);
-    /* only links that carry messages are heard of while they wait */
+    /* only links that carry messages are read while they are idle */
     if (link->carries) {
         answer.heartbeat = (uint16_t)lesser(
             offer->heartbeat, seconds < UINT16_MAX ? seconds : UINT16_MAX);

@@ -101,11 +101,11 @@ uint64_t lq_publisher_active_at(const struct lq_publisher *publisher)
 static void note_progress(struct lq_publisher *publisher)
 {
     const struct lq_carrier *const carrier = &publisher->carrier;
-    size_t unsent = carrier->output.end - carrier->output.start;
+    size_t unsent = carrier->link->output.end - carrier->link->output.start;
     int queued = 0;
 
 #ifdef TIOCOUTQ
-    (void)ioctl(amqp_get_sockfd(carrier->link->state), TIOCOUTQ, &queued);
+    (void)ioctl(carrier->link->fd, TIOCOUTQ, &queued);
 #endif
     unsent += (size_t)queued;
     if (unsent + HEARTBEAT_BYTES < publisher->unsent) {
@@ -151,7 +151,7 @@ static bool grow_slots(struct lq_publisher *publisher)
 static enum lq_status take_message(struct lq_publisher *publisher,
                                    const struct lq_message *message)
 {
-    struct lq_output *const output = &publisher->carrier.output;
+    struct lq_output *const output = &publisher->carrier.link->output;
     const size_t most = publisher->carrier.link->frame_max;
     uint8_t *at = NULL;
 
@@ -192,14 +192,15 @@ enum lq_status lq_publisher_send(struct lq_publisher *publisher,
         return LQ_REFUSED;
     }
     while (status == LQ_OK && *taken < count && !carrier->link->blocked &&
-           carrier->output.end - carrier->output.start < OUTPUT_MOST) {
+           carrier->link->output.end - carrier->link->output.start <
+               OUTPUT_MOST) {
         status = take_message(publisher, &messages[*taken]);
         *taken += status == LQ_OK;
     }
     if (*taken > 0) {
         publisher->active_at = lq_now_millis();
     }
-    lq_carrier_flush(carrier);
+    (void)lq_amqp_flush(carrier->link);
     return status;
 }
 

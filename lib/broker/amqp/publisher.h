@@ -14,8 +14,8 @@ struct lq_publisher;
 
 /*
  * Connects as lq_amqp_open() does, and opens a channel in confirm mode.
- * Only lq_publisher_next() sends heartbeats and listens for them: with a
- * heartbeat, call it at least twice in each interval.
+ * Its heartbeats are sent as a consumer's are; only lq_publisher_next() notices
+ * that the broker's have stopped.
  */
 enum lq_status lq_publisher_open(const struct lq_connection *connection,
                                  struct lq_diags *diags,

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/version.h"
+#include "broker/amqp/amqp.h"
 #include "broker/amqp/link.h"
 
 #include <errno.h>
@@ -185,7 +186,7 @@ static int read_some(struct lq_link *link, uint8_t *at, size_t room,
         return lq_amqp_tls_read(link, at, room, count, events);
     }
     do {
-        got = recv(amqp_get_sockfd(link->state), at, room, 0);
+        got = recv(link->fd, at, room, 0);
     } while (got < 0 && errno == EINTR);
     if (got > 0) {
         *count = (size_t)got;
@@ -205,6 +206,7 @@ static int fill(struct lq_link *link, short *events)
     size_t count = 0;
     int result = AMQP_STATUS_OK;
 
+    lq_amqp_keep_alive(link->connection.links);
     if (link->input_start > 0) {
         memmove(link->input, rest.at, rest.length);
     } else if (!lq_grow(&link->input, &link->input_room, rest.length + 1)) {
@@ -227,7 +229,7 @@ static int fill(struct lq_link *link, short *events)
 
 int lq_amqp_await(const struct lq_link *link, short events, uint64_t millis)
 {
-    struct pollfd fd = {.fd = amqp_get_sockfd(link->state), .events = events};
+    struct pollfd fd = {.fd = link->fd, .events = events};
     const int limit = millis < INT_MAX ? (int)millis : INT_MAX;
 
     return poll(&fd, 1, limit) < 0 && errno != EINTR ? AMQP_STATUS_SOCKET_ERROR
@@ -236,9 +238,9 @@ int lq_amqp_await(const struct lq_link *link, short events, uint64_t millis)
 
 bool lq_amqp_is_writable(const struct lq_link *link)
 {
-    struct pollfd fd = {.fd = amqp_get_sockfd(link->state), .events = POLLOUT};
+    struct pollfd fd = {.fd = link->fd, .events = POLLOUT};
 
-    return poll(&fd, 1, 0) == 1;
+    return link->output.end == 0 && poll(&fd, 1, 0) == 1;
 }
 
 /* Whether a broker may send this method on such a link. */
@@ -393,6 +395,7 @@ int lq_amqp_read(struct lq_link *link, uint64_t until, struct lq_incoming *out)
     short events = 0;
 
     for (bool looked = false;; looked = true) {
+        const short to_write = lq_amqp_flush(link);
         int result = next_method(link, out);
 
         if (result != AMQP_STATUS_TIMEOUT) {
@@ -403,7 +406,8 @@ int lq_amqp_read(struct lq_link *link, uint64_t until, struct lq_incoming *out)
         }
         result = fill(link, &events);
         if (result == AMQP_STATUS_TIMEOUT) {
-            result = lq_amqp_await(link, events, lq_millis_until(until));
+            result = lq_amqp_await(link, (short)(events | to_write),
+                                   lq_millis_until(until));
         }
         if (result != AMQP_STATUS_OK) {
             return result;
@@ -436,8 +440,7 @@ int lq_amqp_write(struct lq_link *link, struct lq_bytes bytes, size_t *count,
         return lq_amqp_tls_write(link, bytes, count, events);
     }
     do {
-        sent = send(amqp_get_sockfd(link->state), bytes.at, bytes.length,
-                    MSG_NOSIGNAL);
+        sent = send(link->fd, bytes.at, bytes.length, MSG_NOSIGNAL);
     } while (sent < 0 && errno == EINTR);
     if (sent >= 0) {
         *count = (size_t)sent;

@@ -35,15 +35,14 @@ void lq_amqp_recognise(struct lq_link *link, const char *platform)
 /* One end of a socket as "address:port"; "" if it is not known. */
 static const char *socket_end(const struct lq_link *link, bool local)
 {
-    const int fd = amqp_get_sockfd(link->state);
     struct sockaddr_storage storage;
     struct sockaddr *const address = (struct sockaddr *)&storage;
     socklen_t size = sizeof(storage);
     char host[128];
     char port[8];
 
-    if ((local ? getsockname(fd, address, &size)
-               : getpeername(fd, address, &size)) ||
+    if ((local ? getsockname(link->fd, address, &size)
+               : getpeername(link->fd, address, &size)) ||
         getnameinfo(address, size, host, sizeof(host), port, sizeof(port),
                     NI_NUMERICHOST | NI_NUMERICSERV)) {
         return "";

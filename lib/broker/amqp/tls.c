@@ -1,4 +1,6 @@
+#include "base/clock.h"
 #include "base/text.h"
+#include "broker/amqp/amqp.h"
 #include "broker/amqp/link.h"
 
 #include <arpa/inet.h>
@@ -11,6 +13,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#define SLICE_MILLIS 250 /* between two looks at the other connections */
+
 /* OpenSSL would ask for a key's passphrase on the terminal. */
 static int refuse_passphrase(char *buffer, int size, int writing, void *data)
 {
@@ -22,26 +26,6 @@ static int refuse_passphrase(char *buffer, int size, int writing, void *data)
         buffer[0] = '\0';
     }
     return -1;
-}
-
-/*
- * Notes the connection, which rabbitmq-c keeps to itself, and why a certificate
- * is refused, since the handshake's own error says little about that.
- */
-static int note_trust(int accepted, X509_STORE_CTX *store)
-{
-    SSL *const tls =
-        X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
-    struct lq_link *const link = SSL_CTX_get_app_data(SSL_get_SSL_CTX(tls));
-
-    link->tls = tls;
-    if (SSL_get_verify_mode(tls) == SSL_VERIFY_NONE) {
-        return 1;
-    }
-    if (!accepted && link->verify_error == X509_V_OK) {
-        link->verify_error = X509_STORE_CTX_get_error(store);
-    }
-    return accepted;
 }
 
 /* Reports that a file cannot be loaded; `wanted` is what it should hold. */
@@ -92,13 +76,10 @@ static enum lq_status load_own(struct lq_link *link, SSL_CTX *context)
     return LQ_OK;
 }
 
-/*
- * OpenSSL checks the peer's name, not rabbitmq-c: that checks too late to tell
- * reasons apart, and knows no IP addresses before 0.14.
- */
-static bool expect_peer(const char *host, SSL_CTX *context)
+/* Sets what the peer's certificate must be for, and sends a name as SNI. */
+static bool expect_peer(const char *host, SSL *tls)
 {
-    X509_VERIFY_PARAM *const param = SSL_CTX_get0_param(context);
+    X509_VERIFY_PARAM *const param = SSL_get0_param(tls);
     unsigned char address[16];
 
     if (inet_pton(AF_INET, host, address) == 1) {
@@ -109,51 +90,54 @@ static bool expect_peer(const char *host, SSL_CTX *context)
     }
     X509_VERIFY_PARAM_set_hostflags(param,
                                     X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-    return X509_VERIFY_PARAM_set1_host(param, host, 0) == 1;
+    return X509_VERIFY_PARAM_set1_host(param, host, 0) == 1 &&
+           SSL_set_tlsext_host_name(tls, X509_VERIFY_PARAM_get0_host(param, 0));
 }
 
-enum lq_status lq_amqp_tls_socket(struct lq_link *link, amqp_socket_t **out)
+/* As with libcurl, an intermediate authority is trusted without its root. */
+static enum lq_status load_authorities(struct lq_link *link, SSL_CTX *context)
 {
-    const struct lq_connection *const connection = &link->connection;
-    const char *const authorities = connection->tls_ca_file;
-    SSL_CTX *context = NULL;
+    const char *const file = link->connection.tls_ca_file;
 
-    *out = amqp_ssl_socket_new(link->state);
-    if (!*out) {
-        return LQ_NOMEM;
-    }
-    amqp_ssl_socket_set_verify_peer(*out, !connection->insecure);
-    amqp_ssl_socket_set_verify_hostname(*out, false);
-    link->verify_error = X509_V_OK;
-    context = amqp_ssl_socket_get_context(*out);
-    /* otherwise an endless stream of empty records would keep a read going */
-    (void)SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);
-    /* what is to be written moves as more is added */
-    (void)SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE |
-                                        SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-    SSL_CTX_set_default_passwd_cb(context, refuse_passphrase);
-    SSL_CTX_set_default_passwd_cb_userdata(context, link);
-    if (SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) != 1 ||
-        SSL_CTX_set_app_data(context, link) != 1) {
-        return LQ_NOMEM;
-    }
-    SSL_CTX_set_verify(context,
-                       connection->insecure ? SSL_VERIFY_NONE : SSL_VERIFY_PEER,
-                       note_trust);
-    if (connection->insecure) {
-        return load_own(link, context);
-    }
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
+    (void)X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context),
+                                      X509_V_FLAG_PARTIAL_CHAIN);
     ERR_clear_error();
-    if (!expect_peer(connection->host, context) ||
-        (!authorities && SSL_CTX_set_default_verify_paths(context) != 1)) {
-        return LQ_NOMEM;
+    if (!file) {
+        return SSL_CTX_set_default_verify_paths(context) ? LQ_OK : LQ_NOMEM;
     }
-    if (authorities &&
-        SSL_CTX_load_verify_locations(context, authorities, NULL) != 1) {
-        return not_loaded(link, "the CA certificates", authorities,
-                          "certificate");
+    return SSL_CTX_load_verify_locations(context, file, NULL)
+               ? LQ_OK
+               : not_loaded(link, "the CA certificates", file, "certificate");
+}
+
+enum lq_status lq_amqp_tls_open(struct lq_link *link)
+{
+    SSL_CTX *const context = SSL_CTX_new(TLS_client_method());
+    enum lq_status status = LQ_NOMEM;
+
+    if (context && SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION)) {
+        /* otherwise an endless stream of empty records would keep a read going
+         */
+        (void)SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);
+        /* what is to be written moves as more is added */
+        (void)SSL_CTX_set_mode(context,
+                               SSL_MODE_ENABLE_PARTIAL_WRITE |
+                                   SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+        SSL_CTX_set_default_passwd_cb(context, refuse_passphrase);
+        SSL_CTX_set_default_passwd_cb_userdata(context, link);
+        status =
+            link->connection.insecure ? LQ_OK : load_authorities(link, context);
     }
-    return load_own(link, context);
+    if (status == LQ_OK) {
+        status = load_own(link, context);
+    }
+    if (status == LQ_OK) {
+        link->tls = SSL_new(context);
+        status = link->tls ? LQ_OK : LQ_NOMEM;
+    }
+    SSL_CTX_free(context);
+    return status;
 }
 
 /* What a read or write came to that moved nothing. */
@@ -191,15 +175,16 @@ int lq_amqp_tls_write(struct lq_link *link, struct lq_bytes bytes,
                : not_moved(link, events);
 }
 
-enum lq_status lq_amqp_tls_failed(struct lq_link *link)
+static enum lq_status handshake_failed(struct lq_link *link)
 {
+    const long verdict = SSL_get_verify_result(link->tls);
     const unsigned long code = ERR_peek_last_error();
     const int cause =
         ERR_GET_LIB(code) == ERR_LIB_SSL ? ERR_GET_REASON(code) : 0;
     const char *reason = NULL;
 
-    if (link->verify_error != X509_V_OK) {
-        reason = lq_tls_untrusted(link->verify_error, &link->connection,
+    if (verdict != X509_V_OK && !link->connection.insecure) {
+        reason = lq_tls_untrusted((int)verdict, &link->connection,
                                   link->diags->arena);
         return lq_amqp_fail(link, LQ_REFUSED, "%s", reason);
     }
@@ -214,11 +199,80 @@ enum lq_status lq_amqp_tls_failed(struct lq_link *link)
                             "the peer speaks no TLS 1.2 or later, and nothing "
                             "older is safe");
     }
-    if (!code) {
+    if (!code || cause == SSL_R_UNEXPECTED_EOF_WHILE_READING) {
         return lq_amqp_fail(link, LQ_LOST,
                             "the peer hung up during the TLS handshake");
     }
     reason = ERR_reason_error_string(code);
     return lq_amqp_fail(link, LQ_REFUSED, "the TLS handshake failed: %s",
                         reason ? reason : "for no known reason");
+}
+
+/* OpenSSL's own socket BIO would raise SIGPIPE in the caller's process. */
+static int write_socket(BIO *bio, const char *bytes, int length)
+{
+    const struct lq_link *const link = BIO_get_data(bio);
+    const int sent = (int)send(link->fd, bytes, (size_t)length, MSG_NOSIGNAL);
+
+    BIO_clear_retry_flags(bio);
+    if (BIO_sock_should_retry(sent)) {
+        BIO_set_retry_write(bio);
+    }
+    return sent;
+}
+
+static long control_socket(BIO *bio, int command, long number, void *pointer)
+{
+    (void)bio;
+    (void)number;
+    (void)pointer;
+    return command == BIO_CTRL_FLUSH;
+}
+
+enum lq_status lq_amqp_tls_connect(struct lq_link *link)
+{
+    BIO_METHOD *const method = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "lilyq");
+    BIO *const writer = method && BIO_meth_set_write(method, write_socket) &&
+                                BIO_meth_set_ctrl(method, control_socket)
+                            ? BIO_new(method)
+                            : NULL;
+    short events = 0;
+
+    link->tls_writer = method;
+    SSL_set0_wbio(link->tls, writer);
+    if (!writer || !SSL_set_rfd(link->tls, link->fd) ||
+        !expect_peer(link->connection.host, link->tls)) {
+        return LQ_NOMEM;
+    }
+    BIO_set_data(writer, link);
+    ERR_clear_error();
+    while (SSL_connect(link->tls) != 1) {
+        const uint64_t left = lq_millis_until(link->connect_deadline);
+
+        if (not_moved(link, &events) != AMQP_STATUS_TIMEOUT) {
+            return handshake_failed(link);
+        }
+        if (left == 0) {
+            return lq_amqp_late(link, "no connection", link->connect_millis,
+                                "");
+        }
+        lq_amqp_keep_alive(link->connection.links);
+        (void)lq_amqp_await(link, events,
+                            left < SLICE_MILLIS ? left : SLICE_MILLIS);
+        ERR_clear_error();
+    }
+    /* a cipher suite without authentication passes the handshake */
+    return SSL_get0_peer_certificate(link->tls) ? LQ_OK
+                                                : handshake_failed(link);
+}
+
+void lq_amqp_tls_close(struct lq_link *link)
+{
+    if (link->tls && SSL_is_init_finished(link->tls)) {
+        (void)SSL_shutdown(link->tls);
+    }
+    SSL_free(link->tls);
+    BIO_meth_free(link->tls_writer);
+    link->tls = NULL;
+    link->tls_writer = NULL;
 }

@@ -64,6 +64,12 @@ enum lq_status lq_management_describe(const struct lq_management *management,
 /* setup.c: sets up an easy handle for all requests. */
 enum lq_status lq_management_set_up(struct lq_management *management) LQ_CHECK;
 
+/*
+ * setup.c: to be called while waiting. Sends the AMQP heartbeats that are due,
+ * and returns whether the run is stopped.
+ */
+bool lq_management_tick(const struct lq_management *management);
+
 /* setup.c: whether this type of a content, if it has one, is JSON. */
 bool lq_management_is_json(const char *type);
 

@@ -184,11 +184,9 @@ static enum lq_status ask_target(struct lq_management *management,
 /* A sink cannot take a document again once it has a part of it. */
 static bool can_ask_elsewhere(const struct lq_management *management)
 {
-    const struct lq_management_settings *const settings = management->settings;
-
     return !management->passed_on &&
            lq_millis_until(management->deadline) > 0 &&
-           !(settings->stop && settings->stop(settings->data));
+           !lq_management_tick(management);
 }
 
 /* Asks each node once, beginning with the one that answered last. */

@@ -47,7 +47,6 @@ static bool has_time(const struct lq_management *management,
 bool lq_management_back_off(const struct lq_management *management,
                             struct lq_http_retry *retry)
 {
-    const struct lq_management_settings *const settings = management->settings;
     const uint64_t next =
         lq_now_millis() + pause_millis(management, retry->count++);
 
@@ -55,7 +54,7 @@ bool lq_management_back_off(const struct lq_management *management,
         return false;
     }
     while (lq_millis_until(next) > 0) {
-        if (settings->stop && settings->stop(settings->data)) {
+        if (lq_management_tick(management)) {
             return false;
         }
         (void)poll(NULL, 0, SLICE_MILLIS);

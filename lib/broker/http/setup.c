@@ -1,4 +1,5 @@
 #include "base/clock.h"
+#include "broker/amqp/amqp.h"
 #include "broker/http/link.h"
 #include "broker/http/management.h"
 
@@ -120,16 +121,23 @@ static bool is_too_slow(struct lq_management *management, curl_off_t bytes)
                management->peer.answer_timeout_millis;
 }
 
+bool lq_management_tick(const struct lq_management *management)
+{
+    const struct lq_management_settings *const settings = management->settings;
+
+    lq_amqp_keep_alive(management->peer.links);
+    return settings->stop && settings->stop(settings->data);
+}
+
 /* Called by libcurl at least once a second; true ends the request. */
 static int watch(void *data, curl_off_t to_get, curl_off_t got,
                  curl_off_t to_send, curl_off_t sent)
 {
     struct lq_management *const management = data;
-    const struct lq_management_settings *const settings = management->settings;
 
     (void)to_get;
     (void)to_send;
-    management->stopped = settings->stop && settings->stop(settings->data);
+    management->stopped = lq_management_tick(management);
     management->too_slow = is_too_slow(management, got + sent);
     return management->stopped || management->too_slow;
 }

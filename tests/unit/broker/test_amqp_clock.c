@@ -293,7 +293,7 @@ static void hears_what_came_in_while_it_was_busy(void **state)
     lq_consumer_close(consumer);
 }
 
-static void has_no_heartbeat_unless_it_is_wanted(void **state)
+static void bears_any_silence_without_an_agreed_heartbeat(void **state)
 {
     struct amqp_fixture *const fixture = *state;
     struct patience patience = {.step = 0};
@@ -306,7 +306,34 @@ static void has_no_heartbeat_unless_it_is_wanted(void **state)
         lq_consumer_next(consumer, lq_now_millis() + 500000, &delivery), LQ_OK);
     lq_consumer_close(consumer);
     peer_end(&fixture->peer);
-    assert_int_equal(fixture->peer.heartbeats, 0);
+    assert_true(fixture->peer.has_goodbye);
+}
+
+static void keeps_an_idle_link_alive_while_another_waits(void **state)
+{
+    static struct peer idle_peer;
+    struct amqp_fixture *const fixture = *state;
+    struct patience patience = {.step = 0};
+    struct lq_link *links = NULL;
+    struct lq_consumer *consumer = NULL;
+    struct lq_delivery delivery;
+
+    assert_true(peer_start(&idle_peer));
+    fixture->connection.links = &links;
+    fixture->connection.port = idle_peer.port;
+    assert_int_equal(lq_amqp_open(&fixture->connection, &fixture->base.diags,
+                                  &fixture->broker),
+                     LQ_OK);
+    assert_int_equal(open_carrier(fixture, &patience, NULL, &consumer), LQ_OK);
+    patience.step = 6000;
+    assert_int_equal(
+        lq_consumer_next(consumer, lq_now_millis() + 60000, &delivery), LQ_OK);
+    lq_amqp_close(fixture->broker);
+    lq_consumer_close(consumer);
+    assert_null(links);
+    peer_end(&idle_peer);
+    assert_in_range(idle_peer.heartbeats, 1, 13);
+    assert_true(idle_peer.has_goodbye);
 }
 
 /* Starts a consumer, which the peer does not answer. */
@@ -358,7 +385,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         AMQP_TEST(keeps_a_connection_alive_until_the_broker_is_silent),
         AMQP_TEST(hears_what_came_in_while_it_was_busy),
-        AMQP_TEST(has_no_heartbeat_unless_it_is_wanted),
+        AMQP_TEST(bears_any_silence_without_an_agreed_heartbeat),
+        AMQP_TEST(keeps_an_idle_link_alive_while_another_waits),
         AMQP_TEST(a_consumer_waits_for_an_answer_for_so_long),
         AMQP_TEST(a_consumer_that_is_told_to_stop_waits_for_five_seconds),
         AMQP_TEST(a_run_that_carries_messages_ends_in_time),
