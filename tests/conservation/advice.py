@@ -1,8 +1,12 @@
 """Changes drawn definitions, and runs only the commands that lilyq prints. Prints TAP.
 
 A scenario ends in sync, with the export that the broker's import of the new file gives,
-or in the refusal that edits.py lists, with nothing changed. Every confirmed message must
-be in its queue, and the backlog in order. Start this program through definitions.t.
+or in a refusal that edits.py or risks.py lists, with nothing changed. At an obstacle that
+risks.py lists, it may also end with status 5 and every queue in service. Every confirmed
+message must be in its queue, and the backlog in order. Only after status 5 may messages be
+missing: the run must give their number, and a command that restores them.
+
+Start this program through definitions.t.
 """
 
 import collections
@@ -16,7 +20,7 @@ import tempfile
 import threading
 import time
 import traceback
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
 import pika
@@ -25,8 +29,9 @@ import broker
 import edits
 import faults
 from balancer import balanced
-from main import Verdict, comment, counts, parse_arguments, report
-from program import DONE, REFUSED, Lilyq
+from main import Verdict, comment, counts, parse_arguments, report, summarize
+from program import DONE, PARTLY, REFUSED, Lilyq
+from risks import REQUESTS, TEMPORARY, Scenario
 
 DRIFT, KILLED = 3, -9
 MAX_COMMANDS = 12
@@ -52,22 +57,51 @@ def advised(result):
             for line in re.findall(r"^lilyq: to [^:]*: lilyq (.*)$", result.stderr, re.M)]
 
 
+def out_of_service(scenario, vhost):
+    """Return the queues that lack a binding which both files have, or lack their messages."""
+    topology = vhost.topology()
+    unbound = {each["destination"] for each in scenario.old["bindings"]
+               if each in scenario.new["bindings"] and each["destination_type"] == "queue"
+               and (each["source"], each["routing_key"], each["destination"])
+               not in topology.bindings}
+    vhost.reconnect()
+    return unbound | {name.removesuffix(TEMPORARY) for name in topology.queues
+                      if name.endswith(TEMPORARY) and name != "delay" + TEMPORARY  # it drains
+                      and vhost.ready(name)}
+
+
 class Traffic:
     """Numbered messages, published with confirms and without the mandatory flag."""
 
-    def __init__(self, vhost):
+    def __init__(self, scenario, vhost, upstream):
+        self.scenario = scenario
         self.vhost = vhost
+        self.upstream = upstream
         self.confirmed = {}  # the route, by the number of the message
+        self.found = collections.defaultdict(list)  # the consumed numbers, by queue
         self._numbers = itertools.count()
-        self._channel = vhost.connect()
+        self._channels = {}  # by thread and virtual host
 
-    def publish(self, route):
-        number = next(self._numbers)
-        if not self._channel.is_open:
-            self._channel = self.vhost.connect()
-        self._channel.basic_publish(route.exchange, route.key, str(number), pika.BasicProperties(
-            headers=route.headers, delivery_mode=2))
-        self.confirmed[number] = route
+    def publish(self, route, mandatory=False):
+        """Publish a message; return whether the broker took it."""
+        number, vhost = next(self._numbers), self.upstream if route.upstream else self.vhost
+        properties = pika.BasicProperties(headers=route.headers, delivery_mode=2)
+        key = threading.current_thread(), vhost
+        with contextlib.suppress(pika.exceptions.AMQPError):
+            if key not in self._channels or not self._channels[key].is_open:
+                self._channels[key] = vhost.connect()
+            self._channels[key].basic_publish(
+                route.exchange, route.key, str(number).ljust(route.size), properties, mandatory)
+            self.confirmed[number] = route
+        return number in self.confirmed
+
+    def fill(self):
+        """Publish the backlog. A federated route exists only once its link runs."""
+        for route in (self.scenario.routes + self.scenario.idle_routes) * edits.BACKLOG:
+            broker.wait_until(lambda: self.publish(route, mandatory=True), f"{route} is open")
+        if queue := self.scenario.awaited:
+            count = self.missing()[queue]
+            broker.wait_until(lambda: self.vhost.ready(queue) >= count, f"{queue} is filled")
 
     @contextlib.contextmanager
     def flowing(self, routes):
@@ -76,10 +110,11 @@ class Traffic:
 
         def run():
             for route in itertools.cycle(routes):
-                with contextlib.suppress(pika.exceptions.AMQPError):
-                    self.publish(route)
+                self.publish(route)
                 if stopping.wait(INTERVAL):
-                    return broker.disconnect(self._channel)
+                    break
+            for channel in self._channels.values():
+                broker.disconnect(channel)
 
         thread = threading.Thread(target=run, daemon=True)
         thread.start()
@@ -89,35 +124,35 @@ class Traffic:
             stopping.set()
             thread.join(30)  # a queue that was deleted may never confirm
 
+    def missing(self):
+        """Return how many confirmed messages have not been consumed, by queue."""
+        found = {queue: set(numbers) for queue, numbers in self.found.items()}
+        return collections.Counter(route.queue for number, route in self.confirmed.items()
+                                   if number not in found.get(route.queue, ()))
+
     def consume(self):
-        """Return the numbers in each queue, once all have come or nothing comes."""
-        found = collections.defaultdict(list)
-        missing = {(route.queue, number) for number, route in self.confirmed.items()}
+        """Consume, also from temporary queues, until all has come or nothing comes."""
         self.vhost.reconnect()
-        channel = self.vhost.channel
-
-        def receive(method, body):
-            found[method.consumer_tag].append(int(body))
-            missing.discard((method.consumer_tag, int(body)))
-
-        for queue in {queue for queue, _ in missing}:
-            channel.basic_consume(queue, lambda _, method, __, body: receive(method, body),
-                                  auto_ack=True, consumer_tag=queue)
+        channel, existing = self.vhost.channel, self.vhost.topology().queues
+        for queue in self.missing():
+            for source in existing.keys() & {queue, queue + TEMPORARY,
+                                             self.scenario.expires_to.get(queue)}:
+                channel.basic_consume(source, auto_ack=True, on_message_callback=(
+                    lambda *message, queue=queue: self.found[queue].append(int(message[-1]))))
+        for queue in existing.keys() & self.scenario.rejecting:
+            channel.basic_consume(
+                queue, lambda _, method, *__: channel.basic_reject(method.delivery_tag, False))
         left, since = None, 0
-        while missing and (len(missing) != left or time.monotonic() - since < HELD_PATIENCE):
-            if len(missing) != left:
-                left, since = len(missing), time.monotonic()
+        while (missing := self.missing()) and (
+                missing != left or time.monotonic() - since < HELD_PATIENCE):
+            if missing != left:
+                left, since = missing, time.monotonic()
             channel.connection.sleep(0.2)
-        return found
+        self.vhost.reconnect()
 
-    def problems(self, keeps_place):
-        """Yield losses, and disorder among the messages for which keeps_place(queue, number)."""
-        found = self.consume()
-        lost = collections.Counter(route.queue for number, route in self.confirmed.items()
-                                   if number not in found[route.queue])
-        if lost:
-            yield "lost", counts(lost)
-        for queue, numbers in found.items():
+    def disorder(self, keeps_place):
+        """Yield disorder among the messages for which keeps_place(queue, number)."""
+        for queue, numbers in self.found.items():
             first_copies = [number for number in dict.fromkeys(numbers) if number in self.confirmed
                             and self.confirmed[number].ordered and keeps_place(queue, number)]
             if first_copies != sorted(first_copies):
@@ -127,26 +162,61 @@ class Traffic:
 class Operator:
     """Follows lilyq's advice from the old file to the new one."""
 
-    def __init__(self, scenario, lilyq):
+    def __init__(self, scenario, lilyq, traffic):
         self.scenario = scenario
         self.lilyq = lilyq
+        self.traffic = traffic
         self.kills = list(scenario.kills)
+        self.consumer = scenario.consumer  # None once it has returned
         self.results = []
+        self.problems = []
 
     def run(self, *arguments):
         if len(self.results) > 3 * MAX_COMMANDS:
             raise broker.SetupError("the advice goes round in a circle")
-        if self.kills and arguments[0] in ("migrate", "prune") and not self.scenario.refusal:
+        before = export(self.lilyq.vhost)
+        if self.kills and arguments[0] in ("migrate", "prune"):
             with faults.Relay(lambda _: self.lilyq.process.kill(), self.kills.pop()) as relay:
-                self.results.append(self.lilyq.run(*arguments, port=relay.port))
+                result = self.lilyq.run(*arguments, port=relay.port)
+        elif self.consumer and arguments[0] == "migrate":
+            result = self.run_beside_consumer(arguments)
+        elif self.scenario.burst and arguments[0] == "migrate":
+            name = self.scenario.queue.encode()
+            with faults.Relay(lambda _: list(map(self.traffic.publish, self.scenario.burst)), 1,
+                              marker=REQUESTS["delete"] + bytes([0, 0, len(name)]) + name) as relay:
+                result = self.lilyq.run(*arguments, port=relay.port)
         else:
-            self.results.append(self.lilyq.run(*arguments))
-        return self.results[-1]
+            result = self.lilyq.run(*arguments)
+        self.results.append(result)
+        if result.status == REFUSED and (changed := before ^ export(self.lilyq.vhost)):
+            self.problems.append(("refusal", f"it changed {sorted(changed)}"))
+        return result
+
+    def run_beside_consumer(self, arguments):
+        """Let the consumer return during a run, hold one message, and leave after the run."""
+        vhost, queue, channels = self.lilyq.vhost, self.scenario.queue, []
+
+        def consume(_):
+            channels.append(vhost.connect())
+            channels[-1].basic_qos(prefetch_count=1)
+            channels[-1].basic_consume(queue, lambda *_: None)
+
+        marker, number = self.consumer
+        with faults.Relay(consume, number, marker=marker) as relay:
+            result = self.lilyq.run(*arguments, port=relay.port)
+        if away := out_of_service(self.scenario, vhost) - {queue}:
+            self.problems.append(("service", f"a consumer of {queue} keeps away {sorted(away)}"))
+        for channel in channels:
+            broker.disconnect(channel)
+        if relay.fired:
+            self.consumer = None
+            broker.wait_until(lambda: not self.has_consumers(queue), "the consumer has left")
+        return result
 
     def agree_and_run(self, command):
         """Run a command, and again with the count that prune wants without a terminal."""
         result = self.run(*command)
-        count = re.search(r"use '(--expect) (\d+)'", result.stderr)
+        count = command[0] == "prune" and re.search(r"use '(--expect) (\d+)'", result.stderr)
         return self.run(*command, *count.groups()) if count and result.status > 0 else result
 
     def end_drift(self):
@@ -155,9 +225,10 @@ class Operator:
         while (result := self.run("diff", *options, "new.json")).status == DRIFT:
             if not advised(result):
                 return result
-            if advised(result)[0][0] == "prune" and self.adopt_bindings(result):
-                continue
+            consumer = self.consumer
             result = self.agree_and_run(advised(result)[0])
+            if consumer != self.consumer and result.status in (REFUSED, PARTLY):
+                continue  # it has left again
             if result.status == REFUSED and "once it has statistics" in result.stderr:
                 broker.wait_until(self.has_statistics, "the queues have statistics")
             elif result.status not in (DONE, KILLED):
@@ -165,16 +236,6 @@ class Operator:
         if result.status == DONE and self.scenario.has_neighbour:
             return self.prune_former()
         return result
-
-    def adopt_bindings(self, result):
-        """Add another team's bindings to the file, once, if prune's advice warns of them."""
-        path = Path(self.lilyq.directory, "new.json")
-        wanted = {**self.scenario.new, "bindings": [
-            *self.scenario.new["bindings"], *self.scenario.foreign["bindings"]]}
-        if "another team" not in result.stderr or json.loads(path.read_text()) == wanted:
-            return False
-        path.write_text(json.dumps(wanted, indent=1))
-        return True
 
     def prune_former(self):
         """On a shared virtual host, only the former file shows what is left over."""
@@ -190,6 +251,24 @@ class Operator:
         queues = broker.api("GET", f"queues/{self.lilyq.vhost.name}")
         return all(queue.get("message_bytes") for queue in queues
                    if queue["name"] in (*self.scenario.work, "delay"))
+
+    def has_consumers(self, queue):
+        """Whether the management API, which lags, still shows a consumer of a queue."""
+        return any(each.get("consumers") for each in broker.api(
+            "GET", f"queues/{self.lilyq.vhost.name}") if each["name"] == queue)
+
+    def restore(self, result, lost):
+        """Make room in the emptied queues, and run the restore commands that a run printed."""
+        vhost = self.lilyq.vhost
+        for kind in "policies", "operator-policies":
+            for each in broker.api("GET", f"{kind}/{vhost.name}"):
+                broker.api("DELETE", f"{kind}/{vhost.name}/{each['name']}")
+        for queue, arguments in vhost.topology().queues.items():
+            if queue in lost and arguments.keys() & {"x-max-length-bytes", "x-message-ttl"}:
+                vhost.channel.queue_delete(queue)
+                vhost.channel.queue_declare(queue, durable=True)
+        for command in re.findall(r"lilyq (dlq restore .*)$", result.stderr, re.M):
+            self.run(*shlex.split(command))
 
     def was_killed(self):
         return any(result.status == KILLED for result in self.results)
@@ -208,65 +287,109 @@ def imported(scenario):
         return export(vhost)
 
 
-def judge_end(scenario, last, before, after):
+def judge_end(operator, last, before):
     """Yield what is wrong with the last result and with the topology."""
-    if not scenario.refusal:
-        if last.status != DONE:
-            yield "sync", "the advice did not end the drift"
-    elif last.status not in (DRIFT, REFUSED) or not re.search(
-            scenario.refusal, last.stdout + last.stderr):
-        yield "refusal", f"none that names {scenario.refusal!r}: {last.stdout}"
-    wanted = before if scenario.refusal else imported(scenario)
-    if after != wanted:
-        yield "export", f"lacks {sorted(wanted - after)}; has too {sorted(after - wanted)}"
+    scenario, vhost = operator.scenario, operator.lilyq.vhost
+    reason, said = scenario.refusal or scenario.obstacle, last.stdout + last.stderr
+    if last.status == DONE and not scenario.refusal:
+        before = imported(scenario)
+    elif not reason:
+        yield "sync", "the advice did not end the drift"
+    elif last.status == PARTLY and scenario.obstacle:
+        if not re.search(f"{reason}|lilyq dlq restore", said):
+            yield "stop", f"it names neither {reason!r} nor a restore command"
+    elif last.status not in (DRIFT, REFUSED) or not re.search(reason, said):
+        yield "refusal", f"none that names {reason!r}: {last.stdout}"
+    if (last.status == DONE or scenario.refusal) and (after := export(vhost)) != before:
+        yield "export", f"lacks {sorted(before - after)}; has too {sorted(after - before)}"
+    if away := out_of_service(scenario, vhost):
+        yield "service", f"out of service: {sorted(away)}"
 
 
-def play(scenario, operator, vhost):
-    """Return the problems of a scenario, and how many messages were confirmed."""
+def judge_messages(operator, last, backlog):
+    """Yield losses and disorder. After status 5, restore what is lost."""
+    scenario, traffic = operator.scenario, operator.traffic
+    stopped = any(result.status == PARTLY for result in operator.results)
+
+    def keeps_place(queue, number):
+        if queue == scenario.queue and (stopped or scenario.consumer):
+            return False
+        return not operator.may_reorder(queue) or (number in backlog and not stopped)
+
+    traffic.consume()
+    yield from traffic.disorder(keeps_place)
+    lost = traffic.missing()
+    if lost and last.status == PARTLY:
+        # Beside a publisher, lilyq's count includes duplicates.
+        exact = {lost[queue] for queue in lost.keys() - {each.queue for each in scenario.routes}}
+        if not exact <= set(map(int, re.findall(r"\b\d+\b", last.stderr))):
+            yield "count", f"the run does not say that it lost {counts(lost)}"
+        operator.restore(last, lost)
+        traffic.consume()
+    if traffic.missing():
+        yield "lost", f"{counts(traffic.missing())}, after status {last.status}"
+
+
+def play(operator):
+    """Play a scenario, and add to the operator's problems. Return how it ended."""
+    scenario, traffic, vhost = operator.scenario, operator.traffic, operator.lilyq.vhost
     for name, document in ("old", scenario.old), ("new", scenario.new):
         Path(operator.lilyq.directory, f"{name}.json").write_text(json.dumps(document, indent=1))
     operator.lilyq.require("apply", "old.json")
     broker.api("POST", f"definitions/{vhost.name}", scenario.foreign)
-    traffic = Traffic(vhost)
-    for route in (scenario.routes + scenario.idle_routes) * edits.BACKLOG:
-        traffic.publish(route)
+    records = json.dumps(scenario.records).replace("VHOST", vhost.name)
+    for path, body in json.loads(records.replace("UPSTREAM", traffic.upstream.name)).items():
+        broker.api("PUT", path, body)
+    traffic.fill()
     before, backlog = export(vhost), set(traffic.confirmed)
     through = balanced(operator.lilyq) if broker.nodes() else contextlib.nullcontext()
     with traffic.flowing(scenario.routes), through:
         last = operator.end_drift()
-    problems = [*judge_end(scenario, last, before, export(vhost)), *traffic.problems(
-        lambda queue, number: number in backlog or not operator.may_reorder(queue))]
-    return problems, len(traffic.confirmed)
+    operator.problems += judge_end(operator, last, before)
+    operator.problems += judge_messages(operator, last, backlog)
+    if operator.results[-1] is not last:
+        return "stopped and restored"
+    if last.status != DONE:
+        return "stopped without loss" if last.status == PARTLY else "refused"
+    return ("in sync after a kill" if operator.was_killed() else
+            "in sync after a consumer" if operator.consumer != scenario.consumer else "in sync")
 
 
 def judge(scenario):
     """Play a scenario and return its verdict."""
-    with broker.Vhost("changed") as vhost, tempfile.TemporaryDirectory() as directory:
-        operator = Operator(scenario, Lilyq(vhost, directory))
+    with contextlib.ExitStack() as stack:
+        upstream = broker.Vhost("upstream")
+        if any(route.upstream for route in scenario.routes):
+            stack.enter_context(upstream)
+        vhost = stack.enter_context(broker.Vhost("changed"))
+        directory = stack.enter_context(tempfile.TemporaryDirectory())
+        traffic = Traffic(scenario, vhost, upstream)
+        operator = Operator(scenario, Lilyq(vhost, directory), traffic)
         try:
-            problems, confirmed = play(scenario, operator, vhost)
+            outcome = play(operator)
         except Exception:  # fails this scenario, and lets the others finish
-            problems, confirmed = [("harness", traceback.format_exc())], 0
-    outcome = ("failed" if problems else "refused" if scenario.refusal
-               else "in sync after a kill" if operator.was_killed() else "in sync")
-    return Verdict(scenario, outcome, problems, [*operator.results, f"{confirmed} confirmed"])
+            operator.problems.append(("harness", traceback.format_exc()))
+    return Verdict(scenario, "failed" if operator.problems else outcome, operator.problems,
+                   [*operator.results, f"{len(traffic.confirmed)} confirmed"])
 
 
 def main():
-    options = parse_arguments()
-    scenarios = [edits.Scenario(seed, broker.version() < (4, 0))
-                 for seeds in options.seeds for seed in seeds]
+    options = parse_arguments(jobs=10)
+    scenarios = [Scenario(seed, broker.version()) for seeds in options.seeds for seed in seeds]
     if options.list:
         print(*scenarios, sep="\n")
         return 0
     print(f"1..{len(scenarios)}", flush=True)
-    outcomes = collections.Counter()
-    with ThreadPoolExecutor(min(options.jobs, 10)) as pool:
-        for number, verdict in enumerate(pool.map(judge, scenarios), 1):
-            outcomes[verdict.outcome] += 1
-            report(number, verdict, options.verbose)
-    comment(f"{len(scenarios)} scenarios: {counts(outcomes)}")
-    return int(outcomes["failed"] > 0)
+    verdicts, by_risk = [], collections.defaultdict(collections.Counter)
+    with ThreadPoolExecutor(options.jobs) as pool:
+        for future in as_completed([pool.submit(judge, each) for each in scenarios]):
+            verdicts.append(verdict := future.result())
+            by_risk[verdict.scenario.risk][verdict.outcome] += 1
+            report(len(verdicts), verdict, options.verbose)
+    for risk, outcomes in sorted(by_risk.items()):
+        comment(f"{risk}: {counts(outcomes)}")
+    summarize(verdicts, outcomes=())
+    return int(any(verdict.problems for verdict in verdicts))
 
 
 if __name__ == "__main__":

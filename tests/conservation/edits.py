@@ -15,7 +15,9 @@ ARGUMENTS = {
     "x-dead-letter-exchange": ["dead"], "x-single-active-consumer": [True], "note": ["a", 7]}
 
 # What is published to `exchange` ends in `queue`; `ordered` unless it takes a detour.
-Route = collections.namedtuple("Route", "exchange key headers queue ordered")
+# Bodies are padded to `size` bytes. If `upstream`, the exchange is a federation upstream's.
+Route = collections.namedtuple("Route", "exchange key headers queue ordered size upstream",
+                               defaults=(0, False))
 
 
 def exchange(name, kind):

@@ -47,18 +47,22 @@ class CountingLink(tcp.Link):
         with self.relay.lock:
             super().forward(side, data)
             if side == tcp.CLIENT:
-                self.relay.count_request()
+                self.relay.count_request(data)
 
 
 class Relay(tcp.Relay):
-    """Forwards lilyq's AMQP connections, and calls fault(relay) at the nth request."""
+    """Forwards lilyq's AMQP connections, and calls fault(relay) at the nth request.
 
-    def __init__(self, fault, request, site=None):
+    With `marker`, only the requests that contain those bytes count.
+    """
+
+    def __init__(self, fault, request, site=None, marker=b""):
         self.site = site
         self._fault = fault
         self.fired = False
         self.lock = threading.Lock()
-        self._requests_left = HANDSHAKE_REQUESTS + request
+        self._marker = marker
+        self._requests_left = request + (0 if marker else HANDSHAKE_REQUESTS)
         super().__init__(broker.setting("PORT"), CountingLink, self)
 
     def __exit__(self, *_):
@@ -68,8 +72,8 @@ class Relay(tcp.Relay):
         with self.lock:
             super().__exit__()
 
-    def count_request(self):
-        self._requests_left -= 1
+    def count_request(self, data):
+        self._requests_left -= self._marker in data
         if self._requests_left <= 0 and not self.fired:
             # While the queue is absent, the fault waits for the next request.
             with contextlib.suppress(pika.exceptions.AMQPError):

@@ -32,13 +32,13 @@ def seed_range(text):
     return range(int(first), int(last or first) + 1)
 
 
-def parse_arguments():
+def parse_arguments(jobs=30):
     parser = argparse.ArgumentParser(prog="conservation.t", description=__doc__)
     parser.add_argument("seeds", nargs="*", type=seed_range, metavar="SEED|FIRST-LAST",
                         default=list(map(seed_range, os.environ.get("SEEDS", "").split())))
     parser.add_argument("-c", "--command", action="append", choices=COMMANDS,
                         help="only the seeds that draw this command; may be repeated")
-    parser.add_argument("-j", "--jobs", type=int, default=30, help="scenarios at a time")
+    parser.add_argument("-j", "--jobs", type=int, default=jobs, help="scenarios at a time")
     parser.add_argument("-l", "--list", action="store_true", help="only print the scenarios")
     parser.add_argument("-v", "--verbose", action="store_true",
                         help="show details of scenarios that pass, too")
@@ -88,8 +88,8 @@ def report(number, verdict, verbose):
     sys.stdout.flush()
 
 
-def summarize(verdicts):
-    tally = collections.Counter(dict.fromkeys(OUTCOMES, 0))
+def summarize(verdicts, outcomes=OUTCOMES):
+    tally = collections.Counter(dict.fromkeys(outcomes, 0))
     tally.update(verdict.outcome for verdict in verdicts)
     comment(f"{len(verdicts)} scenarios: {counts(tally)}")
     failed = collections.defaultdict(set)
