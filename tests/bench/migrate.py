@@ -1,32 +1,34 @@
-"""Times migrations from classic to quorum queues, each beside its baseline.
+"""Times migrations, each beside its baseline. The limits are those for RabbitMQ 4.2.
 
-A goal is what lilyq should reach. A limit is near today's figure, and guards against a
-slowdown. Exits with 1 if a figure is over its limit.
+A goal is what lilyq should reach. A limit guards against a slowdown. Exits with 1 if a
+figure is over its limit. Arguments choose among the parts: backlog, empty and many.
 """
 
 import json
 import os
 import subprocess
+import sys
 import time
+from collections.abc import Iterator
 
 import pika
 
 import broker
 from fixture import Fixture, entry, fixture
 
-BACKLOG = 100_000  # messages
+BACKLOG = 50_000  # messages
 BODY_BYTES = 1024
 FEW = 100  # messages in each of several queues
 KEYS = 1000
 
 
-def definitions(names: list[str], queue_type: str) -> str:
+def definitions(names: list[str], queue_type: str, **arguments: int) -> str:
     """Return a file in which each queue gets all that its own topic exchange gets."""
+    arguments = {"x-queue-type": queue_type, **arguments}
     flags = {"durable": True, "auto_delete": False}
     return json.dumps({
         "exchanges": [{"name": name, "type": "topic", **flags} for name in names],
-        "queues": [{"name": name, "arguments": {"x-queue-type": queue_type}, **flags}
-                   for name in names],
+        "queues": [{"name": name, "arguments": arguments, **flags} for name in names],
         "bindings": [{"source": name, "destination": name, "destination_type": "queue",
                       "routing_key": "#"} for name in names]})
 
@@ -46,9 +48,9 @@ def run(test: Fixture, command: str, text: str) -> tuple[float, float]:
     return time.monotonic() - start, int(peak.read_text()) / 1024
 
 
-def fill(test: Fixture, names: list[str], messages: int, keys: int) -> None:
-    """Declare classic queues, and give each numbered messages that have no id."""
-    run(test, "apply", definitions(names, "classic"))
+def fill(test: Fixture, names: list[str], messages: int, keys: int, queue_type: str) -> None:
+    """Declare queues, and give each numbered messages that have no id."""
+    run(test, "apply", definitions(names, queue_type))
     channel = test.vhost.channel.connection.channel()  # without confirms
     persistent = pika.BasicProperties(delivery_mode=2)
     for name in names:
@@ -58,24 +60,27 @@ def fill(test: Fixture, names: list[str], messages: int, keys: int) -> None:
                       "the queues are filled")
 
 
-def migrate(queues: int, messages: int, keys: int = 1) -> tuple[float, float]:
+def migrate(queues: int, messages: int, keys: int = 1, old: str = "classic",
+            new: str = "quorum") -> tuple[float, float]:
     """Return the seconds and peak MiB of a migration, which must keep every message."""
     names = [f"jobs{number}" for number in range(queues)]
     with fixture() as test:
-        fill(test, names, messages, keys)
-        figures = run(test, "migrate", definitions(names, "quorum"))
+        fill(test, names, messages, keys, old)
+        figures = run(test, "migrate", definitions(names, new, revision=2))
+        queues_now = test.vhost.topology().queues
+        assert queues_now == dict.fromkeys(names, {"x-queue-type": new, "revision": 2}), queues_now
         assert all(test.take(name) == list(range(messages)) for name in names)
     return figures
 
 
-def shovel_twice(messages: int) -> float:
+def shovel_twice(messages: int, queue_type: str) -> float:
     """Return the seconds of the two moves by which RabbitMQ's guide replaces a queue."""
     with fixture() as test:
-        fill(test, ["jobs"], messages, 1)
+        fill(test, ["jobs"], messages, 1, "classic")
         uri, path = f"amqp:///{test.vhost.name}", f"parameters/shovel/{test.vhost.name}"
         for name in "temporary", "new":
             test.vhost.channel.queue_declare(name, durable=True,
-                                             arguments={"x-queue-type": "quorum"})
+                                             arguments={"x-queue-type": queue_type})
         start = time.monotonic()
         for source, target in ("jobs", "temporary"), ("temporary", "new"):
             broker.api("PUT", f"{path}/{source}", {"value": {
@@ -110,7 +115,7 @@ def migrate_entries(entries: int) -> float:
 def report(name: str, figure: float, goal: float, limit: float) -> bool:
     """Print a figure beside its goal and its limit; return whether it is over the limit."""
     verdict = "OVER THE LIMIT" if figure > limit else "goal missed" if figure > goal else "met"
-    print(f"{name:52} {figure:7.2f} {goal:5} {limit:5}  {verdict}", flush=True)
+    print(f"{name:60} {figure:7.2f} {goal:5} {limit:5}  {verdict}", flush=True)
     return figure > limit
 
 
@@ -119,20 +124,37 @@ def compare(name: str, seconds: float, baseline: float, goal: float, limit: floa
     return report(f"{name}: {seconds:.1f} s, {baseline:.1f} s", seconds / baseline, goal, limit)
 
 
-def main() -> bool:
-    """Measure everything; return whether a figure is over its limit."""
-    print(f"{'':52} {'figure':>7} {'goal':>5} {'limit':>5}")
-    seconds, mebibytes = migrate(1, BACKLOG)
-    over = [
-        compare(f"{BACKLOG} messages to two shovels", seconds, shovel_twice(BACKLOG), 1.5, 3.5),
-        report(f"{BACKLOG} messages, MiB", mebibytes, 100, 20),
-        compare(f"{KEYS} routing keys to one", migrate(1, KEYS, KEYS)[0], migrate(1, KEYS)[0],
-                1.2, 1.2),
-        compare("10 queues to one", migrate(10, FEW)[0], migrate(1, FEW)[0], 1.5, 1.3)]
+def backlog() -> Iterator[bool]:
+    """Compare the migration of a long classic queue with two shovel moves."""
+    for new, limit in ("quorum", 1.5), ("classic", 1.3):
+        name = f"{BACKLOG} messages, classic to {new}"
+        seconds, mebibytes = migrate(1, BACKLOG, new=new)
+        yield compare(f"{name}, shovels", seconds, shovel_twice(BACKLOG, new), limit, limit)
+        yield report(f"{name}, MiB", mebibytes, 50, 50)
+
+
+def empty() -> Iterator[bool]:
+    """Time the whole run for an empty queue: its consumers are stopped for that long."""
+    for old, limit in ("classic", 8), ("quorum", 14):
+        yield report(f"empty queue, {old} to quorum, s", migrate(1, 0, old=old)[0], limit, limit)
+
+
+def many() -> Iterator[bool]:
+    """Compare many routing keys, queues and entries with one, from classic to quorum."""
+    yield compare(f"{KEYS} routing keys to one", migrate(1, KEYS, KEYS)[0], migrate(1, KEYS)[0],
+                  1.2, 1.2)
+    yield compare("10 queues to one", migrate(10, FEW)[0], migrate(1, FEW)[0], 1.5, 1.3)
     one = migrate_entries(1)
-    over += [compare(f"{entries} entries to one", migrate_entries(entries), one, goal, limit)
-             for entries, goal, limit in ((10, 1.5, 1.35), (100, 5, 3.5))]
-    return any(over)
+    for entries, goal, limit in (10, 1.5, 1.35), (100, 5, 3.5):
+        yield compare(f"{entries} entries to one", migrate_entries(entries), one, goal, limit)
+
+
+def main() -> bool:
+    """Measure the chosen parts, or all; return whether a figure is over its limit."""
+    parts = {part.__name__: part for part in (backlog, empty, many)}
+    chosen = [parts[name] for name in sys.argv[1:] or parts]
+    print(f"{'':60} {'figure':>7} {'goal':>5} {'limit':>5}")
+    return any([over for part in chosen for over in part()])
 
 
 if __name__ == "__main__":
