@@ -1,15 +1,9 @@
 #include "compare/unfinished.h"
 
+#include "base/text.h"
 #include "model/names.h"
-#include "model/own.h"
 
 #include <string.h>
-
-/* The temporary queues that were found. */
-struct unfinished {
-    const char *first; /* in the order of names; NULL: none */
-    size_t count;
-};
 
 /* A passive declaration of one temporary queue. */
 struct temporary_probe {
@@ -17,50 +11,68 @@ struct temporary_probe {
     struct lq_answer answer;
 };
 
-static void add(struct unfinished *found, const char *queue)
+void lq_warn_temporary(const char *queue, struct lq_diags *diags)
 {
-    if (!found->first || strcmp(queue, found->first) < 0) {
-        found->first = queue;
-    }
-    ++found->count;
-}
-
-void lq_warn_temporary(const char *first, size_t count, struct lq_diags *diags)
-{
-    if (count == 0) {
-        return;
-    }
     lq_warning(
         diags, NULL,
-        "a migration is unfinished: temporary queue '%s'%s may hold "
-        "messages that no consumer gets; unless 'lilyq migrate' is still "
-        "running, run it with this file to move them back",
-        first,
-        count > 1 ? lq_format(diags->arena, " and %zu more", count - 1) : "");
+        "a migration is unfinished: temporary queue '%s" LQ_TEMPORARY_SUFFIX
+        "' may hold messages that no consumer gets; unless 'lilyq "
+        "migrate' is still running, run it with the file that has queue "
+        "'%s' to move them back",
+        queue, queue);
+}
+
+static bool manages(const struct lq_topology *plan, const char *queue)
+{
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        if (lq_str_equal(plan->queues[i].name, queue)) {
+            return plan->queues[i].ownership != LQ_EXTERNAL;
+        }
+    }
+    return false;
+}
+
+/* Warns of the temporary queues of `planned` queues, or else of the others. */
+static void warn_temporaries(const struct lq_topology *plan,
+                             const struct lq_live *live, bool planned,
+                             struct lq_diags *diags)
+{
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const char *const name = lq_live_queue_at(live, i)->name;
+        const char *queue = NULL;
+        size_t length = 0;
+        uint64_t delay = 0;
+
+        if (!lq_name_ends(name, LQ_TEMPORARY_SUFFIX, &length) ||
+            manages(plan, name)) {
+            continue;
+        }
+        queue = lq_strndup(diags->arena, name, length);
+        if (manages(plan, queue) != planned) {
+            continue;
+        }
+        if (!planned && lq_name_is_bucket(queue, &length, &delay)) {
+            lq_warning(diags, NULL,
+                       "temporary queue '%s' is left by a migration: its "
+                       "retries return by themselves after their delay",
+                       name);
+        } else {
+            lq_warn_temporary(queue, diags);
+        }
+    }
 }
 
 void lq_warn_unfinished(const struct lq_topology *plan,
                         const struct lq_live *live, struct lq_diags *diags)
 {
-    struct unfinished found = {0};
-    struct lq_own own = {.plan = NULL};
+    warn_temporaries(plan, live, true, diags);
+}
 
-    for (size_t i = 0; i < live->queues.count; ++i) {
-        const char *const name = lq_live_queue_at(live, i)->name;
-        size_t length = 0;
-
-        if (!lq_name_ends(name, LQ_TEMPORARY_SUFFIX, &length)) {
-            continue;
-        }
-        if (!own.plan && lq_own_init(&own, plan, diags->arena) != LQ_OK) {
-            return;
-        }
-        if (!lq_own_binding_to(&own, name) &&
-            lq_own_binding_to(&own, lq_strndup(diags->arena, name, length))) {
-            add(&found, name);
-        }
-    }
-    lq_warn_temporary(found.first, found.count, diags);
+void lq_warn_unplanned_temporaries(const struct lq_topology *plan,
+                                   const struct lq_live *live,
+                                   struct lq_diags *diags)
+{
+    warn_temporaries(plan, live, false, diags);
 }
 
 static void add_probe(struct lq_stages *stages, const struct lq_queue *planned,
@@ -87,7 +99,6 @@ void lq_probe_unfinished(const struct lq_topology *plan,
         .fail_when_blocked = true};
     struct temporary_probe *const probes =
         lq_alloc_array(diags->arena, plan->queue_count, sizeof(*probes));
-    struct unfinished found = {0};
 
     if (!probes || lq_stages_reserve(&stages, plan->queue_count) != LQ_OK) {
         return;
@@ -95,7 +106,8 @@ void lq_probe_unfinished(const struct lq_topology *plan,
     for (size_t i = 0; i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
 
-        if (queue->role != LQ_ROLE_RETRY && queue->ownership != LQ_EXTERNAL) {
+        if (queue->role != LQ_ROLE_RETRY && queue->ownership != LQ_EXTERNAL &&
+            strlen(queue->name) + strlen(LQ_TEMPORARY_SUFFIX) <= UINT8_MAX) {
             add_probe(&stages, queue, &probes[i]);
         }
     }
@@ -103,8 +115,7 @@ void lq_probe_unfinished(const struct lq_topology *plan,
     lq_diags_rewind(diags, &before);
     for (size_t i = 0; i < plan->queue_count; ++i) {
         if (probes[i].answer.kind == LQ_DONE) {
-            add(&found, probes[i].queue.name);
+            lq_warn_temporary(plan->queues[i].name, diags);
         }
     }
-    lq_warn_temporary(found.first, found.count, diags);
 }

@@ -114,8 +114,8 @@ static enum lq_status compare_over_amqp(struct vhost_diff *job,
     if (status == LQ_OK) {
         job->drift.vhost = client->vhost;
         job->drift.source = lq_connection_address(arena, client->amqp.used);
-        lq_probe_unfinished(lq_v2_part(job->vhost->plan), stages.broker,
-                            client->hooks, job->diags);
+        lq_probe_unfinished(job->vhost->plan, stages.broker, client->hooks,
+                            job->diags);
         status = lq_own_policies_at(job->vhost->entries, NULL, source->policies,
                                     job->diags, &own);
     }
@@ -484,6 +484,7 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
         status = compare_vhost(&job, &survey, pair->before);
         if (status == LQ_OK) {
             sift(&job);
+            lq_warn_unplanned_temporaries(pair->now.plan, &job.live, diags);
             advice.vhost = job.vhost;
             advice.live = job.live.arena ? &job.live : NULL;
             advice.before = pair->before;

@@ -282,7 +282,9 @@ enum lq_status lq_dlq_check_migration(struct lq_session *session,
         if (*queues[i] && strlen(name) <= UINT8_MAX) {
             status = lq_queue_find(session, name, &found);
         }
-        lq_warn_temporary(name, found, session->diags);
+        if (found) {
+            lq_warn_temporary(queues[i], session->diags);
+        }
     }
     return status;
 }

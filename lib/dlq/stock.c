@@ -188,18 +188,14 @@ static void warn_of_migration(const struct lq_topology *plan,
                               const struct lq_map *totals,
                               struct lq_diags *diags)
 {
-    const char *first = NULL;
-    size_t count = 0;
-
     for (size_t i = 0; i < plan->queue_count; ++i) {
         const char *const name = lq_name_join(
             diags->arena, plan->queues[i].name, LQ_TEMPORARY_SUFFIX);
 
-        if (lq_totals_of(totals, name).listed && count++ == 0) {
-            first = name;
+        if (lq_totals_of(totals, name).listed) {
+            lq_warn_temporary(plan->queues[i].name, diags);
         }
     }
-    lq_warn_temporary(first, count, diags);
 }
 
 /* One attempt of lq_stock_manage(). */

@@ -133,9 +133,11 @@ static const char *likeness(const struct lq_finding *finding,
 {
     const char *const detail = lq_finding_detail(finding, arena);
 
-    /* nothing else would tell which objects of a definitions file are meant */
-    if (lq_finding_is_outside_v2(finding) &&
-        lq_finding_kind(finding->code) != LILYQ_UNVERIFIED) {
+    /* nothing else would tell which temporary queues, or which objects of a
+       definitions file, are meant */
+    if (finding->code == LQ_QUEUE_STAND_IN ||
+        (lq_finding_is_outside_v2(finding) &&
+         lq_finding_kind(finding->code) != LILYQ_UNVERIFIED)) {
         return lq_format(arena, "%s %s", lq_finding_subject(finding, arena),
                          detail);
     }

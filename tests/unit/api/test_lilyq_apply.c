@@ -361,9 +361,11 @@ static void tells_a_conflict_before_the_first_write(void **state)
     assert_int_equal(report.queues.existing, 4);
     assert_int_equal(report.bindings.not_done, 5);
     /* this broker has every queue that it is asked for, temporary ones too */
-    assert_int_equal(lilyq_problem_count(run), 2);
+    assert_int_equal(lilyq_problem_count(run), 3);
     assert_non_null(
         strstr(lilyq_problem_at(run, 1)->text, "a migration is unfinished"));
+    assert_non_null(
+        strstr(lilyq_problem_at(run, 2)->text, ".dlq.v2.lilyq-migrate'"));
     assert_int_equal(script.closes, 1);
     lilyq_free(run);
 }
