@@ -10,8 +10,25 @@
 
 #include <string.h>
 
-/* How many bindings a text names before it only counts. */
+/* How many objects a text names before it only counts. */
 #define MOST_NAMED 10
+
+/* Phrases for a text, separated by commas. */
+struct phrases {
+    const char *text; /* printable: the first MOST_NAMED, then "..." */
+    size_t count;
+    struct lq_arena *arena;
+};
+
+static void add_phrase(struct phrases *list, const char *phrase)
+{
+    if (list->count <= MOST_NAMED) {
+        list->text = lq_format(
+            list->arena, "%s%s%s", list->text, list->count > 0 ? ", " : "",
+            list->count < MOST_NAMED ? lq_shown(list->arena, phrase) : "...");
+    }
+    ++list->count;
+}
 
 static bool touches(const struct lq_finding *about, const char *source,
                     const char *destination, bool to_exchange)
@@ -47,32 +64,73 @@ const char *lq_lost_bindings_text(const struct lq_topology *plan,
                                   const struct lq_finding *about,
                                   struct lq_arena *arena)
 {
-    const char *text = "";
     const struct lq_map planned = planned_bindings(plan, about, arena);
-    size_t count = 0;
+    struct phrases lost = {"", 0, arena};
 
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
 
         if (touches(about, at->source, at->destination, at->to_exchange) &&
             *at->source && !lq_name_is_road(at->source) &&
-            !lq_map_get(&planned, lq_live_binding_id(at, arena)) &&
-            ++count <= MOST_NAMED) {
-            text = lq_format(
-                arena, "%s%s exchange '%s' to %s '%s' with key '%s'", text,
-                count > 1 ? "," : "", lq_shown(arena, at->source),
-                at->to_exchange ? "exchange" : "queue",
-                lq_shown(arena, at->destination),
-                lq_shown(arena, at->routing_key));
+            !lq_map_get(&planned, lq_live_binding_id(at, arena))) {
+            add_phrase(
+                &lost,
+                lq_format(arena, "exchange '%s' to %s '%s' with key '%s'",
+                          at->source, at->to_exchange ? "exchange" : "queue",
+                          at->destination, at->routing_key));
         }
     }
-    return count == 0
+    return lost.count == 0
                ? ""
                : lq_format(arena,
                            "; deleting it also deletes %s that apply does not "
-                           "bring back:%s%s",
-                           lq_counted(arena, count, "binding"), text,
-                           count > MOST_NAMED ? ", ..." : "");
+                           "bring back: %s",
+                           lq_counted(arena, lost.count, "binding"), lost.text);
+}
+
+const char *lq_exchange_advice(const struct lq_topology *plan,
+                               const struct lq_policies *policies,
+                               const struct lq_finding *about,
+                               struct lq_arena *arena)
+{
+    const struct lq_live *const live = policies->live;
+    const struct lq_live_exchange *const *const exchanges =
+        live->exchanges.items;
+    struct phrases risks = {"", 0, arena};
+
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        struct lq_queue_facts facts = {.target = LQ_TARGET_EXCHANGE,
+                                       .arguments = &exchanges[i]->arguments};
+
+        lq_arena_note(arena,
+                      lq_policies_find(policies, LQ_TARGET_EXCHANGE,
+                                       exchanges[i]->name, &facts.in_force));
+        if (lq_str_equal_or_null(
+                lq_setting_of(&facts, "alternate-exchange").text,
+                about->name)) {
+            add_phrase(&risks,
+                       lq_format(arena,
+                                 "the unroutable messages of exchange '%s'",
+                                 exchanges[i]->name));
+        }
+    }
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+        const struct lq_queue_facts facts =
+            lq_facts_of_live(queue, policies, arena);
+
+        if (lq_str_equal_or_null(
+                lq_setting_of(&facts, "x-dead-letter-exchange").text,
+                about->name)) {
+            add_phrase(&risks,
+                       lq_format(arena, "the dead letters of queue '%s'",
+                                 queue->name));
+        }
+    }
+    return lq_format(arena, "%s%s%s%s", lq_finding_advice(about),
+                     risks.count > 0 ? "; deleting it would put at risk " : "",
+                     risks.text,
+                     lq_lost_bindings_text(plan, live, about, arena));
 }
 
 const char *lq_finding_planned_name(const struct lq_finding *finding,
@@ -135,48 +193,36 @@ static void advise_on_queue(const struct lq_topology *plan,
     }
 }
 
-static void advise_on_queues(const struct lq_topology *plan,
-                             const struct lq_live *live, struct lq_arena *arena,
-                             struct lq_diff *diff)
-{
-    const struct lq_live future =
-        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
-    struct lq_finding *const findings = diff->findings.items;
-    struct lq_policies before;
-    struct lq_policies after;
-    struct lq_replace_query query = {
-        .live = live, .before = &before, .after = &after, .arena = arena};
-    const struct lq_matcher *const matcher = lq_pcre_matcher(arena);
-    const enum lq_status status =
-        lq_worse(lq_policies_init(&before, live, matcher, arena),
-                 lq_policies_init(&after, &future, matcher, arena));
-
-    for (size_t i = 0; status == LQ_OK && i < diff->findings.count; ++i) {
-        if (lq_finding_mender(&findings[i]) == LILYQ_MENDS_MIGRATE) {
-            advise_on_queue(plan, &query, &findings[i]);
-        }
-    }
-    lq_arena_note(arena, status);
-}
-
 void lq_diff_advise(const struct lq_topology *plan, const struct lq_live *live,
                     struct lq_arena *arena, struct lq_diff *diff)
 {
     struct lq_finding *const findings = diff->findings.items;
-    bool migrates = false;
+    struct lq_live future;
+    struct lq_policies before;
+    struct lq_policies after;
+    struct lq_replace_query query = {
+        .live = live, .before = &before, .after = &after, .arena = arena};
+    const struct lq_matcher *matcher = NULL;
+    enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < diff->findings.count; ++i) {
+    /* most runs have no conflict, and need not compile the policies */
+    if (diff->counts[LILYQ_DIFFERENT] + diff->counts[LILYQ_UNEXPECTED] == 0) {
+        return;
+    }
+    future =
+        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
+    matcher = lq_pcre_matcher(arena);
+    status = lq_worse(lq_policies_init(&before, live, matcher, arena),
+                      lq_policies_init(&after, &future, matcher, arena));
+    for (size_t i = 0; status == LQ_OK && i < diff->findings.count; ++i) {
         struct lq_finding *const at = &findings[i];
 
         if (at->resource == LQ_EXCHANGE && at->field &&
             lq_finding_remedy(at->code) == LQ_REMEDY_NONE) {
-            at->advice =
-                lq_format(arena, "%s%s", lq_finding_advice(at),
-                          lq_lost_bindings_text(plan, live, at, arena));
+            at->advice = lq_exchange_advice(plan, &before, at, arena);
+        } else if (lq_finding_mender(at) == LILYQ_MENDS_MIGRATE) {
+            advise_on_queue(plan, &query, at);
         }
-        migrates |= lq_finding_mender(at) == LILYQ_MENDS_MIGRATE;
     }
-    if (migrates) {
-        advise_on_queues(plan, live, arena, diff);
-    }
+    lq_arena_note(arena, status);
 }

@@ -3,6 +3,7 @@
 #define LQ_COMPARE_ADVICE_H
 
 #include "compare/finding.h"
+#include "policy/in_force.h"
 
 /*
  * Words the bindings that deleting a queue or exchange would delete, and that
@@ -15,9 +16,19 @@ const char *lq_lost_bindings_text(const struct lq_topology *plan,
                                   struct lq_arena *arena);
 
 /*
- * Sets `advice` where an exchange differs and has such bindings. Also
- * sets it, `irreplaceable` and `by_name` where a queue is to
- * be migrated. A lack of memory is noted in the arena.
+ * The printable advice for an exchange that differs, with what deleting it
+ * would put at risk: the exchanges whose alternate it is, the queues that
+ * dead-letter to it, and lq_lost_bindings_text(). `policies` are the broker's.
+ */
+const char *lq_exchange_advice(const struct lq_topology *plan,
+                               const struct lq_policies *policies,
+                               const struct lq_finding *about,
+                               struct lq_arena *arena);
+
+/*
+ * Sets `advice` where an exchange differs. Also sets it, `irreplaceable` and
+ * `by_name` where a queue is to be migrated. A lack of memory is noted in the
+ * arena.
  */
 void lq_diff_advise(const struct lq_topology *plan, const struct lq_live *live,
                     struct lq_arena *arena, struct lq_diff *diff);

@@ -177,10 +177,11 @@ static const char *advise_on_orphan(const struct lq_finding *finding)
     "messages still take this route, as apply never unbinds: add the binding " \
     "to the file, or delete it with 'lilyq prune'"
 #define UPDATE "update with 'lilyq apply --policies'"
+#define NO_REPLACEMENT                                                         \
+    "an exchange cannot be changed in place, and deleting it loses its "       \
+    "bindings and the messages sent to it meanwhile: "
 #define FIXED_EXCHANGE                                                         \
-    "an exchange cannot be changed in place: change the file to match, use a " \
-    "new name, or stop the publishers, delete the exchange with all its "      \
-    "bindings, and apply"
+    NO_REPLACEMENT "change the file to match, or use a new name"
 #define BOUND                                                                  \
     "a binding needs it: add it to the file, or have its owner declare it"
 #define UNPLANNED                                                              \
@@ -230,14 +231,14 @@ static const struct finding_row rows[] = {
     [LQ_EXTERNAL_BINDING_MISSING] =
         {"external-binding-missing", LILYQ_MISSING, LQ_REMEDY_LEAVE, true,
          "ask the owner to bind the external queue"},
-    [LQ_EXCHANGE_PROPERTY_DIFFERENT] =
-        {"exchange-property-different", LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
-         "an exchange cannot be changed in place: plan another exchange_name, "
-         "or stop the publishers, delete the exchange and apply"},
-    [LQ_EXCHANGE_ARGUMENT_DIFFERENT] =
-        {"exchange-argument-different", LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
-         "an exchange cannot be changed in place: plan another exchange_name, "
-         "or stop the publishers, delete the exchange and apply"},
+    [LQ_EXCHANGE_PROPERTY_DIFFERENT] = {"exchange-property-different",
+                                        LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
+                                        NO_REPLACEMENT
+                                        "plan another exchange_name"},
+    [LQ_EXCHANGE_ARGUMENT_DIFFERENT] = {"exchange-argument-different",
+                                        LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
+                                        NO_REPLACEMENT
+                                        "plan another exchange_name"},
     [LQ_QUEUE_PROPERTY_DIFFERENT] = {"queue-property-different",
                                      LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
                                      DIFFERENT},

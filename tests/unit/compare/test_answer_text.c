@@ -133,8 +133,9 @@ static void says(struct fixture *fixture, const struct saying *wanted)
     "a queue cannot be changed in place: change the file to match, or "        \
     "replace the queue with 'lilyq migrate', which keeps its messages"
 #define EXCHANGE_ADVICE                                                        \
-    "an exchange cannot be changed in place: plan another exchange_name, or "  \
-    "stop the publishers, delete the exchange and apply"
+    "an exchange cannot be changed in place, and deleting it loses its "       \
+    "bindings and the messages sent to it meanwhile: plan another "            \
+    "exchange_name"
 #define DIFFERS "PRECONDITION_FAILED - inequivalent arg "
 #define REFUSED " in vhost '/' refused for user 'u'"
 
