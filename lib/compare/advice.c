@@ -2,6 +2,7 @@
 
 #include "base/buffer.h"
 #include "base/text.h"
+#include "compare/unfinished.h"
 #include "live/planned.h"
 #include "model/names.h"
 #include "policy/pcre.h"
@@ -136,26 +137,9 @@ const char *lq_exchange_advice(const struct lq_topology *plan,
 const char *lq_finding_planned_name(const struct lq_finding *finding,
                                     struct lq_arena *arena)
 {
-    size_t length = 0;
-
-    return finding->code == LQ_QUEUE_STAND_IN &&
-                   lq_name_ends(finding->name, LQ_TEMPORARY_SUFFIX, &length)
-               ? lq_strndup(arena, finding->name, length)
+    return finding->code == LQ_QUEUE_STAND_IN
+               ? lq_original_name(finding->name, arena)
                : finding->name;
-}
-
-static const struct lq_queue *planned_queue(const struct lq_topology *plan,
-                                            const struct lq_finding *finding,
-                                            struct lq_arena *arena)
-{
-    const char *const name = lq_finding_planned_name(finding, arena);
-
-    for (size_t i = 0; !finding->declared && i < plan->queue_count; ++i) {
-        if (lq_str_equal(plan->queues[i].name, name)) {
-            return &plan->queues[i];
-        }
-    }
-    return finding->declared;
 }
 
 static void advise_on_queue(const struct lq_topology *plan,
@@ -163,7 +147,10 @@ static void advise_on_queue(const struct lq_topology *plan,
                             struct lq_finding *finding)
 {
     struct lq_arena *const arena = query->arena;
-    const struct lq_queue *const queue = planned_queue(plan, finding, arena);
+    const struct lq_queue *const queue =
+        finding->declared
+            ? finding->declared
+            : lq_managed_queue(plan, lq_finding_planned_name(finding, arena));
     const struct lq_array found =
         queue ? lq_replace_obstacles(query, queue) : (struct lq_array){0};
     const struct lq_obstacle *const obstacles = found.items;

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "compare/compare.h"
+#include "compare/unfinished.h"
 #include "live/planned.h"
 #include "live/system.h"
 #include "model/names.h"
@@ -159,21 +160,10 @@ static struct lq_finding *add(struct undefined_search *search,
     return &item->finding;
 }
 
-/* The queue that `lilyq migrate` made this one for, or NULL. */
-static const char *original_of(const struct undefined_search *search,
-                               const char *queue)
-{
-    size_t length = 0;
-
-    return lq_name_ends(queue, LQ_TEMPORARY_SUFFIX, &length)
-               ? lq_strndup(search->arena, queue, length)
-               : NULL;
-}
-
 static bool is_stand_in(const struct undefined_search *search,
                         const char *queue)
 {
-    const char *const original = original_of(search, queue);
+    const char *const original = lq_original_name(queue, search->arena);
 
     return original && find(search, LQ_QUEUE, original)->managed;
 }
@@ -234,7 +224,8 @@ static void check_queue(struct undefined_search *search, const char *name)
     finding = add(search, LQ_QUEUE, name);
     if (finding && is_stand_in(search, name)) {
         finding->code = LQ_QUEUE_STAND_IN;
-        finding->place = place_of(search, LQ_QUEUE, original_of(search, name));
+        finding->place =
+            place_of(search, LQ_QUEUE, lq_original_name(name, search->arena));
     }
 }
 

@@ -3,6 +3,7 @@
 #include "base/buffer.h"
 #include "base/text.h"
 #include "compare/former.h"
+#include "compare/unfinished.h"
 #include "live/planned.h"
 #include "live/system.h"
 #include "model/names.h"
@@ -24,13 +25,10 @@ struct extras {
  */
 static const char *original_of(const struct extras *extras, const char *queue)
 {
-    size_t length = 0;
-    const char *const original =
-        lq_name_ends(queue, LQ_TEMPORARY_SUFFIX, &length)
-            ? lq_strndup(extras->arena, queue, length)
-            : queue;
+    const char *const original = lq_original_name(queue, extras->arena);
 
-    return lq_own_binding_to(&extras->own, original) ? queue : original;
+    return !original || lq_own_binding_to(&extras->own, original) ? queue
+                                                                  : original;
 }
 
 /* What a binding that is not planned says about its destination. */
@@ -196,13 +194,10 @@ static void check_destination(const struct extras *extras,
 static const struct lq_binding *stood_in_for(const struct extras *extras,
                                              const char *queue)
 {
-    const struct lq_binding *planned = NULL;
-    size_t length = 0;
+    const char *const original = lq_original_name(queue, extras->arena);
+    const struct lq_binding *const planned =
+        original ? lq_own_binding_to(&extras->own, original) : NULL;
 
-    if (lq_name_ends(queue, LQ_TEMPORARY_SUFFIX, &length)) {
-        planned = lq_own_binding_to(&extras->own,
-                                    lq_strndup(extras->arena, queue, length));
-    }
     return planned && planned->ownership != LQ_EXTERNAL ? planned : NULL;
 }
 

@@ -22,14 +22,27 @@ void lq_warn_temporary(const char *queue, struct lq_diags *diags)
         queue, queue);
 }
 
-static bool manages(const struct lq_topology *plan, const char *queue)
+const char *lq_original_name(const char *queue, struct lq_arena *arena)
+{
+    size_t length = 0;
+
+    return lq_name_ends(queue, LQ_TEMPORARY_SUFFIX, &length)
+               ? lq_strndup(arena, queue, length)
+               : NULL;
+}
+
+const struct lq_queue *lq_managed_queue(const struct lq_topology *plan,
+                                        const char *name)
 {
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        if (lq_str_equal(plan->queues[i].name, queue)) {
-            return plan->queues[i].ownership != LQ_EXTERNAL;
+        const struct lq_queue *const queue = &plan->queues[i];
+
+        if (queue->ownership != LQ_EXTERNAL &&
+            lq_str_equal(queue->name, name)) {
+            return queue;
         }
     }
-    return false;
+    return NULL;
 }
 
 /* Warns of the temporary queues of `planned` queues, or else of the others. */
@@ -39,16 +52,12 @@ static void warn_temporaries(const struct lq_topology *plan,
 {
     for (size_t i = 0; i < live->queues.count; ++i) {
         const char *const name = lq_live_queue_at(live, i)->name;
-        const char *queue = NULL;
+        const char *const queue = lq_original_name(name, diags->arena);
         size_t length = 0;
         uint64_t delay = 0;
 
-        if (!lq_name_ends(name, LQ_TEMPORARY_SUFFIX, &length) ||
-            manages(plan, name)) {
-            continue;
-        }
-        queue = lq_strndup(diags->arena, name, length);
-        if (manages(plan, queue) != planned) {
+        if (!queue || lq_managed_queue(plan, name) ||
+            (lq_managed_queue(plan, queue) != NULL) != planned) {
             continue;
         }
         if (!planned && lq_name_is_bucket(queue, &length, &delay)) {

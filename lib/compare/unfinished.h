@@ -1,9 +1,16 @@
-/* Warns about temporary queues that a migration has left on a broker. */
+/* Recognizes the temporary queues that a migration has left, and warns. */
 #ifndef LQ_COMPARE_UNFINISHED_H
 #define LQ_COMPARE_UNFINISHED_H
 
 #include "broker/broker.h"
 #include "live/live.h"
+
+/* The queue that a temporary queue stands in for; NULL for any other name. */
+const char *lq_original_name(const char *queue, struct lq_arena *arena);
+
+/* The queue of that name that a plan manages, or NULL. Takes linear time. */
+const struct lq_queue *lq_managed_queue(const struct lq_topology *plan,
+                                        const char *name);
 
 /* Warns that the temporary queue of `queue` exists. */
 void lq_warn_temporary(const char *queue, struct lq_diags *diags);
