@@ -9,7 +9,6 @@ struct finding_row {
     const char *code;
     enum lilyq_finding kind;
     enum lq_remedy remedy;
-    bool in_place;
     const char *advice; /* NULL: it depends, see advisers */
 };
 
@@ -217,244 +216,240 @@ static const char *const defined_advice[LQ_FINDING_CODE_COUNT] = {
 
 static const struct finding_row rows[] = {
     [LQ_EXCHANGE_MISSING] = {"exchange-missing", LILYQ_MISSING, LQ_REMEDY_APPLY,
-                             true, DECLARE},
-    [LQ_QUEUE_MISSING] = {"queue-missing", LILYQ_MISSING, LQ_REMEDY_APPLY, true,
+                             DECLARE},
+    [LQ_QUEUE_MISSING] = {"queue-missing", LILYQ_MISSING, LQ_REMEDY_APPLY,
                           DECLARE},
     [LQ_BINDING_MISSING] = {"binding-missing", LILYQ_MISSING, LQ_REMEDY_APPLY,
-                            true, DECLARE},
+                            DECLARE},
     [LQ_EXTERNAL_EXCHANGE_MISSING] =
-        {"external-exchange-missing", LILYQ_MISSING, LQ_REMEDY_NONE, true,
+        {"external-exchange-missing", LILYQ_MISSING, LQ_REMEDY_NONE,
          "ask the owner to declare the external resource"},
     [LQ_EXTERNAL_QUEUE_MISSING] =
-        {"external-queue-missing", LILYQ_MISSING, LQ_REMEDY_NONE, true,
+        {"external-queue-missing", LILYQ_MISSING, LQ_REMEDY_NONE,
          "ask the owner to declare the external resource"},
     [LQ_EXTERNAL_BINDING_MISSING] =
-        {"external-binding-missing", LILYQ_MISSING, LQ_REMEDY_LEAVE, true,
+        {"external-binding-missing", LILYQ_MISSING, LQ_REMEDY_LEAVE,
          "ask the owner to bind the external queue"},
     [LQ_EXCHANGE_PROPERTY_DIFFERENT] = {"exchange-property-different",
-                                        LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
+                                        LILYQ_DIFFERENT, LQ_REMEDY_NONE,
                                         NO_REPLACEMENT
                                         "plan another exchange_name"},
     [LQ_EXCHANGE_ARGUMENT_DIFFERENT] = {"exchange-argument-different",
-                                        LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
+                                        LILYQ_DIFFERENT, LQ_REMEDY_NONE,
                                         NO_REPLACEMENT
                                         "plan another exchange_name"},
     [LQ_QUEUE_PROPERTY_DIFFERENT] = {"queue-property-different",
-                                     LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
+                                     LILYQ_DIFFERENT, LQ_REMEDY_NONE,
                                      DIFFERENT},
     [LQ_QUEUE_ARGUMENT_DIFFERENT] = {"queue-argument-different",
-                                     LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
+                                     LILYQ_DIFFERENT, LQ_REMEDY_NONE,
                                      DIFFERENT},
     [LQ_EXCHANGE_ARGUMENT_EXTRA] =
-        {"exchange-argument-extra", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE, false,
+        {"exchange-argument-extra", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE,
          "the broker does not compare this argument: declarations succeed, so "
          "it may stay until the exchange is next created"},
     [LQ_QUEUE_ARGUMENT_EXTRA] =
-        {"queue-argument-extra", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE, false,
+        {"queue-argument-extra", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE,
          "the broker does not compare this argument: declarations succeed, so "
          "it may stay until the queue is next created"},
     [LQ_EXCHANGE_NOT_SEEN] = {"exchange-unverified", LILYQ_UNVERIFIED,
-                              LQ_REMEDY_LEAVE, false, UNSEEN},
+                              LQ_REMEDY_LEAVE, UNSEEN},
     [LQ_QUEUE_NOT_SEEN] = {"queue-unverified", LILYQ_UNVERIFIED,
-                           LQ_REMEDY_LEAVE, false, UNSEEN},
+                           LQ_REMEDY_LEAVE, UNSEEN},
     [LQ_BINDING_NOT_SEEN] = {"binding-unverified", LILYQ_UNVERIFIED,
-                             LQ_REMEDY_LEAVE, false, UNSEEN},
+                             LQ_REMEDY_LEAVE, UNSEEN},
     [LQ_PROPERTY_NOT_SEEN] = {"property-unverified", LILYQ_UNVERIFIED,
-                              LQ_REMEDY_LEAVE, false, UNSEEN},
+                              LQ_REMEDY_LEAVE, UNSEEN},
     [LQ_ARGUMENT_ROUNDED] =
-        {"argument-rounded", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE, false,
+        {"argument-rounded", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE,
          "a tool such as jq seems to have rounded a large integer in the file: "
          "compare with an unedited export"},
     [LQ_EXCHANGE_CREATED] = {"exchange-created", LILYQ_MISSING, LQ_REMEDY_APPLY,
-                             true, DECLARE},
-    [LQ_QUEUE_CREATED] = {"queue-created", LILYQ_MISSING, LQ_REMEDY_APPLY, true,
+                             DECLARE},
+    [LQ_QUEUE_CREATED] = {"queue-created", LILYQ_MISSING, LQ_REMEDY_APPLY,
                           DECLARE},
     [LQ_BINDING_CREATED] = {"binding-created", LILYQ_MISSING, LQ_REMEDY_APPLY,
-                            true, DECLARE},
+                            DECLARE},
     [LQ_EXTERNAL_EXCHANGE_WANTED] = {"external-exchange-wanted", LILYQ_MISSING,
-                                     LQ_REMEDY_NONE, true, WANTED},
+                                     LQ_REMEDY_NONE, WANTED},
     [LQ_EXTERNAL_QUEUE_WANTED] = {"external-queue-wanted", LILYQ_MISSING,
-                                  LQ_REMEDY_NONE, true, WANTED},
+                                  LQ_REMEDY_NONE, WANTED},
     [LQ_EXTERNAL_BINDING_WANTED] = {"external-binding-wanted", LILYQ_MISSING,
-                                    LQ_REMEDY_LEAVE, true,
+                                    LQ_REMEDY_LEAVE,
                                     "ask the owner to bind the external queue"},
     [LQ_QUEUE_PROPERTY_CHANGED] = {"queue-property-changed", LILYQ_DIFFERENT,
-                                   LQ_REMEDY_NONE, false, CHANGED},
+                                   LQ_REMEDY_NONE, CHANGED},
     [LQ_QUEUE_ARGUMENT_CHANGED] = {"queue-argument-changed", LILYQ_DIFFERENT,
-                                   LQ_REMEDY_NONE, false, CHANGED},
+                                   LQ_REMEDY_NONE, CHANGED},
     [LQ_OWNER_ENTERS] =
-        {"owner-enters", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE, true,
+        {"owner-enters", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE,
          "apply declares the resource from now on, and ends with a conflict, "
          "exit status 4, if the former owner declared it differently"},
-    [LQ_OWNER_LEAVES] = {"owner-leaves", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE, true,
+    [LQ_OWNER_LEAVES] = {"owner-leaves", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE,
                          "apply only checks from now on that the resource "
                          "exists: the new owner must keep it as planned"},
     [LQ_EXCHANGE_ORPHANED] = {"exchange-orphaned", LILYQ_UNEXPECTED,
-                              LQ_REMEDY_LEAVE, false, NULL},
+                              LQ_REMEDY_LEAVE, NULL},
     [LQ_QUEUE_ORPHANED] = {"queue-orphaned", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
-                           false, NULL},
+                           NULL},
     [LQ_BINDING_ORPHANED] =
-        {"binding-orphaned", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
+        {"binding-orphaned", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
          "apply never unbinds: the binding is deleted with its queue"},
     [LQ_BINDING_LEFT] =
-        {"binding-left", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
+        {"binding-left", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
          "apply never unbinds, so messages with this routing key still reach "
          "the queue; to unbind, run 'lilyq prune --against FILE' with the file "
          "that had the binding"},
     [LQ_EXTERNAL_EXCHANGE_DROPPED] = {"external-exchange-dropped",
-                                      LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
+                                      LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
                                       DROPPED},
     [LQ_EXTERNAL_QUEUE_DROPPED] = {"external-queue-dropped", LILYQ_UNEXPECTED,
-                                   LQ_REMEDY_LEAVE, false, DROPPED},
+                                   LQ_REMEDY_LEAVE, DROPPED},
     [LQ_EXTERNAL_BINDING_DROPPED] = {"external-binding-dropped",
-                                     LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
+                                     LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
                                      DROPPED},
     [LQ_EXTRAS_NOT_SEEN] = {"extras-unverified", LILYQ_UNVERIFIED,
-                            LQ_REMEDY_LEAVE, false, UNSEEN},
+                            LQ_REMEDY_LEAVE, UNSEEN},
     [LQ_QUEUE_OF_GONE_ENTRY] = {"queue-of-gone-entry", LILYQ_UNEXPECTED,
-                                LQ_REMEDY_LEAVE, false, NULL},
+                                LQ_REMEDY_LEAVE, NULL},
     [LQ_BINDING_OF_GONE_ENTRY] = {"binding-of-gone-entry", LILYQ_UNEXPECTED,
-                                  LQ_REMEDY_LEAVE, false, NULL},
+                                  LQ_REMEDY_LEAVE, NULL},
     [LQ_EXCHANGE_OF_V1] = {"exchange-of-v1", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
-                           false, V1_LEFT PRUNE},
-    [LQ_QUEUE_OF_V1] = {"queue-of-v1", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
-                        NULL},
+                           V1_LEFT PRUNE},
+    [LQ_QUEUE_OF_V1] = {"queue-of-v1", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, NULL},
     [LQ_QUEUE_STAND_IN] = {"queue-stand-in", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
-                           false,
                            "unless 'lilyq migrate' is still running, run it "
                            "again to resume the migration"},
     [LQ_MAIN_KEY_SHARED] =
-        {"main-key-shared", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
+        {"main-key-shared", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
          "the destination gets every message of the main queue, and a "
          "duplicate with each retry: unbind it, give it an exchange or routing "
          "key of its own, or " ACCEPT},
     [LQ_RETRY_SHARED] = {"retry-shared", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
-                         false,
                          "retries with this routing key also go to the "
                          "destination: delete the binding"},
     [LQ_DEAD_LETTERS_SHARED] =
-        {"dead-letters-shared", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
+        {"dead-letters-shared", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
          "dead-lettered messages with this routing key also go to the "
          "destination: unbind it, unless another file has it, or " ACCEPT},
     [LQ_RETRY_FED] =
-        {"retry-fed", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
+        {"retry-fed", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
          "messages routed into a retry bucket reach the main queue after the "
          "delay, as if they were retries: delete the binding"},
     [LQ_DEAD_LETTERS_FED] = {"dead-letters-fed", LILYQ_UNEXPECTED,
-                             LQ_REMEDY_LEAVE, false,
+                             LQ_REMEDY_LEAVE,
                              "messages routed this way fill the dead-letter "
                              "queue: delete the binding, or " ACCEPT},
     [LQ_BINDING_DUPLICATE] =
-        {"binding-duplicate", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
+        {"binding-duplicate", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
          "a direct exchange ignores arguments, so this binding keeps routing "
          "when the planned one is removed: delete it by hand"},
     [LQ_QUEUE_LEADERLESS] =
-        {"queue-leaderless", LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
+        {"queue-leaderless", LILYQ_DIFFERENT, LQ_REMEDY_NONE,
          "a quorum queue without a leader accepts and delivers nothing: start "
          "the nodes that 'rabbitmq-queues quorum_status' lists; if all are "
          "running, see lilyq-diff(1)"},
     [LQ_BUCKET_CONSUMED] = {"bucket-consumed", LILYQ_NOTE, LQ_REMEDY_LEAVE,
-                            false,
                             "a message consumed from a retry bucket is not "
                             "retried: stop the bucket's consumers"},
     [LQ_QUEUE_NEAR_BOUND] = {"queue-near-bound", LILYQ_NOTE, LQ_REMEDY_LEAVE,
-                             false, NULL},
+                             NULL},
     [LQ_EXCHANGE_SHADOWED] = {"exchange-shadowed", LILYQ_SHADOWED,
-                              LQ_REMEDY_LEAVE, true, NULL},
+                              LQ_REMEDY_LEAVE, NULL},
     [LQ_QUEUE_SHADOWED] = {"queue-shadowed", LILYQ_SHADOWED, LQ_REMEDY_LEAVE,
-                           true, NULL},
+                           NULL},
     [LQ_POLICIES_NOT_SEEN] = {"policies-unverified", LILYQ_UNVERIFIED,
-                              LQ_REMEDY_LEAVE, false, UNSEEN},
+                              LQ_REMEDY_LEAVE, UNSEEN},
     [LQ_OPERATOR_POLICIES_NOT_SEEN] = {"operator-policies-unverified",
-                                       LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE, false,
+                                       LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE,
                                        UNSEEN},
     [LQ_POLICY_DOUBTFUL] =
-        {"policy-unverified", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE, false,
+        {"policy-unverified", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE,
          "its pattern and keys leave open whether the policy is in force: make "
          "the pattern simpler, or ask the broker which it applies"},
     [LQ_POLICY_TIED] =
-        {"policy-tie-unverified", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE, false,
+        {"policy-tie-unverified", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE,
          "another policy of the same priority matches too, and the broker "
          "alone decides which is in force: give them different priorities"},
     [LQ_POLICY_KEY_NOT_KNOWN] =
-        {"policy-key-unverified", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE, false,
+        {"policy-key-unverified", LILYQ_UNVERIFIED, LQ_REMEDY_LEAVE,
          "lilyq does not know what this key of the policy does: make sure that "
          "it is meant for what the plan has"},
     [LQ_OWN_POLICY_MISSING] = {"own-policy-missing", LILYQ_MISSING,
-                               LQ_REMEDY_APPLY, true,
+                               LQ_REMEDY_APPLY,
                                "set with 'lilyq apply --policies'"},
     [LQ_OWN_POLICY_DIFFERENT] = {"own-policy-different", LILYQ_DIFFERENT,
-                                 LQ_REMEDY_APPLY, true,
+                                 LQ_REMEDY_APPLY,
                                  "update with 'lilyq apply --policies'"},
     [LQ_OWN_POLICY_SHARED] =
-        {"own-policy-shared", LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
+        {"own-policy-shared", LILYQ_DIFFERENT, LQ_REMEDY_NONE,
          "the policy may belong to another topology, so apply does not change "
          "it: use '--policy-name', or delete the queue first"},
     [LQ_OWN_POLICY_ORPHANED] =
-        {"own-policy-orphaned", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, false,
+        {"own-policy-orphaned", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
          "the policy stays in force: pass the options that it was set with, or "
          "delete it by hand after 'lilyq apply --policies'"},
     [LQ_OWN_POLICY_SHADOWED] =
-        {"own-policy-shadowed", LILYQ_SHADOWED, LQ_REMEDY_LEAVE, true,
+        {"own-policy-shadowed", LILYQ_SHADOWED, LQ_REMEDY_LEAVE,
          "only one policy is in force for a queue: " OUTRANK},
     [LQ_POLICY_NOT_IN_FORCE] =
-        {"policy-not-in-force", LILYQ_SHADOWED, LQ_REMEDY_LEAVE, true,
+        {"policy-not-in-force", LILYQ_SHADOWED, LQ_REMEDY_LEAVE,
          "its policy is listed, but not in force: raise the policy's priority "
          "by one and lower it again, so that the queue applies it"},
     [LQ_OWN_POLICY_NOT_SEEN] = {"own-policy-unverified", LILYQ_UNVERIFIED,
-                                LQ_REMEDY_LEAVE, false, NULL},
+                                LQ_REMEDY_LEAVE, NULL},
     [LQ_OWN_POLICY_CREATED] = {"own-policy-created", LILYQ_MISSING,
-                               LQ_REMEDY_APPLY, true,
+                               LQ_REMEDY_APPLY,
                                "set with 'lilyq apply --policies'"},
     [LQ_OWN_POLICY_CHANGED] =
-        {"own-policy-changed", LILYQ_DIFFERENT, LQ_REMEDY_APPLY, true,
+        {"own-policy-changed", LILYQ_DIFFERENT, LQ_REMEDY_APPLY,
          "update with 'lilyq apply --policies', which keeps former retry "
          "buckets in the policy until they are pruned"},
     [LQ_EXCHANGE_PROPERTY_CHANGED] = {"exchange-property-changed",
-                                      LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
+                                      LILYQ_DIFFERENT, LQ_REMEDY_NONE,
                                       FIXED_EXCHANGE},
     [LQ_EXCHANGE_ARGUMENT_CHANGED] = {"exchange-argument-changed",
-                                      LILYQ_DIFFERENT, LQ_REMEDY_NONE, false,
+                                      LILYQ_DIFFERENT, LQ_REMEDY_NONE,
                                       FIXED_EXCHANGE},
     [LQ_BINDING_EXTRA] = {"binding-extra", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
-                          false, UNBIND},
+                          UNBIND},
     [LQ_POLICY_MISSING] = {"policy-missing", LILYQ_MISSING, LQ_REMEDY_APPLY,
-                           true, DECLARE},
+                           DECLARE},
     [LQ_POLICY_DIFFERENT] = {"policy-different", LILYQ_DIFFERENT,
-                             LQ_REMEDY_APPLY, true, UPDATE},
+                             LQ_REMEDY_APPLY, UPDATE},
     [LQ_POLICY_CREATED] = {"policy-created", LILYQ_MISSING, LQ_REMEDY_APPLY,
-                           true, DECLARE},
+                           DECLARE},
     [LQ_POLICY_CHANGED] = {"policy-changed", LILYQ_DIFFERENT, LQ_REMEDY_APPLY,
-                           true, UPDATE},
+                           UPDATE},
     [LQ_POLICY_ORPHANED] = {"policy-orphaned", LILYQ_UNEXPECTED,
-                            LQ_REMEDY_LEAVE, false, LEFT},
+                            LQ_REMEDY_LEAVE, LEFT},
     [LQ_POLICY_SHADOWED] =
-        {"policy-shadowed", LILYQ_SHADOWED, LQ_REMEDY_LEAVE, true,
+        {"policy-shadowed", LILYQ_SHADOWED, LQ_REMEDY_LEAVE,
          "only one policy is in force for an object: raise the priority in the "
          "file, or narrow the other policy's pattern"},
     [LQ_EXCHANGE_UNDEFINED] = {"exchange-undefined", LILYQ_UNEXPECTED,
-                               LQ_REMEDY_LEAVE, false, UNDEFINED},
+                               LQ_REMEDY_LEAVE, UNDEFINED},
     [LQ_QUEUE_UNDEFINED] = {"queue-undefined", LILYQ_UNEXPECTED,
-                            LQ_REMEDY_LEAVE, false, UNDEFINED},
+                            LQ_REMEDY_LEAVE, UNDEFINED},
     [LQ_BINDING_UNDEFINED] = {"binding-undefined", LILYQ_UNEXPECTED,
-                              LQ_REMEDY_LEAVE, false, UNDEFINED},
+                              LQ_REMEDY_LEAVE, UNDEFINED},
     [LQ_POLICY_UNDEFINED] = {"policy-undefined", LILYQ_UNEXPECTED,
-                             LQ_REMEDY_LEAVE, false, UNDEFINED},
+                             LQ_REMEDY_LEAVE, UNDEFINED},
     [LQ_EXCHANGE_UNPLANNED] = {"exchange-unplanned", LILYQ_NOTE,
-                               LQ_REMEDY_LEAVE, false, UNPLANNED},
+                               LQ_REMEDY_LEAVE, UNPLANNED},
     [LQ_QUEUE_UNPLANNED] = {"queue-unplanned", LILYQ_NOTE, LQ_REMEDY_LEAVE,
-                            false, UNPLANNED},
+                            UNPLANNED},
     [LQ_BINDING_UNPLANNED] = {"binding-unplanned", LILYQ_NOTE, LQ_REMEDY_LEAVE,
-                              false, UNPLANNED},
+                              UNPLANNED},
     [LQ_POLICY_UNPLANNED] = {"policy-unplanned", LILYQ_NOTE, LQ_REMEDY_LEAVE,
-                             false, UNPLANNED},
+                             UNPLANNED},
     [LQ_DEFAULT_TYPE_DIFFERENT] =
-        {"default-queue-type-different", LILYQ_NOTE, LQ_REMEDY_LEAVE, false,
+        {"default-queue-type-different", LILYQ_NOTE, LQ_REMEDY_LEAVE,
          "the broker refuses an application that declares a queue of the "
          "file's default type without x-queue-type (406): set the default with "
          "'rabbitmqctl update_vhost_metadata VHOST --default-queue-type TYPE'"},
     [LQ_OPERATOR_POLICY_IN_FORCE] =
-        {"operator-policy-in-force", LILYQ_NOTE, LQ_REMEDY_LEAVE, false,
+        {"operator-policy-in-force", LILYQ_NOTE, LQ_REMEDY_LEAVE,
          "the file gives no value for this, so it is not counted as drift: "
          "ask the broker's operator if the value does not suit the queue"},
 };
@@ -617,7 +612,11 @@ bool lq_finding_is_foreign(const struct lq_finding *finding)
 
 bool lq_finding_in_place(enum lq_finding_code code)
 {
-    return rows[code].in_place;
+    const struct finding_row *const row = &rows[code];
+
+    return row->kind == LILYQ_MISSING || row->kind == LILYQ_SHADOWED ||
+           row->remedy == LQ_REMEDY_APPLY || code == LQ_OWNER_ENTERS ||
+           code == LQ_OWNER_LEAVES;
 }
 
 const char *lq_finding_advice(const struct lq_finding *finding)
