@@ -145,7 +145,9 @@ enum lq_status lq_diff_unexpected(const struct lq_topology *plan,
  * An object of a definitions file is expected to have what the files' policies
  * and operator policies give it. One of those policies that another outranks
  * there has a finding too. If the plan `allows_operator_policies`, a value that
- * an operator policy sets where the files give none is a note.
+ * an operator policy sets where the files give none is a note. A queue that has
+ * no dead-letter route only because its type ignores a policy of the files has
+ * the finding LQ_POLICY_NOT_IN_FORCE.
  *
  * Keys that only harden or place a queue do not count: dead-letter-strategy, a
  * greater delivery-limit, delayed-retry-…, and those of replicas, leaders,

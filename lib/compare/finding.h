@@ -87,7 +87,7 @@ enum lq_finding_code {
     LQ_OWN_POLICY_SHARED,   /* and it is in force for others' queues too */
     LQ_OWN_POLICY_ORPHANED, /* has such a name, but is not planned */
     LQ_OWN_POLICY_SHADOWED, /* another policy is in force for its queues */
-    LQ_POLICY_NOT_IN_FORCE, /* the queue reports another value */
+    LQ_POLICY_NOT_IN_FORCE, /* the queue ignores it, or reports another value */
     LQ_OWN_POLICY_NOT_SEEN,
     LQ_OWN_POLICY_CREATED, /* by a change of plans */
     LQ_OWN_POLICY_CHANGED,

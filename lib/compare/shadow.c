@@ -279,6 +279,8 @@ struct shadow {
     struct lq_policies policies;
     struct lq_array said;       /* struct said */
     struct lq_policies defined; /* those that the plan has */
+    struct lq_policies meant;   /* the same, as if every type of queue supported
+                                   those with a dead-letter exchange */
     struct lq_map defined_names;
     const struct lq_topology *input; /* lq_input_of() the resource */
 };
@@ -359,26 +361,23 @@ static bool find_in_force(struct shadow *shadow, struct lq_finding about,
     struct lq_arena *const arena = shadow->differ.arena;
     struct lq_in_force *const found = &actual->in_force;
 
+    *expected = *actual;
     shadow->differ.about = about;
     shadow->input = lq_input_of(shadow->plan, about.logical);
     /* without its policies, nothing says what an input's objects should have */
     if (shadow->input->skips_policies) {
         return false;
     }
-    *expected = *actual;
     lq_arena_note(arena, lq_policies_find(&shadow->policies, actual->target,
                                           about.name, found));
     add_doubts(shadow, &found->policy, false);
     add_doubts(shadow, &found->operator_policy, true);
-    if (!found->policy.policy && !found->operator_policy.policy) {
-        return false;
-    }
     if (shadow->input->policy_count + shadow->input->operator_policy_count >
         0) {
         lq_arena_note(arena, lq_policies_find(&shadow->defined, actual->target,
                                               about.name, &expected->in_force));
     }
-    return true;
+    return found->policy.policy || found->operator_policy.policy;
 }
 
 static void add(struct shadow *shadow, enum lq_finding_code code,
@@ -447,6 +446,43 @@ static void check_key(struct shadow *shadow, const struct key *key,
         key->name, wanted, found, &value);
 }
 
+/*
+ * Adds a finding if the files give a queue no dead-letter route only because
+ * its type ignores their policy.
+ */
+static void check_ignored_route(const struct shadow *shadow,
+                                const struct lq_queue_facts *expected)
+{
+    static const char key[] = "dead-letter-exchange";
+    struct lq_differ differ = shadow->differ;
+    const struct lq_live_policy *policy = NULL;
+    const struct lq_live_argument *route = NULL;
+    const char *keys_in_the_way = NULL;
+    struct lq_in_force meant;
+
+    lq_arena_note(differ.arena,
+                  lq_policies_find(&shadow->meant, expected->target,
+                                   differ.about.name, &meant));
+    if (!meant.policy.policy || lq_setting_of(expected, key).text) {
+        return;
+    }
+    policy = lq_map_get(&shadow->defined_names, meant.policy.policy->name);
+    route = lq_live_argument(&policy->definition, key);
+    keys_in_the_way = lq_unsupported_keys(policy, expected->target,
+                                          expected->broker, differ.arena);
+    if (route && *keys_in_the_way) {
+        differ.about = lq_about_queue(expected->planned);
+        differ.about.advice = lq_format(
+            differ.arena,
+            "its type ignores all of policy '%s' because of %s, so its dead "
+            "letters are deleted: take that out of the policy, or set apply-to "
+            "to the type of queue that the policy is for",
+            lq_shown(differ.arena, policy->name), keys_in_the_way);
+        lq_differ_add_field(&differ, LQ_POLICY_NOT_IN_FORCE, key,
+                            lq_actual_value(route), lq_no_value);
+    }
+}
+
 static void check_queue(struct shadow *shadow, const struct lq_queue *queue)
 {
     const struct lq_live *const live = shadow->policies.live;
@@ -457,11 +493,17 @@ static void check_queue(struct shadow *shadow, const struct lq_queue *queue)
                                                    : lq_target_on(live, queue)};
     struct lq_queue_facts expected;
 
-    if (queue->ownership != LQ_EXTERNAL &&
-        find_in_force(shadow, lq_about_queue(queue), &actual, &expected)) {
+    if (queue->ownership == LQ_EXTERNAL) {
+        return;
+    }
+    if (find_in_force(shadow, lq_about_queue(queue), &actual, &expected)) {
         for (size_t i = 0; i < KEY_COUNT; ++i) {
             check_key(shadow, &keys[i], &actual, &expected);
         }
+    }
+    /* a stream has no dead letters */
+    if (shadow->input->policy_count > 0 && actual.target != LQ_TARGET_STREAM) {
+        check_ignored_route(shadow, &expected);
     }
 }
 
@@ -548,6 +590,8 @@ enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
     struct shadow shadow = {
         .differ = {.live = live, .arena = arena, .diff = diff}, .plan = plan};
     const struct lq_live defined = lq_live_as_defined(live, plan, arena);
+    const struct lq_live meant = lq_live_as_defined(live, plan, arena);
+    struct lq_live_policy *const *const copies = meant.policies.items;
 
     lq_array_init(&shadow.said, sizeof(struct said));
     if (manages_entries(plan) || plan->policy_count > 0) {
@@ -562,6 +606,14 @@ enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
                   lq_policies_init(&shadow.policies, live, matcher, arena));
     lq_arena_note(arena,
                   lq_policies_init(&shadow.defined, &defined, matcher, arena));
+    /* without its keys, a policy applies by pattern and apply-to alone */
+    for (size_t i = 0; i < meant.policies.count; ++i) {
+        if (lq_live_argument(&copies[i]->definition, "dead-letter-exchange")) {
+            copies[i]->definition.count = 0;
+        }
+    }
+    lq_arena_note(arena,
+                  lq_policies_init(&shadow.meant, &meant, matcher, arena));
     for (size_t i = 0; i < plan->exchange_count && !arena->failed; ++i) {
         check_exchange(&shadow, &plan->exchanges[i]);
     }
