@@ -207,7 +207,8 @@ void lq_diff_advise(const struct lq_topology *plan, const struct lq_live *live,
         if (at->resource == LQ_EXCHANGE && at->field &&
             lq_finding_remedy(at->code) == LQ_REMEDY_NONE) {
             at->advice = lq_exchange_advice(plan, &before, at, arena);
-        } else if (lq_finding_mender(at) == LILYQ_MENDS_MIGRATE) {
+        } else if (lq_finding_mender(at) == LILYQ_MENDS_MIGRATE &&
+                   !at->policy) {
             advise_on_queue(plan, &query, at);
         }
     }

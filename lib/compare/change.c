@@ -5,6 +5,7 @@
 #include "compare/defined.h"
 #include "compare/weights.h"
 #include "live/planned.h"
+#include "model/names.h"
 
 /* Two plans while they are compared. */
 struct change {
@@ -183,7 +184,9 @@ static void leave_behind(const struct change *change, const struct lq_live *new)
         const struct lq_finding about = {.resource = LQ_POLICY,
                                          .name = before->policies[i].name};
 
-        if (!lq_map_get(&policies, about.name)) {
+        /* a broker's export may have a policy that only migrate may delete */
+        if (!lq_map_get(&policies, about.name) &&
+            !lq_has_prefix(about.name, LQ_ROAD_PREFIX)) {
             leave(change, about, LQ_POLICY_ORPHANED);
         }
     }

@@ -283,9 +283,11 @@ static void search_all(struct undefined_search *search, bool policies_only,
     for (size_t i = 0; !plan->skips_policies && i < policies->count; ++i) {
         const char *const name = lq_live_policy_at(policies, i)->name;
 
-        /* those of entries are compared with '--policies', or not at all */
-        if (!lq_has_v2_part(plan) ||
-            !lq_has_prefix(name, LQ_OWN_POLICY_PREFIX)) {
+        /* those of entries are compared with '--policies', or not at all;
+           migrate deletes its own */
+        if ((!lq_has_v2_part(plan) ||
+             !lq_has_prefix(name, LQ_OWN_POLICY_PREFIX)) &&
+            !lq_has_prefix(name, LQ_ROAD_PREFIX)) {
             add(search, LQ_POLICY, name);
         }
     }

@@ -4,6 +4,7 @@
 #include "compare/compare.h"
 #include "compare/defined.h"
 #include "live/planned.h"
+#include "model/names.h"
 
 struct finding_row {
     const char *code;
@@ -558,6 +559,13 @@ static bool is_exclusive(const struct lq_finding *finding)
            lq_str_equal(finding->field, "exclusive");
 }
 
+/* Whether the cause of a finding is a policy that migrate has set. */
+static bool is_left_by_migrate(const struct lq_finding *finding)
+{
+    return finding->policy &&
+           lq_has_prefix(finding->policy->name, LQ_ROAD_PREFIX);
+}
+
 unsigned lq_finding_mender(const struct lq_finding *finding)
 {
     static const unsigned char others[LQ_FINDING_CODE_COUNT] = {
@@ -583,6 +591,9 @@ unsigned lq_finding_mender(const struct lq_finding *finding)
         [LQ_POLICY_UNDEFINED] = LILYQ_MENDS_PRUNE,
     };
 
+    if (is_left_by_migrate(finding)) {
+        return LILYQ_MENDS_MIGRATE;
+    }
     if (finding->code == LQ_POLICY_MISSING ||
         finding->code == LQ_POLICY_CREATED) {
         return LILYQ_MENDS_APPLY;
@@ -626,6 +637,9 @@ const char *lq_finding_advice(const struct lq_finding *finding)
     if (is_exclusive(finding)) {
         return "another connection owns an exclusive queue of this name: close "
                "that connection, or use another name";
+    }
+    if (is_left_by_migrate(finding)) {
+        return LQ_FINISH_MIGRATION;
     }
     if (finding->advice) {
         return finding->advice;

@@ -10,6 +10,7 @@
 #include "live/source.h"
 #include "live/system.h"
 #include "migrate/temporary.h"
+#include "model/names.h"
 #include "policy/pcre.h"
 #include "records/records.h"
 #include "rehearse/scratch.h"
@@ -169,7 +170,8 @@ static void take_policies(const struct lq_live *live, struct lq_topology *out)
         const struct lq_live_policy *const policy =
             lq_live_policy_at(&live->policies, i);
 
-        if (!lq_has_prefix(policy->name, LQ_FORMER_POLICY_PREFIX)) {
+        if (!lq_has_prefix(policy->name, LQ_FORMER_POLICY_PREFIX) &&
+            !lq_has_prefix(policy->name, LQ_ROAD_PREFIX)) {
             keep(&list, policy->name, policy, live->arena);
         }
     }
