@@ -41,33 +41,21 @@ static bool touches(const struct lq_finding *about, const char *source,
             lq_str_equal(destination, about->name));
 }
 
-/* The set of the lq_planned_binding_id() of an object's planned bindings. */
-static struct lq_map planned_bindings(const struct lq_topology *plan,
-                                      const struct lq_finding *about,
-                                      struct lq_arena *arena)
-{
-    struct lq_map planned;
-
-    lq_map_init(&planned, arena);
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        const struct lq_binding *const at = &plan->bindings[i];
-
-        if (touches(about, at->source, at->destination, at->to_exchange)) {
-            (void)lq_map_keep(&planned, lq_planned_binding_id(at, arena),
-                              arena);
-        }
-    }
-    return planned;
-}
-
 const char *lq_lost_bindings_text(const struct lq_topology *plan,
                                   const struct lq_live *live,
                                   const struct lq_finding *about,
                                   struct lq_arena *arena)
 {
-    const struct lq_map planned = planned_bindings(plan, about, arena);
+    struct lq_map planned = {.arena = arena}; /* set of binding ids */
     struct phrases lost = {"", 0, arena};
 
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        const struct lq_binding *const at = &plan->bindings[i];
+
+        if (touches(about, at->source, at->destination, at->to_exchange)) {
+            (void)lq_map_keep(&planned, lq_planned_binding_id(at, arena), at);
+        }
+    }
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
 

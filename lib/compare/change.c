@@ -28,30 +28,22 @@ static void add(const struct change *change, struct lq_finding finding,
 /* The code that a finding about a broker has in a change of plans. */
 static enum lq_finding_code code_of(enum lq_finding_code code)
 {
-    static const struct {
-        enum lq_finding_code of_broker;
-        enum lq_finding_code of_change;
-    } pairs[] = {
-        {LQ_EXCHANGE_MISSING, LQ_EXCHANGE_CREATED},
-        {LQ_QUEUE_MISSING, LQ_QUEUE_CREATED},
-        {LQ_BINDING_MISSING, LQ_BINDING_CREATED},
-        {LQ_EXTERNAL_EXCHANGE_MISSING, LQ_EXTERNAL_EXCHANGE_WANTED},
-        {LQ_EXTERNAL_QUEUE_MISSING, LQ_EXTERNAL_QUEUE_WANTED},
-        {LQ_EXTERNAL_BINDING_MISSING, LQ_EXTERNAL_BINDING_WANTED},
-        {LQ_QUEUE_PROPERTY_DIFFERENT, LQ_QUEUE_PROPERTY_CHANGED},
-        {LQ_QUEUE_ARGUMENT_DIFFERENT, LQ_QUEUE_ARGUMENT_CHANGED},
-        {LQ_EXCHANGE_PROPERTY_DIFFERENT, LQ_EXCHANGE_PROPERTY_CHANGED},
-        {LQ_EXCHANGE_ARGUMENT_DIFFERENT, LQ_EXCHANGE_ARGUMENT_CHANGED},
-        {LQ_POLICY_MISSING, LQ_POLICY_CREATED},
-        {LQ_POLICY_DIFFERENT, LQ_POLICY_CHANGED},
+    static const enum lq_finding_code of_change[LQ_FINDING_CODE_COUNT] = {
+        [LQ_EXCHANGE_MISSING] = LQ_EXCHANGE_CREATED,
+        [LQ_QUEUE_MISSING] = LQ_QUEUE_CREATED,
+        [LQ_BINDING_MISSING] = LQ_BINDING_CREATED,
+        [LQ_EXTERNAL_EXCHANGE_MISSING] = LQ_EXTERNAL_EXCHANGE_WANTED,
+        [LQ_EXTERNAL_QUEUE_MISSING] = LQ_EXTERNAL_QUEUE_WANTED,
+        [LQ_EXTERNAL_BINDING_MISSING] = LQ_EXTERNAL_BINDING_WANTED,
+        [LQ_QUEUE_PROPERTY_DIFFERENT] = LQ_QUEUE_PROPERTY_CHANGED,
+        [LQ_QUEUE_ARGUMENT_DIFFERENT] = LQ_QUEUE_ARGUMENT_CHANGED,
+        [LQ_EXCHANGE_PROPERTY_DIFFERENT] = LQ_EXCHANGE_PROPERTY_CHANGED,
+        [LQ_EXCHANGE_ARGUMENT_DIFFERENT] = LQ_EXCHANGE_ARGUMENT_CHANGED,
+        [LQ_POLICY_MISSING] = LQ_POLICY_CREATED,
+        [LQ_POLICY_DIFFERENT] = LQ_POLICY_CHANGED,
     };
 
-    for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); ++i) {
-        if (pairs[i].of_broker == code) {
-            return pairs[i].of_change;
-        }
-    }
-    return code;
+    return of_change[code] ? of_change[code] : code;
 }
 
 /* Adds how the plan after differs from `old`, a broker that is as planned

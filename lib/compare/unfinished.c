@@ -84,17 +84,6 @@ void lq_warn_unplanned_temporaries(const struct lq_topology *plan,
     warn_temporaries(plan, live, false, diags);
 }
 
-static void add_probe(struct lq_stages *stages, const struct lq_queue *planned,
-                      struct temporary_probe *probe)
-{
-    probe->queue = *planned;
-    probe->queue.name =
-        lq_name_join(stages->diags->arena, planned->name, LQ_TEMPORARY_SUFFIX);
-    lq_stages_add(stages,
-                  (struct lq_request){LQ_CHECK_QUEUE, {.queue = &probe->queue}},
-                  &probe->answer);
-}
-
 void lq_probe_unfinished(const struct lq_topology *plan,
                          struct lq_broker *broker,
                          const struct lilyq_hooks *hooks,
@@ -113,11 +102,16 @@ void lq_probe_unfinished(const struct lq_topology *plan,
         return;
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
-        const struct lq_queue *const queue = &plan->queues[i];
+        struct lq_queue *const queue = &probes[i].queue;
 
+        *queue = plan->queues[i];
+        queue->name =
+            lq_name_join(diags->arena, queue->name, LQ_TEMPORARY_SUFFIX);
         if (queue->role != LQ_ROLE_RETRY && queue->ownership != LQ_EXTERNAL &&
-            strlen(queue->name) + strlen(LQ_TEMPORARY_SUFFIX) <= UINT8_MAX) {
-            add_probe(&stages, queue, &probes[i]);
+            strlen(queue->name) <= UINT8_MAX) {
+            lq_stages_add(&stages,
+                          (struct lq_request){LQ_CHECK_QUEUE, {.queue = queue}},
+                          &probes[i].answer);
         }
     }
     lq_arena_note(diags->arena, lq_stages_run(&stages, false));
