@@ -553,12 +553,6 @@ enum lq_remedy lq_finding_remedy(enum lq_finding_code code)
     return rows[code].remedy;
 }
 
-static bool is_exclusive(const struct lq_finding *finding)
-{
-    return finding->code == LQ_QUEUE_PROPERTY_DIFFERENT && finding->field &&
-           lq_str_equal(finding->field, "exclusive");
-}
-
 /* Whether the cause of a finding is a policy that migrate has set. */
 static bool is_left_by_migrate(const struct lq_finding *finding)
 {
@@ -634,7 +628,8 @@ const char *lq_finding_advice(const struct lq_finding *finding)
 {
     const struct finding_row *const row = &rows[finding->code];
 
-    if (is_exclusive(finding)) {
+    if (finding->code == LQ_QUEUE_PROPERTY_DIFFERENT &&
+        lq_str_equal_or_null(finding->field, "exclusive")) {
         return "another connection owns an exclusive queue of this name: close "
                "that connection, or use another name";
     }

@@ -248,7 +248,7 @@ static const struct effect_words *words_of(const struct lq_finding *finding)
     const struct effect_words *found = &other;
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); ++i) {
-        if (finding->field && lq_str_equal(rows[i].key, finding->field) &&
+        if (lq_str_equal_or_null(rows[i].key, finding->field) &&
             (finding->removes || !rows[i].removes)) {
             found = &rows[i].words[finding->role];
         }

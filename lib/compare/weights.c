@@ -8,8 +8,8 @@ static bool is_weighted(const struct lq_live *live, const char *source)
     const struct lq_live_exchange *const exchange =
         lq_live_exchange(live, source);
 
-    return exchange && exchange->type &&
-           lq_str_equal(exchange->type, "x-consistent-hash");
+    return exchange &&
+           lq_str_equal_or_null(exchange->type, "x-consistent-hash");
 }
 
 /* The ends of weighted bindings, as sets of lq_binding_ends_id(). */

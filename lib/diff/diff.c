@@ -288,6 +288,8 @@ static enum lq_status compare_vhost(struct vhost_diff *job,
         drift->kind = LILYQ_SOURCE_AMQP;
         status = compare_over_amqp(job, survey->client);
     }
+    /* no finding names these, or none says how to get their messages back */
+    lq_warn_unplanned_temporaries(job->vhost->plan, &job->live, job->diags);
     if (status == LQ_OK && !request->wanted->records) {
         status = check_compared(job);
     }
@@ -484,7 +486,6 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
         status = compare_vhost(&job, &survey, pair->before);
         if (status == LQ_OK) {
             sift(&job);
-            lq_warn_unplanned_temporaries(pair->now.plan, &job.live, diags);
             advice.vhost = job.vhost;
             advice.live = job.live.arena ? &job.live : NULL;
             advice.before = pair->before;
