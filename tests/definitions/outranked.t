@@ -1,6 +1,7 @@
 #!/bin/bash
 #
-# A file's policies beside those of others, and '--dlq-retention' in a migration.
+# A file's policies beside those of others and of migrate, policies that a queue's
+# type ignores, and '--dlq-retention' in a migration.
 
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"
@@ -61,6 +62,61 @@ has "$status $err" "policy 'theirs' of priority 1 is in force instead" 'which ap
 write "$(policy top '^a' 2 '"max-length": 9')"
 apply d.json "${managed[@]}"
 has "$err" "policy 'top' replaces 'theirs' for queue 'a'" 'as it does a policy that it displaces'
+
+compare() {
+    run "$lilyq" diff --url "$url" "${managed[@]}" "$@"
+}
+
+# keep NAME PATTERN: sets a policy as migrate does for a queue that has to wait
+keep() {
+    api PUT "policies/$vhost/lilyq.migrate.$1" \
+        "{\"pattern\": \"$2\", \"priority\": 99, \"definition\": {\"max-length\": 5}}"
+}
+
+deploy "$first"
+keep idle '^gone$'
+compare --owns-vhost before.json
+is "$status $out" '0 ' "a policy of migrate's that outranks nothing is no drift"
+keep a '^a$'
+compare before.json
+like "$status $out" "^3 .*'lilyq.migrate.a' of priority 99 is in force instead" 'one that does is drift'
+has "$err" 'to migrate the queues: lilyq migrate' 'which migrate mends'
+unlike "$out $err" 'raise|exclude|prune|another topology' 'and nothing else'
+apply before.json "${managed[@]}"
+like "$err" "instead for queue 'a'; a migration is unfinished" 'apply says the same'
+is "$("$lilyq" export -q --url "$url" "${managed[@]}" | jq -c '[.policies[].name]')" '["first"]' \
+    'export leaves such policies out'
+api GET "definitions/$vhost" >export.json
+for option in --owns-vhost --against=export.json; do
+    run "$lilyq" prune --url "$url" "${managed[@]}" --expect 0 "$option" before.json
+    is "$status $(api GET "policies/$vhost" | jq length)" '0 3' "and prune $option keeps them"
+done
+
+# A quorum queue ignores a policy with queue-mode, a classic one that with delivery-limit.
+route='"dead-letter-exchange": "rest"'
+lazy="$(policy lazy '^a' 1 "$route, \"queue-mode\": \"lazy\"")
+    | .queues[0].arguments = {\"x-queue-type\": \"quorum\"}"
+deploy "$lazy | $(policy limited '^b' 1 "$route, \"delivery-limit\": 3")"
+compare before.json
+like "$status $out" "^3 .*queue 'a': dead-letter-exchange is not set.*'lazy' because of queue-mode," \
+    'a queue that ignores the policy with its dead-letter exchange is drift'
+has "$out" "'limited' because of delivery-limit," 'for either type'
+jq 'del(.policies[].definition["queue-mode", "delivery-limit"])' before.json >d.json
+apply d.json "${managed[@]}" --policies
+is "$status $(codes d.json)" '0 ' 'until those keys are taken out'
+
+# routed FILTER WHY: the ignored policy is no drift in a file with that change
+routed() {
+    write "$lazy | $1"
+    "$lilyq" plan -q -o definitions d.json >export.json
+    run "$lilyq" diff --definitions export.json d.json
+    is "$status $out" '0 ' "it is no drift if $2"
+}
+routed '.queues[0].arguments["x-dead-letter-exchange"] = "in"' 'the queue has a route of its own'
+routed "$(policy next '^a' 0 "$route")" 'another policy gives the route'
+routed "$(policy top '^a' 2 '"max-length": 9')" 'the policy is outranked anyway'
+routed '.policies[0]["apply-to"] = "classic_queues"' 'the policy is for another type'
+routed '.queues[0].arguments["x-queue-type"] = "stream"' 'the queue is a stream'
 
 new_vhost
 queue work >lilyq.ini
