@@ -210,15 +210,27 @@ static void require_end(struct object_merge *merge,
     }
 }
 
+/* A broker's export may lack the internal exchange of a federation link. */
+static bool is_unlisted_link(struct object_merge *merge, const char *exchange)
+{
+    return lq_has_prefix(exchange, "federation: ") &&
+           !find(&merge->lists[LQ_OBJECT_EXCHANGE], exchange);
+}
+
 static void add_binding(struct object_merge *merge,
                         const struct lq_object *object)
 {
     const struct lq_binding *const binding = &object->as.binding;
-    struct lq_binding *const earlier =
-        add(merge, object->kind, lq_planned_binding_id(binding, merge->arena),
-            binding);
+    struct lq_binding *earlier = NULL;
     const struct lq_exchange *source = NULL;
 
+    if (is_unlisted_link(merge, binding->source) ||
+        (binding->to_exchange &&
+         is_unlisted_link(merge, binding->destination))) {
+        return; /* the link binds it again */
+    }
+    earlier = add(merge, object->kind,
+                  lq_planned_binding_id(binding, merge->arena), binding);
     if (earlier && earlier->ownership == LQ_EXTERNAL) {
         *earlier = *binding;
     }
