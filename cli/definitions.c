@@ -90,6 +90,7 @@ enum exit_code definitions_prepare(struct invocation *invocation)
     struct lilyq *const run = invocation->run;
     const char *const file = definitions_file(invocation);
     const char *vhost = option_text(invocation, &option_vhost);
+    struct lilyq_setting key;
     enum exit_code code =
         file || lilyq_error_count(run) == 0 ? set_scope(invocation) : EXIT_DONE;
 
@@ -117,6 +118,15 @@ enum exit_code definitions_prepare(struct invocation *invocation)
         invocation->shown = lilyq_problem_count(run);
         code = connection_named_vhost(invocation, &vhost);
         invocation->shown = shown;
+    }
+    if (code == EXIT_DONE && vhost &&
+        option_text(invocation, &option_whole_file) &&
+        input_setting(invocation, "vhost", &key) == EXIT_DONE &&
+        (key.text || option_named(invocation, "env"))) {
+        report_warning(&invocation->reporter,
+                       "vhost '%s' does not limit '--whole-file', which covers "
+                       "every vhost that the file names",
+                       lq_shown(invocation->arena, vhost));
     }
     if (code == EXIT_DONE &&
         (lilyq_set_option_text(run, LILYQ_OPTION_VHOST, vhost) != LILYQ_OK ||
