@@ -38,7 +38,6 @@ struct apply_run {
     bool wrote;          /* to a topology or a policy */
     /* For the whole file: where the user of AMQP may declare anything. */
     struct lq_map open_vhosts;
-    bool permissions_known;
     bool lacks_amqp;
 };
 
@@ -280,12 +279,14 @@ static enum lq_status check_vhost(struct apply_run *run,
         run->backlogs.client = client;
         job->policies.consent.backlogs = &run->backlogs;
         job->policies.consent.counted = &run->dropped;
-        if (plan->default_queue_type && records->update) {
-            job->live.default_queue_type = plan->default_queue_type;
-        }
     }
-    if (status == LQ_OK && records && (exists || !lq_topology_is_empty(plan))) {
+    if (status == LQ_OK && records &&
+        (exists || !lq_topology_is_empty(plan) ||
+         lq_records_vhost(records->wanted, client->vhost))) {
         status = lq_records_check_vhost(records, plan, &job->live);
+    }
+    if (records && records->update && plan->default_queue_type) {
+        job->live.default_queue_type = plan->default_queue_type;
     }
     if (status == LQ_OK && has_policies) {
         status = check_policies(run, job);
@@ -347,7 +348,8 @@ static bool permits_all(const json_t *permission, const char *key)
     return lq_str_equal(lq_json_get_text(permission, key, ""), ".*");
 }
 
-/* Finds the vhosts of the whole file where AMQP may declare anything. */
+/* Finds the vhosts of the whole file where AMQP is known to declare anything.
+ */
 static void find_open_vhosts(struct apply_run *run)
 {
     const json_t *plain = NULL;
@@ -357,7 +359,6 @@ static void find_open_vhosts(struct apply_run *run)
     run->lacks_amqp = run->survey.client->route.is_default;
     plain = ask_permissions(run, "permissions");
     topics = ask_permissions(run, "topic-permissions");
-    run->permissions_known = plain != NULL;
     lq_map_init(&run->open_vhosts, run->diags->arena);
     lq_map_init(&limited, run->diags->arena);
     for (size_t i = 0; i < json_array_size(topics); ++i) {
@@ -383,8 +384,7 @@ static bool can_use_amqp(struct apply_run *run)
     const struct lq_diags before = *run->diags;
     enum lq_status status = LQ_OK;
 
-    if (run->lacks_amqp || (run->permissions_known &&
-                            !lq_map_get(&run->open_vhosts, client->vhost))) {
+    if (run->lacks_amqp || !lq_map_get(&run->open_vhosts, client->vhost)) {
         return false;
     }
     status = lq_lazy_connect(&client->amqp);

@@ -477,19 +477,17 @@ enum lq_status lq_parameter_guard(struct lq_records_job *records,
                                   const struct lq_live *live)
 {
     struct lq_arena *const arena = records->diags->arena;
+    const struct lq_array *const pending = lq_map_get(&records->pending, "");
     struct lq_live after = {.arena = NULL};
     enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; status == LQ_OK && i < records->wanted->items.count;
-         ++i) {
+    for (size_t n = 0; status == LQ_OK && pending && n < pending->count; ++n) {
+        const size_t i = ((const size_t *)pending->items)[n];
         const struct lq_record *const record = lq_record_at(records->wanted, i);
         const struct lq_record_step *const step = &records->steps[i];
         const json_t *const value = json_object_get(step->body, "value");
         struct lq_array losses = {.item_size = sizeof(struct lq_backlog *)};
 
-        if (record->kind != LQ_RECORD_PARAMETER || !value) {
-            continue;
-        }
         /* a new shovel has no queue yet */
         if (lq_str_equal(record->vhost, live->vhost) &&
             (step->actual || !json_object_get(value, "src-uri"))) {
@@ -522,6 +520,8 @@ enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
                                         const struct lq_live *live)
 {
     struct lq_arena *const arena = records->diags->arena;
+    const struct lq_array *const pending =
+        lq_map_get(&records->pending, live->vhost);
     struct lq_array indexes; /* size_t: of each policy among the records */
     struct lq_array list;
     struct lq_own_policies policies = {.count = 0};
@@ -534,19 +534,18 @@ enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
 
     lq_array_init(&indexes, sizeof(size_t));
     lq_array_init(&list, sizeof(struct lq_policy));
-    for (size_t i = 0; i < records->wanted->items.count; ++i) {
+    for (size_t n = 0; pending && n < pending->count; ++n) {
+        const size_t i = ((const size_t *)pending->items)[n];
         const struct lq_record *const record = lq_record_at(records->wanted, i);
 
         if (record->kind == LQ_RECORD_OPERATOR_POLICY &&
-            records->steps[i].outcome.result == LQ_PENDING &&
-            lq_str_equal(record->vhost, live->vhost)) {
-            size_t *const index = lq_array_push(&indexes, arena);
+            records->steps[i].outcome.result == LQ_PENDING) {
             struct lq_policy *const policy = lq_array_push(&list, arena);
 
-            if (!index || !policy || !lq_record_policy(record, arena, policy)) {
+            if (!policy || !lq_array_add(&indexes, &i, arena) ||
+                !lq_record_policy(record, arena, policy)) {
                 return LQ_NOMEM; /* its shape was checked */
             }
-            *index = i;
         }
     }
     if (list.count == 0) {

@@ -5,6 +5,7 @@
 #include "broker/url.h"
 #include "live/planned.h"
 #include "policy/pcre.h"
+#include "json/dump.h"
 
 #include <string.h>
 
@@ -44,12 +45,11 @@ static bool exists(const struct lq_records_job *job, enum lq_record_kind kind,
 }
 
 /*
- * The nodes' lists of plugins are statistics, which a new broker lacks. So this
- * sends a parameter without its URI: the broker must refuse it, and says
- * whether it knows the component.
+ * Sends a parameter that the broker must refuse, and returns its reasons; ""
+ * if there are none. `value` is JSON.
  */
-static bool lacks_component(const struct lq_records_job *job,
-                            const char *component)
+static const char *probe(const struct lq_records_job *job,
+                         const char *component, const char *value)
 {
     struct lq_arena *const arena = job->diags->arena;
     const char *const vhost =
@@ -57,19 +57,20 @@ static bool lacks_component(const struct lq_records_job *job,
     struct lq_management *const api = job->client->management;
     struct lq_response response;
     struct lq_diags ignored;
-    bool lacks = false;
+    json_t *answer = NULL;
 
     lq_diags_init(&ignored, arena);
     lq_management_tell(api, &ignored);
-    lacks = vhost &&
-            lq_management_put(api,
-                              lq_format(arena, "parameters/%s/%s/lilyq-probe",
-                                        component, lq_url_encode(arena, vhost)),
-                              "{\"value\":{}}", &response) == LQ_OK &&
-            strstr(lq_strndup(arena, response.body, response.length),
-                   lq_format(arena, "component %s not found", component));
+    if (vhost &&
+        lq_management_put(api,
+                          lq_format(arena, "parameters/%s/%s/lilyq-probe",
+                                    component, lq_url_encode(arena, vhost)),
+                          lq_format(arena, "{\"value\":%s}", value),
+                          &response) == LQ_OK) {
+        answer = lq_json_try(response.body, response.length, 0, arena);
+    }
     lq_management_tell(api, job->diags);
-    return lacks;
+    return lq_json_get_text(answer, "reason", "");
 }
 
 /* The error if a component or policy key needs a plugin; otherwise NULL. */
@@ -83,7 +84,13 @@ static const char *check_plugin(struct lq_records_job *job, const char *name)
         return NULL;
     }
     if (*has == LQ_LIVE_UNKNOWN) {
-        *has = lacks_component(job, shovel ? name : "federation-upstream")
+        /* the nodes' lists of plugins are statistics, which a new broker lacks
+         */
+        const char *const component = shovel ? name : "federation-upstream";
+
+        *has = strstr(probe(job, component, "{}"),
+                      lq_format(job->diags->arena, "component %s not found",
+                                component))
                    ? LQ_LIVE_NO
                    : LQ_LIVE_YES;
     }
@@ -100,36 +107,70 @@ static const char *check_direct_uri(const struct record_check *check,
                                     const json_t *value, const char *key)
 {
     const struct lq_records_job *const job = check->job;
-    const char *const uri = lq_json_get_text(value, key, "");
-    const char *vhost = lq_str_equal(uri, "amqp://") ? "/" : NULL;
+    const json_t *const uris = json_object_get(value, key);
 
-    if (lq_has_prefix(uri, "amqp:///") && !strchr(uri, '?')) {
-        vhost = lq_percent_decoded(uri + 8, check->arena);
+    for (size_t i = 0; i == 0 || i < json_array_size(uris); ++i) {
+        const char *const uri = lq_json_get_text(
+            value, key, json_string_value(json_array_get(uris, i)));
+        const char *vhost = lq_str_equal_or_null(uri, "amqp://") ? "/" : NULL;
+
+        if (lq_has_prefix(uri, "amqp:///") && !strchr(uri, '?')) {
+            vhost = lq_percent_decoded(uri + 8, check->arena);
+        }
+        if (vhost && !exists(job, LQ_RECORD_PERMISSION, vhost, job->user) &&
+            (lq_records_vhost(job->live, vhost)
+                 ? lq_records_find(job->live, LQ_RECORD_USER, job->user, "") !=
+                       NULL
+                 : !lq_records_vhost(job->wanted, vhost))) {
+            return lq_format(
+                check->arena,
+                "'%s' is for vhost '%s', in which the run's user has no "
+                "permission: add one to 'permissions'",
+                key, lq_shown(check->arena, vhost));
+        }
     }
-    if (!vhost || exists(job, LQ_RECORD_PERMISSION, vhost, job->user) ||
-        (lq_records_vhost(job->live, vhost)
-             ? !lq_records_find(job->live, LQ_RECORD_USER, job->user, "")
-             : lq_records_vhost(job->wanted, vhost) != NULL)) {
-        return NULL;
-    }
-    return lq_format(check->arena,
-                     "'%s' is for vhost '%s', in which the run's user has no "
-                     "permission: add one to 'permissions'",
-                     key, lq_shown(check->arena, vhost));
+    return NULL;
 }
 
+/*
+ * Lets the broker validate a shovel or upstream, whose URIs it gets without
+ * logins. A delay that is no number keeps RabbitMQ from setting it; another
+ * product might.
+ */
 static const char *check_parameter(const struct record_check *check,
                                    const struct lq_record *record)
 {
+    struct lq_arena *const arena = check->arena;
     const char *const component = lq_record_text(record, "component");
-    const json_t *const value = json_object_get(record->fields, "value");
+    json_t *const value = json_object_get(record->fields, "value");
+    json_t *const sent = lq_without_secrets("value", value, arena);
     const char *problem = check_plugin(check->job, component);
 
-    if (!problem && lq_str_equal(component, "shovel")) {
-        problem = check_direct_uri(check, value, "src-uri");
-        return problem ? problem : check_direct_uri(check, value, "dest-uri");
+    if (lq_str_equal(component, "shovel")) {
+        problem = problem ? problem : check_direct_uri(check, value, "src-uri");
+        problem =
+            problem ? problem : check_direct_uri(check, value, "dest-uri");
+    } else if (!lq_str_equal(component, "federation-upstream")) {
+        return problem;
     }
-    return problem;
+    if (problem || !json_object_get(check->overview, "rabbitmq_version")) {
+        return problem;
+    }
+    (void)json_object_update_missing(sent, value);
+    lq_set_member(sent, "reconnect-delay", json_string("lilyq-probe"), arena);
+    for (const char *at =
+             probe(check->job, component, lq_json_canonical(sent, arena));
+         (at = strchr(at, '\n'));) {
+        const char *const line = lq_refusal_line(++at, arena);
+
+        /* the run may yet create the vhost of a direct URI */
+        if (*line && !lq_has_prefix(line, "reconnect-delay") &&
+            !strstr(line, "may not connect to vhost")) {
+            return lq_format(arena, "the broker refuses it: %s",
+                             lq_shown(arena, line));
+        }
+    }
+    return NULL;
 }
 
 /* Why the broker would refuse a record, whose variables are replaced. */
@@ -166,35 +207,25 @@ static const char *find_obstacle(const struct record_check *check,
 static const char lockout[] = "the run would lock out its own user; change the "
                               "file, or run as another administrator";
 
-static bool denies_all(const struct lq_record *permission, const char *member)
+static bool denies_all(const json_t *permission, const char *member)
 {
-    const char *const pattern = lq_record_text(permission, member);
+    const char *const pattern = lq_json_get_text(permission, member, "");
 
     return !*pattern || lq_str_equal(pattern, "^$");
 }
 
-/* Whether writing a record of one of the run's users takes their access. */
+/* Whether writing one of the run's users, or a limit, takes their access. */
 static bool locks_out(const struct lq_records_job *job,
-                      const struct lq_record *record,
-                      const struct lq_record *actual, bool new_password)
+                      const struct lq_record *record, bool new_password)
 {
-    bool denied = false;
-
     if (record->kind == LQ_RECORD_USER) {
         return new_password ||
                (lq_str_equal(lq_record_user(record), job->user) &&
                 !lq_has_word(json_object_get(record->fields, "tags"),
                              "administrator"));
     }
-    if (record->kind == LQ_RECORD_USER_LIMIT) {
-        return json_integer_value(json_object_get(record->fields, "value")) ==
-               0;
-    }
-    for (const char *const *key = lq_record_kinds[record->kind].members;
-         actual && *key; ++key) {
-        denied |= denies_all(record, *key) && !denies_all(actual, *key);
-    }
-    return denied && record->kind == LQ_RECORD_PERMISSION;
+    return record->kind == LQ_RECORD_USER_LIMIT &&
+           json_integer_value(json_object_get(record->fields, "value")) == 0;
 }
 
 /* A limit that is raised may be needed by the topologies. Below 0 is none. */
@@ -263,9 +294,15 @@ static void warn(const struct lq_records_job *job,
                !*lq_record_text(record, "password") &&
                !*lq_record_text(record, "password_hash")) {
         text = "has no password, so none will log it in";
+    } else if (lq_is_impossible_hash(match->fields, job->diags->arena)) {
+        text = "no password matches its hash, which is not 4 bytes of salt and "
+               "a digest of its 'hashing_algorithm'; make one with "
+               "'rabbitmqctl hash_password'";
     } else if (!actual && lq_record_runs_once(record)) {
         text = "deletes itself when it is done, so each apply starts it again: "
                "remove it from the file after this one";
+    } else if (!actual && match->lacks_login) {
+        text = "a URI has no login, so it works only where 'guest' may log in";
     }
     if (text) {
         lq_warning(job->diags, &record->place, "%s: %s",
@@ -322,12 +359,13 @@ static enum lq_status decide(const struct record_check *check, size_t index)
             lq_record_label(&record, check->arena), match.unset);
     }
     if (match.templated) {
-        return lq_error(job->diags, &record.place,
-                        "%s: '%s' looks like a template, which lilyq does not "
-                        "replace: write ${env:NAME} in its place, and set that "
-                        "variable to the real text",
-                        lq_record_label(&record, check->arena),
-                        match.templated);
+        return lq_error(
+            job->diags, &record.place,
+            "%s: '%s' looks like a template, which lilyq does not "
+            "replace: in a password or URI, write ${env:NAME} and set that "
+            "variable; elsewhere, render the file first; if the text is meant "
+            "as it is, add \"literal\": true beside 'name' or 'user'",
+            lq_record_label(&record, check->arena), match.templated);
     }
     step->body = record.fields = match.fields;
     step->phase = phase_of(&record, actual);
@@ -336,8 +374,15 @@ static enum lq_status decide(const struct record_check *check, size_t index)
         keep_settings(step->body, actual, unused, check->arena);
     }
     if (lq_own_password(job, lq_record_user(&record)) &&
-        locks_out(job, &record, actual, new_password)) {
+        locks_out(job, &record, new_password)) {
         lq_records_refuse(job, index, lockout);
+    } else if (match.erased) {
+        lq_records_refuse(
+            job, index,
+            lq_format(check->arena,
+                      "the new '%s' would erase a password that the broker "
+                      "has there: write it into the URI as ${env:NAME}",
+                      lq_shown(check->arena, match.erased)));
     } else if (change && !job->update && !unused) {
         lq_records_refuse(
             job, index,
@@ -383,6 +428,25 @@ static enum lq_status ask_broker(struct record_check *check,
     return status;
 }
 
+/* Adds a pending step to the job's index. */
+static void note_pending(struct lq_records_job *job, size_t index)
+{
+    struct lq_arena *const arena = job->diags->arena;
+    const struct lq_record *const record = lq_record_at(job->wanted, index);
+    struct lq_array *list = lq_alloc(arena, sizeof(*list));
+
+    list = list && record->vhost && job->steps[index].body
+               ? lq_map_keep(
+                     &job->pending,
+                     record->kind == LQ_RECORD_PARAMETER ? "" : record->vhost,
+                     list)
+               : NULL;
+    if (list) {
+        list->item_size = sizeof(index);
+        lq_array_add(list, &index, arena);
+    }
+}
+
 enum lq_status lq_records_check(struct lq_records_job *job)
 {
     struct record_check check = {.job = job, .arena = job->diags->arena};
@@ -391,15 +455,17 @@ enum lq_status lq_records_check(struct lq_records_job *job)
 
     job->steps = lq_alloc_array(check.arena, job->wanted->items.count + 1,
                                 sizeof(*job->steps));
+    job->pending.arena = check.arena;
     for (size_t i = 0; status == LQ_OK && !check.arena->failed &&
                        i < job->wanted->items.count;
          ++i) {
         decided = lq_worse(decided, decide(&check, i));
+        note_pending(job, i);
     }
     return lq_arena_status(check.arena, status == LQ_OK ? decided : status);
 }
 
-/* Whether a changed permission leaves out an object that it covered. */
+/* Whether a changed permission denies all, or an object that it covered. */
 static bool loses_objects(const struct lq_record_step *step,
                           const struct lq_topology *plan,
                           struct lq_arena *arena)
@@ -411,7 +477,8 @@ static bool loses_objects(const struct lq_record_step *step,
     for (; *key && !arena->failed; ++key) {
         void *patterns[2] = {NULL, NULL};
 
-        if (!denies_all(step->actual, *key)) {
+        if (!denies_all(step->actual->fields, *key)) {
+            loses |= denies_all(step->body, *key);
             lq_arena_note(arena,
                           matcher->compile(matcher->context,
                                            lq_record_text(step->actual, *key),
@@ -456,12 +523,70 @@ static void check_new_policy(struct lq_records_job *job,
     }
 }
 
+/* A declaration without a type then means another than the queue has. */
+static void warn_default_type(const struct lq_records_job *job, size_t index,
+                              const struct lq_live *live)
+{
+    const char *const former = live->default_queue_type;
+    const char *const type =
+        lq_json_get_text(job->steps[index].body, "default_queue_type", former);
+
+    for (size_t i = 0;
+         former && !strstr(type, former) && i < live->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        if (queue->exclusive != LQ_LIVE_YES &&
+            lq_target_of_type(queue->type) == lq_target_of_type(former)) {
+            lq_warning(job->diags, &lq_record_at(job->wanted, index)->place,
+                       "with the default type '%s', the broker refuses to "
+                       "declare an existing %s queue, such as '%s', without "
+                       "'x-queue-type': give applications that argument first",
+                       type, former, queue->name);
+            return;
+        }
+    }
+}
+
+/*
+ * A topic permission waits for its exchange. So does the user's permission,
+ * without which the user would be unrestricted meanwhile.
+ */
+static void await_exchange(struct lq_records_job *job, size_t index,
+                           const struct lq_topology *plan,
+                           const struct lq_live *live)
+{
+    const struct lq_record *const record = lq_record_at(job->wanted, index);
+    const char *const exchange = lq_record_text(record, "exchange");
+    const struct lq_record *const permission = lq_records_find(
+        job->wanted, LQ_RECORD_PERMISSION, live->vhost, lq_record_user(record));
+    bool planned = false;
+
+    if (!lq_broker_does(lq_version_of(live->version),
+                        LQ_DOES_TOPIC_PERMISSION_NEEDS_EXCHANGE) ||
+        !*exchange || lq_live_exchange(live, exchange)) {
+        return;
+    }
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        planned |= lq_str_equal(plan->exchanges[i].name, exchange);
+    }
+    lq_records_refuse(job, index,
+                      planned ? NULL
+                              : "the exchange is neither on the broker nor in "
+                                "'exchanges'");
+    job->steps[index].phase = LQ_RECORDS_LATE;
+    if (permission) {
+        job->steps[permission->index].phase = LQ_RECORDS_LATE;
+    }
+}
+
 enum lq_status lq_records_check_vhost(struct lq_records_job *job,
                                       const struct lq_topology *plan,
                                       struct lq_live *live)
 {
     struct lq_arena *const arena = job->diags->arena;
     const struct lq_map policies = lq_policy_index(live, arena);
+    const struct lq_array *const pending =
+        lq_map_get(&job->pending, live->vhost);
 
     if (!exists(job, LQ_RECORD_VHOST, live->vhost, "")) {
         lq_error(job->diags, NULL,
@@ -473,23 +598,55 @@ enum lq_status lq_records_check_vhost(struct lq_records_job *job,
             check_new_policy(job, &plan->policies[i]);
         }
     }
-    for (size_t i = 0; i < job->wanted->items.count; ++i) {
+    for (size_t n = 0; pending && n < pending->count; ++n) {
+        const size_t i = ((const size_t *)pending->items)[n];
         const struct lq_record *const record = lq_record_at(job->wanted, i);
         const struct lq_record_step *const step = &job->steps[i];
 
-        if (step->outcome.result != LQ_PENDING ||
-            !lq_str_equal_or_null(record->vhost, live->vhost)) {
-            continue;
-        }
-        if (record->kind == LQ_RECORD_VHOST_LIMIT &&
-            lq_str_equal(lq_record_text(record, "name"), "max-queues")) {
+        if (record->kind == LQ_RECORD_VHOST) {
+            warn_default_type(job, i, live);
+        } else if (record->kind == LQ_RECORD_TOPIC_PERMISSION) {
+            await_exchange(job, i, plan, live);
+        } else if (record->kind == LQ_RECORD_VHOST_LIMIT &&
+                   lq_str_equal(lq_record_text(record, "name"), "max-queues")) {
             live->has_max_queues = lq_json_as_count(
                 json_object_get(record->fields, "value"), &live->max_queues);
         } else if (record->kind == LQ_RECORD_PERMISSION && step->actual &&
+                   /* not the creator's permission in a vhost that is still new
+                    */
+                   live->queues.count > 0 &&
                    lq_own_password(job, lq_record_user(record)) &&
                    loses_objects(step, plan, arena)) {
             lq_records_refuse(job, i, lockout);
         }
     }
     return lq_arena_status(arena, LQ_OK);
+}
+
+void lq_records_warn_upstreams(const struct lq_records_job *job,
+                               const struct lq_topology *plan,
+                               const char *vhost)
+{
+    for (size_t i = 0; i < plan->policy_count; ++i) {
+        const struct lq_policy *const policy = &plan->policies[i];
+
+        for (const struct lq_argument *at = policy->keys;
+             at < policy->keys + policy->key_count; ++at) {
+            const char *const keys[] = {at->key, vhost, at->text};
+            const char *const id =
+                lq_str_equal(at->key, "federation-upstream") ||
+                        (lq_str_equal(at->key, "federation-upstream-set") &&
+                         !lq_str_equal(at->text, "all"))
+                    ? lq_record_id(LQ_RECORD_PARAMETER, keys, job->diags->arena)
+                    : NULL;
+
+            if (id && !lq_map_get(&job->wanted->by_id, id) &&
+                !lq_map_get(&job->live->by_id, id)) {
+                lq_warning(job->diags, policy->place,
+                           "policy '%s' federates nothing: %s '%s' is neither "
+                           "on the broker nor in 'parameters'",
+                           policy->name, at->key, at->text);
+            }
+        }
+    }
 }

@@ -10,6 +10,7 @@ struct record_differ {
     const struct lq_record *record;
     struct lq_array *findings;
     struct lq_arena *arena;
+    bool earlier; /* both sides are files, so a variable is compared by name */
 };
 
 /* `ending` is that of the code. Returns the finding, or NULL. */
@@ -108,7 +109,7 @@ static void compare_value(const struct record_differ *differ, const char *field,
     }
     if (!json_is_object(planned) || !json_is_object(actual)) {
         const bool unresolved =
-            planned && actual &&
+            planned && actual && !differ->earlier &&
             strstr(lq_json_canonical(planned, arena), "${env:") &&
             !strstr(lq_json_canonical(actual, arena), "${env:") &&
             strstr(field, "uri");
@@ -137,7 +138,8 @@ void lq_record_differences(const struct lq_records_job *job,
                            struct lq_array *findings)
 {
     struct lq_arena *const arena = job->diags->arena;
-    const struct record_differ differ = {wanted, findings, arena};
+    const struct record_differ differ = {wanted, findings, arena,
+                                         job->live->earlier};
 
     for (const char *const *key = lq_record_kinds[wanted->kind].members; *key;
          ++key) {
@@ -172,6 +174,10 @@ static void compare_secret(const struct record_differ *differ,
                       "the password cannot be compared: its variable is not "
                       "set or not written as ${env:NAME}, or the source has no "
                       "known hash");
+    } else if (match->lacks_login && !match->erased && !differ->earlier) {
+        finding = add(differ, LILYQ_UNVERIFIED, "password-not-seen",
+                      "a URI has no login, there or in the file, so it works "
+                      "only where 'guest' may log in");
     }
     if (finding) {
         finding->field = "password";
@@ -226,7 +232,8 @@ static void judge_extra(const struct lq_records_job *job,
 
 enum lq_status lq_records_compare(struct lq_records_job *job)
 {
-    struct record_differ differ = {NULL, &job->findings, job->diags->arena};
+    struct record_differ differ = {NULL, &job->findings, job->diags->arena,
+                                   job->live->earlier};
 
     lq_array_init(&job->findings, sizeof(struct lq_record_finding));
     for (size_t i = 0; i < job->wanted->items.count; ++i) {

@@ -60,22 +60,19 @@ const char *lq_record_refusal(const struct lq_record *record,
 
 /* A wanted record beside the one that exists. */
 struct lq_record_match {
-    json_t *fields;    /* as they would be written, variables replaced */
-    const char *unset; /* a variable that they lack, or NULL */
-    const char
-        *templated;      /* a member of the file that is a template, or NULL */
-    bool secret_differs; /* `fields` has the new one with update_passwords */
-    bool secret_unknown; /* it cannot be compared */
+    json_t *fields;        /* as they would be written, variables replaced */
+    const char *unset;     /* a variable that they lack, or NULL */
+    const char *templated; /* a member that is a template, or NULL */
+    const char *erased;    /* a URI member that would lose a secret, or NULL */
+    bool lacks_login;      /* a URI with a host has no login */
+    bool secret_differs;   /* `fields` has the new one with update_passwords */
+    bool secret_unknown;   /* it cannot be compared */
 };
 
 /* secret.c: `actual` may be NULL. The arena owns the result. */
 struct lq_record_match lq_record_match(const struct lq_records_job *job,
                                        const struct lq_record *wanted,
                                        const struct lq_record *actual);
-
-/* secret.c: a copy of a member's value without secrets; the arena owns it. */
-json_t *lq_without_secrets(const char *key, const json_t *value,
-                           struct lq_arena *arena);
 
 /*
  * secret.c: skips the credentials in what follows "://", even a password with
@@ -87,10 +84,19 @@ const char *lq_uri_host(const char *authority);
 bool lq_is_reference(const char *text);
 
 /*
- * secret.c: whether a password or URI seems to have a placeholder of another
+ * secret.c: whether a text seems to have a placeholder of another
  * tool, such as ${NAME}, $SOME_NAME or {{ name }}.
  */
 bool lq_is_template(const char *text, struct lq_arena *arena);
+
+/* secret.c: whether a user's hash has the wrong length for its algorithm. */
+bool lq_is_impossible_hash(const json_t *user, struct lq_arena *arena);
+
+/*
+ * write.c: one line of a broker's refusal, without the value of a member that
+ * the broker does not know, which may be a misspelt password.
+ */
+const char *lq_refusal_line(const char *reason, struct lq_arena *arena);
 
 /* secret.c: a text without percent-encoding; itself if that is malformed. */
 const char *lq_percent_decoded(const char *text, struct lq_arena *arena);

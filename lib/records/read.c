@@ -78,15 +78,19 @@ static void add(struct record_reader *reader, enum lq_record_kind kind,
     copy_members(fields, value, row->keys, arena);
     copy_members(fields, value, row->members, arena);
     copy_members(fields, value, row->secrets, arena);
+    copy_members(fields, value, (const char *const[]){"literal", NULL}, arena);
     split_tags(fields, arena);
     for (size_t i = 0; i < 3 && row->keys[i]; ++i) {
         keys[i] = lq_json_get_text(fields, row->keys[i], "");
     }
     *record = (struct lq_record){
-        kind, lq_record_id(kind, keys, arena),
+        kind,
+        lq_record_id(kind, keys, arena),
         lq_json_get_text(fields, kind == LQ_RECORD_VHOST ? "name" : "vhost",
                          NULL),
-        fields, reader->place};
+        fields,
+        reader->place,
+        0};
     *slot = record;
 }
 
@@ -150,7 +154,8 @@ static void add_user(struct record_reader *reader, json_t *value)
     const json_t *const administrator = json_object_get(value, "administrator");
     const char *const password = lq_json_get_text(value, "password", "");
 
-    if (is_wanted(reader) && lq_is_template(password, reader->arena)) {
+    if (is_wanted(reader) && !json_object_get(value, "literal") &&
+        lq_is_template(password, reader->arena)) {
         lq_warning(
             reader->diags, &reader->place,
             "a template in 'password' is not replaced; only ${env:NAME} is");
@@ -345,6 +350,9 @@ static void finish(const struct record_reader *reader)
     list->count = kept;
     if (kept > 0) {
         qsort(list->items, kept, list->item_size, by_id);
+    }
+    for (size_t i = 0; i < kept; ++i) {
+        items[i]->index = i;
     }
 }
 

@@ -39,6 +39,7 @@ struct lq_record {
     const char *vhost; /* that it is, or is in; NULL: none */
     json_t *fields;    /* in one spelling, with secrets: never print them */
     struct lq_place place;
+    size_t index; /* among the records that it was read with */
 };
 
 /* Records by kind, then by key. They live in the arena. */
@@ -143,6 +144,9 @@ struct lq_records_job {
     size_t counts[LILYQ_FINDING_COUNT];
     /* set by lq_records_check() */
     struct lq_record_step *steps; /* parallel to `wanted` */
+    /* By vhost, a struct lq_array of the size_t indexes of the steps with a
+       body. Parameters are all under "", as they concern other vhosts too. */
+    struct lq_map pending;
     const char *user;             /* as the API names its login */
     enum lq_live_flag has_shovel; /* the plugin, once it is needed */
     enum lq_live_flag has_federation;
@@ -164,12 +168,18 @@ enum lq_status lq_records_check(struct lq_records_job *job) LQ_CHECK;
 
 /*
  * Then for the topology of each vhost: reports a conflict if the vhost exists
- * nowhere, a new policy lacks its plugin, or the run's user would lose access
- * to its objects. Gives `live` the queue limit of the files. LQ_OK or LQ_NOMEM.
+ * nowhere, a new policy lacks its plugin, a topic permission its exchange, or
+ * the run's user would lose access to its objects. Gives `live` the queue limit
+ * of the files. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_records_check_vhost(struct lq_records_job *job,
                                       const struct lq_topology *plan,
                                       struct lq_live *live) LQ_CHECK;
+
+/* Warns of each policy that names an upstream or set which exists nowhere. */
+void lq_records_warn_upstreams(const struct lq_records_job *job,
+                               const struct lq_topology *plan,
+                               const char *vhost);
 
 /*
  * Writes the records of a phase, up to the first failure. LQ_OK, LQ_REFUSED (a
@@ -191,6 +201,10 @@ void lq_records_mark_conflict(struct lq_records_job *job, size_t index,
                               const char *reason);
 
 /* Output. The arena owns the JSON, which is NULL when out of memory. */
+
+/* A copy of a member's value without secrets. */
+json_t *lq_without_secrets(const char *key, const json_t *value,
+                           struct lq_arena *arena);
 
 /* "permission of user 'app' in vhost '/'", printable. */
 const char *lq_record_label(const struct lq_record *record,

@@ -10,6 +10,7 @@
 #include "base/buffer.h"
 #include "base/sha256.h"
 #include "broker/url.h"
+#include "json/dump.h"
 
 #include <string.h>
 
@@ -20,7 +21,8 @@ struct secret_merge {
     const struct lq_records_job *job;
     struct lq_arena *arena;
     struct lq_record_match match;
-    bool exists; /* on a broker, which shows all the secrets that it has */
+    bool exists;  /* on a broker, which shows all the secrets that it has */
+    bool literal; /* no text is taken for a template */
 };
 
 /* The bytes of the ${env:NAME} that a text begins with; 0: there is none. */
@@ -44,13 +46,17 @@ bool lq_is_template(const char *text, struct lq_arena *arena)
     static const char pattern[] =
         /* anywhere: envsubst, Terraform, Helm, Jinja, ERB */
         "\\$\\{(?!env:[^}:/@= ]+\\})[\\s!]*[A-Za-z_][^}]*\\}"
-        "|\\{\\{[-\\s]*[\\w.$\"'(].*\\}\\}|<%=.+%>"
+        "|\\{\\{[-\\s]*[\\w.$\"'(].*\\}\\}|<%=.+%>|\\{%.+%\\}"
+        "|(?<![$\\\\])\\$([A-Z]{2,}_[A-Z]{2,}|env:\\w)"
         /* signs that passwords have too: only as a whole, or a whole part */
-        "|(^|[:/=])(\\$[A-Z0-9]*(_|PASS|PWD)[A-Z0-9_]*|\\$\\([\\w.-]+\\)"
-        "|[#%]\\{[\\w.-]+\\}|\\(\\([\\w./-]+\\)\\)|<[\\w:/#.-]+>"
-        "|%[A-Z_]{3,}%|@[A-Z_]{3,}@|__[A-Z_]{3,}__)($|[@:/&])";
+        "|(^|[:/=])(\\$[A-Z_][A-Z0-9_]+|\\$[a-z]+(_[a-z]+)+"
+        "|\\$(?i:[a-z_]*(pass|pw|secret|token|user)\\w*)|\\$\\([\\w./ -]+\\)"
+        "|[#%]\\{[\\w.-]+\\}#?|%\\(\\w+\\)s|\\(\\([\\w./-]+\\)\\)|<[\\w:/#.-]+>"
+        "|%[A-Z_]{3,}%|@[A-Z_]{3,}@|__[A-Z_]{3,}__)($|[@:/&])"
+        /* references to a store of secrets */
+        "|^(ENC\\[|ref\\+\\w+://|op://|vault:\\S+#)";
 
-    return strpbrk(text, "${(<%@_") &&
+    return strpbrk(text, "${(<%@_:[") &&
            lq_matches(pattern, text, arena) == LQ_MATCH_YES;
 }
 
@@ -102,13 +108,33 @@ static bool is_uri_key(const char *key)
     return lq_str_equal(dash ? dash + 1 : key, "uri");
 }
 
+/* A key with '=' is the name in a certificate, such as "CN=secretariat". */
 static bool is_password(const char *key, const json_t *value)
 {
-    return json_is_string(value) &&
+    return json_is_string(value) && !strchr(key, '=') &&
            (strstr(key, "password") || strstr(key, "secret") ||
             lq_ascii_has_suffix(key, "password") ||
             lq_ascii_has_suffix(key, "secret") ||
             lq_ascii_has_suffix(key, "token"));
+}
+
+/* Whether a '?' begins parameters that a broker knows, and is in no password.
+ */
+static bool begins_query(const char *text)
+{
+    static const char names[] =
+        "?auth_mechanism=?cacertfile=?certfile=?channel_max=?connection_"
+        "timeout="
+        "?depth=?fail_if_no_peer_cert=?frame_max=?heartbeat=?hostname="
+        "?idle_time_out=?keyfile=?max_frame_size=?password=?sasl="
+        "?server_name_indication=?verify=?versions=";
+
+    for (const char *name = names; name; name = strchr(name + 1, '?')) {
+        if (strncmp(text, name, strcspn(name, "=") + 1) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 const char *lq_uri_host(const char *authority)
@@ -119,11 +145,7 @@ const char *lq_uri_host(const char *authority)
         !strchr(authority, ':')) {
         return host;
     }
-    for (const char *at = authority; *at; ++at) {
-        if (*at == '?' &&
-            at[1 + strspn(at + 1, "abcdefghijklmnopqrstuvwxyz_")] == '=') {
-            break;
-        }
+    for (const char *at = authority; *at && !begins_query(at); ++at) {
         host = *at == '@' ? at + 1 : host;
     }
     return host;
@@ -271,11 +293,12 @@ static const char *merge_text(struct secret_merge *merge, const char *key,
         lq_has_word(actual, text)) {
         return text; /* or the same reference, in an earlier file */
     }
-    if ((password || is_uri_key(key)) && !merge->job->live->earlier &&
+    if (!merge->literal &&
         (lq_is_template(text, merge->arena) ||
-         (password && !lq_is_reference(text) && strstr(text, REFERENCE)))) {
+         (!is_uri_key(key) && !(password && lq_is_reference(text)) &&
+          strstr(text, REFERENCE)))) {
         there = password ? json_string_value(actual) : there;
-        merge->match.secret_unknown = true;
+        merge->match.secret_unknown |= password || is_uri_key(key);
         if (there && !merge->job->update_passwords &&
             !lq_is_template(there, merge->arena)) {
             return there;
@@ -298,6 +321,27 @@ static const char *merge_text(struct secret_merge *merge, const char *key,
     }
     merge->match.secret_differs |= differs;
     return !there || (differs && merge->job->update_passwords) ? wanted : there;
+}
+
+/* Notes a URI to be written that lacks a login, or a secret of `actual`. */
+static void check_login(struct secret_merge *merge, const char *key,
+                        const char *uri, const json_t *actual)
+{
+    /* a host without a password before it, and no other way to log in */
+    static const char anonymous[] = "^\\w+://(?![^/]*:[^/]*@)[^/?]"
+                                    "(?!.*(?i:=external|sasl=(anon|none)))";
+    struct lq_arena *const arena = merge->arena;
+    const bool lacks_login = lq_matches(anonymous, uri, arena) == LQ_MATCH_YES;
+
+    merge->match.lacks_login |= lacks_login;
+    if (actual && !lq_has_word(actual, uri) &&
+        !lq_str_equal_or_null(uri, json_string_value(actual)) &&
+        (lacks_login
+             ? !json_equal(actual, lq_without_secrets("value", actual, arena))
+             : strstr(uri, "keyfile=") && !strstr(uri, "password=") &&
+                   strstr(lq_json_canonical(actual, arena), "password="))) {
+        merge->match.erased = key;
+    }
 }
 
 /* Gives an object the passwords of the broker's that it leaves out. */
@@ -329,6 +373,9 @@ static void merge_value(struct secret_merge *merge, const char *key,
             lq_strdup(merge->arena, merge_text(merge, key, value, actual)))) {
         lq_arena_note(merge->arena, LQ_NOMEM);
     }
+    if (json_is_string(value) && is_uri_key(key) && !merge->match.unset) {
+        check_login(merge, key, json_string_value(value), actual);
+    }
     for (size_t i = 0; i < json_array_size(value); ++i) {
         member = json_array_get(value, i);
         merge_value(merge, key, member,
@@ -357,13 +404,21 @@ static struct user_secret secret_of(const json_t *fields)
         lq_json_get_text(fields, "hashing_algorithm", NULL)};
 }
 
+/* As lq_hash(), with the user's algorithm. */
+static size_t digest_of(const struct user_secret *secret, struct lq_bytes bytes,
+                        uint8_t out[LQ_HASH_MAX])
+{
+    const char *const name =
+        secret->algorithm ? strrchr(secret->algorithm, '_') : "_sha256";
+
+    return lq_hash(name ? name + 1 : "", bytes, out);
+}
+
 /* A hash is base64 of a salt and of the digest of salt and password. */
 static enum lq_match verify(const char *password,
                             const struct user_secret *secret,
                             struct lq_arena *arena)
 {
-    const char *const name =
-        secret->algorithm ? strrchr(secret->algorithm, '_') : "_sha256";
     const size_t size = SALT_BYTES + strlen(password);
     uint8_t *const salted = lq_alloc(arena, size + 1);
     uint8_t digest[LQ_HASH_MAX];
@@ -380,8 +435,7 @@ static enum lq_match verify(const char *password,
     }
     memcpy(salted, hash.at, SALT_BYTES);
     memcpy(salted + SALT_BYTES, password, size - SALT_BYTES + 1);
-    made.length =
-        lq_hash(name ? name + 1 : "", (struct lq_bytes){salted, size}, digest);
+    made.length = digest_of(secret, (struct lq_bytes){salted, size}, digest);
     if (made.length == 0) {
         return LQ_MATCH_UNKNOWN;
     }
@@ -389,6 +443,19 @@ static enum lq_match verify(const char *password,
                                                   hash.length - SALT_BYTES})
                ? LQ_MATCH_YES
                : LQ_MATCH_NO;
+}
+
+bool lq_is_impossible_hash(const json_t *user, struct lq_arena *arena)
+{
+    const struct user_secret secret = secret_of(user);
+    uint8_t digest[LQ_HASH_MAX] = {0};
+    const size_t length =
+        digest_of(&secret, (struct lq_bytes){digest, 0}, digest);
+    struct lq_bytes hash;
+
+    return length > 0 && secret.hash && *secret.hash &&
+           lq_base64_read(secret.hash, arena, &hash) &&
+           hash.length != SALT_BYTES + length;
 }
 
 const char *lq_own_password(const struct lq_records_job *job, const char *user)
@@ -481,7 +548,7 @@ static void merge_user(struct secret_merge *merge, const struct lq_record *user,
     } else if (resolve(merge, &wanted) && resolve(merge, &there)) {
         same = same_secret(merge, lq_record_user(user), &wanted, &there);
     }
-    if (same != LQ_MATCH_YES && !merge->job->live->earlier &&
+    if (same != LQ_MATCH_YES && !merge->literal &&
         lq_is_template(given, merge->arena)) {
         same = LQ_MATCH_UNKNOWN;
         match->templated = "password";
@@ -490,6 +557,8 @@ static void merge_user(struct secret_merge *merge, const struct lq_record *user,
     match->secret_unknown = same == LQ_MATCH_UNKNOWN;
     if (!actual || (same != LQ_MATCH_YES && merge->job->update_passwords)) {
         match->secret_differs = actual != NULL;
+        /* password rules refuse a user without either, but not an empty hash */
+        wanted.hash = given ? wanted.hash : "";
         set_secret(merge, &wanted);
     } else {
         match->unset = match->templated = NULL;
@@ -506,14 +575,23 @@ struct lq_record_match lq_record_match(const struct lq_records_job *job,
         job,
         arena,
         {.fields = lq_json_keep(json_deep_copy(wanted->fields), arena)},
-        actual && !job->live->earlier};
+        actual && !job->live->earlier,
+        job->live->earlier ||
+            json_is_true(json_object_get(wanted->fields, "literal"))};
+    const char *name = NULL;
+    json_t *member = NULL;
 
     if (wanted->kind == LQ_RECORD_USER) {
         merge_user(&merge, wanted, actual);
-    } else {
-        merge_value(&merge, "value",
-                    json_object_get(merge.match.fields, "value"),
-                    actual ? json_object_get(actual->fields, "value") : NULL);
+    }
+    /* a vhost or user that it refers to must exist under that very name */
+    json_object_foreach(merge.match.fields, name, member)
+    {
+        if (!is_password(name, member) && !lq_str_equal(name, "vhost") &&
+            !lq_str_equal(name, "user")) {
+            merge_value(&merge, name, member,
+                        actual ? json_object_get(actual->fields, name) : NULL);
+        }
     }
     return merge.match;
 }

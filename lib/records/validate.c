@@ -19,8 +19,9 @@ static const char *const type_words[] = {
     "an object",
     "a list of strings",
     "a regular expression",
-    "base64",
-    "an amqp:// or amqps:// URI with its password and vhost percent-encoded",
+    "base64, or ${env:NAME}",
+    ("an amqp:// or amqps:// URI with its password and vhost percent-encoded, "
+     "or ${env:NAME}"),
     ""};
 
 /* Each row holds for all the members that it names. */

@@ -21,6 +21,20 @@ static const char *path_of(const struct lq_record *record,
     return path;
 }
 
+const char *lq_refusal_line(const char *reason, struct lq_arena *arena)
+{
+    /* [{<<"NAME">>,VALUE}], which old brokers escape as for HTML */
+    const char *name = strstr(reason, "Unrecognised terms");
+
+    if (!name) {
+        return lq_strndup(arena, reason, strcspn(reason, "\n"));
+    }
+    name += strcspn(name, "\",");
+    name += *name == '"';
+    return lq_format(arena, "the member '%.*s' is unknown",
+                     (int)strcspn(name, "\","), name);
+}
+
 /* The broker quotes a URI that it refuses, whole and in pieces. */
 static const char *reason_of(const json_t *body,
                              const struct lq_response *response,
@@ -38,24 +52,25 @@ static const char *reason_of(const json_t *body,
                                         "secret"};
     bool quotes = *password && strstr(reason, password);
 
+    reason = lq_refusal_line(
+        reason + (lq_has_prefix(reason, "Validation failed\n\n") ? 19 : 0),
+        arena);
     for (size_t i = 0; value && i < sizeof(signs) / sizeof(*signs); ++i) {
         quotes |= strstr(reason, signs[i]) &&
                   !json_equal(value, lq_without_secrets("value", value, arena));
     }
-    reason += strncmp(reason, "Validation failed\n\n", 19) == 0 ? 19 : 0;
     return quotes ? "its reason is not shown, as it quotes a URI or a password"
-                  : lq_diags_shown(
-                        diags, reason,
-                        strlen(reason) -
-                            (*reason && reason[strlen(reason) - 1] == '\n'));
+                  : lq_diags_shown(diags, reason, strlen(reason));
 }
 
 /* This setting has a path of its own, which brokers before 4.1 lack. */
-static enum lq_status protect(struct lq_management *api, const char *path,
+static enum lq_status protect(const struct lq_records_job *job,
+                              const char *path,
                               const struct lq_record_step *step,
                               struct lq_response *response)
 {
     static const char key[] = "protected_from_deletion";
+    struct lq_management *const api = job->client->management;
     const json_t *const wanted = json_object_get(step->body, key);
     const bool was = step->actual &&
                      json_is_true(json_object_get(step->actual->fields, key));
@@ -64,7 +79,13 @@ static enum lq_status protect(struct lq_management *api, const char *path,
     if (wanted && json_is_true(wanted) != was) {
         status = was ? lq_management_delete(api, path, response)
                      : lq_management_post(api, path, "{}", response);
-        response->status = response->status == 405 ? 204 : response->status;
+    }
+    if (status == LQ_OK && response->status == 405) {
+        lq_warning(job->diags, NULL,
+                   "vhost '%s' is not protected from deletion: that needs "
+                   "RabbitMQ 4.1",
+                   lq_json_get_text(step->body, "name", ""));
+        response->status = 204; /* the vhost itself is written */
     }
     return status;
 }
@@ -99,7 +120,7 @@ static enum lq_status write_record(struct lq_records_job *job,
     if (status == LQ_OK && response.status / 100 == 2 &&
         record->kind == LQ_RECORD_VHOST) {
         job->wrote = true;
-        status = protect(api, lq_format(arena, "%s/deletion/protection", path),
+        status = protect(job, lq_format(arena, "%s/deletion/protection", path),
                          step, &response);
     }
     job->wrote |= status != LQ_OK || response.status / 100 != 4;

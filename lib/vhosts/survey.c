@@ -58,7 +58,7 @@ void lq_survey_enter(const struct lq_survey *survey, const char *vhost)
 
 bool lq_survey_has_vhost(const struct lq_survey *survey)
 {
-    return !survey->records.wanted ||
+    return !(survey->live.shown & 1U << LQ_RECORD_VHOST) ||
            lq_records_vhost(&survey->live, survey->client->vhost);
 }
 
@@ -81,6 +81,11 @@ static enum lq_status read_empty(struct lq_client *client,
 
         status =
             lq_live_read(out, LQ_DOCUMENT_OVERVIEW, &source, client->diags);
+        /* the node's default */
+        out->default_queue_type =
+            lq_read_vhost_type(lq_json_try(response.body, response.length,
+                                           LQ_JSON_DUPLICATES, out->arena),
+                               out->arena);
     }
     if (status == LQ_OK) {
         status = lq_live_ask_limits(client->management, out);
@@ -103,8 +108,9 @@ static enum lq_status predict_new(struct lq_survey *survey,
     out->version = survey->empty.version;
     out->permits_transient = survey->empty.permits_transient;
     out->permits_locator = survey->empty.permits_locator;
-    out->default_queue_type =
-        plan->default_queue_type ? plan->default_queue_type : "classic";
+    out->default_queue_type = plan->default_queue_type
+                                  ? plan->default_queue_type
+                                  : survey->empty.default_queue_type;
     out->parts = LQ_LIVE_HAS_EXCHANGES | LQ_LIVE_HAS_RESERVED |
                  LQ_LIVE_HAS_QUEUES | LQ_LIVE_HAS_BINDINGS |
                  LQ_LIVE_HAS_POLICIES | LQ_LIVE_HAS_OPERATOR_POLICIES;
@@ -121,9 +127,13 @@ enum lq_status lq_survey_read(struct lq_survey *survey,
     enum lq_status status = exists ? lq_live_fetch(client, wants, out)
                                    : predict_new(survey, plan, out);
 
-    if (status == LQ_OK && !out->default_queue_type && survey->records.wanted) {
+    if (status == LQ_OK && !out->default_queue_type &&
+        survey->live.shown & 1U << LQ_RECORD_VHOST) {
         out->default_queue_type = lq_read_vhost_type(
             lq_records_vhost(&survey->live, client->vhost)->fields, out->arena);
+    }
+    if (status == LQ_OK && survey->live.shown & 1U << LQ_RECORD_PARAMETER) {
+        lq_records_warn_upstreams(&survey->records, plan, client->vhost);
     }
     if (status == LQ_OK && exists) {
         status =

@@ -271,6 +271,11 @@ def limits_pattern_length():
     return not api(f"policies/{VHOST}/{NAME}", body)
 
 
+def topic_permission_needs_exchange():
+    body = {"exchange": NAME, "write": ".*", "read": ".*"}
+    return not api(f"topic-permissions/{VHOST}/{LOGIN.partition(':')[0]}", body)
+
+
 def lists_quorum_status():
     return "Raft State" in str(api(f"queues/quorum/{VHOST}/clock/status"))
 

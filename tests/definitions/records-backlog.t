@@ -120,6 +120,13 @@ write '{policies: [.policies[0] | .priority = 1]}'
 run "$lilyq" apply --policies --url "$url/near" "${managed[@]}" d.json
 like "$status $err" "^4 .*$used; .*'--expect [0-9]+'" 'a policy is guarded without --whole-file too'
 
+api PUT users/maker '{"password": "hunter4", "tags": "policymaker"}'
+vhost=near allow maker '.*' '.*' '.*'
+LILYQ_PASSWORD=hunter4 run "$lilyq" apply --dry-run --policies --username maker --vhost near \
+    "${managed[@]}" d.json
+like "$status $err" "^3 .*warning: .*$link 'used', .*cannot count" \
+    'a user who may not see the queue gets a warning'
+
 accepted 'a policy that is outranked may be set' '.policies += [{vhost: "near", name: "below",
     pattern: "^ev", priority: -1, definition: {"alternate-exchange": "amq.fanout"}}]'
 accepted 'an upstream without a link may change' '.parameters[1].value.expires = 900000'

@@ -90,6 +90,14 @@ refused 4 'rabbitmq-plugins enable rabbitmq_federation' \
 refused 4 "policy 'f': needs a plugin" \
     '.policies = [{vhost: "shop", name: "f", pattern: "f", definition: {"federation-upstream": "u"}}]'
 refused 4 "for vhost 'nowhere'" '.parameters[0].value["dest-uri"] = "amqp:///nowhere"'
+refused 4 "for vhost 'nowhere'" '.parameters[0].value["dest-uri"] = ["amqp:///shop", "amqp:///nowhere"]'
+refused 4 "the member 'pw' is unknown" '.parameters[0].value.pw = "hunter7"'
+refused 4 "the member 'src-password' is unknown" '.parameters[0].value["src-password"] = "hunter7"'
+refused 4 'src-delete-after should be' '.parameters[0].value["src-delete-after"] = "empty"'
+refused 4 'not a valid URI' '.parameters[0].value["src-uri"] += "?heartbeat=x"'
+# shellcheck disable=SC2016 # for envsubst
+refused 2 "'src-queue' looks like a template" '.parameters[0].value["src-queue"] = "in.${STAGE}"'
+is "$(api GET parameters)" '[]' 'the broker keeps no shovel that it was asked to validate'
 refused 4 'limit' '.queues += [{vhost: "shop", name: "second"}]'
 
 write '{vhosts: [{name: "/", description: "Default virtual host"}]}'
@@ -158,20 +166,77 @@ is "$status $(api GET parameters/shovel/shop/s | jq -r '.value["src-uri"]')" \
 write .
 whole apply --update
 
+refused 4 "the new 'src-uri' would erase a password" \
+    ".parameters[0].value[\"src-uri\"] = \"amqps://$closed\"" --update --update-passwords
+
+# shellcheck disable=SC2016 # a password
+write '.users += [{name: "odd", tags: "management", password: "$SECRET", literal: true},
+                  {name: "hashed", tags: [], password_hash: "hunter22"}]'
+whole apply
+# shellcheck disable=SC2016
+ok 'a literal password is written as it is' logs_in 'odd:$SECRET'
+like "$err" "warning: user 'hashed': no password matches" 'an impossible hash gets a warning'
+
+write '.vhosts[1].metadata.default_queue_type = "quorum" | del(.queues)'
+whole apply --update --dry-run
+like "$err" "warning: .*existing classic queue, such as 'orders'" 'so does a new default type'
+
 url=$url/shop pika 'for _ in range(5): channel.basic_publish("", "orders", "m")'
 refused 4 "agree to drop up to 3 messages" '.parameters[1].value.definition["max-length"] = 2' --update
 whole apply --update --expect 3
 exits 0 'an operator policy drops messages only with --expect'
 
-write '.parameters[0] += {name: "t"} | .parameters[0].value["src-uri"] += "?heartbeat=x"'
-whole apply --update
-like "$status $err" "^5 .*'t': the broker refuses it" 'what only the broker can refuse is an error'
-
 write '.parameters[0] += {name: "once"} | .parameters[0].value["src-delete-after"] = "queue-length"'
 whole apply --update
 like "$status $err" "^0 .*'once': deletes itself" 'a shovel that deletes itself gets a warning'
-is "$("$lilyq" export -q --whole-file --url "$url" "${managed[@]}" |
-    jq -c '[.parameters[] | select(.component == "shovel").name]')" '["s"]' 'and is not exported'
+run "$lilyq" export --whole-file --url "$url" "${managed[@]}"
+is "$(jq -c '[.parameters[] | select(.component == "shovel").name]' <<<"$out")" '["s"]' \
+    'and is not exported'
+like "$err" "'once': left out.*'s': its secrets are left out" 'the export says what it lacks'
+
+# The restore of that export, on a broker with a rule for passwords.
+node_ctl eval 'application:set_env(rabbit, credential_validator,
+    [{validation_backend, rabbit_credential_validator_min_password_length}, {min_length, 3}]).' >/dev/null
+printf '%s\n' "$out" >d.json
+api DELETE parameters/shovel/shop/s
+api DELETE users/hashed
+whole apply
+like "$status $err" "^0 .*'hashed': has no password.*'s': a URI has no login" \
+    'an export restores a user without a password, and warns of missing logins'
+whole diff
+like "$out $err" "'s': a URI has no login.*in sync where verified" 'which diff does not call verified'
+
+write '{vhosts: [{name: "kept", protected_from_deletion: true}]}'
+whole apply
+is "$status $(api GET vhosts/kept | jq '.protected_from_deletion // false')" \
+    "0 $([[ $err == *'is not protected'* ]] && echo false || echo true)" \
+    'a vhost is protected, or apply warns'
+
+# As after a run that ended once it had created the vhost.
+api PUT vhosts/half '{}'
+write "{vhosts: [{name: \"half\"}], queues: [{vhost: \"half\", name: \"q\"}],
+    permissions: [.permissions[1] | .vhost = \"half\" | .read = \"\"]}"
+whole apply --update
+exits 0 "the creator's permission may be narrowed in an empty vhost"
+
+topic='{vhosts: [{name: "topics"}], permissions: [.permissions[0] | .vhost = "topics"],
+    topic_permissions: [.topic_permissions[0] | .vhost = "topics" | .exchange = "events"]}'
+write "$topic"
+whole apply --dry-run
+missing=$status
+api PUT topic-permissions/shop/old '{"exchange": "none", "write": "", "read": ""}' 2>/dev/null
+is "$missing" "$(api GET topic-permissions | jq 'if any(.exchange == "none") then 3 else 4 end')" \
+    'a topic permission without its exchange is refused if the broker refuses one'
+write "$topic"' | .exchanges = [{vhost: "topics", name: "events", type: "topic"}]'
+whole apply
+is "$status $(api GET topic-permissions/topics/app | jq -r '.[].exchange')" '0 events' \
+    'one for a new exchange is written'
+
+node_ctl eval 'application:set_env(rabbit, default_queue_type, rabbit_quorum_queue).' >/dev/null
+write '{vhosts: [{name: "typed"}], queues: [{vhost: "typed", name: "q", arguments: {"x-delivery-limit": 3}}]}'
+whole apply --dry-run
+is "$status" "$(api GET overview | jq 'if .default_queue_type == "quorum" then 3 else 4 end')" \
+    "a new vhost has the node's default type"
 
 write .
 LILYQ_PASSWORD=hunter2 run "$lilyq" apply --whole-file --username app "${managed[@]}" d.json

@@ -75,6 +75,36 @@ whole apply
 like "$status $err" '^0 .*nothing to do' 'apply is safe to repeat'
 is "$(state)" "$applied" 'and changes nothing'
 
+watcher=watcher-$$
+at_exit "api DELETE users/$watcher"
+api PUT "users/$watcher" "{\"password\": \"$user_password\", \"tags\": \"monitoring\"}"
+for target in "$a" "$b"; do
+    vhost=$target allow "$watcher" '.*' '.*' '.*'
+done
+write .
+LILYQ_PASSWORD=$user_password run "$lilyq" diff --whole-file --username "$watcher" "${managed[@]}" \
+    -o json d.json
+is "$status $(jq -c '[.summary.missing, .summary.unverified > 0]' "$out_file")" '0 [0,true]' \
+    'what a monitoring user may not see is unverified, and not missing'
+for target in "$a" "$b"; do
+    api DELETE "permissions/$target/$watcher"
+done
+
+printf '[broker:staging]\nurl = %s\nvhost = %s\n' "${url%/*}" "$a" >staging.ini
+run "$lilyq" diff --whole-file --env staging "${managed[@]}" staging.ini d.json
+has "$err" "warning: vhost '$a' does not limit '--whole-file'" "an environment's vhost gets a warning"
+
+write ".policies += [{vhost: \"$a\", name: \"link\", pattern: \"^in\", definition: {\"federation-upstream\": \"eu\"}}]"
+whole diff
+has "$err" "policy 'link' federates nothing: federation-upstream 'eu'" 'so does an upstream that exists nowhere'
+
+# As RabbitMQ 4.3 exports the upstream end of a link, without its internal exchange.
+write "{vhost: \"$b\", routing_key: \"\"} as \$in | .bindings += [
+    \$in + {source: \"in\", destination: \"federation: in -> far A\", destination_type: \"exchange\"},
+    \$in + {source: \"federation: in -> far A\", destination: \"jobs\"}]"
+whole apply
+like "$status $err" '^0 .*nothing to do' "the bindings of a link's unlisted exchange are skipped"
+
 untouched 4 "vhost '$a': .*vhost '$b': " '.queues[].arguments["x-max-length"] = 1'
 untouched 4 "'--update'" '.permissions[0].write = ".*"'
 write '.permissions[0].write = ".*" | .queues[1].arguments["x-max-length"] = 1'

@@ -237,7 +237,21 @@ static void compares_credentials_apart_from_uris(void **state)
         {UPSTREAM("'${env:PW}'"), live, "parameter-different"},
         {UPSTREAM("'amqp://a:hunter2@i'"), live, "parameter-different"},
         {UPSTREAM("'amqps://h?a=1'"),
-         UPSTREAM("'amqps://h?password=hunter2&a=1'"), ""},
+         UPSTREAM("'amqps://a:b@h?password=hunter2&a=1'"), ""},
+        {UPSTREAM("'amqp://h/v'"), UPSTREAM("'amqp://h/v'"),
+         "parameter-password-not-seen"},
+        {UPSTREAM("'amqp://a@h'"), UPSTREAM("'amqp://a@h'"),
+         "parameter-password-not-seen"},
+        {UPSTREAM("'amqp:///v'"), UPSTREAM("'amqp:///v'"), ""},
+        {UPSTREAM("'amqps://h?auth_mechanism=external'"),
+         UPSTREAM("'amqps://h?auth_mechanism=external'"), ""},
+        {UPSTREAM("'amqp://a:b@i'"), UPSTREAM("'amqp://a:hunter?y=hunter@h'"),
+         "parameter-different"},
+        {UPSTREAM("'amqp://a:b@i'"),
+         UPSTREAM("'amqp://a:1@2?pw=hunter@h?heartbeat=1'"),
+         "parameter-different"},
+        {PARAMETER("x", "'CN=secretariat':'a'"),
+         PARAMETER("x", "'CN=secretariat':'b'"), "parameter-different"},
         {UPSTREAM("'amqp://h'"), UPSTREAM("'amqp://a:hunter/2@i'"),
          "parameter-different"},
         {PARAMETER("x", "'dbPassword':'hunter2','api_token':'hunter2'"),
@@ -322,6 +336,19 @@ static void tells_templates_from_passwords(void **state)
 {
     static const char *const templates[] = {"${APP_PASSWORD}",
                                             "pre${pw:-x}",
+                                            "$SECRET",
+                                            "$password",
+                                            "$dbPass",
+                                            "$app_key",
+                                            "pre$APP_KEY",
+                                            "$env:PW",
+                                            "$(cat /run/pw)",
+                                            "%(pw)s",
+                                            "#{Pw}#",
+                                            "{% raw %}",
+                                            "ENC[AES256_GCM,data:a]",
+                                            "op://vault/item/field",
+                                            "vault:kv/app#pw",
                                             "${env:A:-b}",
                                             "${ pw }",
                                             "${random.app[0].result}",
@@ -349,6 +376,9 @@ static void tells_templates_from_passwords(void **state)
                                         "${env:PW}",
                                         "amqp://u:${env:PW}@h",
                                         "$ecret",
+                                        "Tr0ub$4dor",
+                                        "a$B_c",
+                                        "^\\$SYS_LOG",
                                         "$3CR3T",
                                         "pa$$_WORD",
                                         "a${b",
@@ -388,7 +418,18 @@ static void finds_a_template_only_where_it_would_be_written(void **state)
         {UPSTREAM("['amqp://a:hunter2@h/${V}']"), live, "uri", "uri"},
         {PARAMETER("x", "'token':'a${env:PW}'"), PARAMETER("x", "'token':'b'"),
          NULL, "token"},
-        {PARAMETER("x", "'greeting':'{{ name }}'"), "", NULL, NULL}};
+        {PARAMETER("x", "'greeting':'{{ name }}'"), "", "greeting", "greeting"},
+        {PARAMETER("x", "'queues':['${env:PW}']"), "", "queues", "queues"},
+        {"'users':[{'name':'$APP_USER','tags':''}]", "", "name", "name"},
+        {"'users':[{'name':'u','tags':'a,${TAG}'}]", "", "tags", "tags"},
+        {VHOST("'description':'for ${STAGE}'"), "", "description",
+         "description"},
+        {VHOST("'description':'${A}'"), VHOST("'description':'${A}'"), NULL,
+         NULL},
+        {GRANT("^${APP}[.]"), "", "read", "read"},
+        {GRANT("^({username}|a)$|^b$"), "", NULL, NULL},
+        {VHOST("'description':'${A}','literal':true"), "", NULL, NULL},
+        {USER("'password':'$SECRET','literal':true"), "", NULL, NULL}};
     struct fixture *const fixture = *state;
 
     for (size_t i = 0; i < 2 * COUNT(cases); ++i) {
@@ -404,6 +445,91 @@ static void finds_a_template_only_where_it_would_be_written(void **state)
             fail_msg("%s against %s, case %zu", row[0], row[1], i);
         }
     }
+}
+
+static void notices_a_secret_that_a_uri_would_lose(void **state)
+{
+    static const char plain[] = UPSTREAM("'amqp://a:b@h/v'");
+    static const char keyed[] =
+        UPSTREAM("'amqps://a:b@h?keyfile=k&password=c'");
+    /* wanted, live, and the member that loses it */
+    static const char *const cases[][3] = {
+        {UPSTREAM("'amqp://i/v'"), plain, "uri"},
+        {UPSTREAM("'amqps://h/v'"), plain, "uri"},
+        {UPSTREAM("'amqp://a@h:1/v'"), plain, "uri"},
+        {UPSTREAM("['amqp://h/v','amqp://i/v']"), plain, "uri"},
+        {UPSTREAM("'amqps://h?keyfile=k&heartbeat=1'"), keyed, "uri"},
+        {UPSTREAM("'amqps://h?keyfile=k'"), keyed, NULL},
+        {UPSTREAM("'amqps://h?keyfile=l&password=${env:PW}'"), keyed, NULL},
+        {UPSTREAM("'amqp://h/w'"), plain, NULL},
+        {UPSTREAM("'amqp:///v'"), plain, NULL},
+        {UPSTREAM("'amqp://a:${env:PW}@i/v'"), plain, NULL},
+        {UPSTREAM("'amqps://i?auth_mechanism=external'"), plain, NULL},
+        {UPSTREAM("'amqp://i'"), UPSTREAM("'amqp://h'"), NULL}};
+    struct fixture *const fixture = *state;
+
+    for (size_t i = 0; i < COUNT(cases); ++i) {
+        const struct lq_records_job job =
+            job_of(cases[i][0], cases[i][1], &fixture->diags);
+
+        if (!lq_str_equal_or_null(
+                cases[i][2], lq_record_match(&job, lq_record_at(job.wanted, 0),
+                                             lq_record_at(job.live, 0))
+                                 .erased)) {
+            fail_msg("%s against %s", cases[i][0], cases[i][1]);
+        }
+    }
+}
+
+static void knows_the_length_of_a_hash(void **state)
+{
+    static const struct {
+        const char *user;
+        bool impossible;
+    } cases[] = {{USER(SHA256), false},
+                 {USER(SHA512 BY("sha512")), false},
+                 {USER(MD5 BY("md5")), false},
+                 {USER(MD5 BY("bcrypt")), false},
+                 {USER("'password_hash':''"), false},
+                 {USER("'password':'hunter22'"), false},
+                 {USER("'password_hash':'hunter22'"), true},
+                 {USER(SHA512), true},
+                 {USER(SHA256 BY("sha512")), true}};
+    struct fixture *const fixture = *state;
+
+    for (size_t i = 0; i < COUNT(cases); ++i) {
+        const struct lq_records records =
+            read_as(LQ_RECORDS_WANTED, cases[i].user, &fixture->diags);
+
+        if (lq_is_impossible_hash(lq_record_at(&records, 0)->fields,
+                                  &fixture->arena) != cases[i].impossible) {
+            fail_msg("%s", cases[i].user);
+        }
+    }
+}
+
+static void hides_the_value_of_an_unknown_member(void **state)
+{
+    struct fixture *const fixture = *state;
+
+    assert_string_equal(
+        lq_refusal_line(
+            "Unrecognised terms [{<<\"pw\">>,\n <<\"hunter2\">>}] in s",
+            &fixture->arena),
+        "the member 'pw' is unknown");
+}
+
+static void sees_a_uri_become_a_variable(void **state)
+{
+    struct fixture *const fixture = *state;
+    const struct lq_records earlier =
+        read_as(LQ_RECORDS_EARLIER, UPSTREAM("'amqp://h/v'"), &fixture->diags);
+    struct lq_records_job job =
+        job_of(UPSTREAM("'amqp://h/${env:NONE}'"), "", &fixture->diags);
+
+    job.live = &earlier;
+    assert_int_equal(lq_records_compare(&job), LQ_OK);
+    assert_int_equal(job.counts[LILYQ_DIFFERENT], 1);
 }
 
 static void prints_lists_that_read_back_the_same(void **state)
@@ -443,6 +569,10 @@ int main(void)
         TEST(keeps_the_login_of_a_uri_that_changes),
         TEST(tells_templates_from_passwords),
         TEST(finds_a_template_only_where_it_would_be_written),
+        TEST(notices_a_secret_that_a_uri_would_lose),
+        TEST(knows_the_length_of_a_hash),
+        TEST(hides_the_value_of_an_unknown_member),
+        TEST(sees_a_uri_become_a_variable),
         TEST(prints_lists_that_read_back_the_same),
     };
 
