@@ -86,9 +86,27 @@ static void take_exchanges(const struct lq_live *live, struct lq_topology *out)
     }
 }
 
+/*
+ * Whether a queue lasts only as long as one worker, as those of Celery and
+ * MassTransit do: it deletes itself in both ways, or in one with a random name.
+ */
+static bool is_worker_queue(const struct lq_live *live,
+                            const struct lq_live_queue *queue)
+{
+    static const char generated[] =
+        "(?i)[0-9a-f]{8}(-?[0-9a-f]{4}){3}|_(bus|endpoint)_[a-z0-9]{26}";
+    const bool expires = lq_live_argument(&queue->arguments, "x-expires");
+
+    return expires == (queue->auto_delete == LQ_LIVE_YES)
+               ? expires
+               : lq_matches(generated, queue->name, live->arena) ==
+                     LQ_MATCH_YES;
+}
+
 static bool is_exported(const struct lq_live *live, const char *queue)
 {
     return !lq_is_connection_queue(live, queue) &&
+           !is_worker_queue(live, lq_live_queue(live, queue)) &&
            !lq_is_system_queue(live, queue) && !lq_is_temporary(queue);
 }
 
@@ -125,6 +143,11 @@ static void take_queues(const struct lq_live *live, struct lq_diags *diags,
             lq_warning(diags, NULL,
                        "queue '%s' of vhost '%s' is left out: export again "
                        "when 'lilyq migrate' has finished",
+                       queue->name, live->vhost);
+        } else if (is_worker_queue(live, queue)) {
+            lq_warning(diags, NULL,
+                       "queue '%s' of vhost '%s' is left out: it deletes "
+                       "itself, and seems to be one worker's",
                        queue->name, live->vhost);
         }
     }
@@ -284,8 +307,18 @@ static enum lq_status read_records(struct export_job *job)
         return LQ_REFUSED;
     }
     for (size_t i = 0; i < job->records.items.count; ++i) {
-        if (!lq_has_prefix(items[i]->vhost, LQ_SCRATCH_PREFIX) &&
-            !lq_record_runs_once(items[i])) {
+        const json_t *const value = json_object_get(items[i]->fields, "value");
+        const bool once = lq_record_runs_once(items[i]);
+
+        if (once ||
+            (value && !json_equal(value, lq_without_secrets("value", value,
+                                                            job->arena)))) {
+            lq_warning(job->diags, NULL, "%s: %s",
+                       lq_record_label(items[i], job->arena),
+                       once ? "left out, as it deletes itself"
+                            : "its secrets are left out");
+        }
+        if (!lq_has_prefix(items[i]->vhost, LQ_SCRATCH_PREFIX) && !once) {
             items[kept++] = items[i];
         }
     }

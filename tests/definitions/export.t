@@ -58,6 +58,19 @@ api PUT "users/$user" "{\"password\":\"$user_password\",\"tags\":\"management\"}
 LILYQ_PASSWORD=$user_password run "$lilyq" export --url "$user_url" "${managed[@]}"
 is "$out" "$(<first.json)" 'a user who is no administrator gets the same bytes'
 
+workers=(events.3f2b8c1e-77aa-4c0d-9b1e-5d6f7a8b9c0d host.pidbox)
+declare_queue "${workers[0]}" '{"durable": true, "auto_delete": true}'
+declare_queue "${workers[1]}" '{"durable": true, "auto_delete": true, "arguments": {"x-expires": 900000}}'
+declare_queue fixed '{"durable": true, "auto_delete": true}'
+api POST "bindings/$vhost/e/z/q/${workers[0]}" '{}'
+run "$lilyq" export --url "$url" "${managed[@]}"
+is "$(jq -c '[.queues[].name], (.bindings | length)' <<<"$out")" $'["fixed","plain","work"]\n3' \
+    "workers' temporary queues are left out, but not every one that deletes itself"
+for queue in "${workers[@]}"; do
+    has "$err" "queue '$queue' of vhost '$vhost' is left out" 'with a warning'
+done
+api DELETE "queues/$vhost/fixed"
+
 declare_queue work.lilyq-migrate '{"durable": true}'
 run "$lilyq" export --url "$url" "${managed[@]}"
 is "$out" "$(<first.json)" 'the temporary queue of a migration is left out'
