@@ -96,7 +96,7 @@ QUICK_SAN := $(filter-out $(SLOW_SAN),$(SAN_TESTS))
 VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard dlq/origins \
 	dlq/incident definitions/oracle migrate/migrate mcp/tools broker/apply \
 	definitions/violations definitions/drift definitions/routes \
-	definitions/migrate definitions/prune definitions/prune-routes \
+	definitions/migrate definitions/migrate-counts definitions/prune definitions/prune-routes \
 	definitions/records definitions/records-backlog definitions/oracle-whole \
 	cluster/members cluster/balancer cluster/mirrored broker/one-target)
 # 3.13 lies between versions that CI tests. It gets the table of behaviours, the reads
@@ -108,7 +108,15 @@ VERSION_SCRIPTS_3_13 := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq
 	check-hazards check-more check-san check-slow check-valgrind check-versions coverage \
 	plain-build san-build units
 
-units: $(UNIT_BINARIES) $(DRIVERS)
+units: $(UNIT_BINARIES) $(DRIVERS) $(BUILD)/tests/migrate/unguarded
+
+# The program without some refusals of migrate.
+$(BUILD)/tests/migrate/unguarded: $(BUILD)/obj/tests/migrate/unguarded.o $(CLI_OBJECTS) \
+	$(BUILD)/liblilyq.a
+	@mkdir -p $(@D)
+	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ $(DEP_LIBS) $(TOML_LIBS) -lm \
+		-Wl,--wrap=lq_queue_violations,--wrap=lq_capacity_check,--wrap=lq_capacity_measured \
+		-Wl,--wrap=lq_temporary_needs_policy
 
 $(GOLDEN_TESTS:%.c=$(BUILD)/%): $(GOLDEN_PARTS:%.c=$(BUILD)/obj/%.o)
 

@@ -197,6 +197,7 @@ static enum exit_code call(struct invocation *invocation,
     enum lilyq_status status = LILYQ_OK;
 
     watch_begin(&watch, invocation);
+    watch.problems = invocation;
     status =
         stepping->act(invocation->run, connection, options, &watch.hooks, out);
     watch_end(&watch);

@@ -41,6 +41,9 @@ static void show_progress(void *data, size_t done, size_t total)
     char pace[32] = "";
     char line[BAR_WIDTH + 96];
 
+    if (watch->problems) {
+        input_show_problems(watch->problems);
+    }
     if (percent == watch->percent ||
         lq_now_millis() - watch->start < PATIENCE_MILLIS) {
         return;

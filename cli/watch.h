@@ -13,6 +13,7 @@
  */
 struct watch {
     const struct reporter *reporter;
+    struct invocation *problems; /* set it to show them as progress is made */
     uint64_t start;   /* millis */
     unsigned percent; /* shown; 101: nothing yet */
     bool rated;       /* set it to show how many a second are done, too */

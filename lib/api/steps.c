@@ -4,6 +4,11 @@
 #include "migrate/migrate.h"
 #include "prune/prune.h"
 
+static enum lilyq_status publish(void *run, size_t first_unseen)
+{
+    return lq_session_end(run, first_unseen, LQ_OK);
+}
+
 /* Begins a job; LQ_INVALID with an error if there is no plan. */
 static enum lq_status begin(struct lilyq *run, const char *command,
                             struct lq_steps_job *job)
@@ -15,6 +20,8 @@ static enum lq_status begin(struct lilyq *run, const char *command,
     job->rescue_directory = lq_option_text(run, LILYQ_OPTION_RESCUE_DIRECTORY);
     job->diags = &run->diags;
     job->render_json = lq_steps_json_render;
+    job->publish = publish;
+    job->data = run;
     lq_steps_job_init(job, command);
     return lq_session_plan(run)
                ? LQ_OK
@@ -32,7 +39,7 @@ static enum lilyq_status end(struct lilyq *run, const struct lq_steps_job *job,
     run->steps.rollback = job->document.rollback;
     run->steps.copies = job->document.copies;
     run->steps.report = *out = job->document.report;
-    return lq_session_end(run, job->first_diag, status);
+    return lq_session_end(run, job->first_unseen, status);
 }
 
 enum lilyq_status

@@ -1,9 +1,10 @@
 #include "migrate/capacity.h"
 
 #include "base/text.h"
+#include "live/planned.h"
 #include "migrate/temporary.h"
 #include "policy/risk.h"
-#include "transfer/inspect.h"
+#include "policy/transition.h"
 
 #include <inttypes.h>
 
@@ -38,7 +39,6 @@ struct demand {
     const char *name;
     struct lq_queue_limits before;
     struct lq_queue_limits after;
-    bool counts_properties;
     struct amount backlog;
     struct amount inflow;
     bool unattended; /* some of the inflow is from a queue without consumers */
@@ -55,6 +55,7 @@ static struct lq_backlog *backlog_of(struct lq_flows *flows, const char *name,
     if (queue && !backlog &&
         (backlog = lq_alloc(flows->arena, sizeof(*backlog)))) {
         backlog->queue = queue;
+        backlog->new_max_bytes = backlog->old_max_bytes = LQ_UNLIMITED;
         (void)lq_map_keep(&flows->backlog_index, name, backlog);
         lq_array_add(&flows->backlogs, &backlog, flows->arena);
     }
@@ -74,56 +75,61 @@ static bool is_bucket_of(const char *queue, const char *group)
            lq_has_prefix(queue, group);
 }
 
-static bool counts_headers(const struct lq_flows *flows,
-                           const struct lq_queue_limits *limits)
-{
-    return limits->quorum &&
-           lq_broker_may(lq_version_of(flows->input->live->version),
-                         LQ_DOES_QUORUM_COUNTS_HEADERS);
-}
-
 /*
- * Headers count once a classic queue's messages are in a quorum queue, and the
- * x-death of a dead letter once that is published again.
+ * Whether moved messages may count for more bytes than they do now. Headers
+ * count once a classic queue's messages are in a quorum queue, and the x-death
+ * of a dead letter once that is published again.
  */
-static void find_dropper(struct lq_flows *flows, const struct lq_replaced *item,
-                         struct lq_backlog *backlog)
+static bool may_grow(const struct lq_flows *flows, const char *queue)
 {
     const struct lq_queue_node *const node =
-        lq_graph_node(&flows->graph, backlog->queue->name);
+        lq_graph_node(&flows->graph, queue);
 
-    backlog->grows = !lq_queue_is(node, "quorum") || node->in ||
-                     node->purpose == LQ_PURPOSE_DLQ;
-    backlog->max_bytes = LQ_UNLIMITED;
-    for (size_t i = 0; i < LQ_HOLDER_COUNT; ++i) {
-        const struct lq_queue_limits limits = lq_limits_of_planned(
-            item->planned[i],
-            i == LQ_TEMPORARY && flows->migration->policies_wait
-                ? &flows->migration->present
-                : flows->input->policies,
-            flows->arena);
+    return node && (!lq_queue_is(node, "quorum") || node->in ||
+                    node->purpose == LQ_PURPOSE_DLQ);
+}
 
-        if (counts_headers(flows, &limits) && limits.drops_head &&
-            limits.bytes < backlog->max_bytes) {
-            backlog->dropper = item->planned[i];
-            backlog->max_bytes = limits.bytes;
-        }
+static uint64_t dropping_limit(const struct lq_queue_limits *limits)
+{
+    return limits->counts_headers && limits->drops_head ? limits->bytes
+                                                        : LQ_UNLIMITED;
+}
+
+/* The most bytes that a backlog counts for with its headers. */
+static uint64_t most_bytes(const struct lq_backlog *backlog)
+{
+    const struct lq_live_queue *const queue = backlog->queue;
+
+    if (backlog->property_bytes > 0 || queue->messages == 0) {
+        return queue->bytes + backlog->property_bytes;
     }
+    return queue->bytes > 0
+               ? queue->bytes + queue->messages * MAX_PROPERTY_BYTES
+               : LQ_UNLIMITED;
 }
 
 bool lq_backlog_may_outgrow(const struct lq_backlog *backlog)
 {
-    const struct lq_live_queue *const queue = backlog->queue;
+    return most_bytes(backlog) > backlog->new_max_bytes;
+}
 
-    return backlog->dropper && backlog->grows &&
-           (queue->bytes == 0 ||
-            queue->bytes + queue->messages * MAX_PROPERTY_BYTES >
-                backlog->max_bytes);
+void lq_backlog_update(struct lq_backlog *backlog,
+                       const struct lq_inspection *found)
+{
+    struct lq_live_queue *const queue = backlog->queue;
+
+    backlog->expiring = found->expiring;
+    /* held messages cannot be read, and count as average ones */
+    queue->messages = found->messages + backlog->held;
+    queue->bytes =
+        found->body_bytes + found->body_bytes / found->messages * backlog->held;
+    backlog->property_bytes = found->property_bytes + found->property_bytes /
+                                                          found->messages *
+                                                          backlog->held;
 }
 
 static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
 {
-    (void)lq_map_keep(&flows->replaced, item->planned[LQ_ORIGINAL]->name, item);
     if (item->live[LQ_TEMPORARY]) {
         (void)lq_map_keep(&flows->unfinished, item->planned[LQ_ORIGINAL]->group,
                           item);
@@ -138,8 +144,10 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
                 backlog->is_deleted && queue->role != LQ_ROLE_RETRY;
             backlog->to_quorum = lq_queue_is_quorum(queue);
         }
-        if (backlog && backlog->is_moved && i == LQ_ORIGINAL) {
-            find_dropper(flows, item, backlog);
+        if (backlog && backlog->is_moved && i == LQ_ORIGINAL &&
+            may_grow(flows, queue->name)) {
+            backlog->new_max_bytes = dropping_limit(&item->limits[i]);
+            backlog->old_max_bytes = dropping_limit(&item->former);
         }
     }
 }
@@ -208,7 +216,7 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
                              struct lq_arena *arena, struct lq_flows *out)
 {
     struct lq_replaced *const *const items = migration->replaced.items;
-    const struct lq_policies *const policies = input->policies;
+    const struct lq_policies *const policies = &migration->future;
     struct lq_map groups;
 
     *out = (struct lq_flows){
@@ -219,7 +227,6 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
     lq_array_init(&out->backlogs, sizeof(struct lq_backlog *));
     lq_array_init(&out->targets, sizeof(struct dlx_target));
     lq_map_init(&out->backlog_index, arena);
-    lq_map_init(&out->replaced, arena);
     lq_map_init(&out->unfinished, arena);
     lq_map_init(&groups, arena);
     if (lq_queue_graph_build(policies->live, policies->matcher, arena,
@@ -233,7 +240,7 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
     }
     for (size_t i = 0; i < input->plan->queue_count; ++i) {
         const struct lq_replaced *const item =
-            lq_map_get(&out->replaced, input->plan->queues[i].name);
+            lq_map_get(&migration->replaced_index, input->plan->queues[i].name);
         const struct lq_queue *const queue =
             item ? item->planned[LQ_ORIGINAL] : &input->plan->queues[i];
 
@@ -251,7 +258,7 @@ static void add_amount(const struct demand *demand, struct amount *sum,
     const struct lq_live_queue *const queue = backlog->queue;
     const uint64_t bytes =
         queue->bytes +
-        (demand->counts_properties ? backlog->property_bytes : 0);
+        (demand->after.counts_headers ? backlog->property_bytes : 0);
 
     if (count == 0) {
         return;
@@ -263,6 +270,18 @@ static void add_amount(const struct demand *demand, struct amount *sum,
         backlog->is_measured) {
         sum->unsized += count;
     }
+}
+
+/* Whether all queues whose messages move are replaced together. */
+static bool is_one_batch(const struct lq_flows *flows)
+{
+    struct lq_backlog *const *const all = flows->backlogs.items;
+    uint64_t messages = 0;
+
+    for (size_t i = 0; i < flows->backlogs.count; ++i) {
+        messages += all[i]->is_moved ? all[i]->queue->messages : 0;
+    }
+    return !flows->input->limited && messages <= LQ_BATCH_MESSAGES;
 }
 
 /*
@@ -284,7 +303,7 @@ static void check_by_name(const struct lq_flows *flows,
         return;
     }
     if (lq_limits_of(&node->facts).at_least_once ||
-        (source->is_moved && source->expiring == 0 && !flows->input->limited)) {
+        (source->is_moved && source->expiring == 0 && is_one_batch(flows))) {
         return; /* they are held, or wait in a queue without a TTL */
     }
     if (queue->consumers > 0) {
@@ -307,7 +326,7 @@ static void add_inflow(const struct lq_flows *flows, struct demand *demand,
 {
     const struct lq_live_queue *const queue = source->queue;
     const struct lq_queue_limits limits =
-        lq_limits_of_live(queue, flows->input->policies, flows->arena);
+        lq_limits_of_live(queue, &flows->migration->future, flows->arena);
     const uint64_t count = limits.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS
                                ? queue->messages
                                : source->held + source->expiring;
@@ -341,7 +360,7 @@ static bool refuse_excess(const struct demand *demand, bool messages_matter,
         demand->name,
         too_many ? lq_counted(diags->arena, demand->backlog.messages, "message")
                  : lq_counted(diags->arena, demand->backlog.bytes, "byte"),
-        !too_many && demand->counts_properties ? " with headers" : "",
+        !too_many && demand->after.counts_headers ? " with headers" : "",
         inflow
             ? lq_format(diags->arena,
                         " and gets %" PRIu64 " more by dead-lettering", inflow)
@@ -365,92 +384,93 @@ static bool surely_fits(const struct demand *demand, uint64_t max_bytes)
 /*
  * A queue may already be over a limit that is not lowered, and one that drops
  * its head may be full in normal use. Only a classic queue that rejects
- * publishes drops the dead letters that exceed its limit.
+ * publishes drops the dead letters that exceed its limit. Refusing to resume
+ * leaves messages out of service, and a move can exceed a limit; so then only
+ * what makes the broker drop messages is refused.
  */
-static void check_limits(const struct demand *demand, struct lq_diags *diags)
+static void check_limits(const struct lq_flows *flows,
+                         const struct demand *demand, struct lq_diags *diags)
 {
+    const struct lq_replaced *const item = demand->target->item;
     const struct lq_queue_limits *const before = &demand->before;
     const struct lq_queue_limits *const after = &demand->after;
-    const bool replaced = demand->target->item != NULL;
-    const bool fewer_bytes = after->bytes < before->bytes;
+    const bool resumes = item && item->live[LQ_TEMPORARY];
     const bool drops_inflow = demand->inflow.messages > 0 && !after->quorum;
+    const bool matters =
+        item && (!resumes || after->drops_head || drops_inflow);
     const bool must_fit =
         demand->blocks ||
-        (replaced && (after->drops_head ? !before->drops_head
-                                        : drops_inflow && demand->unattended));
+        (item &&
+         (after->drops_head ? !before->drops_head
+                            : drops_inflow && demand->unattended && !resumes));
+    const bool fewer_bytes = after->bytes < before->bytes;
+    const bool grows =
+        after->counts_headers &&
+        (after->drops_head ? may_grow(flows, demand->name) : !before->quorum);
 
-    if (refuse_excess(
-            demand,
-            must_fit || (replaced && after->messages < before->messages),
-            must_fit ||
-                (replaced && (fewer_bytes ||
-                              (demand->counts_properties && !before->quorum))),
-            diags)) {
-        return;
-    }
-    if (fewer_bytes && !surely_fits(demand, after->bytes) &&
-        (drops_inflow || (after->drops_head && demand->backlog.unsized > 0))) {
+    if (!refuse_excess(
+            demand, must_fit || (matters && after->messages < before->messages),
+            must_fit || (matters && (fewer_bytes || grows)), diags) &&
+        fewer_bytes && drops_inflow && !resumes &&
+        !surely_fits(demand, after->bytes)) {
         (void)lq_error(
             diags, demand->target->planned->place,
-            "queue '%s' gets a lower limit in bytes, and the broker "
-            "does not report the size of its messages: run again "
-            "once it has statistics, or %s",
-            demand->name,
-            drops_inflow
-                ? "wait until the queues that dead-letter to it are empty"
-                : "consume them first");
+            "queue '%s' gets a lower limit in bytes, and the broker does not "
+            "report the size of its messages: run again once it has "
+            "statistics, or wait until the queues that dead-letter to it are "
+            "empty",
+            demand->name);
     }
 }
 
-/* Even under the same limit, moved messages may no longer fit. */
-static void check_growth(const struct demand *demand,
+/* The first move measures a backlog only if the old queue can take it back. */
+static void check_unread(const struct demand *demand,
                          const struct lq_backlog *own, struct lq_diags *diags)
 {
-    const bool is_read = own->property_bytes > 0;
-
-    if (is_read ? demand->backlog.bytes > own->max_bytes
-                : own->is_measured && demand->backlog.messages > 0 &&
-                      lq_backlog_may_outgrow(own)) {
+    if (own->is_measured && own->property_bytes == 0 &&
+        lq_backlog_may_outgrow(own) && most_bytes(own) > own->old_max_bytes) {
         (void)lq_error(
-            diags, own->dropper->place,
-            "the messages of queue '%s' %s once they are moved with their "
-            "headers, and queue '%s' would drop the oldest above %" PRIu64
-            " bytes: raise that limit%s, or consume some messages first",
-            demand->name,
-            is_read ? lq_format(diags->arena, "take %" PRIu64 " bytes",
-                                demand->backlog.bytes)
-                    : lq_format(diags->arena,
-                                "cannot be measured, may take %" PRIu64
-                                " more bytes",
-                                demand->backlog.messages * MAX_PROPERTY_BYTES),
-            own->dropper->name, own->max_bytes,
-            lq_is_temporary(own->dropper->name) ? " in the broker's policy"
-                                                : "");
+            diags, demand->target->planned->place,
+            "the messages of queue '%s' cannot be measured, may take %" PRIu64
+            " more bytes once they are moved with their headers, and the queue "
+            "would drop the oldest above %" PRIu64
+            " bytes: raise that limit, or consume some messages first",
+            demand->name, demand->backlog.messages * MAX_PROPERTY_BYTES,
+            own->new_max_bytes);
     }
 }
 
-/* A queue that a policy makes lossy when full must stay far from its limits. */
-static void check_lossy(const struct lq_flows *flows,
-                        const struct demand *demand,
-                        const struct lq_queue *queue, struct lq_diags *diags)
+/*
+ * A queue must stay far from its limits if a policy makes it lossy when full,
+ * and so must a temporary queue whose limits are lower than the queue's.
+ */
+static void check_lossy(const struct demand *demand, enum lq_holder holder,
+                        struct lq_diags *diags)
 {
-    const struct lq_queue_limits limits =
-        lq_limits_of_planned(queue, flows->input->policies, flows->arena);
-    /* unless its own arguments ask for that */
-    const bool drops =
-        limits.drops_head &&
-        !lq_limits_of_planned(queue, NULL, flows->arena).drops_head;
+    const struct lq_replaced *const item = demand->target->item;
+    const struct lq_queue *const queue = item->planned[holder];
+    const struct lq_queue_limits *const limits = &item->limits[holder];
+    const char *key = NULL;
 
-    if ((drops || limits.deliveries < OVERFILL_DELIVERIES) &&
-        (demand->backlog.messages + demand->inflow.messages >
-             limits.messages / 2 ||
-         !surely_fits(demand, limits.bytes / 2))) {
+    /* unless its own arguments ask for that */
+    if (limits->drops_head &&
+        !lq_limits_of_planned(queue, NULL, diags->arena).drops_head) {
+        key = "overflow";
+    } else if (limits->deliveries < OVERFILL_DELIVERIES) {
+        key = "a low delivery-limit";
+    } else if (limits->messages < demand->after.messages ||
+               limits->bytes < demand->after.bytes) {
+        key = "a length limit";
+    }
+    if (key && (demand->backlog.messages + demand->inflow.messages >
+                    limits->messages / 2 ||
+                !surely_fits(demand, limits->bytes / 2))) {
         (void)lq_error(
             diags, queue->place,
             "queue '%s' may be more than half full, and a policy sets "
             "%s, which deletes messages if the queue fills up: raise "
             "its limits, or change the policy",
-            queue->name, drops ? "overflow" : "a low delivery-limit");
+            queue->name, key);
     }
 }
 
@@ -477,44 +497,93 @@ static void check_shorter_ttl(const struct lq_flows *flows,
         ++queue;
     }
     demand.after =
-        lq_limits_of_planned(queue, flows->input->policies, flows->arena);
+        lq_limits_of_planned(queue, &flows->migration->future, flows->arena);
     if (demand.inflow.messages > 0 &&
         lq_loses_when_full(&demand.after, false)) {
         (void)refuse_excess(&demand, true, true, diags);
     }
 }
 
-/* Without a dead-letter exchange, a message that expires is deleted. */
-static void check_lost_route(const struct lq_flows *flows,
-                             const struct demand *demand,
-                             const struct lq_backlog *own,
-                             struct lq_diags *diags)
+/* Whether a queue's dead letters may reach a queue of `live`. */
+static bool has_way_out(const struct lq_queue_facts *facts,
+                        const struct lq_live *live,
+                        const struct lq_policies *policies,
+                        struct lq_arena *arena)
+{
+    const char *const exchange =
+        lq_setting_of(facts, "x-dead-letter-exchange").text;
+    const char *const key =
+        lq_setting_of(facts, "x-dead-letter-routing-key").text;
+    struct lq_router *const router =
+        exchange ? lq_router_new(live, policies, arena) : NULL;
+
+    return router && lq_router_route(router, exchange,
+                                     key ? LQ_EXACT_KEY(key) : LQ_ANY_KEY)
+                             .routed != LQ_MATCH_NO;
+}
+
+/* Whether a queue's dead letters reach a queue now, and none afterwards. */
+static bool loses_way_out(const struct lq_flows *flows,
+                          const struct lq_queue_facts *before,
+                          const struct lq_queue_facts *after)
+{
+    const struct lq_migration *const migration = flows->migration;
+    struct lq_arena scratch;
+    struct lq_live deployed;
+    bool loses = false;
+
+    lq_arena_init(&scratch);
+    if (lq_live_of(flows->input->plan, &scratch, &deployed) == LQ_OK) {
+        lq_live_add_missing(&deployed, flows->input->live);
+        loses = has_way_out(before, flows->input->live, &migration->present,
+                            &scratch) &&
+                !has_way_out(after, &deployed, &migration->future, &scratch);
+    }
+    lq_arena_note(flows->arena, lq_arena_status(&scratch, LQ_OK));
+    lq_arena_free(&scratch);
+    return loses;
+}
+
+/*
+ * A message that expires is deleted unless it has a way out. A policy that
+ * leads nowhere is refused for any message, as by apply. A delay queue that
+ * loses its TTL would keep the messages that it holds.
+ */
+static void check_way_out(const struct lq_flows *flows,
+                          const struct demand *demand,
+                          const struct lq_backlog *own, struct lq_diags *diags)
 {
     const struct lq_queue *const queue = demand->target->planned;
-    const struct lq_queue_node *const node =
-        lq_graph_node(&flows->graph, queue->name);
-    const uint64_t ttl = demand->after.ttl_millis;
-    struct lq_queue_facts before;
-    struct lq_queue_facts after;
-
-    if (!own || !demand->target->item->why || demand->backlog.messages == 0) {
-        return;
-    }
-    before =
+    const struct lq_queue_facts before =
         lq_facts_of_live(own->queue, &flows->migration->present, flows->arena);
-    after = lq_facts_of_planned(queue, flows->input->policies, flows->arena);
+    const struct lq_queue_facts after =
+        lq_facts_of_planned(queue, &flows->migration->future, flows->arena);
+    const uint64_t ttl = demand->after.ttl_millis;
+    const bool delays = lq_graph_node(&flows->graph, queue->name)->purpose ==
+                        LQ_PURPOSE_WAITING;
+    const char *const messages =
+        lq_counted(flows->arena, demand->backlog.messages, "message");
+
     if ((own->expiring > 0 ||
          ttl <= flows->run_millis + demand->backlog.messages ||
-         (ttl != LQ_UNLIMITED && node->purpose == LQ_PURPOSE_WAITING)) &&
-        lq_setting_of(&before, "x-dead-letter-exchange").text &&
-        !lq_setting_of(&after, "x-dead-letter-exchange").text) {
+         (ttl != LQ_UNLIMITED && delays) ||
+         lq_setting_of(&after, "x-dead-letter-exchange").policy) &&
+        loses_way_out(flows, &before, &after)) {
         (void)lq_error(
             diags, queue->place,
-            "queue '%s' holds %s, and would lose its dead-letter "
-            "exchange, so those that expire would be deleted: give "
-            "the new queue one, or wait until the queue is empty",
-            demand->name,
-            lq_counted(flows->arena, demand->backlog.messages, "message"));
+            "queue '%s' holds %s, and would lose its dead-letter %s, so those "
+            "that expire would be deleted: give the new queue one, or wait "
+            "until the queue is empty",
+            demand->name, messages,
+            lq_setting_of(&after, "x-dead-letter-exchange").text ? "route"
+                                                                 : "exchange");
+    } else if (delays && ttl == LQ_UNLIMITED &&
+               demand->before.ttl_millis != LQ_UNLIMITED) {
+        (void)lq_error(diags, queue->place,
+                       "queue '%s' holds %s, which would never leave without "
+                       "its TTL: keep the TTL, or stop its publishers and wait "
+                       "until the queue is empty",
+                       demand->name, messages);
     }
 }
 
@@ -535,9 +604,9 @@ static void check_expires(const struct lq_flows *flows,
 
         if (at->why && at->planned[LQ_ORIGINAL]->role == LQ_ROLE_RETRY &&
             at->live[LQ_ORIGINAL]->messages > 0 &&
-            at->ttl_millis != LQ_UNLIMITED &&
-            RUN_MILLIS + at->ttl_millis > run_millis) {
-            run_millis = RUN_MILLIS + at->ttl_millis;
+            at->former.ttl_millis != LQ_UNLIMITED &&
+            RUN_MILLIS + at->former.ttl_millis > run_millis) {
+            run_millis = RUN_MILLIS + at->former.ttl_millis;
         }
     }
     if (demand->target->item->why &&
@@ -562,7 +631,7 @@ static void check_ttl(const struct lq_flows *flows, const struct demand *demand,
 {
     const struct lq_queue *const queue = demand->target->planned;
     const struct lq_queue_facts facts =
-        lq_facts_of_planned(queue, flows->input->policies, flows->arena);
+        lq_facts_of_planned(queue, &flows->migration->future, flows->arena);
     const uint64_t ttl = demand->after.ttl_millis;
     const uint64_t count = demand->backlog.messages;
     const char *const messages = lq_counted(flows->arena, count, "message");
@@ -570,8 +639,10 @@ static void check_ttl(const struct lq_flows *flows, const struct demand *demand,
     if (count == 0 || ttl == LQ_UNLIMITED) {
         return;
     }
-    /* a millisecond for each message to move */
+    /* a millisecond for each message to move; delayed messages should expire */
     if (demand->target->item->why && !expires_into_group &&
+        lq_graph_node(&flows->graph, queue->name)->purpose !=
+            LQ_PURPOSE_WAITING &&
         ttl <= flows->run_millis + count &&
         (ttl < demand->before.ttl_millis ||
          lq_setting_of(&facts, "x-message-ttl").policy)) {
@@ -589,24 +660,6 @@ static void check_ttl(const struct lq_flows *flows, const struct demand *demand,
     }
 }
 
-/*
- * Refusing to resume leaves messages out of service, and a move can exceed a
- * limit. So only what would make the broker drop messages is refused.
- */
-static void check_resumed(const struct demand *demand, struct lq_diags *diags)
-{
-    const struct lq_queue_limits *const before = &demand->before;
-    const struct lq_queue_limits *const after = &demand->after;
-    const bool drops_inflow = demand->inflow.messages > 0 && !after->quorum;
-
-    (void)refuse_excess(
-        demand,
-        after->drops_head ||
-            (drops_inflow && after->messages < before->messages),
-        after->drops_head || (drops_inflow && after->bytes < before->bytes),
-        diags);
-}
-
 /* `backlog` is NULL for a missing queue. */
 static void add_backlog(struct demand *demand, const struct lq_backlog *backlog)
 {
@@ -616,62 +669,71 @@ static void add_backlog(struct demand *demand, const struct lq_backlog *backlog)
     }
 }
 
-static void check_target(const struct lq_flows *flows,
-                         const struct dlx_target *target,
-                         struct lq_diags *diags)
+/* Sums up what a target must take, and checks that it has room and a way out.
+ */
+static struct demand check_room(const struct lq_flows *flows,
+                                const struct dlx_target *target,
+                                struct lq_diags *diags)
 {
-    const struct lq_policies *const policies = flows->input->policies;
     const struct lq_replaced *const item = target->item;
     const char *const name = target->planned->name;
-    /* what expires then stays in the queue's group, where it is counted */
-    const bool has_dlq = !lq_str_equal(name, target->planned->locked);
-    const size_t errors = diags->error_count;
     const struct lq_backlog *const own =
         lq_map_get(&flows->backlog_index, name);
     struct lq_backlog *const *const sources = target->sources.items;
-    const struct lq_backlog *const temporary =
-        item ? lq_map_get(&flows->backlog_index,
-                          item->planned[LQ_TEMPORARY]->name)
-             : NULL;
     struct demand demand = {
         .target = target,
         .name = name,
-        .after = lq_limits_of_planned(target->planned, policies, flows->arena)};
+        .after = lq_limits_of_planned(target->planned,
+                                      &flows->migration->future, flows->arena)};
 
-    if (!item && own->queue->consumers > 0) {
-        return;
-    }
+    /* a policy of a missing queue may be younger than the waiting messages */
     demand.before =
         own ? lq_limits_of_live(own->queue, &flows->migration->present,
                                 flows->arena)
-            : demand.after;
-    demand.counts_properties = counts_headers(flows, &demand.after);
+            : lq_limits_of_planned(target->planned, NULL, flows->arena);
     add_backlog(&demand, own);
-    add_backlog(&demand, temporary);
+    if (item) {
+        add_backlog(&demand, lq_map_get(&flows->backlog_index,
+                                        item->planned[LQ_TEMPORARY]->name));
+    }
     for (size_t i = 0; i < target->sources.count; ++i) {
         add_inflow(flows, &demand, sources[i], diags);
     }
     /* a blocked wait ends in a rollback, which puts the entry in service */
     demand.blocks &= !lq_map_get(&flows->unfinished, target->planned->group);
-    if (temporary) {
-        check_resumed(&demand, diags);
-    } else {
-        check_limits(&demand, diags);
+    check_limits(flows, &demand, diags);
+    if (own && item && item->why && demand.backlog.messages > 0) {
+        check_unread(&demand, own, diags);
+        check_way_out(flows, &demand, own, diags);
     }
-    if (own && own->dropper && diags->error_count == errors) {
-        check_growth(&demand, own, diags);
+    return demand;
+}
+
+static void check_target(const struct lq_flows *flows,
+                         const struct dlx_target *target,
+                         struct lq_diags *diags)
+{
+    const struct lq_replaced *const item = target->item;
+    const char *const name = target->planned->name;
+    /* what expires then stays in the queue's group, where it is counted */
+    const bool has_dlq = !lq_str_equal(name, target->planned->locked);
+    struct demand demand;
+
+    if (!item && lq_live_queue(flows->input->live, name)->consumers > 0) {
+        return;
     }
+    demand = check_room(flows, target, diags);
     if (item) {
         check_ttl(flows, &demand, has_dlq, diags);
-        check_lost_route(flows, &demand, own, diags);
         check_expires(flows, &demand, diags);
     }
     if (has_dlq && demand.after.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS &&
         demand.after.ttl_millis < demand.before.ttl_millis) {
         check_shorter_ttl(flows, &demand, diags);
     }
-    for (size_t i = 0; item && !temporary && i < LQ_HOLDER_COUNT; ++i) {
-        check_lossy(flows, &demand, item->planned[i], diags);
+    if (item && !item->live[LQ_TEMPORARY]) {
+        check_lossy(&demand, LQ_ORIGINAL, diags);
+        check_lossy(&demand, LQ_TEMPORARY, diags);
     }
 }
 
@@ -684,27 +746,42 @@ void lq_capacity_check(const struct lq_flows *flows, struct lq_diags *diags)
     }
 }
 
+/* Notes whether the old queue could take a backlog back. */
+static void mark_growth(const struct lq_flows *flows, const char *queue)
+{
+    struct lq_replaced *const item =
+        lq_map_get(&flows->migration->replaced_index, queue);
+    const struct lq_backlog *const own =
+        lq_map_get(&flows->backlog_index, queue);
+
+    item->outgrows_old = own && most_bytes(own) > own->old_max_bytes;
+}
+
+enum lq_status lq_capacity_measured(struct lq_flows *flows, const char *queue,
+                                    const struct lq_inspection *moved,
+                                    struct lq_session *session)
+{
+    const struct dlx_target *target = flows->targets.items;
+    const size_t errors = session->diags->error_count;
+
+    if (moved->messages == 0) {
+        return LQ_OK;
+    }
+    while (!lq_str_equal(target->planned->name, queue)) {
+        ++target;
+    }
+    lq_backlog_update(lq_map_get(&flows->backlog_index, queue), moved);
+    mark_growth(flows, queue);
+    (void)check_room(flows, target, session->diags);
+    return session->diags->error_count > errors ? LQ_REFUSED : LQ_OK;
+}
+
 void lq_flows_mark(const struct lq_flows *flows, struct lq_migration *migration)
 {
-    struct lq_replaced *const *const items = migration->replaced.items;
     struct lq_step *const steps = migration->steps.items.items;
 
-    for (size_t i = 0; i < migration->replaced.count; ++i) {
-        const struct lq_backlog *const own = lq_map_get(
-            &flows->backlog_index, items[i]->planned[LQ_ORIGINAL]->name);
-
-        if (own && own->grows) {
-            const struct lq_live_queue *const queue = own->queue;
-            const struct lq_queue_limits old =
-                lq_limits_of_live(queue, &migration->present, flows->arena);
-
-            items[i]->outgrows_old =
-                counts_headers(flows, &old) && old.drops_head &&
-                queue->bytes + (own->property_bytes
-                                    ? own->property_bytes
-                                    : queue->messages * MAX_PROPERTY_BYTES) >
-                    old.bytes;
-        }
+    for (size_t i = 0; i < migration->plan.queue_count; ++i) {
+        mark_growth(flows, migration->plan.queues[i].name);
     }
     for (size_t i = 0; i < migration->steps.items.count; ++i) {
         const struct lq_backlog *const own =

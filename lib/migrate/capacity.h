@@ -4,6 +4,7 @@
 
 #include "graph/graph.h"
 #include "migrate/plan.h"
+#include "transfer/inspect.h"
 
 /* What a queue holds. The message count is that of `queue`. */
 struct lq_backlog {
@@ -19,16 +20,19 @@ struct lq_backlog {
     uint64_t expiring;       /* known to have a short expiration of their own */
     uint64_t property_bytes; /* 0: unknown */
     /*
-     * A queue that its messages move to counts their headers, and drops the
-     * oldest messages above `max_bytes`. NULL: none does.
+     * The new queue and the old queue count the headers of moved messages, and
+     * drop the oldest above so many bytes; or LQ_UNLIMITED.
      */
-    const struct lq_queue *dropper;
-    uint64_t max_bytes;
-    bool grows; /* moved messages may count for more bytes than they do now */
+    uint64_t new_max_bytes;
+    uint64_t old_max_bytes;
 };
 
 /* Whether only a reading of the messages can tell that none will be dropped. */
 bool lq_backlog_may_outgrow(const struct lq_backlog *backlog);
+
+/* Takes the figures of messages that were read or moved; there must be some. */
+void lq_backlog_update(struct lq_backlog *backlog,
+                       const struct lq_inspection *found);
 
 /* The queues that a migration involves, and where their messages end up. */
 struct lq_flows {
@@ -40,7 +44,6 @@ struct lq_flows {
     /* private */
     struct lq_array targets;
     struct lq_map backlog_index; /* by queue */
-    struct lq_map replaced;      /* struct lq_replaced by queue */
     struct lq_map unfinished;    /* groups that have a temporary queue */
     struct lq_queue_graph graph;
     uint64_t run_millis; /* for which consumers may stay stopped */
@@ -54,6 +57,14 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
 
 /* Adds an error for each queue that would lack room, or expire its backlog. */
 void lq_capacity_check(const struct lq_flows *flows, struct lq_diags *diags);
+
+/*
+ * Checks again, before a queue is deleted, with the backlog that its first move
+ * has measured. LQ_OK, or LQ_REFUSED with errors.
+ */
+enum lq_status lq_capacity_measured(struct lq_flows *flows, const char *queue,
+                                    const struct lq_inspection *moved,
+                                    struct lq_session *session) LQ_CHECK;
 
 /* Notes what the backlogs showed in a migration that was planned again since.
  */

@@ -4,6 +4,7 @@
 #include "compare/advice.h"
 #include "compare/answer.h"
 #include "compare/compare.h"
+#include "compare/unfinished.h"
 #include "migrate/lapses.h"
 #include "migrate/temporary.h"
 #include "model/violations.h"
@@ -19,13 +20,6 @@ struct checker {
     struct lq_diags *diags;
     struct lq_replace_query *query;
 };
-
-static const char *lost_bindings(const struct checker *checker,
-                                 const struct lq_finding *about)
-{
-    return lq_lost_bindings_text(checker->about->plan, checker->about->live,
-                                 about, checker->diags->arena);
-}
 
 /* Whether the run takes care of a binding of that exchange or queue. */
 static bool is_bound(const struct lq_topology *plan,
@@ -55,12 +49,12 @@ static void check_findings(const struct checker *checker,
         if (finding->code == LQ_EXCHANGE_PROPERTY_DIFFERENT ||
             finding->code == LQ_EXCHANGE_ARGUMENT_DIFFERENT) {
             (void)lq_error(
-                checker->diags, finding->place,
-                "exchange '%s' cannot be replaced while others publish to "
-                "it: %s; stop them, delete it and run 'lilyq apply'%s",
+                checker->diags, finding->place, "exchange '%s': %s; %s",
                 finding->name,
                 lq_finding_difference(finding, checker->diags->arena),
-                lost_bindings(checker, finding));
+                lq_exchange_advice(checker->about->plan,
+                                   &checker->migration->present, finding,
+                                   checker->diags->arena));
         } else if ((finding->code == LQ_EXTERNAL_EXCHANGE_MISSING ||
                     finding->code == LQ_EXTERNAL_QUEUE_MISSING) &&
                    is_bound(checker->about->plan, finding)) {
@@ -105,10 +99,15 @@ static void check_obstacles(const struct checker *checker,
     const struct lq_finding about = lq_about_queue(queue);
 
     for (size_t i = 0; i < found.count; ++i) {
-        const char *const text =
-            lq_format(checker->diags->arena, "queue '%s' %s: %s%s", queue->name,
-                      items[i].reason, items[i].advice,
-                      items[i].deletes ? lost_bindings(checker, &about) : "");
+        const char *const text = lq_format(
+            checker->diags->arena, "queue '%s' %s: %s%s", queue->name,
+            items[i].reason,
+            items[i].advice ? items[i].advice
+                            : "lilyq has no safe way to replace the queue",
+            items[i].deletes ? lq_lost_bindings_text(
+                                   checker->about->plan, checker->about->live,
+                                   &about, checker->diags->arena)
+                             : "");
 
         if (items[i].refuses) {
             (void)lq_error(checker->diags, queue->place, "%s", text);
@@ -118,77 +117,25 @@ static void check_obstacles(const struct checker *checker,
     }
 }
 
-/* Whether a setting comes from '--dlq-retention'. */
-static bool is_retention(const struct lq_setting *setting, const char *key)
+/* A moved dead letter gets the TTL of a new arrival, and is then deleted. */
+static void check_retention(const struct checker *checker,
+                            const struct lq_replaced *item,
+                            const struct lq_queue_facts *after)
 {
-    return setting->source == LQ_SET_BY_POLICY &&
-           lq_str_equal(key, "message-ttl") &&
-           lq_has_prefix(setting->policy->name, LQ_OWN_POLICY_PREFIX);
-}
+    const struct lq_setting ttl = lq_setting_of(after, "x-message-ttl");
 
-/* Refuses the value that a policy gives to a key of a new queue. */
-static void refuse_policy(const struct checker *checker,
-                          const struct lq_queue *queue,
-                          const struct lq_queue_limits *limits, const char *key)
-{
-    const struct lq_queue_facts facts = {
-        .target = limits->quorum ? LQ_TARGET_QUORUM : LQ_TARGET_CLASSIC,
-        .planned = queue,
-        .in_force = limits->in_force};
-    const struct lq_setting effective = lq_setting_of(&facts, key);
-
-    if (effective.policy) {
+    if (ttl.policy && (uint64_t)ttl.number < LQ_HARMLESS_MILLIS &&
+        (uint64_t)ttl.number < item->former.ttl_millis &&
+        !lq_setting_of(after, "x-dead-letter-exchange").text) {
         (void)lq_error(
-            checker->diags, queue->place,
-            "%s '%s' would set %s = %s for %squeue '%s': %s",
-            effective.source == LQ_SET_BY_OPERATOR_POLICY ? "operator policy"
-                                                          : "policy",
-            effective.policy->name, key, effective.value->text,
-            lq_is_temporary(queue->name) ? "temporary " : "", queue->name,
-            is_retention(&effective, key)
+            checker->diags, after->planned->place,
+            "%spolicy '%s' would set message-ttl = %s for queue '%s': %s",
+            ttl.source == LQ_SET_BY_OPERATOR_POLICY ? "operator " : "",
+            ttl.policy->name, ttl.value->text, after->planned->name,
+            lq_has_prefix(ttl.policy->name, LQ_OWN_POLICY_PREFIX)
                 ? "migrate without '--dlq-retention', and set that "
                   "afterwards with 'lilyq apply'"
                 : "exclude that queue from the pattern");
-    }
-}
-
-/*
- * A temporary queue has a name of its own, which other policies may match.
- * Those that would delete its messages at once are among the queue's obstacles.
- */
-static void check_temporary(const struct checker *checker,
-                            const struct lq_replaced *item,
-                            const struct lq_policies *policies)
-{
-    const struct lq_live_queue *const live = item->live[LQ_ORIGINAL];
-    const struct lq_queue *const queue = item->planned[LQ_TEMPORARY];
-    const struct lq_queue_limits limits =
-        lq_limits_of_planned(queue, policies, checker->diags->arena);
-    const struct lq_queue_limits planned = lq_limits_of_planned(
-        item->planned[LQ_ORIGINAL], policies, checker->diags->arena);
-    const struct lq_live_policy *const doubtful =
-        limits.in_force.policy.doubtful
-            ? limits.in_force.policy.doubtful
-            : limits.in_force.operator_policy.doubtful;
-
-    if (doubtful) {
-        lq_warning(checker->diags, NULL,
-                   "policy '%s' may be in force for temporary queue '%s'",
-                   doubtful->name, queue->name);
-    }
-    /* under a limit that the planned queue has too, being full is normal */
-    if (limits.messages <
-        live->messages + (limits.messages < planned.messages)) {
-        refuse_policy(checker, queue, &limits, "max-length");
-    }
-    if (limits.bytes < live->bytes + (limits.bytes < planned.bytes)) {
-        refuse_policy(checker, queue, &limits, "max-length-bytes");
-    }
-    if (limits.drops_head && !planned.drops_head &&
-        ((planned.messages != LQ_UNLIMITED &&
-          limits.messages == planned.messages) ||
-         (planned.bytes != LQ_UNLIMITED && limits.bytes == planned.bytes))) {
-        refuse_policy(checker, queue, &limits, "overflow");
     }
 }
 
@@ -198,32 +145,33 @@ static void check_queue(const struct checker *checker,
     struct lq_arena *const arena = checker->diags->arena;
     const struct lq_live_queue *const live = item->live[LQ_ORIGINAL];
     const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
-    const struct lq_policies *const policies = checker->about->policies;
+    const struct lq_policies *const policies = &checker->migration->future;
     const struct lq_queue_facts before =
         lq_facts_of_live(live, &checker->migration->present, arena);
     const struct lq_queue_facts after =
         lq_facts_of_planned(queue, policies, arena);
-    const struct lq_queue_limits limits = lq_limits_of(&after);
+    const struct lq_in_force *const temporary =
+        &item->limits[LQ_TEMPORARY].in_force;
+    const struct lq_live_policy *const doubtful =
+        temporary->policy.doubtful ? temporary->policy.doubtful
+                                   : temporary->operator_policy.doubtful;
 
     check_obstacles(checker, queue);
     if (queue->role == LQ_ROLE_RETRY && live->messages > 0 &&
-        item->ttl_millis == LQ_UNLIMITED) {
+        item->former.ttl_millis == LQ_UNLIMITED) {
         (void)lq_error(checker->diags, NULL,
                        "queue '%s' has no x-message-ttl, so the %s that it "
                        "holds would stay: move or remove them first",
                        live->name,
                        lq_counted(arena, live->messages, "message"));
     }
-    if (checker->migration->policies_wait) {
-        check_temporary(checker, item, &checker->migration->present);
+    if (doubtful) {
+        lq_warning(checker->diags, NULL,
+                   "policy '%s' may be in force for temporary queue '%s'",
+                   doubtful->name, item->planned[LQ_TEMPORARY]->name);
     }
-    check_temporary(checker, item, policies);
-    /* a moved dead letter gets the TTL of a new arrival, and is then deleted */
-    if (queue->role == LQ_ROLE_DEAD_LETTER && live->messages > 0 &&
-        limits.ttl_millis < LQ_HARMLESS_MILLIS &&
-        limits.ttl_millis < item->ttl_millis &&
-        !lq_setting_of(&after, "x-dead-letter-exchange").text) {
-        refuse_policy(checker, queue, &limits, "message-ttl");
+    if (queue->role == LQ_ROLE_DEAD_LETTER && live->messages > 0) {
+        check_retention(checker, item, &after);
     }
     lq_warn_of_lapses(&before, &after, policies, checker->diags);
 }
@@ -288,16 +236,35 @@ static void warn_if_unseen(const struct checker *checker,
     }
 }
 
+/* Names the policies of migrations that outlast this run. */
+static void warn_of_kept_policies(const struct checker *checker)
+{
+    struct lq_policy_use *const *const uses =
+        checker->migration->policies.items;
+
+    for (size_t i = 0; i < checker->migration->policies.count; ++i) {
+        if (!uses[i]->is_deleted) {
+            lq_warning(
+                checker->diags, NULL,
+                "policy '%s' stays, and outranks the file's policies "
+                "for %s still to be migrated; a later 'lilyq migrate' "
+                "deletes it",
+                uses[i]->policy,
+                lq_counted(checker->diags->arena, uses[i]->count, "queue"));
+        }
+    }
+}
+
 void lq_migration_check(const struct lq_migration_input *about,
                         const struct lq_migration *migration,
                         struct lq_diags *diags)
 {
     struct lq_replace_query query = {.live = about->live,
                                      .before = &migration->present,
-                                     .after = about->policies,
+                                     .after = &migration->future,
                                      .publishers_stopped =
                                          about->publishers_stopped,
-                                     .policies_wait = migration->policies_wait,
+                                     .lacks_tag = about->lacks_tag,
                                      .arena = diags->arena};
     const struct checker checker = {about, migration, diags, &query};
     struct lq_replaced *const *const items = migration->replaced.items;
@@ -320,13 +287,14 @@ void lq_migration_check(const struct lq_migration_input *about,
                        lq_counted(diags->arena, about->free_queues, "queue"),
                        migration->needed_queues - about->free_queues);
     }
+    warn_of_kept_policies(&checker);
+    lq_warn_unplanned_temporaries(about->plan, about->live, diags);
     warn_if_unseen(&checker, LQ_LIVE_HAS_POLICIES, "policies");
     warn_if_unseen(&checker, LQ_LIVE_HAS_OPERATOR_POLICIES,
                    "operator policies");
     if (about->live->shovels_denied) {
         lq_warning(diags, NULL,
                    "the management API does not show shovels to this user: "
-                   "delete any that names a queue to replace, or it loses "
-                   "messages");
+                   "a shovel that names a queue to replace loses messages");
     }
 }

@@ -15,6 +15,22 @@ const char *lq_transfer_exchange_name(const char *queue, struct lq_arena *arena)
     return lq_format(arena, LQ_ROAD_PREFIX "%.16s", digest);
 }
 
+/* Whether an exchange leads elsewhere than to a queue, as federation makes it.
+ */
+static bool leads_elsewhere(const struct lq_live *live, const char *exchange,
+                            const char *queue)
+{
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+
+        if (lq_str_equal(at->source, exchange) &&
+            (at->to_exchange || !lq_str_equal(at->destination, queue))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void lq_transfer_exchange_init(struct lq_transfer_exchange *exchange,
                                struct lq_session *session, const char *queue)
 {
@@ -22,11 +38,14 @@ void lq_transfer_exchange_init(struct lq_transfer_exchange *exchange,
     const char *const name = lq_transfer_exchange_name(queue, arena);
     const struct lq_live_exchange *const live =
         lq_live_exchange(&session->live, name);
-    const bool is_direct = live && lq_str_equal(live->type, "direct");
+    const bool is_shared = live && leads_elsewhere(&session->live, name, queue);
+    const bool is_direct =
+        live && !is_shared && lq_str_equal(live->type, "direct");
 
     *exchange = (struct lq_transfer_exchange){
         .session = session,
         .queue = queue,
+        .is_shared = is_shared,
         .is_direct = is_direct,
         .exchange = {.name = name, .type = is_direct ? "direct" : "fanout"}};
     lq_map_init(&exchange->keys, arena);
@@ -51,7 +70,11 @@ enum lq_status lq_transfer_exchange_bind(struct lq_transfer_exchange *exchange,
         lq_arena_release(arena, &mark);
         return LQ_OK;
     }
-    if (exchange->keys.count == 0) {
+    if (exchange->keys.count == 0 && exchange->is_shared) {
+        status =
+            lq_transfer_exchange_delete(exchange->session, exchange->queue);
+    }
+    if (exchange->keys.count == 0 && status == LQ_OK) {
         status = lq_demand_one(
             exchange->session,
             (struct lq_request){LQ_DECLARE_EXCHANGE,

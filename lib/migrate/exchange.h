@@ -17,6 +17,7 @@ struct lq_transfer_exchange {
     struct lq_session *session;
     struct lq_exchange exchange;
     const char *queue;
+    bool is_shared; /* it is declared anew, which ends the bindings of others */
     bool is_direct;
     struct lq_map keys; /* that were bound through this struct */
 };

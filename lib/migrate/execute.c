@@ -8,8 +8,10 @@
 #include "migrate/leader.h"
 #include "migrate/preflight.h"
 #include "migrate/stage.h"
+#include "migrate/temporary.h"
 #include "transfer/delete.h"
 #include "transfer/members.h"
+#include "json/dump.h"
 
 /* For a quorum queue to count what it was sent. */
 #define COMMIT_MILLIS 50
@@ -108,6 +110,12 @@ static enum lq_status catch_up(struct lq_session *session)
                : status;
 }
 
+/* Whether a queue that only lilyq consumes has none but ready messages. */
+static bool holds_nothing(const struct lq_queue_limits *limits)
+{
+    return limits->known && !limits->at_least_once && !limits->delays_requeues;
+}
+
 /* Nothing leads to a new queue before it would survive a broker crash. */
 static enum lq_status declare_queues(const struct lq_stage *stage)
 {
@@ -122,7 +130,12 @@ static enum lq_status declare_queues(const struct lq_stage *stage)
     }
     status = status == LQ_OK ? await_members(stage) : status;
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
-        status = lq_preflight_declared(session, stage->steps[i].queue);
+        const struct lq_step *const step = &stage->steps[i];
+
+        lq_queue_run_of(stage->execution, step->name)->only_ready =
+            step->replaced && lq_is_temporary(step->name) &&
+            holds_nothing(&step->replaced->limits[LQ_TEMPORARY]);
+        status = lq_preflight_declared(session, step->queue);
     }
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
         status = lq_transfer_exchange_rebind(session, stage->steps[i].name);
@@ -258,6 +271,11 @@ static enum lq_status delete_queues(const struct lq_stage *stage)
     if (status == LQ_OK) {
         status = lq_wait_until_empty(stage);
     }
+    for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
+        if (stage->steps[i].replaced && lq_is_temporary(stage->steps[i].name)) {
+            lq_count_returned(stage->execution, &stage->steps[i]);
+        }
+    }
     for (size_t i = 0; i < stage->count && status == LQ_OK;
          i += DELETIONS_PER_GUARD) {
         const size_t left = stage->count - i;
@@ -276,48 +294,62 @@ static enum lq_status delete_exchanges(const struct lq_stage *stage)
     return status == LQ_OK ? send_requests(stage) : status;
 }
 
-/* A queue declared through a node that lacks a new policy never gets it. */
-static enum lq_status set_policies(const struct lq_stage *stage)
-{
-    struct lq_policy_job *const job = stage->execution->policies;
-    const enum lq_status status = stage->steps->late
-                                      ? lq_policy_job_set_late(job)
-                                      : lq_policy_job_set(job);
-
-    return status == LQ_OK ? lq_session_catch_up(stage->execution->session)
-                           : status;
-}
-
-/* In order; one that is gone already counts as deleted. */
-static enum lq_status delete_policies(const struct lq_stage *stage)
+/* Sets or deletes in order; a policy that is gone already counts as deleted. */
+static enum lq_status write_policies(const struct lq_stage *stage)
 {
     struct lq_session *const session = stage->execution->session;
     struct lq_arena *const arena = session->diags->arena;
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
-        struct lq_response response;
-
-        status = lq_management_delete(
-            session->management,
+        const struct lq_policy *const policy = stage->steps[i].policy;
+        const char *const path =
             lq_format(arena, "policies/%s/%s",
                       lq_url_encode(arena, session->connection.vhost),
-                      lq_url_encode(arena, stage->steps[i].name)),
-            &response);
-        if (status == LQ_OK && response.status != HTTP_NOT_FOUND) {
+                      lq_url_encode(arena, stage->steps[i].name));
+        struct lq_response response;
+
+        status =
+            policy ? lq_management_put(session->management, path,
+                                       lq_json_print(lq_policy_json(policy),
+                                                     JSON_COMPACT, arena),
+                                       &response)
+                   : lq_management_delete(session->management, path, &response);
+        if (status == LQ_OK && (policy || response.status != HTTP_NOT_FOUND)) {
             status = lq_management_accept(session->management, &response);
         }
     }
     return status;
 }
 
+/* Whether a step sets a policy of policy/during.h. */
+static bool is_for_migration(const struct lq_step *step)
+{
+    return step->policy && lq_has_prefix(step->name, LQ_ROAD_PREFIX);
+}
+
+/* A queue declared through a node that lacks a new policy never gets it. */
+static enum lq_status change_policies(const struct lq_stage *stage)
+{
+    struct lq_policy_job *const job = stage->execution->policies;
+    enum lq_status status = LQ_OK;
+
+    if (!stage->steps->policy || is_for_migration(stage->steps)) {
+        status = write_policies(stage);
+    } else {
+        status = stage->steps->late ? lq_policy_job_set_late(job)
+                                    : lq_policy_job_set(job);
+    }
+    return status == LQ_OK ? lq_session_catch_up(stage->execution->session)
+                           : status;
+}
+
 static enum lq_status run_stage(const struct lq_stage *stage)
 {
     switch (stage->steps->kind) {
     case LQ_STEP_SET_POLICY:
-        return set_policies(stage);
     case LQ_STEP_DELETE_POLICY:
-        return delete_policies(stage);
+        return change_policies(stage);
     case LQ_STEP_DECLARE_EXCHANGE:
         return send_requests(stage);
     case LQ_STEP_DECLARE_QUEUE:
@@ -343,6 +375,7 @@ static bool joins(const struct lq_execution *execution,
                   const struct lq_step *first, const struct lq_step *step)
 {
     if (step->kind != first->kind || step->late != first->late ||
+        is_for_migration(step) != is_for_migration(first) ||
         step->kind == LQ_STEP_MOVE) {
         return false;
     }
@@ -404,7 +437,8 @@ static bool may_run(const struct lq_stage *stage, enum lq_status status)
 {
     return status == LQ_OK ||
            (status == LQ_REFUSED && stage->execution->rollback &&
-            stage->steps->kind != LQ_STEP_DELETE_QUEUE);
+            stage->steps->kind != LQ_STEP_DELETE_QUEUE &&
+            stage->steps->kind != LQ_STEP_DELETE_POLICY);
 }
 
 static bool is_in_service(const struct lq_execution *execution)
@@ -412,7 +446,8 @@ static bool is_in_service(const struct lq_execution *execution)
     for (size_t i = execution->done; i < execution->steps->items.count; ++i) {
         const enum lq_step_kind kind = lq_step_at(execution->steps, i)->kind;
 
-        if (kind != LQ_STEP_DRAIN && kind != LQ_STEP_DELETE_QUEUE) {
+        if (kind != LQ_STEP_DRAIN && kind != LQ_STEP_DELETE_QUEUE &&
+            kind != LQ_STEP_DELETE_POLICY) {
             return false;
         }
     }
@@ -420,28 +455,32 @@ static bool is_in_service(const struct lq_execution *execution)
 }
 
 /*
- * The user may unbind what a step binds or unbinds, and the transfer exchange
- * of a queue that has no binding.
+ * The user may unbind a transfer exchange, and what a step binds or unbinds.
+ * Topic permissions may deny the barrier's key for the latter.
  */
 static void choose_barrier(const struct lq_execution *execution)
 {
     struct lq_session *const session = execution->session;
-    const char *target = NULL;
+    const char *exchange = NULL;
+    const char *queue = NULL;
 
     for (size_t i = 0;
          i < execution->steps->items.count && !session->connection.barrier;
          ++i) {
         const struct lq_step *const step = lq_step_at(execution->steps, i);
 
-        if (step->binding && !step->binding->to_exchange) {
-            lq_session_set_barrier(session, step->binding->source, step->name);
+        if (step->to && step->partner) {
+            lq_session_set_barrier(
+                session,
+                lq_transfer_exchange_name(step->to, session->diags->arena),
+                step->to);
+        } else if (!exchange && step->binding && !step->binding->to_exchange) {
+            exchange = step->binding->source;
+            queue = step->name;
         }
-        target = step->partner ? step->partner : target;
     }
-    if (target && !session->connection.barrier) {
-        lq_session_set_barrier(
-            session, lq_transfer_exchange_name(target, session->diags->arena),
-            target);
+    if (exchange && !session->connection.barrier) {
+        lq_session_set_barrier(session, exchange, queue);
     }
 }
 
@@ -464,5 +503,5 @@ enum lq_status lq_execute(struct lq_execution *execution)
         report_progress(execution);
     }
     execution->in_service = is_in_service(execution);
-    return status;
+    return status == LQ_OK && execution->has_loss ? LQ_REFUSED : status;
 }

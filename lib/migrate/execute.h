@@ -9,6 +9,7 @@
 #include "migrate/step.h"
 #include "transfer/session.h"
 
+struct lq_flows;
 struct lq_policy_job;
 
 struct lq_execution {
@@ -16,13 +17,15 @@ struct lq_execution {
     struct lq_session *session; /* its `live` is what the steps came from */
     const struct lq_steps *steps;
     struct lq_policy_job *policies; /* for LQ_STEP_SET_POLICY */
-    uint64_t wait_millis; /* for a queue to empty itself; 0: the default */
+    struct lq_flows *flows; /* learns what first moves measure; or NULL */
+    uint64_t wait_millis;   /* for a queue to empty itself; 0: the default */
     /* A refused step stops no other queue, and buckets are not waited for. */
     bool rollback;
     /* Results, valid whatever the status. */
     size_t done;    /* steps, from the first on */
     uint64_t moved; /* messages that reached a queue that is not temporary */
     uint64_t duplicates; /* upper bound */
+    bool has_loss;       /* a count has found messages missing */
     bool in_service;     /* all steps but waits and deletions are done */
     const struct lq_queue *unverified; /* as in struct lq_deletion, or NULL */
     /* Private. */
@@ -30,7 +33,8 @@ struct lq_execution {
     struct lq_seen seen;
 };
 
-/* LQ_OK once all steps are done, or a status of transfer/session.h. */
+/* LQ_OK once all steps are done without a loss, or a status of
+ * transfer/session.h. */
 enum lq_status lq_execute(struct lq_execution *execution) LQ_CHECK;
 
 #endif

@@ -73,19 +73,32 @@ static void build_sets(struct guard *guard, const struct lq_stage *stage)
     }
 }
 
+/*
+ * Whether the run has unbound a binding, and that must show. The API shows the
+ * key "undefined" for a binding that was imported without a key. No unbind
+ * removes such a binding, but the deletion of its queue does.
+ */
+static bool must_be_gone(const struct guard *guard,
+                         const struct lq_live_binding *binding)
+{
+    return lq_map_get(&guard->unbound, id_of(guard, binding)) &&
+           !(is_to_queue(guard, binding) &&
+             lq_str_equal(binding->routing_key, "undefined"));
+}
+
 static enum lq_status check_binding(const struct guard *guard,
                                     const struct lq_live_binding *binding)
 {
     const char *const id = id_of(guard, binding);
 
-    if (lq_map_get(&guard->unbound, id)) {
+    if (must_be_gone(guard, binding)) {
         return lq_session_refuse(
             guard->session,
-            "queue '%s' is bound to exchange '%s' again: somebody still "
-            "uses it, such as a client with the former configuration",
+            "queue '%s' is bound to exchange '%s' again, such as by a client "
+            "with the former configuration; or the unbind removed nothing",
             binding->destination, binding->source);
     }
-    if (lq_map_get(&guard->known, id)) {
+    if (lq_map_get(&guard->known, id) || lq_map_get(&guard->unbound, id)) {
         return LQ_OK;
     }
     if (is_to_queue(guard, binding)) {
@@ -134,8 +147,7 @@ static bool shows_unbound(const struct guard *guard, const struct lq_live *live)
         const struct lq_live_binding *const binding =
             lq_live_binding_at(live, i);
 
-        if (is_guarded(guard, binding) &&
-            lq_map_get(&guard->unbound, id_of(guard, binding))) {
+        if (is_guarded(guard, binding) && must_be_gone(guard, binding)) {
             return true;
         }
     }

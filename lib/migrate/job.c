@@ -9,7 +9,7 @@
 
 void lq_steps_job_init(struct lq_steps_job *job, const char *command)
 {
-    job->first_diag = job->diags->items.count;
+    job->first_unseen = job->first_diag = job->diags->items.count;
     job->began = lq_now_millis();
     job->document.command = command;
     job->document.report.ending = LILYQ_STEPS_UNTOUCHED;
@@ -160,6 +160,13 @@ static void drop_repeats(const struct lq_steps_job *job)
     diags->items.count = kept;
 }
 
+void lq_steps_job_publish(struct lq_steps_job *job)
+{
+    drop_repeats(job);
+    (void)job->publish(job->data, job->first_unseen); /* the arena notes it */
+    job->first_unseen = job->diags->items.count;
+}
+
 enum lq_status lq_steps_job_close(struct lq_steps_job *job,
                                   enum lq_status status)
 {
@@ -175,7 +182,7 @@ enum lq_status lq_steps_job_close(struct lq_steps_job *job,
     }
     lq_session_close(&job->session);
     lq_client_close(job->session.client);
-    lq_private_copy_report(&job->copy, job->diags);
+    lq_private_copy_end(&job->copy, job->diags);
     job->document.copies = job->copy.list;
     drop_repeats(job);
     report->millis = lq_now_millis() - job->began;

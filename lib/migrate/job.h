@@ -33,10 +33,14 @@ struct lq_steps_job {
     enum lq_status (*render_json)(const struct lq_steps_document *about,
                                   struct lq_arena *arena,
                                   const struct lilyq_sink *sink);
+    /* Lets the user's hooks see the problems from `first_unseen` on. */
+    enum lilyq_status (*publish)(void *data, size_t first_unseen);
+    void *data;
     struct lq_steps_document document; /* has `source` once there are steps */
     struct lq_session session;
     struct lq_private_copy copy; /* of the session */
     size_t first_diag;           /* of the job */
+    size_t first_unseen;         /* of its diags, that `publish` has not had */
     uint64_t began;              /* lq_now_millis() */
 };
 
@@ -55,6 +59,10 @@ enum lq_status lq_steps_job_open(struct lq_steps_job *job,
  */
 enum lq_status lq_steps_job_review(struct lq_steps_job *job,
                                    enum lq_status status, bool *take) LQ_CHECK;
+
+/* Publishes the warnings so far, which must precede the risks that they name.
+ */
+void lq_steps_job_publish(struct lq_steps_job *job);
 
 /* Takes the steps, and reports how far it came. `out` may have `policies`. */
 enum lq_status lq_steps_job_execute(struct lq_steps_job *job,

@@ -2,6 +2,8 @@
 
 #include "apply/policy_guard.h"
 #include "apply/policy_risk.h"
+#include "base/clock.h"
+#include "base/text.h"
 #include "live/defaults.h"
 #include "live/source.h"
 #include "live/status.h"
@@ -12,6 +14,14 @@
 #include "migrate/rollback.h"
 #include "policy/pcre.h"
 #include "vhosts/choose.h"
+#include "json/dump.h"
+
+#include <string.h>
+
+#define LAG_MILLIS                                                             \
+    5000 /* for the node of the API to learn of the last step                  \
+          */
+#define POLL_MILLIS 250
 
 struct migrate_job {
     struct lq_steps_job *job;
@@ -55,6 +65,25 @@ static enum lq_status read_limits(struct migrate_job *own)
     return status == LQ_OK ? lq_live_ask_types(session->management,
                                                own->input.plan, &session->live)
                            : status;
+}
+
+/* Finds out whether the user may outrank the policies that there will be. */
+static enum lq_status read_tags(struct migrate_job *own)
+{
+    struct lq_arena *const arena = own->job->diags->arena;
+    json_t *user = NULL;
+    const enum lq_status status =
+        own->future.policies.count > 0
+            ? lq_management_json(own->job->session.management, "whoami",
+                                 LQ_JSON_IF_OK, &user)
+            : LQ_OK;
+    json_t *const tags = json_object_get(user, "tags");
+    const char *const text =
+        tags ? lq_json_print(json_incref(tags), JSON_ENCODE_ANY, arena) : "";
+
+    own->input.lacks_tag =
+        !strstr(text, "policymaker") && !strstr(text, "administrator");
+    return status;
 }
 
 /* Compares the policies of a plan with those of `live`. */
@@ -120,24 +149,45 @@ static enum lq_status plan_policies(struct migrate_job *own)
     return lq_arena_status(arena, LQ_OK);
 }
 
-/* Drops the risks of the queues that are gone before the policies are set. */
-static void drop_risks_of_old_queues(const struct lq_migration *migration,
-                                     struct lq_array *risks,
-                                     struct lq_arena *arena)
+/*
+ * Whether a risk is only that of an old queue, which keeps its former policy:
+ * the new queue gets another value for that key.
+ */
+static bool is_averted(const struct migrate_job *own,
+                       const struct lq_policy_risk *risk)
 {
-    struct lq_replaced *const *const items = migration->replaced.items;
+    const struct lq_migration *const migration = &own->migration;
+    struct lq_arena *const arena = own->job->diags->arena;
+    const struct lq_live_queue *const old = risk->parts->queue;
+    const struct lq_replaced *const item =
+        lq_map_get(&migration->replaced_index, old->name);
+    const char *const argument = lq_format(arena, "x-%s", risk->key);
+    struct lq_queue_facts facts[2];
+    struct lq_setting values[2];
+
+    if (!lq_map_get(&migration->policy_of, old->name)) {
+        return false;
+    }
+    if (!item) {
+        return true;
+    }
+    facts[0] = lq_facts_of_live(old, &migration->future, arena);
+    facts[1] = lq_facts_of_planned(item->planned[LQ_ORIGINAL],
+                                   &migration->future, arena);
+    values[0] = lq_setting_of(&facts[0], argument);
+    values[1] = lq_setting_of(&facts[1], argument);
+    return values[0].number != values[1].number ||
+           !lq_str_equal_or_null(values[0].text, values[1].text);
+}
+
+static void drop_averted_risks(struct migrate_job *own)
+{
+    struct lq_array *const risks = &own->policies.risks;
     struct lq_policy_risk *const list = risks->items;
-    struct lq_map old;
     size_t kept = 0;
 
-    lq_map_init(&old, arena);
-    for (size_t i = 0; i < migration->replaced.count; ++i) {
-        if (items[i]->why) {
-            (void)lq_map_keep(&old, items[i]->planned[LQ_ORIGINAL]->name, &old);
-        }
-    }
     for (size_t i = 0; i < risks->count; ++i) {
-        if (list[i].exchange || !lq_map_get(&old, list[i].parts->queue->name)) {
+        if (list[i].exchange || !is_averted(own, &list[i])) {
             list[kept++] = list[i];
         }
     }
@@ -215,7 +265,8 @@ static enum lq_status check(struct migrate_job *own)
         lq_migration_check(&own->input, &own->migration, diags);
     }
     if (status == LQ_OK && diags->error_count == errors) {
-        status = lq_preflight_messages(&job->session, flows);
+        status =
+            lq_preflight_messages(&job->session, flows, job->options->dry_run);
     }
     if (status == LQ_OK) {
         lq_capacity_check(flows, diags);
@@ -243,10 +294,8 @@ static enum lq_status plan_queues(struct migrate_job *own)
     if (status == LQ_OK) {
         status = check(own);
     }
-    if (status == LQ_OK && own->migration.policies_wait) {
-        drop_risks_of_old_queues(&own->migration, &own->policies.risks, arena);
-    }
-    if (status == LQ_OK) {
+    if (status == LQ_OK && own->policies.policies) {
+        drop_averted_risks(own);
         status = lq_policy_guard(&own->policies, &job->session);
     }
     if (status == LQ_OK) {
@@ -259,8 +308,8 @@ static enum lq_status plan_queues(struct migrate_job *own)
         struct lq_step step = *lq_step_at(&own->migration.steps, i);
 
         if (status == LQ_OK) {
-            step.fewer_replicas = lq_replicas_are_fewer(&step, &own->cluster,
-                                                        &own->in_force, arena);
+            step.fewer_replicas = lq_replicas_are_fewer(
+                &step, &own->cluster, &own->migration.future, arena);
         }
         lq_steps_add(&job->document.steps, &step, arena);
     }
@@ -342,7 +391,7 @@ static enum lq_status prepare(struct migrate_job *own)
                                        .wait_millis = LQ_MEMBERS_WAIT_MILLIS});
     }
     if (status == LQ_OK) {
-        status = lq_preflight_transient(session, migration);
+        status = lq_preflight_successors(session, migration);
     }
     if (status == LQ_OK) {
         status = restore(session, migration);
@@ -373,6 +422,54 @@ static enum lq_status update_policies(struct migrate_job *own)
     return status == LQ_OK ? lq_policy_job_set(&own->policies) : status;
 }
 
+/* The first step of a replacement that a fresh reading asks for, or NULL. */
+static enum lq_status find_undone(const struct migrate_job *own,
+                                  const struct lq_step **out)
+{
+    struct lq_session *const session = &own->job->session;
+    const struct lq_migration_input input = {.plan = own->input.plan,
+                                             .live = &session->live};
+    struct lq_migration rest = {.needed_queues = 0};
+    enum lq_status status = lq_session_survey(session);
+
+    if (status == LQ_OK) {
+        status = lq_migration_plan(&input, session->diags->arena, &rest);
+    }
+    *out = NULL;
+    for (size_t i = 0; i < rest.steps.items.count && !*out; ++i) {
+        const struct lq_step *const step = lq_step_at(&rest.steps, i);
+
+        if (step->planned &&
+            lq_map_get(&own->migration.replaced_index, step->planned->name)) {
+            *out = step;
+        }
+    }
+    return status;
+}
+
+/* Refuses unless the broker shows the replaced queues as they are planned. */
+static enum lq_status read_result(const struct migrate_job *own)
+{
+    struct lq_session *const session = &own->job->session;
+    const uint64_t until = lq_now_millis() + LAG_MILLIS;
+    const struct lq_step *undone = NULL;
+    enum lq_status status = LQ_OK;
+
+    session->figures = false;
+    status = find_undone(own, &undone);
+    while (status == LQ_OK && undone && lq_now_millis() < until) {
+        status = lq_session_sleep(session, POLL_MILLIS);
+        status = status == LQ_OK ? find_undone(own, &undone) : status;
+    }
+    return status == LQ_OK && undone
+               ? lq_session_refuse(
+                     session,
+                     "all steps were taken, but the broker shows that one is "
+                     "still to do: %s",
+                     lq_step_text(undone, session->diags->arena))
+               : status;
+}
+
 static void roll_back(struct migrate_job *own,
                       const struct lq_execution *execution)
 {
@@ -380,9 +477,6 @@ static void roll_back(struct migrate_job *own,
     struct lq_rollback rollback = {.failed = &own->job->session,
                                    .migration = &own->migration,
                                    .unverified = execution->unverified,
-                                   .policies = execution->policies,
-                                   .steps = &document->steps,
-                                   .done = execution->done,
                                    .lock_holder =
                                        lq_steps_job_holder(own->job)};
 
@@ -405,7 +499,7 @@ enum lq_status lq_migrate(struct lq_steps_job *job,
         .input = {.live = &job->session.live,
                   .no_lock = job->options->no_lock,
                   .publishers_stopped = request->publishers_stopped}};
-    struct lq_execution execution = {.policies = NULL};
+    struct lq_execution execution = {.flows = &own.flows};
     enum lq_status status = choose(&own);
     bool take = false;
 
@@ -418,6 +512,9 @@ enum lq_status lq_migrate(struct lq_steps_job *job,
     }
     if (status == LQ_OK) {
         status = plan_policies(&own);
+    }
+    if (status == LQ_OK) {
+        status = read_tags(&own);
     }
     if (status == LQ_OK) {
         status = plan_queues(&own);
@@ -437,7 +534,11 @@ enum lq_status lq_migrate(struct lq_steps_job *job,
         request->announce(&job->document, job->session.hooks, arena);
     }
     execution.policies = own.policies.policies ? &own.policies : NULL;
+    lq_steps_job_publish(job);
     status = lq_steps_job_execute(job, &execution);
+    if (own.migration.replaced.count > 0 && status == LQ_OK) {
+        status = read_result(&own);
+    }
     /* Finish, or put the queues back in service. */
     if (own.migration.replaced.count > 0 && status == LQ_OK &&
         request->policies && lq_has_v2_part(own.input.plan)) {

@@ -1,9 +1,11 @@
 #include "migrate/stage.h"
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "graph/graph.h"
 #include "letter/digest.h"
 #include "letter/letter.h"
+#include "migrate/capacity.h"
 #include "migrate/exchange.h"
 #include "migrate/headroom.h"
 #include "migrate/private_copy.h"
@@ -29,15 +31,17 @@ struct move {
     struct lq_queue_stats target_before;
     struct lq_transfer_exchange exchange;
     struct lq_headroom headroom;
-    struct lq_queue_copy *copy; /* or NULL */
-    /* Deliveries from this exchange are in the copy already; or NULL. */
-    const char *copied_from;
-    bool resumes; /* an earlier run left the temporary queue */
+    const struct lq_queue_limits *limits; /* of the target; NULL: prune */
+    struct lq_queue_copy *copy;
+    /* Of a temporary source: its transfer exchange. Else NULL. */
+    const char *moved_through;
+    struct lq_inspection backlog; /* the first messages: `source_before` */
+    bool resumes;                 /* an earlier run left the temporary queue */
     bool deduplicates;
     bool reordered;
-    bool has_amqp10;
     uint64_t moved;
     uint64_t dropped;
+    uint64_t nacked;
     uint64_t doubtful;
 };
 
@@ -79,13 +83,30 @@ static enum lq_status judge_copy(const struct move *move, bool complete)
 static enum lq_status copy_message(const struct move *move,
                                    const struct lq_message *message)
 {
-    if (!move->copy ||
-        (move->copied_from &&
-         lq_bytes_equal(message->exchange, lq_bytes_of(move->copied_from)))) {
-        return LQ_OK;
+    const bool returns =
+        move->moved_through &&
+        lq_bytes_equal(message->exchange, lq_bytes_of(move->moved_through));
+
+    move->source->gave += returns;
+    return returns && move->copy->covers_temporary
+               ? LQ_OK
+               : judge_copy(move,
+                            lq_queue_copy_add(move->execution->session->copy,
+                                              move->copy, message));
+}
+
+/* Sums up a message as it is published. */
+static void measure(struct move *move, const struct lq_message *message)
+{
+    const struct lq_session *const session = move->execution->session;
+
+    if (move->target->got.messages == 0) {
+        move->target->filled_since = lq_now_millis();
     }
-    lq_rescue_file_add(&move->copy->file, message);
-    return judge_copy(move, !move->copy->file.failed);
+    lq_inspect_message(session, message, &move->target->got);
+    if (move->backlog.messages < move->source_before.ready) {
+        lq_inspect_message(session, message, &move->backlog);
+    }
 }
 
 static enum lq_status prepare(void *data, struct lq_message *message,
@@ -104,12 +125,14 @@ static enum lq_status prepare(void *data, struct lq_message *message,
         status = copy_message(move, message);
     }
     move->source->by_name += message->exchange.length == 0;
-    move->has_amqp10 |= lq_is_amqp10(message);
     move->target->has_exchange = true;
     message->exchange = lq_bytes_of(move->exchange.exchange.name);
     (void)lq_republish(&how, message, scratch);
     *drop = move->deduplicates &&
             is_duplicate(&move->execution->seen, message, scratch);
+    if (!*drop) {
+        measure(move, message);
+    }
     return status == LQ_OK ? lq_transfer_exchange_bind(&move->exchange,
                                                        message->routing_key)
                            : status;
@@ -156,6 +179,7 @@ static enum lq_status attempt(struct move *move, struct lq_drain *drain)
     }
     move->moved += drain->moved;
     move->dropped += drain->dropped;
+    move->nacked += drain->nacked;
     move->doubtful += drain->doubtful;
     move->reordered |= drain->reordered;
     move->target->excess += move->headroom.count > 0 ? drain->moved : 0;
@@ -169,7 +193,7 @@ static bool may_overfill(const struct move *move)
     const struct lq_live_queue *const live =
         lq_live_queue(&move->execution->session->live, step->to);
 
-    return step->partner && move->headroom.count < LQ_HEADROOM_CONSUMERS &&
+    return move->limits && move->headroom.count < LQ_HEADROOM_CONSUMERS &&
            !(live && live->auto_delete == LQ_LIVE_YES) &&
            (lq_is_temporary(step->to) || !step->planned->auto_delete);
 }
@@ -179,10 +203,12 @@ static uint64_t overflow(const struct move *move,
                          const struct lq_queue_stats *source,
                          const struct lq_queue_stats *target)
 {
-    const uint64_t limit = move->step->max_length;
+    const uint64_t limit = move->limits->messages;
     const uint64_t total = source->ready + target->ready;
 
-    return limit > 0 && total > limit ? total - limit : 0;
+    return !move->limits->drops_head && limit > 0 && total > limit
+               ? total - limit
+               : 0;
 }
 
 /* Making room requeues messages, so those at the delivery limit need copies. */
@@ -225,7 +251,7 @@ static enum lq_status make_room(struct move *move, unsigned stalls)
         return status;
     }
     needed = overflow(move, &source, &target);
-    if (needed == 0) { /* the limit is in bytes, or a policy's */
+    if (needed == 0) { /* the limit is in bytes, or was not shown */
         needed = move->target->excess + source.ready;
     }
     /* publishers take spare room only once the target is bound */
@@ -282,6 +308,7 @@ static void account(const struct move *move)
     const uint64_t added = count_duplicates(move) + move->doubtful;
     const uint64_t removed = lesser(move->dropped, move->source->duplicates);
 
+    move->target->took += move->moved;
     move->target->duplicates += added;
     move->source->duplicates -= removed;
     execution->duplicates = execution->duplicates + added - removed;
@@ -293,10 +320,14 @@ static bool may_have_reordered(const struct move *move)
 {
     const struct lq_step *const step = move->step;
 
-    /* a target that is bound gets new messages during the move */
+    /*
+     * A target that is bound gets new messages during the move. A queue that a
+     * killed run has half emptied has the newer half.
+     */
     return move->reordered || move->doubtful > 0 ||
            (move->moved > 0 &&
             (step->overlaps ||
+             (move->moved_through && move->target_before.ready > 0) ||
              (step->reorders && (!step->is_fed || step->both_bound ||
                                  lq_stats_are_proven(&move->target_before)))));
 }
@@ -312,14 +343,11 @@ static void warn_of_stall(const struct move *move)
     struct lq_session *const session = move->execution->session;
     struct lq_arena *const arena = session->diags->arena;
     const char *const holders[] = {step->name, step->to};
-    const struct lq_queue *const temporary =
-        lq_temporary_queue(step->planned, NULL, NULL, arena);
     struct lq_queue_graph graph;
 
-    if (!temporary ||
-        (move->target->excess == 0 &&
-         move->source_before.ready <
-             lq_limits_of_planned(temporary, NULL, arena).messages)) {
+    if (move->target->excess == 0 &&
+        move->source_before.ready <
+            step->replaced->limits[LQ_TEMPORARY].messages) {
         return;
     }
     lq_arena_note(arena,
@@ -355,7 +383,7 @@ static void warn_of_changes(const struct move *move, bool was_over_limit)
         lq_warning(diags, NULL,
                    "the messages of queue '%s' may be in another order", name);
     }
-    if (move->has_amqp10 && !step->amqp10) {
+    if (move->target->got.amqp10 > 0 && !step->amqp10) {
         lq_warning(
             diags, NULL,
             "queue '%s' had messages published over AMQP 1.0: " LQ_AMQP10_LOSS,
@@ -367,7 +395,14 @@ static void warn_of_changes(const struct move *move, bool was_over_limit)
                    "until some are consumed",
                    name);
     }
-    if (lq_is_temporary(step->name) && !step->overlaps) {
+    if (move->nacked > 0 && move->limits && move->limits->copies_rejected) {
+        lq_warning(diags, NULL,
+                   "queue '%s' has rejected %s while it was full: its "
+                   "dead-letter exchange got a copy of each",
+                   name, lq_counted(diags->arena, move->nacked, "message"));
+        move->execution->duplicates += move->nacked;
+    }
+    if (step->replaced && move->moved_through && !step->overlaps) {
         warn_of_stall(move);
     }
 }
@@ -381,9 +416,8 @@ static enum lq_status open_copy(struct move *move)
                                       : LQ_OK;
 
     move->copy = lq_queue_copy_open(session, step, move->resumes);
-    if (move->copy && move->copy->covers_temporary &&
-        lq_is_temporary(step->name)) {
-        move->copied_from =
+    if (lq_is_temporary(step->name)) {
+        move->moved_through =
             lq_transfer_exchange_name(step->name, session->diags->arena);
     }
     return lq_arena_status(session->diags->arena, status);
@@ -396,6 +430,34 @@ static enum lq_status close_copy(const struct move *move, enum lq_status status)
     return status == LQ_OK ? judge_copy(move, complete) : status;
 }
 
+/*
+ * After the move of a backlog, and before its target is bound: counts the
+ * target, and goes on only if the new queue will take what the temporary queue
+ * has got.
+ */
+static enum lq_status check_result(const struct move *move)
+{
+    struct lq_execution *const execution = move->execution;
+    const struct lq_step *const step = move->step;
+    const bool had_loss = execution->has_loss;
+    const enum lq_status status =
+        move->target_before.consumers > 0
+            ? LQ_OK
+            : lq_count_target(execution, step, move->target_before.ready,
+                              move->moved);
+
+    if (status != LQ_OK || move->moved_through) {
+        return status;
+    }
+    if (!move->resumes) {
+        move->source->backlog = move->backlog;
+    }
+    return execution->has_loss && !had_loss
+               ? LQ_REFUSED
+               : lq_capacity_measured(execution->flows, step->name,
+                                      &move->backlog, execution->session);
+}
+
 enum lq_status lq_move_step(struct lq_execution *execution,
                             const struct lq_step *step)
 {
@@ -406,6 +468,10 @@ enum lq_status lq_move_step(struct lq_execution *execution,
         .step = step,
         .source = lq_queue_run_of(execution, step->name),
         .target = lq_queue_run_of(execution, step->to),
+        .limits = step->replaced
+                      ? &step->replaced
+                             ->limits[moves_back ? LQ_ORIGINAL : LQ_TEMPORARY]
+                      : NULL,
         .headroom = {.session = session, .queue = step->to},
         .resumes =
             step->partner &&
@@ -429,5 +495,9 @@ enum lq_status lq_move_step(struct lq_execution *execution,
         warn_of_changes(&move, was_over_limit);
     }
     lq_observe_again(execution, step->name);
-    return close_copy(&move, status);
+    status = close_copy(&move, status);
+    return status == LQ_OK && step->replaced && !step->overlaps &&
+                   move.moved > 0
+               ? check_result(&move)
+               : status;
 }

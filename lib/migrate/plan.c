@@ -6,10 +6,10 @@
 #include "compare/defined.h"
 #include "graph/graph.h"
 #include "live/planned.h"
+#include "migrate/policies.h"
 #include "migrate/temporary.h"
-#include "policy/meeting.h"
+#include "policy/during.h"
 #include "policy/pcre.h"
-#include "policy/risk.h"
 
 #include <string.h>
 
@@ -47,6 +47,24 @@ struct planner {
 };
 
 /*
+ * Whether a queue only delays messages: nobody consumes it, and it expires them
+ * into a queue that dead-letters to it and keeps them for longer.
+ */
+static bool is_delay_queue(const struct lq_queue_node *node)
+{
+    bool returns = false;
+
+    for (const struct lq_queue_edge *out = node->out; out;
+         out = out->next_out) {
+        for (const struct lq_queue_edge *in = node->in; in; in = in->next_in) {
+            returns |= in->from == out->to &&
+                       (out->to->ttl < 0 || out->to->ttl > node->ttl);
+        }
+    }
+    return returns && node->ttl >= 0 && !node->queue->consumed;
+}
+
+/*
  * The role of a queue that no other queue of its group explains. An unfinished
  * migration has changed the routes, so the choice that it made holds.
  */
@@ -57,8 +75,6 @@ static enum lq_role live_role(struct planner *planner,
     struct lq_arena *const arena = planner->arena;
     const struct lq_live_queue *const temporary = lq_live_queue(
         live, lq_name_join(arena, queue->name, LQ_TEMPORARY_SUFFIX));
-    const struct lq_queue_facts new =
-        lq_facts_of_planned(queue, planner->input->policies, arena);
     const struct lq_queue_node *old = NULL;
 
     if (!planner->graph.live) {
@@ -69,10 +85,7 @@ static enum lq_role live_role(struct planner *planner,
     old = arena->failed ? NULL : lq_graph_node(&planner->graph, queue->name);
     if (temporary
             ? lq_live_argument(&temporary->arguments, "x-message-ttl") != NULL
-            : old && old->purpose == LQ_PURPOSE_WAITING && old->ttl >= 0 &&
-                  old->out &&
-                  lq_setting_of(&new, "x-message-ttl").number >= 0 &&
-                  lq_setting_of(&new, "x-dead-letter-exchange").text) {
+            : old && is_delay_queue(old)) {
         return LQ_ROLE_RETRY;
     }
     return old && old->purpose == LQ_PURPOSE_DLQ ? LQ_ROLE_DEAD_LETTER
@@ -289,13 +302,19 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
         lq_live_queue(input->live, lq_name_join(planner->arena, queue->name,
                                                 LQ_TEMPORARY_SUFFIX));
     const char *const why = input->rollback ? NULL : state->why;
-    const struct lq_queue *const temporary =
-        (why || left) && queue->ownership != LQ_EXTERNAL
-            ? lq_temporary_queue(queue, live, input->policies, planner->arena)
-            : NULL;
+    struct lq_migration *const out = planner->out;
+    struct lq_arena *const arena = planner->arena;
+    const struct lq_queue *temporary = NULL;
+    struct lq_queue_facts new;
+    struct lq_queue_facts old;
 
-    state->item =
-        temporary ? lq_alloc(planner->arena, sizeof(*state->item)) : NULL;
+    if (!(why || left) || queue->ownership == LQ_EXTERNAL) {
+        return;
+    }
+    new = lq_facts_of_planned(queue, &out->future, arena);
+    old = live ? lq_facts_of_live(live, &out->present, arena) : new;
+    temporary = lq_temporary_queue(queue, &old, &out->future, arena);
+    state->item = temporary ? lq_alloc(arena, sizeof(*state->item)) : NULL;
     if (!state->item) {
         return;
     }
@@ -304,11 +323,10 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
         .live = {live, left},
         .why = why,
         .reverted = state->why && !why,
-        .ttl_millis = live ? lq_limits_of_live(live, &planner->out->present,
-                                               planner->arena)
-                                 .ttl_millis
-                           : LQ_UNLIMITED,
+        .former = lq_limits_of(&old),
+        .limits = {lq_limits_of(state->why && !why ? &old : &new)},
         .messages = {live ? live->messages : 0, left ? left->messages : 0}};
+    (void)lq_map_keep(&out->replaced_index, queue->name, state->item);
     lq_array_init(&state->item->routes, sizeof(struct lq_inbound));
     for (const struct binding_state *at = state->bindings;
          at && !input->rollback; at = at->next) {
@@ -317,7 +335,7 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
     }
     find_routes(planner, state->item, LQ_TEMPORARY);
     find_routes(planner, state->item, LQ_ORIGINAL);
-    lq_array_add(&planner->out->replaced, &state->item, planner->arena);
+    lq_array_add(&out->replaced, &state->item, arena);
     need(planner,
          lq_argument_text(temporary->arguments, temporary->argument_count,
                           "x-dead-letter-exchange"));
@@ -365,54 +383,6 @@ static void list_replaced(const struct planner *planner)
             last = queue->locked;
             lq_array_add(&out->locks, &last, planner->arena);
             out->needed_queues += !planner->input->no_lock;
-        }
-    }
-}
-
-/* Whether a queue may lose messages with other settings than it should have. */
-static bool endangers(struct lq_queue_facts right, struct lq_queue_facts wrong)
-{
-    const struct lq_queue_limits right_limits = lq_limits_of(&right);
-    const struct lq_queue_limits wrong_limits = lq_limits_of(&wrong);
-
-    return lq_risks_between(&right_limits, &wrong_limits) != 0 ||
-           (lq_setting_of(&right, "x-dead-letter-exchange").text &&
-            !lq_setting_of(&wrong, "x-dead-letter-exchange").text);
-}
-
-/*
- * A policy that is meant for a new queue must not reach the old one, which
- * would lose its mirrors, or its dead-letter exchange, while it has messages.
- */
-static void add_late_policies(struct planner *planner)
-{
-    const struct lq_steps *const steps = planner->input->late_policies;
-    const struct lq_policies *const present = &planner->out->present;
-    const struct lq_policies *const future = planner->input->policies;
-    struct lq_replaced *const *const items = planner->out->replaced.items;
-    struct lq_arena *const arena = planner->arena;
-
-    if (!steps) {
-        return;
-    }
-    lq_steps_add_all(&planner->late, steps, arena);
-    follow_needed(planner);
-    for (size_t i = 0; i < planner->out->replaced.count; ++i) {
-        const struct lq_live_queue *const old = items[i]->live[LQ_ORIGINAL];
-        const struct lq_queue *const new = items[i]->planned[LQ_ORIGINAL];
-
-        items[i]->needs_policies =
-            endangers(lq_facts_of_planned(new, future, arena),
-                      lq_facts_of_planned(new, present, arena));
-        if (items[i]->why) {
-            const struct lq_queue_facts now =
-                lq_facts_of_live(old, present, arena);
-            const struct lq_queue_facts then =
-                lq_facts_of_live(old, future, arena);
-
-            items[i]->fears_policies = endangers(now, then);
-            planner->out->policies_wait |=
-                steps->items.count > 0 && lq_policy_changes(&now, &then);
         }
     }
 }
@@ -551,47 +521,69 @@ static void bind_exchanges(struct planner *planner)
     }
 }
 
-/* The late steps come between the two moves, so all queues go together. */
-static void replace_around_policies(const struct planner *planner)
+/* The messages that move when a queue is replaced. */
+static uint64_t moved_by(const struct lq_replaced *item)
 {
-    struct lq_migration *const out = planner->out;
-    struct lq_replaced *const *const items = out->replaced.items;
-
-    for (size_t i = 0; i < out->replaced.count; ++i) {
-        out->needed_queues += !items[i]->live[LQ_TEMPORARY];
-    }
-    lq_replace(items, out->replaced.count, &planner->late, planner->arena,
-               &out->steps);
+    return item->planned[LQ_ORIGINAL]->role == LQ_ROLE_RETRY
+               ? 0
+               : item->messages[LQ_ORIGINAL] + item->messages[LQ_TEMPORARY];
 }
 
-/* Splits the work into batches whose temporary queues fit max-queues. */
+/*
+ * Splits the work into batches whose temporary queues fit max-queues. A long
+ * queue is a batch by itself, since a batch is out of service as a whole.
+ */
 static void replace_queues(const struct planner *planner)
 {
     const struct lq_migration_input *const input = planner->input;
     struct lq_migration *const out = planner->out;
     struct lq_replaced *const *const items = out->replaced.items;
     const size_t fixed = out->needed_queues;
+    const size_t start = out->steps.items.count;
     size_t spare = out->replaced.count;
 
-    lq_steps_add_all(&out->steps, &planner->late, planner->arena);
     if (input->limited) {
         spare = input->free_queues > fixed ? input->free_queues - fixed : 0;
     }
     for (size_t first = 0, end = 0; first < out->replaced.count; first = end) {
         size_t declared = 0;
+        uint64_t messages = 0;
 
         if (spare == 0 && !items[first]->live[LQ_TEMPORARY]) {
             ++out->needed_queues;
             spare = 1;
         }
         while (end < out->replaced.count &&
-               (declared < spare || items[end]->live[LQ_TEMPORARY])) {
+               (items[end]->live[LQ_TEMPORARY] ||
+                (declared < spare &&
+                 (end == first ||
+                  messages + moved_by(items[end]) <= LQ_BATCH_MESSAGES)))) {
+            messages += moved_by(items[end]);
             declared += !items[end++]->live[LQ_TEMPORARY];
         }
-        lq_replace(items + first, end - first, NULL, planner->arena,
-                   &out->steps);
+        lq_replace(items + first, end - first, planner->arena, &out->steps);
         spare += end - first - declared; /* those of an earlier run are gone */
     }
+    lq_insert_policy_deletions(out, start, planner->arena);
+}
+
+/* Prepares the migration's `present` and `future`. LQ_OK or LQ_NOMEM. */
+static enum lq_status find_policies(const struct planner *planner)
+{
+    const struct lq_migration_input *const input = planner->input;
+    struct lq_arena *const arena = planner->arena;
+    const struct lq_matcher *const matcher =
+        input->policies ? input->policies->matcher : lq_pcre_matcher(arena);
+    struct lq_live *const future = lq_alloc(arena, sizeof(*future));
+
+    if (!future) {
+        return LQ_NOMEM;
+    }
+    *future = lq_live_without_migration_policies(
+        input->policies ? input->policies->live : input->live, arena);
+    return lq_worse(
+        lq_policies_init(&planner->out->present, input->live, matcher, arena),
+        lq_policies_init(&planner->out->future, future, matcher, arena));
 }
 
 enum lq_status lq_migration_plan(const struct lq_migration_input *input,
@@ -613,7 +605,10 @@ enum lq_status lq_migration_plan(const struct lq_migration_input *input,
         .needed_exchanges.arena = arena,
         .routes.arena = arena};
 
-    *out = (struct lq_migration){.needed_queues = 0};
+    *out = (struct lq_migration){.replaced_index.arena = arena,
+                                 .policy_index.arena = arena,
+                                 .policy_of.arena = arena};
+    lq_array_init(&out->policies, sizeof(struct lq_policy_use *));
     lq_array_init(&out->steps.items, sizeof(struct lq_step));
     lq_array_init(&out->replaced, sizeof(struct lq_replaced *));
     lq_array_init(&out->unbound, sizeof(const struct lq_queue *));
@@ -621,10 +616,7 @@ enum lq_status lq_migration_plan(const struct lq_migration_input *input,
     lq_array_init(&out->locks, sizeof(const char *));
     lq_array_init(&out->extras.findings, sizeof(struct lq_finding));
     lq_array_init(&planner.late.items, sizeof(struct lq_step));
-    if (lq_policies_init(&out->present, input->live,
-                         input->policies ? input->policies->matcher
-                                         : lq_pcre_matcher(arena),
-                         arena) != LQ_OK ||
+    if (find_policies(&planner) != LQ_OK ||
         lq_diff(plan, input->live, arena, &out->diff) != LQ_OK) {
         return LQ_NOMEM;
     }
@@ -632,21 +624,22 @@ enum lq_status lq_migration_plan(const struct lq_migration_input *input,
     note_findings(&planner);
     for_each_queue(&planner, find_replaced);
     list_replaced(&planner);
+    lq_add_policy_steps(input, out, arena);
     if (input->rollback) {
         replace_queues(&planner);
         return lq_arena_status(arena, LQ_OK);
     }
 
-    add_late_policies(&planner);
+    if (input->late_policies) {
+        lq_steps_add_all(&planner.late, input->late_policies, arena);
+        follow_needed(&planner);
+    }
     declare_missing_exchanges(&planner);
     for_each_queue(&planner, declare_if_missing);
     for_each_queue(&planner, bind_if_missing);
     bind_exchanges(&planner);
-    if (out->policies_wait) {
-        replace_around_policies(&planner);
-    } else {
-        replace_queues(&planner);
-    }
+    lq_steps_add_all(&out->steps, &planner.late, arena);
+    replace_queues(&planner);
     for_each_queue(&planner, bind_transfer_exchanges);
     if (lq_has_v2_part(plan)) {
         lq_arena_note(arena,

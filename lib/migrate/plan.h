@@ -9,10 +9,12 @@
 struct lq_migration_input {
     const struct lq_topology *plan; /* or its chosen part */
     const struct lq_live *live;
-    const struct lq_policies *policies; /* during the run; NULL: none */
-    bool limited;                       /* the virtual host has max-queues */
-    size_t free_queues;                 /* how many more it then takes */
-    bool no_lock;                       /* no queues are declared as locks */
+    const struct lq_policies
+        *policies;           /* the file's too; NULL: those of `live` */
+    bool lacks_tag;          /* the user may set no policy */
+    bool limited;            /* the virtual host has max-queues */
+    size_t free_queues;      /* how many more it then takes */
+    bool no_lock;            /* no queues are declared as locks */
     bool publishers_stopped; /* those that send by name, says the user */
     /* Steps that set policies which existing objects get; or NULL. */
     const struct lq_steps *late_policies;
@@ -26,6 +28,16 @@ struct lq_migration_input {
     bool rollback;
 };
 
+/* Queues with more messages together do not wait for each other's moves. */
+#define LQ_BATCH_MESSAGES 25000
+
+/* A policy of policy/during.h, and the queues that need it after the steps. */
+struct lq_policy_use {
+    const char *policy;
+    size_t count;
+    bool is_deleted; /* by a step */
+};
+
 struct lq_migration {
     /*
      * The plan for its rollback: the replaced queues, with the types and roles
@@ -33,8 +45,13 @@ struct lq_migration {
      */
     struct lq_topology plan;
     struct lq_policies present; /* before the run */
+    struct lq_policies future;  /* after it, without those of policy/during.h */
     struct lq_steps steps;
-    struct lq_array replaced; /* struct lq_replaced * */
+    struct lq_array replaced;     /* struct lq_replaced * */
+    struct lq_map replaced_index; /* the same, by name */
+    struct lq_array policies;     /* struct lq_policy_use * */
+    struct lq_map policy_index;   /* the same, by name */
+    struct lq_map policy_of;      /* the same, by each queue that needs one */
     /* const struct lq_queue *: get messages by bindings only, and lack one */
     struct lq_array unbound;
     /* const struct lq_live_binding *: the API does not show its exact arguments
@@ -42,11 +59,6 @@ struct lq_migration {
     struct lq_array others;
     struct lq_array
         locks; /* const char *: `locked` of the replaced queues, once */
-    /*
-     * The late policies would change an old queue, so they are set once the old
-     * queues are deleted: temporary queues meet the present policies too.
-     */
-    bool policies_wait;
     size_t needed_queues;  /* the fewest that the virtual host must take */
     struct lq_diff diff;   /* of lq_diff() */
     struct lq_diff extras; /* of lq_diff_unexpected() */
@@ -54,14 +66,16 @@ struct lq_migration {
 
 /*
  * First declares and binds what is missing, each dead-letter target before its
- * sources. Then replaces the queues that differ, as many together as max-queues
- * allows. A replaced queue keeps all its bindings. The steps do not
- * depend on message counts. LQ_OK or LQ_NOMEM.
+ * sources, and sets the policies. Then replaces the queues that differ, as many
+ * together as max-queues and LQ_BATCH_MESSAGES allow. A replaced queue keeps
+ * all its bindings. Only the order of the steps depends on message counts.
+ * LQ_OK or LQ_NOMEM.
  *
  * The queues of the steps have the type that they will get. A queue that is a
- * group by itself has the role that the broker's routes give it. Only a delay
- * queue that a TTL of the queue empties, before and after, gets LQ_ROLE_RETRY:
- * it drains, and its temporary queue must have an x-message-ttl. No other may.
+ * group by itself has the role that the broker's routes give it. Only a queue
+ * whose TTL returns messages to the queue that rejected them gets
+ * LQ_ROLE_RETRY: it drains, and its temporary queue must have an x-message-ttl.
+ * No other may.
  */
 enum lq_status lq_migration_plan(const struct lq_migration_input *input,
                                  struct lq_arena *arena,

@@ -8,8 +8,9 @@
 #include "migrate/exchange.h"
 #include "migrate/temporary.h"
 #include "policy/settings.h"
-#include "transfer/delete.h"
-#include "transfer/inspect.h"
+#include "transfer/cost.h"
+
+#include <string.h>
 
 #define ACCESS_REFUSED 403
 #define HTTP_UNAVAILABLE 503
@@ -20,6 +21,8 @@
 
 /* Reading more would strain the broker; the first move then is the proof. */
 #define MAX_INSPECTED_MESSAGES 100000
+/* A run that is not dry reads only so many, which takes a moment. */
+#define FEW_MESSAGES 5000
 #define MAX_INSPECTED_BYTES (UINT64_C(256) << 20)
 /* So many are still read if the new queue might drop some. */
 #define MAX_MEASURED_MESSAGES 1000000
@@ -143,7 +146,10 @@ static enum lq_status run_probes(struct lq_session *session,
                       : LQ_NOMEM;
 
     for (size_t i = 0; i < batch.count && status == LQ_OK; ++i) {
-        if (batch.answers[i].code == ACCESS_REFUSED) {
+        /* topic permissions come last, and need not allow UNUSED_KEY */
+        if (batch.answers[i].code == ACCESS_REFUSED &&
+            !(batch.answers[i].text &&
+              strstr(batch.answers[i].text, "access to topic '" UNUSED_KEY))) {
             (void)lq_session_refuse(
                 session, "%s",
                 lq_reason_text(&batch.requests[i], &batch.answers[i], arena));
@@ -262,6 +268,13 @@ enum lq_status lq_preflight_broker(struct lq_session *session,
         if (queue && !queue->durable &&
             session->live.permits_transient == LQ_LIVE_NO) {
             status = refuse_transient(session, queue->name);
+        } else if (queue && session->live.permits_locator == LQ_LIVE_NO &&
+                   lq_argument_of_key(queue, "queue-master-locator")) {
+            status = lq_session_refuse(
+                session,
+                "queue '%s': the broker denies 'x-queue-master-locator': "
+                "remove it",
+                queue->name);
         }
     }
     /* even a probe for such a queue may close the connection */
@@ -289,33 +302,84 @@ enum lq_status lq_preflight_broker(struct lq_session *session,
                : status;
 }
 
-enum lq_status lq_preflight_transient(struct lq_session *session,
-                                      const struct lq_migration *migration)
+/*
+ * What the declaration of the temporary queue does not show the broker to
+ * accept; "" if nothing. Numbers are checked by model/values.def.
+ */
+static const char *untested_part(const struct lq_replaced *item,
+                                 struct lq_arena *arena)
+{
+    const struct lq_queue *const planned = item->planned[LQ_ORIGINAL];
+    const struct lq_queue *const temporary = item->planned[LQ_TEMPORARY];
+    const char *text = lq_format(arena, "%s%s", planned->durable ? "" : "t",
+                                 planned->auto_delete ? "a" : "");
+
+    for (size_t i = 0; i < planned->argument_count; ++i) {
+        const struct lq_argument *const own = &planned->arguments[i];
+        const struct lq_argument *const tested = lq_argument_find(
+            temporary->arguments, temporary->argument_count, own->key);
+
+        if (!tested || !lq_str_equal_or_null(own->text, tested->text)) {
+            text = lq_format(arena, "%s %s=%s", text, own->key,
+                             own->text ? own->text : "");
+        }
+    }
+    return text;
+}
+
+/*
+ * Declares a queue like `planned`, and deletes it; first too, as a killed run
+ * may have left it. The user has the permissions for the name of the transfer
+ * exchange.
+ */
+static enum lq_status try_declaration(struct lq_session *session,
+                                      const struct lq_queue *planned)
+{
+    struct lq_queue probe = *planned;
+    const struct lq_request deletion = {LQ_DELETE_QUEUE, {.queue = &probe}};
+    const struct lq_request requests[] = {
+        deletion, {LQ_DECLARE_QUEUE, {.queue = &probe}}, deletion};
+    enum lq_status status = LQ_OK;
+
+    probe.name =
+        lq_transfer_exchange_name(planned->name, session->diags->arena);
+    status = lq_demand(session, &(struct lq_demand){.requests = requests,
+                                                    .count = 3,
+                                                    .in_order = true});
+    if (status == LQ_LOST && session->control->refused && !planned->durable) {
+        return refuse_transient(session, planned->name);
+    }
+    return (status == LQ_LOST && session->control->refused) ||
+                   (status == LQ_REFUSED && !lq_session_is_cancelled(session))
+               ? lq_session_refuse(session,
+                                   "the broker does not accept queue '%s' as "
+                                   "planned; it was tried under the name '%s'",
+                                   planned->name, probe.name)
+               : status;
+}
+
+enum lq_status lq_preflight_successors(struct lq_session *session,
+                                       const struct lq_migration *migration)
 {
     struct lq_replaced *const *const items = migration->replaced.items;
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_map tested;
+    enum lq_status status = LQ_OK;
 
-    for (size_t i = 0; i < migration->replaced.count; ++i) {
+    lq_map_init(&tested, arena);
+    for (size_t i = 0; i < migration->replaced.count && status == LQ_OK; ++i) {
         const struct lq_queue *const planned = items[i]->planned[LQ_ORIGINAL];
-        struct lq_queue probe = *items[i]->planned[LQ_TEMPORARY];
-        struct lq_depth depth = lq_depth_of(probe.name);
-        enum lq_status status = LQ_OK;
+        const char *const part = untested_part(items[i], arena);
 
-        if (session->live.permits_transient != LQ_LIVE_UNKNOWN ||
-            planned->durable || items[i]->live[LQ_TEMPORARY]) {
-            continue;
+        if (*part && !items[i]->live[LQ_TEMPORARY] &&
+            lq_map_keep(
+                &tested,
+                lq_format(arena, "%d%s", lq_queue_is_quorum(planned), part),
+                planned) == planned) {
+            status = try_declaration(session, planned);
         }
-        probe.durable = false;
-        status = lq_demand_one(
-            session, (struct lq_request){LQ_DECLARE_QUEUE, {.queue = &probe}});
-        if (status == LQ_LOST && session->control->refused) {
-            return refuse_transient(session, planned->name);
-        }
-        return status == LQ_OK
-                   ? lq_delete_queues(session,
-                                      &(struct lq_deletion){.depth = &depth}, 1)
-                   : status;
     }
-    return LQ_OK;
+    return status;
 }
 
 /* The depths of the queues that the user may ask about. */
@@ -437,10 +501,17 @@ enum lq_status lq_preflight_count(struct lq_session *session,
     return unless_refused(session, status);
 }
 
+/* A kill during a read counts as a delivery, which may be a message's last. */
 static bool should_inspect(const struct lq_flows *flows,
-                           const struct lq_backlog *backlog)
+                           const struct lq_backlog *backlog, bool dry_run)
 {
     const struct lq_live_queue *const queue = backlog->queue;
+    const struct lq_queue_limits limits =
+        lq_limits_of_live(queue, &flows->migration->present, flows->arena);
+    const bool is_short = queue->messages <= (dry_run || !backlog->is_moved
+                                                  ? MAX_INSPECTED_MESSAGES
+                                                  : FEW_MESSAGES) &&
+                          queue->bytes <= MAX_INSPECTED_BYTES;
 
     /* refusing to resume would leave the queue unbound */
     return !lq_is_temporary(queue->name) &&
@@ -448,10 +519,9 @@ static bool should_inspect(const struct lq_flows *flows,
            queue->auto_delete == LQ_LIVE_NO && queue->messages > 0 &&
            (lq_backlog_may_outgrow(backlog)
                 ? queue->messages <= MAX_MEASURED_MESSAGES
-                : queue->messages <= MAX_INSPECTED_MESSAGES &&
-                      queue->bytes <= MAX_INSPECTED_BYTES) &&
-           !lq_limits_of_live(queue, flows->input->policies, flows->arena)
-                .delays_requeues;
+                : is_short) &&
+           !limits.delays_requeues &&
+           limits.deliveries >= (dry_run ? LQ_HIGH_LIMIT : 1);
 }
 
 static enum lq_status inspect(struct lq_session *session,
@@ -465,27 +535,26 @@ static enum lq_status inspect(struct lq_session *session,
     if (status != LQ_OK || found.messages == 0) {
         return status;
     }
-    backlog->expiring = found.expiring;
+    lq_backlog_update(backlog, &found);
     backlog->has_amqp10 = found.amqp10 > 0;
     found.amqp10 = 0; /* the steps have it among their risks */
-    /* held messages cannot be read, and count as average ones */
-    queue->messages = found.messages + backlog->held;
-    queue->bytes = found.body_bytes * queue->messages / found.messages;
-    backlog->property_bytes =
-        found.property_bytes * queue->messages / found.messages;
     return backlog->is_moved ? lq_inspection_check(session, queue->name, &found)
                              : LQ_OK;
 }
 
 enum lq_status lq_preflight_messages(struct lq_session *session,
-                                     const struct lq_flows *flows)
+                                     const struct lq_flows *flows, bool dry_run)
 {
     struct lq_backlog *const *const backlogs = flows->backlogs.items;
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < flows->backlogs.count && status == LQ_OK; ++i) {
-        backlogs[i]->is_measured = true;
-        if (should_inspect(flows, backlogs[i])) {
+        const bool reads = should_inspect(flows, backlogs[i], dry_run);
+
+        /* a dry run refuses nothing that the run itself will measure */
+        backlogs[i]->is_measured =
+            reads || !should_inspect(flows, backlogs[i], false);
+        if (reads) {
             status = unless_refused(session, inspect(session, backlogs[i]));
         }
     }

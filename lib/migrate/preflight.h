@@ -26,15 +26,16 @@ enum lq_status lq_preflight_count(struct lq_session *session,
  * whether they can be published again. No replaced queue may be auto-delete.
  */
 enum lq_status lq_preflight_messages(struct lq_session *session,
-                                     const struct lq_flows *flows) LQ_CHECK;
+                                     const struct lq_flows *flows,
+                                     bool dry_run) LQ_CHECK;
 
 /*
- * Declares and deletes a transient queue, if one is to replace a queue and the
- * broker does not say whether it permits them. LQ_REFUSED if it does not.
+ * Has the broker accept the new queues before an old queue is deleted: declares
+ * and deletes a queue for each kind of arguments. LQ_REFUSED if it does not.
  */
 enum lq_status
-lq_preflight_transient(struct lq_session *session,
-                       const struct lq_migration *migration) LQ_CHECK;
+lq_preflight_successors(struct lq_session *session,
+                        const struct lq_migration *migration) LQ_CHECK;
 
 /*
  * Checks that a new temporary queue is readable, if its name kept that from

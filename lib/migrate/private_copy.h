@@ -1,7 +1,8 @@
 /*
- * A copy on disk of the messages that steps move, for a run that cannot prove
- * that all nodes know their target. Each queue gets a rescue file, which stays:
- * the loss would show only when a node restarts.
+ * A copy of the messages that steps move. It is in a file without a name, and
+ * becomes a rescue file for each queue that turns out to lack messages. A run
+ * that cannot prove that all nodes know its queues writes rescue files at once,
+ * which stay: the loss would show only when a node restarts.
  */
 #ifndef LQ_MIGRATE_PRIVATE_COPY_H
 #define LQ_MIGRATE_PRIVATE_COPY_H
@@ -11,20 +12,28 @@
 #include "migrate/step.h"
 #include "transfer/rescue_file.h"
 #include "transfer/session.h"
+#include "transfer/spill.h"
 
 /* The copy of one queue's messages. */
 struct lq_queue_copy {
     struct lq_rescue_file file;
+    struct lq_array runs; /* uint64_t[2]: where, and how many in the spill */
     bool
         covers_temporary; /* it has all that was moved to the temporary queue */
+    bool has_gap;         /* the spill had no room for a message */
+    bool is_needed;       /* the queue lacks messages */
 };
 
 /* Shared by a run and its rollback, as the `copy` of their sessions. */
 struct lq_private_copy {
-    bool wanted;
+    bool wanted;           /* as rescue files from the start */
     bool single;           /* the broker is known to be no cluster */
     struct lq_array list;  /* struct lq_queue_copy *; some have no file */
     struct lq_map by_name; /* the same */
+    struct lq_spill spill; /* of all queues */
+    struct lq_diags spill_errors;
+    uint64_t room; /* bytes that the spill may take; 0 once it has failed */
+    const struct lq_queue_copy *last; /* whose message the spill got last */
 };
 
 void lq_private_copy_init(struct lq_private_copy *copy, struct lq_arena *arena);
@@ -45,18 +54,24 @@ lq_private_copy_decide(struct lq_session *session, const struct lq_steps *steps,
 enum lq_status lq_private_copy_reconsider(struct lq_session *session) LQ_CHECK;
 
 /*
- * Returns the copy for a move, or NULL if none is wanted. `resumes`: the
+ * Returns the copy for a move, or NULL if out of memory. `resumes`: the
  * temporary queue is older than this session.
  */
 struct lq_queue_copy *lq_queue_copy_open(struct lq_session *session,
                                          const struct lq_step *move,
                                          bool resumes);
 
+/* Adds a message. False if a rescue file is wanted, and lacks it. */
+bool lq_queue_copy_add(struct lq_private_copy *all, struct lq_queue_copy *copy,
+                       const struct lq_message *message);
+
+/* Writes the rescue file of a queue that lacks messages; false: not in full. */
+bool lq_queue_copy_save(struct lq_session *session, const char *queue);
+
 /* Makes what was added durable. False if the copy lacks a message. */
 bool lq_queue_copy_close(struct lq_queue_copy *copy);
 
-/* Warns of each file that was written, and says how to restore it. */
-void lq_private_copy_report(const struct lq_private_copy *copy,
-                            struct lq_diags *diags);
+/* Frees the spill, names each rescue file, and says how to restore it. */
+void lq_private_copy_end(struct lq_private_copy *copy, struct lq_diags *diags);
 
 #endif

@@ -52,6 +52,7 @@ static struct lq_step step_of(const struct lq_replaced *item,
     return (struct lq_step){.kind = kind,
                             .name = queue->name,
                             .partner = item->planned[other(holder)]->name,
+                            .replaced = item,
                             .logical = queue->logical,
                             .planned = item->planned[LQ_ORIGINAL],
                             .role = queue->role};
@@ -133,16 +134,10 @@ static struct lq_queue_limits limits_of_source(const struct group *group,
 static struct lq_step move_of(const struct group *group,
                               const struct lq_replaced *item)
 {
-    const enum lq_holder to = other(group->from);
     struct lq_step step = step_of(item, group->from, LQ_STEP_MOVE);
 
     step.to = step.partner;
     step.type = limits_of_source(group, item).quorum ? LQ_QUORUM : LQ_CLASSIC;
-    step.max_length =
-        is_declared(item, to)
-            ? lq_limits_of_planned(item->planned[to], NULL, group->arena)
-                  .messages
-            : lq_limits_of_live(item->live[to], NULL, group->arena).messages;
     return step;
 }
 
@@ -181,8 +176,8 @@ static void move_and_switch(const struct group *group, struct lq_replaced *item)
 static void drain_source(const struct group *group, struct lq_replaced *item)
 {
     const uint64_t ttl = group->from == LQ_ORIGINAL
-                             ? item->ttl_millis
-                             : limits_of_source(group, item).ttl_millis;
+                             ? item->former.ttl_millis
+                             : item->limits[LQ_TEMPORARY].ttl_millis;
     struct lq_step step = step_of(item, group->from, LQ_STEP_DRAIN);
 
     step.messages = item->messages[group->from];
@@ -220,39 +215,21 @@ static void empty_by_expiry(const struct group *group)
     for_each(group, drain_source);
 }
 
-/* Gives the messages and routes to the other holder, which it may declare. */
-static void empty_source(const struct group *group,
-                         void (*empty)(const struct group *group))
-{
-    for_each(group, declare_target);
-    empty(group);
-}
-
 /* Leaves the queues as planned, and their temporary queues empty. */
 static void replace_group(struct group group,
                           void (*empty)(const struct group *group))
 {
     group.from = LQ_ORIGINAL;
-    empty_source(&group, empty);
+    for_each(&group, declare_target);
+    empty(&group);
     for_each(&group, delete_source);
     group.from = LQ_TEMPORARY;
-    empty_source(&group, empty);
-}
-
-/* The first `moved` queues move, and the others drain. */
-static void empty_all(struct group all, size_t moved, enum lq_holder from)
-{
-    struct group some = slice(all, 0, moved);
-
-    some.from = all.from = from;
-    empty_source(&some, empty_by_moving);
-    some = slice(all, moved, all.count);
-    empty_source(&some, empty_by_expiry);
+    for_each(&group, declare_target);
+    empty(&group);
 }
 
 void lq_replace(struct lq_replaced *const *items, size_t count,
-                const struct lq_steps *between, struct lq_arena *arena,
-                struct lq_steps *steps)
+                struct lq_arena *arena, struct lq_steps *steps)
 {
     const struct group all = {items, count, LQ_TEMPORARY, arena, steps};
     size_t moved = 0;
@@ -261,15 +238,7 @@ void lq_replace(struct lq_replaced *const *items, size_t count,
            items[moved]->planned[LQ_ORIGINAL]->role != LQ_ROLE_RETRY) {
         ++moved;
     }
-    if (between) {
-        empty_all(all, moved, LQ_ORIGINAL);
-        for_each(&(struct group){items, count, LQ_ORIGINAL, arena, steps},
-                 delete_source);
-        lq_steps_add_all(steps, between, arena);
-        empty_all(all, moved, LQ_TEMPORARY);
-    } else {
-        replace_group(slice(all, 0, moved), empty_by_moving);
-        replace_group(slice(all, moved, count), empty_by_expiry);
-    }
+    replace_group(slice(all, 0, moved), empty_by_moving);
+    replace_group(slice(all, moved, count), empty_by_expiry);
     for_each(&all, delete_source);
 }

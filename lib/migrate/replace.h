@@ -2,8 +2,8 @@
 #ifndef LQ_MIGRATE_REPLACE_H
 #define LQ_MIGRATE_REPLACE_H
 
-#include "live/live.h"
 #include "migrate/step.h"
+#include "policy/settings.h"
 
 /* The queue with the planned name, or its temporary queue. */
 enum lq_holder { LQ_ORIGINAL, LQ_TEMPORARY, LQ_HOLDER_COUNT };
@@ -27,14 +27,10 @@ struct lq_replaced {
      */
     const char *why;
     bool reverted;          /* differs, but stays: a rollback */
-    /*
-     * The new queue may lose messages without the late policies of the run, and
-     * the old queue with them.
-     */
-    bool needs_policies;
-    bool fears_policies;
     bool outgrows_old; /* once moved, its messages may not fit the old queue */
-    uint64_t ttl_millis;    /* in force for the old queue; UINT64_MAX: none */
+    struct lq_queue_limits former; /* of the old queue, before the run */
+    /* of each holder, when messages move to it */
+    struct lq_queue_limits limits[LQ_HOLDER_COUNT];
     struct lq_array routes; /* struct lq_inbound */
     uint64_t messages[LQ_HOLDER_COUNT]; /* after the steps so far */
 };
@@ -46,12 +42,8 @@ struct lq_replaced {
  *
  * What is live tells how far an earlier run came: a queue that differs is still
  * to be deleted, and one that is as planned only needs its messages back.
- *
- * Steps `between`, unless NULL, come once all old queues are deleted, and
- * before any new one gets a message.
  */
 void lq_replace(struct lq_replaced *const *items, size_t count,
-                const struct lq_steps *between, struct lq_arena *arena,
-                struct lq_steps *steps);
+                struct lq_arena *arena, struct lq_steps *steps);
 
 #endif

@@ -1,6 +1,5 @@
 #include "migrate/rollback.h"
 
-#include "apply/policies.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "broker/amqp/amqp.h"
@@ -128,7 +127,7 @@ static enum lq_status plan_without_api(const struct lq_migration *migration,
     for (size_t i = 0; i < migration->replaced.count && status == LQ_OK; ++i) {
         status = probe(session, items[i]);
         if (status == LQ_OK && items[i]->live[LQ_TEMPORARY]) {
-            lq_replace(&items[i], 1, NULL, session->diags->arena, out);
+            lq_replace(&items[i], 1, session->diags->arena, out);
             status = lq_arena_status(session->diags->arena, LQ_OK);
             out->items.count -= status == LQ_OK; /* the deletion */
         }
@@ -173,18 +172,25 @@ static enum lq_status verify(struct lq_session *session,
 }
 
 /*
- * Removes the steps of a queue: its messages and routes stay where they are.
- * False if it has none.
+ * Removes the steps of a queue: its messages and routes stay where they are,
+ * and so does a policy that its temporary queue needs. False if it has no
+ * steps.
  */
-static bool leave_out(const char *queue, struct lq_steps *steps)
+static bool leave_out(const struct lq_queue *queue, struct lq_migration *back,
+                      struct lq_arena *arena)
 {
+    struct lq_steps *const steps = &back->steps;
+    const struct lq_policy_use *const use =
+        lq_map_get(&back->policy_of,
+                   lq_name_join(arena, queue->name, LQ_TEMPORARY_SUFFIX));
     struct lq_step *const items = steps->items.items;
     const size_t count = steps->items.count;
     size_t kept = 0;
 
     for (size_t i = 0; i < count; ++i) {
-        if (!lq_str_equal(items[i].name, queue) &&
-            !(items[i].partner && lq_str_equal(items[i].partner, queue))) {
+        if (items[i].planned
+                ? !lq_str_equal(items[i].planned->name, queue->name)
+                : !use || !lq_str_equal(items[i].name, use->policy)) {
             items[kept++] = items[i];
         }
     }
@@ -192,106 +198,31 @@ static bool leave_out(const char *queue, struct lq_steps *steps)
     return kept < count;
 }
 
-/* Whether the failed run has a step of a kind from `first` up to `end`. */
-static bool has_step(const struct lq_rollback *rollback, enum lq_step_kind kind,
-                     size_t first, size_t end)
-{
-    for (size_t i = first; i < end && i < rollback->steps->items.count; ++i) {
-        if (lq_step_at(rollback->steps, i)->kind == kind) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Whether a queue may lose messages with, or without, the late policies. */
-static bool is_endangered(const struct lq_rollback *rollback,
-                          const struct lq_migration *back,
-                          const struct lq_replaced *item, bool with_policies)
-{
-    const bool is_new =
-        back ? !is_old(back, item->planned[LQ_ORIGINAL]->name)
-             : !item->why || has_step(rollback, LQ_STEP_DELETE_QUEUE, 0,
-                                      rollback->done + 1);
-
-    return with_policies ? item->fears_policies && (!back || !is_new)
-                         : item->needs_policies && is_new;
-}
-
 /*
- * Sets the late policies if that puts more queues back in service, and if only
- * deletions were left before them: the old queues are then empty, and the
- * routes of the policies exist.
- */
-static void set_late_policies(struct lq_rollback *rollback,
-                              struct lq_session *session,
-                              const struct lq_migration *back)
-{
-    const struct lq_array *const list = &rollback->migration->replaced;
-    struct lq_replaced *const *const items = list->items;
-    const struct lq_step *next = lq_step_at(rollback->steps, rollback->done);
-    size_t needing = 0;
-    size_t fearing = 0;
-
-    for (size_t i = 0; i < list->count; ++i) {
-        needing += is_endangered(rollback, back, items[i], false);
-        fearing += is_endangered(rollback, back, items[i], true);
-    }
-    while (next->kind == LQ_STEP_DELETE_QUEUE) {
-        ++next;
-    }
-    if (needing <= fearing || !next->late) {
-        return;
-    }
-    rollback->policies->client = session->client;
-    rollback->policies_set =
-        lq_policy_job_set_late(rollback->policies) == LQ_OK &&
-        lq_session_catch_up(session) == LQ_OK;
-    if (rollback->policies_set) {
-        lq_warning(session->diags, NULL,
-                   "the new policies were set, because the replaced queues "
-                   "need them; a queue that was not replaced has them too, and "
-                   "may have lost its mirrors");
-    }
-}
-
-/*
- * Leaves out the queues that could lose the messages they would get back.
+ * Leaves out the old queues that would drop the messages they get back.
  * LQ_REFUSED if there are any.
  */
-static enum lq_status leave_out_endangered(struct lq_rollback *rollback,
-                                           struct lq_session *session,
-                                           struct lq_migration *back)
+static enum lq_status leave_out_outgrown(const struct lq_rollback *rollback,
+                                         struct lq_session *session,
+                                         struct lq_migration *back)
 {
     const struct lq_array *const list = &rollback->migration->replaced;
     struct lq_replaced *const *const items = list->items;
-    const bool policies_are_due =
-        has_step(rollback, LQ_STEP_SET_POLICY, rollback->done, SIZE_MAX);
     enum lq_status status = LQ_OK;
 
-    if (policies_are_due && session->surveyed && rollback->policies &&
-        !rollback->policies_set) {
-        set_late_policies(rollback, session, back);
-    }
     for (size_t i = 0; i < list->count; ++i) {
         const char *const queue = items[i]->planned[LQ_ORIGINAL]->name;
-        const char *cause = NULL;
 
         if (items[i]->outgrows_old &&
-            (!session->surveyed || is_old(back, queue))) {
-            cause = "at its former max-length-bytes";
-        } else if (policies_are_due &&
-                   is_endangered(rollback, session->surveyed ? back : NULL,
-                                 items[i], rollback->policies_set)) {
-            cause = rollback->policies_set ? "under its new policy"
-                                           : "without its new policy";
-        }
-        if (cause && leave_out(queue, &back->steps)) {
+            (!session->surveyed || is_old(back, queue)) &&
+            leave_out(items[i]->planned[LQ_ORIGINAL], back,
+                      session->diags->arena)) {
             status = lq_session_refuse(
                 session,
-                "queue '%s' could lose messages %s, so they "
-                "stay in '%s" LQ_TEMPORARY_SUFFIX "' until the next run",
-                queue, cause, queue);
+                "queue '%s' could lose messages at its former "
+                "max-length-bytes, so they stay in '%s" LQ_TEMPORARY_SUFFIX
+                "' until the next run",
+                queue, queue);
         }
     }
     return status;
@@ -306,7 +237,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     const struct lq_migration_input input = {.plan = &rollback->migration->plan,
                                              .live = &session->live,
                                              .rollback = true};
-    struct lq_migration back;
+    struct lq_migration back = {.policy_of.arena = arena};
     enum lq_status verified = LQ_OK;
     struct lq_execution execution = {
         .session = session, .steps = &back.steps, .rollback = true};
@@ -324,7 +255,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
                        ? verify(session, &back, rollback->unverified)
                        : LQ_REFUSED;
         if (verified != LQ_OK) {
-            leave_out(rollback->unverified->name, &back.steps);
+            leave_out(rollback->unverified, &back, arena);
             (void)lq_session_refuse(
                 session,
                 "a member may have missed the deletion of queue '%s', so its "
@@ -337,7 +268,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     }
     if (status == LQ_OK) {
         verified =
-            lq_worse(verified, leave_out_endangered(rollback, session, &back));
+            lq_worse(verified, leave_out_outgrown(rollback, session, &back));
         status = lq_worse(lq_execute(&execution), verified);
     }
     rollback->in_service = execution.in_service && verified == LQ_OK;

@@ -5,22 +5,15 @@
 #include "migrate/plan.h"
 #include "transfer/session.h"
 
-struct lq_policy_job;
-
 struct lq_rollback {
     /* Set by the caller, who zeroes the rest. */
     struct lq_session *failed; /* the migration's; the rollback closes it */
     const struct lq_migration *migration;
     const char *lock_holder;           /* NULL: take no locks */
     const struct lq_queue *unverified; /* of the failed lq_execution */
-    const struct lq_steps *steps;      /* the same */
-    size_t done;                       /* the same */
-    struct lq_policy_job
-        *policies; /* the same; it gets the rollback's client */
     /* Results. */
-    bool policies_set; /* the late ones, which the migration had not reached */
-    bool in_service;   /* every queue is bound and has its messages */
-    bool complete;     /* and no temporary queue is left */
+    bool in_service; /* every queue is bound and has its messages */
+    bool complete;   /* and no temporary queue is left */
     uint64_t moved;
     uint64_t duplicates;
 };

@@ -80,16 +80,30 @@ static enum lq_status refuse(struct lq_json_check *check, size_t number,
     return lq_arena_status(arena, LQ_REFUSED);
 }
 
-static enum lq_status compare(struct lq_json_check *check, const json_t *saved,
+/* Moves the first step from `first` on that is like `step` to that index. */
+static bool bring_forward(json_t *steps, size_t first, json_t *step)
+{
+    for (size_t i = first; step && i < json_array_size(steps); ++i) {
+        json_t *const found = json_array_get(steps, i);
+
+        if (!first_difference(found, step)) {
+            return i == first || (json_array_insert(steps, first, found) == 0 &&
+                                  json_array_remove(steps, i + 1) == 0);
+        }
+    }
+    return false;
+}
+
+/* The order may differ, since it depends on how long the queues are. */
+static enum lq_status compare(struct lq_json_check *check, json_t *saved,
                               const json_t *present)
 {
     for (size_t i = 0;
          i < json_array_size(saved) || i < json_array_size(present); ++i) {
-        json_t *const then = json_array_get(saved, i);
         json_t *const now = json_array_get(present, i);
 
-        if (!then || !now || first_difference(then, now)) {
-            return refuse(check, i + 1, then, now);
+        if (!bring_forward(saved, i, now)) {
+            return refuse(check, i + 1, json_array_get(saved, i), now);
         }
     }
     return LQ_OK;
@@ -104,7 +118,7 @@ enum lq_status lq_steps_match(const char *current,
     struct lq_json_check check = {.diags = diags, .file = earlier->file};
     const struct lq_json_source source = {NULL, current, strlen(current)};
     json_t *present = NULL;
-    const json_t *steps = NULL;
+    json_t *steps = NULL;
 
     check.status = lq_json_parse(earlier, 0, diags, &check.document);
     if (check.status == LQ_OK) {
@@ -122,7 +136,8 @@ enum lq_status lq_steps_match(const char *current,
             json_equal(json_object_get(check.document, members[i]), wanted),
             check.document, members[i], lq_json_describe(wanted, diags->arena));
     }
-    steps = lq_check_typed(&check, check.document, "steps", JSON_ARRAY);
+    steps =
+        (json_t *)lq_check_typed(&check, check.document, "steps", JSON_ARRAY);
     return steps ? compare(&check, steps, json_object_get(present, "steps"))
                  : lq_check_status(&check);
 }

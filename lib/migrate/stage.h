@@ -3,13 +3,21 @@
 #define LQ_MIGRATE_STAGE_H
 
 #include "migrate/execute.h"
+#include "migrate/replace.h"
 #include "transfer/depth.h"
+#include "transfer/inspect.h"
 
 /* What a run knows about a queue since the queue was declared. */
 struct lq_queue_run {
     struct lq_depth depth; /* since it last lost a route or messages */
     bool observed;         /* `depth` is set */
+    bool only_ready;       /* as in struct lq_depth */
     bool bind_failed;
+    struct lq_inspection backlog; /* that it had when its first move began */
+    struct lq_inspection got;     /* all that was published to it */
+    uint64_t filled_since;        /* lq_now_millis() at the first of those */
+    uint64_t took;                /* confirmed messages among those */
+    uint64_t gave;       /* of those: moved on, or reported as missing */
     bool has_exchange;   /* its transfer exchange was declared */
     uint64_t duplicates; /* that this run may have put in it */
     uint64_t excess;     /* messages moved in after it was full */
@@ -38,12 +46,25 @@ static inline void lq_observe_again(const struct lq_execution *execution,
     struct lq_queue_run *const run = lq_queue_run_of(execution, queue);
 
     run->depth = lq_depth_of(queue);
+    run->depth.only_ready = run->only_ready;
     run->observed = true;
 }
 
 /* move.c: runs a move, and counts its messages and duplicates. */
 enum lq_status lq_move_step(struct lq_execution *execution,
                             const struct lq_step *step) LQ_CHECK;
+
+/*
+ * tally.c: counts the target of a move, which had `earlier` messages. A loss is
+ * an error and sets `has_loss`, but is LQ_OK: the queue must be in service.
+ */
+enum lq_status lq_count_target(struct lq_execution *execution,
+                               const struct lq_step *step, uint64_t earlier,
+                               uint64_t moved) LQ_CHECK;
+
+/* The same for what has left an empty temporary queue, which `step` deletes. */
+void lq_count_returned(struct lq_execution *execution,
+                       const struct lq_step *step);
 
 /*
  * wait.c: waits until the queues of a stage are proven empty. What still

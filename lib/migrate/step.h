@@ -29,6 +29,7 @@ enum lq_step_kind {
 #define LQ_STEP_KIND_COUNT (LQ_STEP_DELETE_POLICY + 1)
 
 struct lq_policy;
+struct lq_replaced;
 
 struct lq_step {
     enum lq_step_kind kind;
@@ -63,7 +64,7 @@ struct lq_step {
     const char *partner;
     const struct lq_queue *replacement; /* of a deleted queue, or NULL */
     const struct lq_policy *policy;     /* to be set, else NULL */
-    uint64_t max_length;   /* of the target of a move with a `partner` */
+    const struct lq_replaced *replaced; /* with a `partner`; else NULL */
     uint64_t delay_millis; /* of a bucket that drains */
 };
 

@@ -61,16 +61,18 @@ static size_t entry_arguments(const struct lq_queue_facts *facts,
 
 /*
  * It has no limit of its own, and rejects publishes at that of a policy.
- * `route` is the queue whose dead-letter route expired messages take.
+ * `route` is the queue whose dead-letter route expired messages take, and
+ * `delayed` the queue whose TTL they have if they wait for their delay.
  */
 static size_t defined_arguments(const struct lq_queue_facts *facts,
                                 const struct lq_queue_facts *route,
+                                const struct lq_queue_facts *delayed,
                                 struct lq_argument *out)
 {
     const char *const exchange =
         lq_setting_of(route, DEAD_LETTER_EXCHANGE).text;
     const char *const key = lq_setting_of(route, DEAD_LETTER_KEY).text;
-    const int64_t ttl = lq_setting_of(facts, "x-message-ttl").number;
+    const int64_t ttl = lq_setting_of(delayed, "x-message-ttl").number;
     const int64_t members = lq_setting_of(facts, GROUP_SIZE).number;
     const bool quorum = facts->target == LQ_TARGET_QUORUM;
     size_t count = 0;
@@ -93,16 +95,17 @@ static size_t defined_arguments(const struct lq_queue_facts *facts,
 }
 
 const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
-                                          const struct lq_live_queue *live,
+                                          const struct lq_queue_facts *old,
                                           const struct lq_policies *policies,
                                           struct lq_arena *arena)
 {
     const struct lq_queue_facts after =
         lq_facts_of_planned(planned, policies, arena);
-    const struct lq_queue_facts before =
-        live ? lq_facts_of_live(live, policies, arena) : after;
+    const struct lq_queue_facts before = old ? *old : after;
     const struct lq_queue_facts *const route =
         lq_setting_of(&after, DEAD_LETTER_EXCHANGE).text ? &after : &before;
+    const struct lq_queue_facts *const delayed =
+        lq_setting_of(&after, "x-message-ttl").number >= 0 ? &after : &before;
     const bool quorum = after.target == LQ_TARGET_QUORUM;
     struct lq_queue *const queue = lq_alloc(arena, sizeof(*queue));
     struct lq_argument *const arguments =
@@ -112,8 +115,9 @@ const struct lq_queue *lq_temporary_queue(const struct lq_queue *planned,
     if (!queue || !arguments) {
         return NULL;
     }
-    count = planned->logical ? entry_arguments(&after, arguments)
-                             : defined_arguments(&after, route, arguments);
+    count = planned->logical
+                ? entry_arguments(&after, arguments)
+                : defined_arguments(&after, route, delayed, arguments);
     if (quorum) {
         arguments[count++] = number("x-delivery-limit", DELIVERY_LIMIT);
     }

@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 #include "model/names.h"
-#include "policy/meeting.h"
 #include "policy/risk.h"
 
 #include <string.h>
@@ -12,7 +11,8 @@
 /* An old queue that is kept for longer without consumers outlasts most runs. */
 #define RISKY_EXPIRES_MILLIS 900000
 
-/* A policy of the file that changes the old queue is set after its deletion. */
+/* An old queue keeps its policy, whatever the file says, until it is deleted.
+ */
 #define EVERYWHERE ", on the broker and in the file"
 
 static const char empty_and_apply[] =
@@ -30,21 +30,21 @@ struct replacement {
     struct lq_queue_facts unreplaced; /* the old queue under the new policies */
     struct lq_queue_facts after;
     struct lq_queue_facts temporary; /* its policies, without its arguments */
-    struct lq_queue_facts early;     /* the same when it is declared */
     struct lq_array obstacles;
 };
 
 static void add_obstacle(struct replacement *it, enum lq_obstacle_kind kind,
                          bool refuses, const char *reason, const char *advice)
 {
-    lq_array_add(&it->obstacles,
-                 &(struct lq_obstacle){.kind = kind,
-                                       .refuses = refuses,
-                                       .deletes = kind <= LQ_OBSTACLE_TYPE ||
-                                                  advice == empty_and_apply,
-                                       .reason = lq_shown(it->arena, reason),
-                                       .advice = lq_shown(it->arena, advice)},
-                 it->arena);
+    lq_array_add(
+        &it->obstacles,
+        &(struct lq_obstacle){
+            .kind = kind,
+            .refuses = refuses,
+            .deletes = kind <= LQ_OBSTACLE_TYPE || advice == empty_and_apply,
+            .reason = lq_shown(it->arena, reason),
+            .advice = advice ? lq_shown(it->arena, advice) : NULL},
+        it->arena);
 }
 
 static void refuse(struct replacement *it, enum lq_obstacle_kind kind,
@@ -144,30 +144,10 @@ static bool check_expires(struct replacement *it)
     return refuses;
 }
 
-static void add_temporary_policy(struct replacement *it,
-                                 const struct lq_queue_facts *facts,
-                                 const char *key)
-{
-    const struct lq_setting setting = lq_setting_of(facts, key);
-
-    refuse(
-        it, LQ_OBSTACLE_TEMPORARY_POLICY,
-        lq_format(it->arena,
-                  "needs a temporary queue '%s', for which %s would set %s = "
-                  "%s",
-                  it->temporary_name, policy_text(it, &setting), key,
-                  setting.value->text),
-        lq_format(it->arena,
-                  "exclude that queue with the pattern "
-                  "'^(?!.*[.]%s$).*(?:%s)'" EVERYWHERE,
-                  &LQ_TEMPORARY_SUFFIX[1], setting.policy->pattern));
-}
-
 /* Whether the temporary queue has a lower limit than both of the others. */
-static bool is_lowest(const struct replacement *it,
-                      const struct lq_queue_facts *temporary, const char *key)
+static bool is_lowest(const struct replacement *it, const char *key)
 {
-    const int64_t limit = lq_setting_of(temporary, key).number;
+    const int64_t limit = lq_setting_of(&it->temporary, key).number;
     const int64_t before = lq_setting_of(&it->before, key).number;
     const int64_t after = lq_setting_of(&it->after, key).number;
 
@@ -175,37 +155,84 @@ static bool is_lowest(const struct replacement *it,
            (after < 0 || limit < after);
 }
 
-/*
- * No argument lifts a policy's limit, or its overflow of a quorum queue. A
- * limit that the queue has anyway takes no message that would have stayed.
- */
-static void check_temporary(struct replacement *it,
-                            const struct lq_queue_facts *facts,
-                            bool expires_anyway)
+/* The argument of the temporary queue's lowest length limit, or NULL. */
+static const char *lowest_length(const struct replacement *it)
 {
-    static const char *const lengths[] = {"x-max-length", "x-max-length-bytes"};
+    if (is_lowest(it, "x-max-length")) {
+        return "x-max-length";
+    }
+    return is_lowest(it, "x-max-length-bytes") ? "x-max-length-bytes" : NULL;
+}
+
+/* No argument lifts a policy's overflow of a quorum queue. */
+static bool temporary_drops_head(const struct replacement *it)
+{
+    return it->temporary.target == LQ_TARGET_QUORUM &&
+           lq_limits_of(&it->temporary).drops_head &&
+           lq_setting_of(&it->temporary, "x-overflow").policy;
+}
+
+/*
+ * The argument by which a policy deletes messages of the temporary queue, or
+ * NULL. A limit that the queue has anyway takes none that would have stayed.
+ */
+static const char *deleting_setting(const struct replacement *it)
+{
+    const struct lq_queue_facts *const facts = &it->temporary;
     const struct lq_setting ttl = lq_setting_of(facts, "x-message-ttl");
     const struct lq_setting expires = lq_setting_of(facts, "x-expires");
-    const struct lq_setting deliveries =
-        lq_setting_of(facts, "x-delivery-limit");
-    const struct lq_queue_limits limits = lq_limits_of(facts);
-    const bool drops = limits.quorum && limits.drops_head &&
-                       lq_setting_of(facts, "x-overflow").policy;
 
-    if (is_short(&ttl) && is_lowest(it, facts, "x-message-ttl")) {
-        add_temporary_policy(it, facts, "message-ttl");
+    if (is_short(&ttl) && is_lowest(it, "x-message-ttl")) {
+        return "x-message-ttl";
     }
-    if (is_short(&expires) && !expires_anyway) {
-        add_temporary_policy(it, facts, "expires");
+    if (is_short(&expires)) {
+        return "x-expires";
     }
-    if (deliveries.policy && deliveries.number == 0) {
-        add_temporary_policy(it, facts, "delivery-limit");
+    if (lq_setting_of(facts, "x-delivery-limit").number == 0) {
+        return "x-delivery-limit";
     }
-    for (size_t i = 0; i < 2 && drops; ++i) {
-        if (is_lowest(it, facts, lengths[i])) {
-            add_temporary_policy(it, facts, lengths[i] + 2);
-        }
+    return temporary_drops_head(it) ? lowest_length(it) : NULL;
+}
+
+/* The setting that federates a queue; it has no `policy` if none does. */
+static struct lq_setting federation_of(const struct lq_queue_facts *facts)
+{
+    static const char *const keys[] = {"federation-upstream",
+                                       "federation-upstream-set",
+                                       "federation-upstream-pattern"};
+    struct lq_setting setting = {.policy = NULL};
+
+    for (size_t i = 0; i < sizeof(keys) / sizeof(*keys) && !setting.policy;
+         ++i) {
+        setting = lq_setting_of(facts, keys[i]);
     }
+    return setting;
+}
+
+/* An operator policy cannot be outranked, nor any policy without the tag. */
+static void check_temporary(struct replacement *it, bool expires_anyway)
+{
+    const char *const argument = deleting_setting(it);
+    struct lq_setting setting;
+
+    if (!argument || (expires_anyway && lq_str_equal(argument, "x-expires"))) {
+        return;
+    }
+    setting = lq_setting_of(&it->temporary, argument);
+    refuse(
+        it, LQ_OBSTACLE_TEMPORARY_POLICY,
+        lq_format(it->arena,
+                  "needs a temporary queue '%s', for which %s would set %s = "
+                  "%s",
+                  it->temporary_name, policy_text(it, &setting), argument + 2,
+                  setting.value->text),
+        lq_format(it->arena,
+                  "%sexclude that queue with the pattern "
+                  "'^(?!.*[.]%s$).*(?:%s)'" EVERYWHERE,
+                  setting.source == LQ_SET_BY_POLICY
+                      ? "migrate as a user with the tag policymaker, or "
+                      : "",
+                  &LQ_TEMPORARY_SUFFIX[1], setting.policy->pattern));
 }
 
 static bool is_core_exchange(const char *type)
@@ -230,8 +257,7 @@ static void check_source(struct replacement *it,
                       "is bound to exchange '%s', which was imported without "
                       "auto_delete, so the broker fails to unbind from it",
                       source->name),
-            "stop its publishers, delete that exchange, and declare it again "
-            "with all its bindings, which go with it, other teams' too");
+            NULL);
     } else if (!is_core_exchange(delayed ? delayed->text : source->type)) {
         add_obstacle(
             it, LQ_OBSTACLE_PLUGIN_EXCHANGE, !lq_queue_is_grouped(it->planned),
@@ -265,37 +291,38 @@ static bool check_bindings(struct replacement *it, const char *queue)
     return bound;
 }
 
-/* Consuming a federated queue pulls messages from its upstream. */
+/*
+ * Consuming a federated queue pulls messages from its upstream. A change of the
+ * policy restarts its links, and an exchange's link then deletes its backlog.
+ */
 static void check_federation(struct replacement *it)
 {
-    static const char *const keys[] = {"federation-upstream",
-                                       "federation-upstream-set",
-                                       "federation-upstream-pattern"};
-    const struct lq_queue_facts *const all[] = {&it->before, &it->early,
+    const struct lq_queue_facts *const all[] = {&it->before, &it->unreplaced,
                                                 &it->temporary};
 
     if (lq_str_equal_or_null(lq_live_text(it->live, "x-internal-purpose"),
                              "federation")) {
-        refuse(it, LQ_OBSTACLE_FEDERATION, "belongs to a federation link",
-               "change the upstream on the downstream broker instead");
+        refuse(it, LQ_OBSTACLE_FEDERATION,
+               "belongs to a federation link of another broker, which "
+               "declares it again with its own arguments",
+               NULL);
         return;
     }
-    for (size_t i = 0; i < 3 * (sizeof(keys) / sizeof(*keys)); ++i) {
-        const struct lq_setting setting =
-            lq_setting_of(all[i % 3], keys[i / 3]);
+    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); ++i) {
+        const struct lq_setting setting = federation_of(all[i]);
 
         if (setting.policy) {
             refuse(it, LQ_OBSTACLE_FEDERATION,
                    lq_format(it->arena,
                              "%s federated by %s, so reading it would take the "
-                             "upstream's messages",
-                             i % 3 ? "needs a temporary queue that would be"
-                                   : "is",
+                             "upstream's messages; a change of that policy "
+                             "restarts its links, which can delete the "
+                             "messages that wait upstream",
+                             all[i] == &it->temporary
+                                 ? "needs a temporary queue that would be"
+                                 : "is",
                              policy_text(it, &setting)),
-                   lq_format(it->arena,
-                             "take %s out of that policy until the queue is "
-                             "migrated" EVERYWHERE,
-                             keys[i / 3]));
+                   NULL);
             return;
         }
     }
@@ -312,13 +339,14 @@ static void check_shovels(struct replacement *it)
                 it, LQ_OBSTACLE_SHOVEL,
                 lq_format(it->arena,
                           "is the %s of shovel '%s' in vhost '%s', which would "
-                          "%s",
+                          "%s; deleting a shovel can delete the messages that "
+                          "wait for it",
                           items[i].is_source ? "source" : "destination",
                           items[i].name, items[i].vhost,
                           items[i].is_source
                               ? "declare it again once it is deleted"
                               : "lose messages while it is deleted"),
-                "delete the shovel, migrate, and create the shovel again");
+                NULL);
         }
     }
 }
@@ -456,6 +484,43 @@ static void check_ignored_policy(struct replacement *it)
                      : "set apply-to of that policy to 'queues'"));
 }
 
+/* A queue that is missing is taken to have been as planned. */
+static struct replacement replacement_of(struct lq_replace_query *query,
+                                         const struct lq_queue *planned)
+{
+    struct lq_arena *const arena = query->arena;
+    struct lq_queue temporary = *planned;
+    struct replacement it = {
+        .query = query,
+        .arena = arena,
+        .live = lq_live_queue(query->live, planned->name),
+        .planned = planned,
+        .temporary_name =
+            lq_name_join(arena, planned->name, LQ_TEMPORARY_SUFFIX),
+        .after = lq_facts_of_planned(planned, query->after, arena),
+        .obstacles.item_size = sizeof(struct lq_obstacle)};
+
+    temporary.name = it.temporary_name;
+    it.temporary = lq_facts_of_planned(&temporary, query->after, arena);
+    it.temporary.planned = NULL;
+    it.before = it.unreplaced = it.after;
+    if (it.live) {
+        it.before = lq_facts_of_live(it.live, query->before, arena);
+        it.unreplaced = lq_facts_of_live(it.live, query->after, arena);
+    }
+    return it;
+}
+
+bool lq_temporary_needs_policy(struct lq_replace_query *query,
+                               const struct lq_queue *planned)
+{
+    struct replacement it = replacement_of(query, planned);
+
+    it.temporary.in_force.operator_policy = (struct lq_winner){NULL};
+    return deleting_setting(&it) || lowest_length(&it) ||
+           temporary_drops_head(&it) || federation_of(&it.temporary).policy;
+}
+
 /*
  * Releases have migrated a grouped queue despite what loses no message during
  * the run, so such an obstacle is only a warning there.
@@ -463,33 +528,16 @@ static void check_ignored_policy(struct replacement *it)
 struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
                                      const struct lq_queue *planned)
 {
-    struct lq_arena *const arena = query->arena;
-    struct lq_queue temporary = *planned;
-    struct replacement it = {.query = query,
-                             .arena = arena,
-                             .live = lq_live_queue(query->live, planned->name),
-                             .planned = planned,
-                             .temporary_name = lq_name_join(
-                                 arena, planned->name, LQ_TEMPORARY_SUFFIX)};
+    struct replacement it = replacement_of(query, planned);
     bool bound = false;
     bool expires = false;
-    size_t found = 0;
 
-    lq_array_init(&it.obstacles, sizeof(struct lq_obstacle));
     if (!it.live || !check_kind(&it)) {
         return it.obstacles;
     }
-    temporary.name = it.temporary_name;
-    it.before = lq_facts_of_live(it.live, query->before, arena);
-    it.unreplaced = lq_facts_of_live(it.live, query->after, arena);
-    it.after = lq_facts_of_planned(planned, query->after, arena);
-    it.temporary = lq_facts_of_planned(&temporary, query->after, arena);
-    it.early =
-        query->policies_wait || lq_policy_changes(&it.before, &it.unreplaced)
-            ? lq_facts_of_planned(&temporary, query->before, arena)
-            : it.temporary;
-    it.temporary.planned = it.early.planned = NULL;
-
+    if (!query->lacks_tag && lq_temporary_needs_policy(query, planned)) {
+        it.temporary.in_force.policy = (struct lq_winner){NULL};
+    }
     if (planned->auto_delete && (it.live->messages > 0 || !it.live->counted)) {
         add_obstacle(
             &it, LQ_OBSTACLE_AUTO_DELETE, !lq_queue_is_grouped(planned),
@@ -503,11 +551,7 @@ struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
     check_federation(&it);
     check_shovels(&it);
     check_ignored_policy(&it);
-    found = it.obstacles.count;
-    check_temporary(&it, &it.early, expires);
-    if (it.obstacles.count == found) {
-        check_temporary(&it, &it.temporary, expires);
-    }
+    check_temporary(&it, expires);
     if (!query->publishers_stopped) {
         check_by_name(&it, bound);
     }

@@ -31,7 +31,7 @@ struct lq_obstacle {
     bool refuses; /* false: only a warning */
     bool deletes; /* the advice ends in the deletion of the queue */
     const char *reason;
-    const char *advice; /* the way that does work */
+    const char *advice; /* the way that does work; NULL: none is safe */
 };
 
 /* A virtual host whose queues are asked about. */
@@ -39,7 +39,7 @@ struct lq_replace_query {
     const struct lq_live *live;
     const struct lq_policies *before; /* now; NULL: none */
     const struct lq_policies *after;  /* for the new queues; NULL: none */
-    bool policies_wait;      /* because of any queue: see struct lq_migration */
+    bool lacks_tag; /* the user may not set the policies of policy/during.h */
     bool publishers_stopped; /* the user says so */
     struct lq_arena *arena;
     /* Private and zero at first: who dead-letters to a queue by its name. */
@@ -53,5 +53,12 @@ struct lq_replace_query {
  */
 struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
                                      const struct lq_queue *planned);
+
+/*
+ * Whether the policy that matches the temporary queue of `planned` could drop
+ * or keep out messages that the queue itself would have kept.
+ */
+bool lq_temporary_needs_policy(struct lq_replace_query *query,
+                               const struct lq_queue *planned);
 
 #endif

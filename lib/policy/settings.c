@@ -238,9 +238,10 @@ struct lq_queue_limits lq_limits_of(const struct lq_queue_facts *facts)
     const struct lq_setting overflow = lq_setting_of(facts, "x-overflow");
     const char *const retry = lq_setting_of(facts, "x-delayed-retry-type").text;
     const char *const age = lq_setting_of(facts, "x-max-age").text;
+    const bool copies =
+        !quorum && lq_str_equal_or_null(overflow.text, "reject-publish-dlx");
     const bool rejects =
-        lq_str_equal_or_null(overflow.text, "reject-publish") ||
-        (!quorum && lq_str_equal_or_null(overflow.text, "reject-publish-dlx"));
+        copies || lq_str_equal_or_null(overflow.text, "reject-publish");
     struct lq_queue_facts listed = *facts;
     struct lq_queue_limits out = {
         .known = overflow.known,
@@ -249,6 +250,10 @@ struct lq_queue_limits lq_limits_of(const struct lq_queue_facts *facts)
         .stream = facts->target == LQ_TARGET_STREAM,
         .age_seconds = age ? lq_max_age_seconds(age) : LQ_UNLIMITED,
         .drops_head = !rejects,
+        .copies_rejected = copies,
+        .counts_headers =
+            quorum &&
+            lq_broker_may(facts->broker, LQ_DOES_QUORUM_COUNTS_HEADERS),
         .at_least_once =
             quorum && rejects &&
             lq_str_equal_or_null(

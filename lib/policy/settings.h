@@ -67,6 +67,8 @@ struct lq_queue_limits {
     bool quorum;
     bool stream;
     bool drops_head;      /* when full, instead of rejecting a publish */
+    bool copies_rejected; /* a rejected publish is dead-lettered too */
+    bool counts_headers;  /* towards `bytes`, besides the bodies */
     bool at_least_once;   /* holds dead letters until their target takes them */
     bool delays_requeues; /* by delayed retry, even after a basic.nack */
     uint64_t messages;

@@ -192,7 +192,7 @@ static uint64_t sample_time(const struct lq_depth *depth,
     const bool changed = before->known && totals->messages.known &&
                          before->value != totals->messages.value;
 
-    return totals->classic
+    return totals->classic || depth->only_ready
                ? now
                : greater(excess(now, QUORUM_LAG_MILLIS),
                          changed ? depth->read_at : depth->sampled_at);
@@ -312,6 +312,10 @@ enum lq_status lq_depth_read(struct lq_session *session,
         struct lq_queue_totals totals = lq_totals_of(&all, depths[i].queue);
         struct lq_queue_stats stats;
 
+        if (depths[i].only_ready && !totals.classic) {
+            totals.messages = totals.ready = totals.unacked =
+                (struct lq_count){totals.listed, 0};
+        }
         /* a leader that does not answer does not update its totals either */
         totals.messages.known &= totals.classic || !answers[i].uncounted;
         status = stats_of(session, depths[i].queue, &answers[i], &stats);

@@ -78,6 +78,11 @@ enum lq_status lq_totals_update_live(struct lq_management *management,
 /* All that a queue holds, as of the last lq_depth_read(). */
 struct lq_depth {
     const char *queue;
+    /*
+     * The caller knows that its messages can only be ready, so the totals of a
+     * quorum queue are not waited for.
+     */
+    bool only_ready;
     bool exists;
     bool classic;
     uint64_t ready; /* current, as is the next */

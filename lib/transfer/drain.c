@@ -498,6 +498,7 @@ static enum lq_status consume(struct drain_round *round, bool *left)
         status = round->failure;
     }
     drain->moved += counts->confirmed;
+    drain->nacked += counts->nacked;
     drain->dropped += round->dropped;
     drain->doubtful += counts->doubtful + counts->confirmed - counts->acked;
     drain->reordered |= counts->acked > round->unacked;

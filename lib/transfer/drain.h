@@ -44,6 +44,7 @@ struct lq_drain {
     enum lq_drain_end end;
     uint64_t moved;    /* confirmed by the target */
     uint64_t dropped;  /* by `prepare` */
+    uint64_t nacked;   /* by the target, and left in the source */
     uint64_t doubtful; /* perhaps in both queues */
     bool reordered;    /* a message overtook one that stayed in the source */
 };

@@ -34,6 +34,8 @@ void lq_inspect_message(const struct lq_session *session,
                         const struct lq_message *message,
                         struct lq_inspection *inspection)
 {
+    const uint64_t ttl = lq_message_ttl(message, UINT64_MAX);
+
     ++inspection->messages;
     inspection->body_bytes += message->body.length;
     inspection->property_bytes += message->properties.length;
@@ -41,8 +43,11 @@ void lq_inspect_message(const struct lq_session *session,
         inspection->largest_body = message->body.length;
     }
     inspection->oversized += !lq_consumer_fits(session->consumer, message);
-    inspection->expiring +=
-        lq_message_ttl(message, UINT64_MAX) <= LQ_EXPIRY_HORIZON_MILLIS;
+    inspection->expiring += ttl <= LQ_EXPIRY_HORIZON_MILLIS;
+    if (inspection->with_ttl == 0 || ttl < inspection->shortest_ttl) {
+        inspection->shortest_ttl = ttl;
+    }
+    inspection->with_ttl += ttl != UINT64_MAX;
     inspection->amqp10 += lq_is_amqp10(message);
 }
 

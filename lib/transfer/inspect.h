@@ -19,9 +19,11 @@ struct lq_inspection {
     uint64_t body_bytes;
     uint64_t property_bytes;
     uint64_t largest_body;
-    uint64_t oversized; /* messages whose headers exceed frame_max */
-    uint64_t expiring;  /* messages whose expiration is within the horizon */
-    uint64_t amqp10;    /* messages with signs of an AMQP 1.0 publisher */
+    uint64_t oversized;    /* messages whose headers exceed frame_max */
+    uint64_t expiring;     /* messages whose expiration is within the horizon */
+    uint64_t with_ttl;     /* messages with any expiration */
+    uint64_t shortest_ttl; /* of those, in milliseconds */
+    uint64_t amqp10;       /* messages with signs of an AMQP 1.0 publisher */
 };
 
 /*

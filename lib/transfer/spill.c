@@ -165,6 +165,7 @@ enum lq_status lq_spill_read(struct lq_spill *spill, uint64_t at,
     if (status != LQ_OK) {
         return status;
     }
+    spill->next = at + size_of(&head);
     from += sizeof(head);
     out->exchange = cut(&from, head.exchange);
     out->routing_key = cut(&from, head.routing_key);

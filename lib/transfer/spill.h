@@ -24,6 +24,7 @@ struct lq_spill {
     uint64_t filed;       /* bytes in it */
     struct lq_heap read;  /* a part of it */
     uint64_t read_at;
+    uint64_t next; /* the `at` after that of the message read last */
 };
 
 /*

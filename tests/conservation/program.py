@@ -34,6 +34,7 @@ class Lilyq:
     def __init__(self, vhost, directory):
         self.vhost = vhost
         self.directory = directory
+        self.program = os.environ["LILYQ"]
         self.node = 1  # that it connects to
         self.ports = {}  # that it connects to instead, by the name of the node's setting
         self.process = None  # the latest one
@@ -52,7 +53,7 @@ class Lilyq:
         offline = arguments[0] == "plan" or arguments[:2] == ("diff", "--against")
         patience = [] if offline else ["--connect-timeout", str(broker.PATIENCE)]
         self.process = subprocess.Popen(
-            [os.environ["LILYQ"], *arguments, *patience], cwd=self.directory, env=environment,
+            [self.program, *arguments, *patience], cwd=self.directory, env=environment,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
             encoding="utf-8", errors="replace")
         try:

@@ -97,18 +97,17 @@ for reason in "'log' is of type 'stream'" "'session' is auto-delete" \
     "'federated' is federated by policy 'upstream'" \
     "'shovelled' is the destination of shovel 'feed' in vhost '$elsewhere'" \
     "'named' has no binding" "'parked' gets the dead letters of queue 'fails' by name" \
-    "'temporary.lilyq-migrate', for which policy 'short' would set message-ttl = 1" \
     "operator policy 'unused' would set expires = 1000" \
-    "exchange 'out' cannot be replaced"; do
+    "exchange 'out': type is"; do
     has "$err" "$reason" "one run says: $reason"
 done
 like "$err" "'log' is of type[^:]*:[^:]*deleting it also deletes[^:]*:[^:]*'amq.topic'" \
     "advice to delete a queue names others' bindings"
-like "$err" "apply'; deleting it also deletes[^:]*:[^:]*'outbox'" 'and so does that for an exchange'
+like "$err" "exchange 'out': type is.*also deletes[^:]*:[^:]*'outbox'" 'and so does the refusal of an exchange'
+is "$(grep -o 'has no safe way' <<<"$err" | wc -l)" 2 'for federation and shovels there is no recipe'
 
 mapfile -t patterns < <(grep -o "with the pattern '[^']*" <<<"$err" | cut -d "'" -f 2)
-set_policy policies short "${patterns[0]}" '"message-ttl": 1'
-set_policy operator-policies unused "${patterns[1]}" '"expires": 1000'
+set_policy operator-policies unused "${patterns[0]}" '"expires": 1000'
 for gone in queues/"$vhost"/{log,session,idle,passing} "exchanges/$vhost/out" \
     "policies/$vhost/upstream" "parameters/shovel/$elsewhere/feed" \
     "bindings/$vhost/e/ring/q/hashed/1"; do
@@ -116,7 +115,7 @@ for gone in queues/"$vhost"/{log,session,idle,passing} "exchanges/$vhost/out" \
 done
 write "$change"
 migrate d.json --publishers-stopped
-exits 0 'with the advice followed, it migrates'
+exits 0 'without those obstacles it migrates, and outranks the policy for a temporary queue'
 kept 5 "${moved[@]}"
 run "$lilyq" diff --url "$url" "${managed[@]}" d.json --fail-on missing,different
 exits 0 'and the broker has all of the file'

@@ -61,6 +61,13 @@ def type_of(test, name="jobs"):
     return broker.api("GET", f"queues/{test.vhost.name}/{name}?disable_stats=true")["type"]
 
 
+def await_policy(test, name, keys):
+    """Wait until the statistics of a queue show that it has these keys by a policy."""
+    path = f"queues/{test.vhost.name}/{name}"
+    broker.wait_until(lambda: broker.api("GET", path).get("effective_policy_definition") == keys,
+                      f"queue {name} has {keys}")
+
+
 def bind_as_a_neighbour(test):
     """pika sends an integer of 32 bits, where lilyq sends one of 64."""
     test.vhost.channel.exchange_declare("theirs", "headers", durable=True)
@@ -215,19 +222,30 @@ def keeps_an_event_for_each_routing_key(test):
     assert test.take() == [0, 0]
 
 
-def drains_a_delay_queue(test):
-    def document(delay):
-        return definitions(queue("jobs"), queue(
-            "jobs.delay", message_ttl=delay, dead_letter_exchange="shop",
-            dead_letter_routing_key="jobs"))
+def drains_a_delay_queue(test, delay):
+    def document(**ttl):
+        return definitions(
+            queue("jobs", dead_letter_exchange="shop", dead_letter_routing_key="later"),
+            queue("later", dead_letter_exchange="shop", dead_letter_routing_key="jobs", **ttl))
 
-    run(test, document(4000), "apply")
-    kinds = {step["kind"] for step in steps_of(test, document(3000))}
+    new = document(message_ttl=delay) if delay else document()
+    run(test, document(message_ttl=4000), "apply")
+    kinds = {step["kind"] for step in steps_of(test, new)}
     assert "drain" in kinds and "move" not in kinds, kinds
-    test.fill(range(5), key="jobs.delay")
-    run(test, document(3000), "migrate")
-    run(test, document(3000), "diff")
+    test.fill(range(5), key="later")
+    run(test, new, "migrate")
+    run(test, new, "diff")
     assert test.take() == list(range(5))
+
+
+def refuses_to_keep_delayed_messages_for_ever(test):
+    def document(**ttl):
+        return definitions(queue("jobs"), queue(
+            "jobs.delay", dead_letter_exchange="shop", dead_letter_routing_key="jobs", **ttl))
+
+    run(test, document(message_ttl=600000), "apply")
+    test.fill([0], key="jobs.delay")
+    assert "would never leave" in run(test, document(), "migrate", status=4).stderr
 
 
 def declares_what_is_missing(test):
@@ -251,21 +269,23 @@ def with_policy(kind):
         **(keys if kind == "classic" else {"delivery_limit": 30}))])
 
 
-def changes_a_policy_once_the_old_queue_is_gone(test, moment):
+def keeps_the_former_policy_until_the_old_queue_is_gone(test, moment):
     new = with_policy("quorum")
     run(test, with_policy("classic"), "apply")
     test.fill(range(10))
     assert "--policies" in run(test, new, "migrate", status=4).stderr
     order = [(step["kind"], step["name"]) for step in steps_of(test, new, "--policies")]
-    assert order[order.index(("set-policy", "jobs")) - 1] == ("delete-queue", "jobs"), order
+    own = order[0][1]
+    assert order[:2] == [("set-policy", own), ("set-policy", "jobs")], order
+    assert order[order.index(("delete-policy", own)) - 1] == ("delete-queue", "jobs"), order
     if moment:
         interrupt(test, new, signal.SIGTERM, MOMENTS[moment], "--policies")
-        is_set = "delivery-limit" in test.vhost.topology().policies["jobs"][1]
-        assert is_set == (moment == "first deletion")
+        assert (own in test.vhost.topology().policies) == (moment == "first unbind")
         test.assert_in_service()
         assert test.vhost.ready("jobs") == 10
     run(test, new, "migrate", "--policies")
     run(test, new, "diff")
+    assert list(test.vhost.topology().policies) == ["jobs"]
     assert test.take() == list(range(10))
 
 
@@ -304,9 +324,9 @@ def restores_the_other_queues_when_a_consumer_returns(test, change):
         run(test, document("quorum", **new), "migrate", "--policies", status=5, port=proxy.port)
     broker.disconnect(channel)
     topology = test.vhost.topology()
-    away = [name for name in names if ("shop", name, name) not in topology.bindings]
-    assert away == (["late"] if "delivery_limit" in new else []), topology
-    assert ("queue-mode" in topology.policies["all"][1]) == ("max_length" in new), topology
+    assert all(("shop", name, name) in topology.bindings for name in names), topology
+    await_policy(test, "late", {key.replace("_", "-"): value
+                                for key, value in {"queue_mode": "lazy", **old}.items()})
     run(test, document("quorum", **new), "migrate", "--policies")
     assert [test.take(name) for name in names] == [list(range(5))] * len(names)
 
@@ -435,9 +455,10 @@ CASES = [
     (survives, "SIGTERM", "first unbind"),
     (survives, "SIGTERM", "first deletion"),
     (keeps_an_event_for_each_routing_key,),
-    (drains_a_delay_queue,),
+    *((drains_a_delay_queue, delay) for delay in (3000, None)),
+    (refuses_to_keep_delayed_messages_for_ever,),
     (declares_what_is_missing,),
-    *((changes_a_policy_once_the_old_queue_is_gone, moment)
+    *((keeps_the_former_policy_until_the_old_queue_is_gone, moment)
       for moment in ("", "first unbind", "first deletion")),
     *((restores_the_other_queues_when_a_consumer_returns, change) for change in POLICY_CHANGES),
     (refuses_a_queue_that_would_ignore_its_dead_letter_policy, "queue-mode", "lazy"),

@@ -11,6 +11,7 @@
  * enum lq_status.
  */
 #include "migrate/execute.h"
+#include "migrate/private_copy.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -72,14 +73,19 @@ static enum lq_status take(struct lq_session *session,
 {
     struct lq_execution walk = {
         .session = session, .steps = steps, .wait_millis = wait_millis};
+    struct lq_private_copy copy;
     enum lq_status status = lq_session_open(session);
 
+    lq_private_copy_init(&copy, session->diags->arena);
+    session->copy = &copy;
     if (status == LQ_OK) {
         status = lq_execute(&walk);
     }
     printf("did %zu of %zu, moved %" PRIu64 ", duplicates %" PRIu64 "\n",
            walk.done, steps->items.count, walk.moved, walk.duplicates);
     lq_session_close(session);
+    lq_private_copy_end(&copy, session->diags);
+    session->copy = NULL;
     return status;
 }
 

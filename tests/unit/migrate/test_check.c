@@ -15,6 +15,7 @@ struct scene {
     struct lq_live live;
     size_t free_queues;      /* 0: no limit */
     uint64_t property_bytes; /* of each queue */
+    bool lacks_tag;
 };
 
 static void open_scene(struct scene *scene, struct fixture *fixture)
@@ -45,6 +46,7 @@ static enum lq_status check(struct scene *scene)
     struct lq_flows flows;
     struct lq_migration_input about = {.live = &scene->live,
                                        .policies = &policies,
+                                       .lacks_tag = scene->lacks_tag,
                                        .limited = scene->free_queues > 0,
                                        .free_queues = scene->free_queues};
     struct lq_migration migration;
@@ -113,11 +115,12 @@ static void refuses_to_replace_an_exchange(void **state)
 
     open_scene(&scene, *state);
     mirrored_exchange(&scene.live, 0)->type = "topic";
-    assert_refused(&scene,
-                   "lilyq.ini:1: exchange 'orders' cannot be replaced while "
-                   "others publish "
-                   "to it: type is 'topic' there, plan says 'direct'; stop "
-                   "them, delete it and run 'lilyq apply'");
+    assert_refused(
+        &scene, "lilyq.ini:1: exchange 'orders': type is 'topic' there, plan "
+                "says 'direct'; an exchange cannot be changed in place, and "
+                "deleting it loses its bindings and the messages sent to it "
+                "meanwhile: plan another exchange_name; deleting it would put "
+                "at risk the dead letters of queue 'q.retry.v2.1000ms'");
 }
 
 static void refuses_quorum_buckets_on_a_broker_without_their_ttl(void **state)
@@ -183,12 +186,15 @@ static void refuses_a_policy_that_bites_a_stand_in(void **state)
     open_scene(&scene, *state);
     add_policy(&scene.live, "short migrate", 0, "message-ttl=500");
     scene.entries[1].retry_attempts = 0;
+    assert_int_equal(check(&scene), LQ_OK);
+    scene.lacks_tag = true;
     assert_int_equal(check(&scene), LQ_REFUSED);
     assert_int_equal(scene.fixture->diags.error_count, 2);
     assert_string_equal(
         lq_diags_at(&scene.fixture->diags, 0)->text,
         "queue 'q.dlq.v2' needs a temporary queue 'q.dlq.v2.lilyq-migrate', "
-        "for which policy 'short' would set message-ttl = 500: exclude that "
+        "for which policy 'short' would set message-ttl = 500: migrate as a "
+        "user with the tag policymaker, or exclude that "
         "queue with the pattern '^(?!.*[.]lilyq-migrate$).*(?:migrate)', on "
         "the broker and in the file");
 }
@@ -198,17 +204,22 @@ static void accepts_a_bound_that_is_high_enough(void **state)
     struct scene scene;
 
     open_scene(&scene, *state);
-    add_policy(&scene.live, "a migrate", 0, "max-length=4");
+    scene.lacks_tag = true;
+    scene.property_bytes = 1;
+    add_policy(&scene.live, "a migrate", 0, "max-length=12");
     assert_int_equal(check(&scene), LQ_OK);
-    add_policy(&scene.live, "b q.lilyq-migrate", 1, "max-length=3");
-    assert_refused(
-        &scene,
-        "lilyq.ini:1: policy 'b' would set max-length = 3 for temporary queue "
-        "'q.lilyq-migrate': exclude that queue from the pattern");
+    add_policy(&scene.live, "b q.lilyq-migrate", 1, "max-length=11");
+    assert_refused(&scene,
+                   "lilyq.ini:1: queue 'q.lilyq-migrate' may be more than half "
+                   "full, and a policy sets a length limit, which deletes "
+                   "messages if the queue fills up: raise its limits, or "
+                   "change the policy");
     add_policy(&scene.live, "c q.lilyq-migrate", 2, "max-length-bytes=90");
     assert_int_equal(check(&scene), LQ_OK);
     lq_live_queue(&scene.live, "q")->bytes = 90;
     assert_int_equal(check(&scene), LQ_REFUSED);
+    scene.lacks_tag = false;
+    assert_int_equal(check(&scene), LQ_OK);
 }
 
 static void warns_of_policies_that_it_does_not_see(void **state)
@@ -277,7 +288,7 @@ static void accepts_an_expiry_that_outlasts_the_run(void **state)
     open_scene(&scene, *state);
     add_policy(&scene.live, "month q", 0, "expires=2419200000");
     assert_int_equal(check(&scene), LQ_OK);
-    add_policy(&scene.live, "minute q", 1, "expires=60000");
+    add_operator_policy(&scene.live, "minute q", 1, "expires=60000");
     assert_int_equal(check(&scene), LQ_REFUSED);
 }
 

@@ -20,6 +20,7 @@ static const struct lq_binding bindings[] = {{.source = "amq.direct",
                                               .place = &place}};
 
 #define BY_NAME "x-dead-letter-exchange= x-dead-letter-routing-key=jobs"
+#define REJECTS "x-dead-letter-exchange=amq.direct x-dead-letter-routing-key=b"
 #define DELAY                                                                  \
     "x-dead-letter-exchange=amq.direct x-dead-letter-routing-key=a "           \
     "x-message-ttl=1200000"
@@ -129,6 +130,14 @@ static void refuses_messages_that_may_outgrow_a_byte_limit(void **state)
     define_queue(
         &scene, JOBS,
         "x-delivery-limit=-1 x-max-length-bytes=2000 x-queue-type=quorum");
+    assert_string_equal(check(&scene), ""); /* the first move measures */
+    open_scene(&scene, *state, "x-max-length-bytes=2000 x-queue-type=quorum",
+               BY_NAME);
+    scene.live.version = "4.3.6";
+    lq_live_queue(&scene.live, "jobs")->bytes = 1000;
+    define_queue(
+        &scene, JOBS,
+        "x-delivery-limit=-1 x-max-length-bytes=2000 x-queue-type=quorum");
     assert_non_null(strstr(check(&scene), "may take 40960 more bytes"));
     scene.property_bytes = 1000;
     assert_string_equal(check(&scene), "");
@@ -160,8 +169,8 @@ static void refuses_an_expiry_that_a_delay_outlasts(void **state)
 {
     struct scene scene;
 
-    open_scene(&scene, *state, "x-expires=1000000", DELAY);
-    define_queue(&scene, JOBS, "x-expires=1000000 x-max-length=99");
+    open_scene(&scene, *state, REJECTS " x-expires=1000000", DELAY);
+    define_queue(&scene, JOBS, REJECTS " x-expires=1000000 x-max-length=99");
     define_queue(&scene, WAIT, DELAY " x-max-length=99");
     assert_null(strstr(check(&scene), "before consumers are back"));
     scene.recent = 1;
@@ -188,7 +197,7 @@ static void gives_a_delay_queues_policy_to_its_temporary_queue(void **state)
     struct scene scene;
     const struct lq_queue *temporary = NULL;
 
-    open_scene(&scene, *state, "", "");
+    open_scene(&scene, *state, REJECTS, "");
     add_policy(&scene.live, "delay wait", 0,
                "dead-letter-exchange=amq.direct dead-letter-routing-key=a "
                "message-ttl=5000");

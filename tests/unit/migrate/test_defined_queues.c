@@ -221,17 +221,25 @@ static void tells_of_a_binding_with_a_void_argument(void **state)
     assert_int_equal(scene.migration.others.count, 1);
 }
 
-/* The last argument is the TTL; the counts leave it in or out. */
-static bool drains(struct fixture *fixture, size_t before, size_t after)
+/*
+ * The last argument of the delay queue is its TTL; the counts leave it in or
+ * out. With `rejects`, the work queue dead-letters to the delay queue.
+ */
+static bool drains(struct fixture *fixture, size_t before, size_t after,
+                   bool rejects)
 {
     static const struct lq_argument delay[] = {
         TEXT("x-dead-letter-exchange", "amq.direct"),
         TEXT("x-dead-letter-routing-key", "jobs"),
         NUMBER("x-message-ttl", 5000)};
-    struct lq_queue old[] = {old_jobs[0], QUEUE("jobs.delay", delay)};
+    static const struct lq_argument work[] = {
+        TEXT("x-dead-letter-exchange", ""),
+        TEXT("x-dead-letter-routing-key", "jobs.delay")};
+    struct lq_queue old[] = {QUEUE("jobs", work), QUEUE("jobs.delay", delay)};
     struct lq_queue new[] = {old[0], old[1]};
     struct scene scene;
 
+    old[0].argument_count = new[0].argument_count = rejects ? COUNT(work) : 0;
     old[1].durable = false;
     old[1].argument_count = before;
     new[1].argument_count = after;
@@ -242,25 +250,28 @@ static bool drains(struct fixture *fixture, size_t before, size_t after)
     return find(&scene, LQ_STEP_DRAIN, "jobs.delay") != SIZE_MAX;
 }
 
-static void drains_only_what_a_ttl_empties_before_and_after(void **state)
+static void drains_only_what_a_ttl_returns_to_its_work_queue(void **state)
 {
-    assert_true(drains(*state, 3, 3));
-    assert_false(drains(*state, 3, 2));
-    assert_false(drains(*state, 2, 3));
-    assert_false(drains(*state, 2, 2));
+    assert_true(drains(*state, 3, 3, true));
+    assert_true(drains(*state, 3, 2, true));
+    assert_false(drains(*state, 3, 3, false));
+    assert_false(drains(*state, 2, 3, true));
+    assert_false(drains(*state, 2, 2, true));
 }
 
-static void sets_a_policy_late_only_if_it_changes_an_old_queue(void **state)
+static void keeps_a_policy_only_if_it_changes_for_an_old_queue(void **state)
 {
     static const struct lq_argument mirrored[] = {TEXT("ha-mode", "all")};
     static const struct lq_argument bounded[] = {NUMBER("max-length", 99)};
     static const struct lq_policy present = {.name = "p",
                                              .pattern = "^jobs",
                                              .apply_to = "queues",
+                                             .priority = 7,
                                              .keys = mirrored,
                                              .key_count = 1};
     struct lq_policy wanted = present;
     struct scene scene = scene_of(*state, old_jobs, new_jobs, 1);
+    const struct lq_policy *kept = NULL;
 
     scene.present = &present;
     scene.wanted = &wanted;
@@ -269,7 +280,13 @@ static void sets_a_policy_late_only_if_it_changes_an_old_queue(void **state)
     assert_int_equal(find(&scene, LQ_STEP_SET_POLICY, "p"), 0);
     wanted.keys = bounded;
     (void)derive(&scene, false);
-    assert_int_equal(find(&scene, LQ_STEP_SET_POLICY, "p"),
+    assert_int_equal(find(&scene, LQ_STEP_SET_POLICY, "p"), 1);
+    kept = lq_step_at(&scene.migration.steps, 0)->policy;
+    assert_string_equal(kept->pattern, "^(jobs)\\z");
+    assert_string_equal(kept->apply_to, "classic_queues");
+    assert_int_equal(kept->priority, 8);
+    assert_string_equal(kept->keys->key, "ha-mode");
+    assert_int_equal(find(&scene, LQ_STEP_DELETE_POLICY, kept->name),
                      find(&scene, LQ_STEP_DELETE_QUEUE, "jobs") + 1);
 }
 
@@ -280,8 +297,8 @@ int main(void)
         TEST(locks_a_queue_by_its_own_name),
         TEST(names_the_default_type_only_of_a_replaced_queue),
         TEST(tells_of_a_binding_with_a_void_argument),
-        TEST(drains_only_what_a_ttl_empties_before_and_after),
-        TEST(sets_a_policy_late_only_if_it_changes_an_old_queue),
+        TEST(drains_only_what_a_ttl_returns_to_its_work_queue),
+        TEST(keeps_a_policy_only_if_it_changes_for_an_old_queue),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -61,7 +61,7 @@ static struct lq_array obstacles(struct scene *scene)
                      LQ_OK);
     query.live = &scene->live;
     query.before = &policies;
-    query.after = query.policies_wait ? NULL : &policies;
+    query.after = &policies;
     query.arena = arena;
     return lq_replace_obstacles(&query, &scene->planned);
 }
@@ -174,10 +174,14 @@ static void refuses_policies_that_empty_the_temporary_queue(void **state)
                                         "max-length=5 overflow=drop-head"};
     struct scene scene;
 
-    for (size_t i = 0; i < 2 * COUNT(lossy); ++i) {
+    for (size_t i = 0; i < COUNT(lossy); ++i) {
         open_scene(&scene, *state, "");
-        scene.query.policies_wait = i % 2;
-        add_policy(&scene.live, "p ^q.", 0, lossy[i / 2]);
+        add_policy(&scene.live, "p ^q.", 0, lossy[i]);
+        assert_int_equal(obstacles(&scene).count, 0); /* it is outranked */
+        scene.query.lacks_tag = true;
+        assert_true(only(&scene, LQ_OBSTACLE_TEMPORARY_POLICY)->refuses);
+        open_scene(&scene, *state, "");
+        add_operator_policy(&scene.live, "p ^q.", 0, lossy[i]);
         assert_true(only(&scene, LQ_OBSTACLE_TEMPORARY_POLICY)->refuses);
     }
     open_scene(&scene, *state, "");

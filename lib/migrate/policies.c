@@ -1,0 +1,203 @@
+#include "migrate/policies.h"
+
+#include "base/text.h"
+#include "policy/during.h"
+#include "policy/own_policies.h"
+#include "policy/replaceable.h"
+#include "policy/risk.h"
+
+/* Counts a queue that needs a policy. */
+static void note_need(struct lq_migration *migration, const char *policy,
+                      const char *queue, struct lq_arena *arena)
+{
+    struct lq_policy_use *use = lq_map_get(&migration->policy_index, policy);
+
+    if (!use && (use = lq_alloc(arena, sizeof(*use)))) {
+        use->policy = policy;
+        (void)lq_map_keep(&migration->policy_index, policy, use);
+        lq_array_add(&migration->policies, &use, arena);
+    }
+    if (use && queue) {
+        ++use->count;
+        (void)lq_map_keep(&migration->policy_of, queue, use);
+    }
+}
+
+/* The queues of the whole plan by name; replaced queues have their new type. */
+static struct lq_map index_queues(const struct lq_topology *plan,
+                                  const struct lq_migration *migration,
+                                  struct lq_arena *arena)
+{
+    const struct lq_topology *const parts[] = {&migration->plan,
+                                               lq_whole(plan)};
+    struct lq_map index;
+
+    lq_map_init(&index, arena);
+    for (size_t at = 0; at < 2; ++at) {
+        for (size_t i = 0; i < parts[at]->queue_count; ++i) {
+            const struct lq_queue *const queue = &parts[at]->queues[i];
+
+            if (queue->ownership != LQ_EXTERNAL) {
+                (void)lq_map_keep(&index, queue->name, queue);
+            }
+        }
+    }
+    return index;
+}
+
+/* Whether a queue would meet a stricter limit while it may have messages. */
+static bool is_at_risk(const struct lq_live_queue *queue,
+                       const struct lq_queue_facts *now,
+                       const struct lq_queue_facts *then)
+{
+    const struct lq_queue_limits before = lq_limits_of(now);
+    const struct lq_queue_limits after = lq_limits_of(then);
+
+    return (queue->messages > 0 || !queue->counted) &&
+           lq_risks_between(&before, &after) != 0;
+}
+
+/* `planned` is NULL for a temporary queue, and for a queue of another file. */
+static void judge_queue(struct lq_migration *migration,
+                        const struct lq_live_queue *queue,
+                        const struct lq_queue *planned,
+                        struct lq_migration_policies *added)
+{
+    struct lq_arena *const arena = added->arena;
+    const struct lq_queue_facts now =
+        lq_facts_of_live(queue, &migration->present, arena);
+    const struct lq_queue_facts then =
+        lq_facts_of_live(queue, &migration->future, arena);
+    const struct lq_queue_facts new =
+        planned ? lq_facts_of_planned(planned, &migration->future, arena) : now;
+    /* lilyq's own policies keep a queue until it is replaced: retained.h */
+    const struct lq_live_policy *const next = then.in_force.policy.policy;
+    const bool is_replaced =
+        lq_map_get(&migration->replaced_index, queue->name);
+    const bool needs = planned && lq_needs_former_policy(&now, &then, &new) &&
+                       (is_replaced || lq_queue_type_name(planned)) &&
+                       lq_target_of_type(queue->type) != LQ_TARGET_STREAM;
+
+    if (!lq_is_migration_policy(now.in_force.policy.policy)) {
+        if (needs &&
+            !(next && lq_has_prefix(next->name, LQ_OWN_POLICY_PREFIX))) {
+            lq_keep_former_policy(added, planned, &now, new.target);
+        }
+    } else if (needs || !planned ||
+               (!is_replaced && is_at_risk(queue, &now, &then))) {
+        note_need(migration, now.in_force.policy.policy->name, queue->name,
+                  arena);
+    }
+}
+
+/* Also finds the limits of the temporary queue. */
+static void judge_temporary(const struct lq_migration_input *input,
+                            struct lq_migration *migration,
+                            struct lq_replaced *item,
+                            struct lq_migration_policies *added)
+{
+    const struct lq_queue *const queue = item->planned[LQ_TEMPORARY];
+    const struct lq_live_queue *const live = item->live[LQ_TEMPORARY];
+    struct lq_queue_facts facts =
+        live ? lq_facts_of_live(live, &migration->future, added->arena)
+             : lq_facts_of_planned(queue, &migration->future, added->arena);
+    struct lq_replace_query query = {.live = input->live,
+                                     .before = &migration->present,
+                                     .after = &migration->future,
+                                     .arena = added->arena};
+    const struct lq_live_policy *const policy = facts.in_force.policy.policy;
+    const bool has_policy = lq_map_get(&migration->policy_of, queue->name);
+    const bool needs =
+        policy && !has_policy && !input->rollback && !input->lacks_tag &&
+        lq_temporary_needs_policy(&query, item->planned[LQ_ORIGINAL]);
+
+    if (needs) {
+        lq_exempt_temporary_queue(added, queue, policy);
+    }
+    if (needs || has_policy) {
+        facts.in_force.policy = (struct lq_winner){NULL};
+    }
+    item->limits[LQ_TEMPORARY] = lq_limits_of(&facts);
+}
+
+void lq_add_policy_steps(const struct lq_migration_input *input,
+                         struct lq_migration *migration, struct lq_arena *arena)
+{
+    const struct lq_live *const live = input->live;
+    struct lq_replaced *const *const items = migration->replaced.items;
+    const struct lq_map planned = index_queues(input->plan, migration, arena);
+    struct lq_migration_policies added;
+
+    lq_migration_policies_init(&added, live, migration->future.live, arena);
+    for (size_t i = 0; i < live->policies.count; ++i) {
+        if (lq_is_migration_policy(lq_live_policy_at(&live->policies, i))) {
+            note_need(migration, lq_live_policy_at(&live->policies, i)->name,
+                      NULL, arena);
+        }
+    }
+    for (size_t i = 0;
+         i < live->queues.count &&
+         (migration->policies.count > 0 ||
+          (input->late_policies && input->late_policies->items.count > 0));
+         ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        judge_queue(migration, queue, lq_map_get(&planned, queue->name),
+                    &added);
+    }
+    for (size_t i = 0; i < migration->replaced.count; ++i) {
+        judge_temporary(input, migration, items[i], &added);
+    }
+    for (size_t i = 0; i < added.list.count && !input->rollback; ++i) {
+        const struct lq_policy *const policy =
+            ((const struct lq_policy *const *)added.list.items)[i];
+
+        for (size_t j = 0; j < policy->queue_count; ++j) {
+            note_need(migration, policy->name, policy->queues[j]->name, arena);
+        }
+        lq_steps_add(&migration->steps,
+                     &(struct lq_step){.kind = LQ_STEP_SET_POLICY,
+                                       .name = policy->name,
+                                       .policy = policy,
+                                       .why = "the migration needs it for a "
+                                              "while"},
+                     arena);
+    }
+}
+
+void lq_insert_policy_deletions(struct lq_migration *migration, size_t first,
+                                struct lq_arena *arena)
+{
+    struct lq_policy_use *const *const uses = migration->policies.items;
+    const struct lq_steps steps = migration->steps;
+    bool deleted_queue = false;
+
+    lq_array_init(&migration->steps.items, sizeof(struct lq_step));
+    for (size_t i = 0; i <= steps.items.count; ++i) {
+        const struct lq_step *const step =
+            i < steps.items.count ? lq_step_at(&steps, i) : NULL;
+        const bool deletes = step && step->kind == LQ_STEP_DELETE_QUEUE;
+        struct lq_policy_use *const use =
+            deletes ? lq_map_get(&migration->policy_of, step->name) : NULL;
+
+        /* deletions that follow each other share their waits */
+        for (size_t j = 0; (i == first || (deleted_queue && !deletes)) &&
+                           j < migration->policies.count;
+             ++j) {
+            if (uses[j]->count == 0 && !uses[j]->is_deleted) {
+                uses[j]->is_deleted = true;
+                lq_steps_add(&migration->steps,
+                             &(struct lq_step){.kind = LQ_STEP_DELETE_POLICY,
+                                               .name = uses[j]->policy},
+                             arena);
+            }
+        }
+        if (use) {
+            --use->count;
+        }
+        if (step) {
+            lq_steps_add(&migration->steps, step, arena);
+        }
+        deleted_queue = deletes;
+    }
+}

@@ -1,0 +1,204 @@
+#include "policy/during.h"
+
+#include "base/pattern.h"
+#include "base/sha256.h"
+#include "base/text.h"
+#include "live/planned.h"
+#include "model/names.h"
+#include "policy/meeting.h"
+#include "policy/risk.h"
+
+#include <string.h>
+
+/* The most queues that one policy names. */
+#define MAX_QUEUES 128
+
+/* A policy with room for the queues that it names. */
+struct open_policy {
+    struct lq_policy policy; /* first: the list of policies has this address */
+    const struct lq_queue *queues[MAX_QUEUES];
+};
+
+bool lq_is_migration_policy(const struct lq_live_policy *policy)
+{
+    return policy && lq_has_prefix(policy->name, LQ_ROAD_PREFIX);
+}
+
+struct lq_live lq_live_without_migration_policies(const struct lq_live *live,
+                                                  struct lq_arena *arena)
+{
+    struct lq_map names;
+
+    lq_map_init(&names, arena);
+    for (size_t i = 0; i < live->policies.count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(&live->policies, i);
+
+        if (lq_is_migration_policy(policy)) {
+            (void)lq_map_keep(&names, policy->name, policy);
+        }
+    }
+    return lq_live_without_policies(live, &names, arena);
+}
+
+/* Whether a queue may lose messages with other settings than it should have. */
+static bool endangers(const struct lq_queue_facts *right,
+                      const struct lq_queue_facts *wrong)
+{
+    static const char *const route[] = {"x-dead-letter-exchange",
+                                        "x-dead-letter-routing-key"};
+    const struct lq_queue_limits right_limits = lq_limits_of(right);
+    const struct lq_queue_limits wrong_limits = lq_limits_of(wrong);
+    bool differs = lq_risks_between(&right_limits, &wrong_limits) != 0;
+
+    for (size_t i = 0; i < 2 && lq_setting_of(right, *route).text; ++i) {
+        differs |= !lq_str_equal_or_null(lq_setting_of(right, route[i]).text,
+                                         lq_setting_of(wrong, route[i]).text);
+    }
+    return differs;
+}
+
+bool lq_needs_former_policy(const struct lq_queue_facts *now,
+                            const struct lq_queue_facts *then,
+                            const struct lq_queue_facts *new)
+{
+    return lq_policy_changes(now, then) &&
+           (now->target != new->target ||
+            (endangers(now, then) && endangers(new, then)));
+}
+
+void lq_migration_policies_init(struct lq_migration_policies *policies,
+                                const struct lq_live *live,
+                                const struct lq_live *future,
+                                struct lq_arena *arena)
+{
+    const struct lq_array *const lists[] = {&live->policies, &future->policies};
+
+    *policies = (struct lq_migration_policies){.live = live, .arena = arena};
+    lq_array_init(&policies->list, sizeof(struct lq_policy *));
+    lq_map_init(&policies->open, arena);
+    for (size_t at = 0; at < 2; ++at) {
+        for (size_t i = 0; i < lists[at]->count; ++i) {
+            const double priority = lq_live_policy_at(lists[at], i)->priority;
+
+            if (priority >= (double)policies->priority) {
+                policies->priority = (int64_t)priority + 1;
+            }
+        }
+    }
+}
+
+/* Has a policy name one more queue, unless its pattern would be too long. */
+static bool extend(struct open_policy *open, const struct lq_queue *queue,
+                   struct lq_arena *arena)
+{
+    struct lq_policy *const policy = &open->policy;
+    const size_t count = policy->queue_count + 1;
+    const char *names[MAX_QUEUES];
+    char digest[LQ_SHA256_TEXT];
+    struct lq_pattern pattern;
+
+    if (count > MAX_QUEUES) {
+        return false;
+    }
+    open->queues[count - 1] = queue;
+    for (size_t i = 0; i < count; ++i) {
+        names[i] = open->queues[i]->name;
+    }
+    pattern = lq_pattern_of(names, count, LQ_PATTERN_PLAIN, arena);
+    if (count > 1 && pattern.length > LQ_PATTERN_MAX_LENGTH) {
+        return false;
+    }
+    lq_sha256((struct lq_bytes[]){lq_bytes_of(pattern.text)}, 1, digest);
+    policy->name = lq_format(arena, LQ_ROAD_PREFIX "%.16s", digest);
+    policy->pattern = pattern.text;
+    policy->queue_count = count;
+    return true;
+}
+
+/* Adds a queue to the last policy of a `group`, or to a new one like `model`.
+ */
+static void add_queue(struct lq_migration_policies *policies, const char *group,
+                      struct lq_policy model, const struct lq_queue *queue)
+{
+    struct lq_arena *const arena = policies->arena;
+    struct open_policy **const last = lq_map_keep(
+        &policies->open, group, lq_alloc(arena, sizeof(struct open_policy *)));
+
+    if (arena->failed || (*last && extend(*last, queue, arena))) {
+        return;
+    }
+    model.priority = policies->priority;
+    model.kind = LQ_POLICY_DEFINED;
+    *last = lq_alloc(arena, sizeof(**last));
+    if (*last) {
+        model.queues = (*last)->queues;
+        (*last)->policy = model;
+        (void)extend(*last, queue, arena);
+        lq_array_add(&policies->list, last, arena);
+    }
+}
+
+/*
+ * The keys of a policy, or NULL, that begin with `prefix`. A definition must
+ * not be empty, so it then gets the `overflow` that the queue has anyway.
+ */
+static struct lq_policy copy_keys(const struct lq_live_policy *policy,
+                                  const char *prefix, const char *overflow,
+                                  struct lq_arena *arena)
+{
+    const struct lq_argument *const all =
+        policy ? lq_planned_table_of(&policy->definition, arena) : NULL;
+    struct lq_array keys = {.item_size = sizeof(*all)};
+
+    for (size_t i = 0; all && i < policy->definition.count; ++i) {
+        if (lq_has_prefix(all[i].key, prefix)) {
+            lq_array_add(&keys, &all[i], arena);
+        }
+    }
+    if (keys.count == 0) {
+        lq_array_add(&keys,
+                     &(struct lq_argument){"overflow", LQ_LONGSTR, overflow, 0},
+                     arena);
+    }
+    return (struct lq_policy){.name = "",
+                              .pattern = "",
+                              .apply_to = "queues",
+                              .keys = keys.items,
+                              .key_count = keys.count};
+}
+
+void lq_keep_former_policy(struct lq_migration_policies *policies,
+                           const struct lq_queue *queue,
+                           const struct lq_queue_facts *now,
+                           enum lq_target replacement)
+{
+    struct lq_arena *const arena = policies->arena;
+    const struct lq_live_policy *const former = now->in_force.policy.policy;
+    const char *const set = lq_setting_of(now, "x-overflow").text;
+    const char *const overflow = set ? set : "drop-head";
+    struct lq_policy model = copy_keys(former, "", overflow, arena);
+    const struct lq_live_policy *copy = NULL;
+
+    if (lq_broker_does(now->broker, LQ_DOES_POLICIES_BY_QUEUE_TYPE)) {
+        model.apply_to = now->target == LQ_TARGET_QUORUM ? "quorum_queues"
+                                                         : "classic_queues";
+    }
+    copy = lq_live_policy_of(&model, arena);
+    add_queue(policies,
+              copy && lq_policy_applies(policies->live, copy, replacement) ==
+                          LQ_MATCH_NO
+                  ? lq_format(arena, "%s %d %s", model.apply_to, !former,
+                              former ? former->name : overflow)
+                  : lq_format(arena, "alone %s", queue->name),
+              model, queue);
+}
+
+void lq_exempt_temporary_queue(struct lq_migration_policies *policies,
+                               const struct lq_queue *queue,
+                               const struct lq_live_policy *displaced)
+{
+    add_queue(
+        policies, lq_format(policies->arena, "temporary %s", displaced->name),
+        copy_keys(displaced, "ha-", "reject-publish", policies->arena), queue);
+}

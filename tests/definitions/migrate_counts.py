@@ -1,0 +1,341 @@
+"""Losses that a migration must find or avoid, side by side. Prints TAP."""
+
+import json
+import os
+import re
+import shlex
+import signal
+
+import pika
+from migrate import (BIND, DELETE, MOMENTS, TEMPORARY, await_policy, binding, definitions,
+                     interrupt, policy, queue, run, steps_of, type_of)
+
+import broker
+import relay
+import states
+
+
+class Before(relay.Link):
+    """Calls an action once, just before the broker gets a request."""
+
+    def __init__(self, request, actions):
+        self.request, self.actions = request, actions
+
+    def forward(self, side, data):
+        if side == relay.CLIENT and self.actions and self.request in data:
+            self.actions.pop()()
+        super().forward(side, data)
+
+
+def migrate_with(test, document, request, action, *arguments, status):
+    """Run migrate, and disturb it at a request, given as its method, queue and more."""
+    start = request[0] + b"".join(bytes([len(name)]) + name.encode() for name in request[1:])
+    actions = [action]
+    with relay.Relay(broker.setting("PORT"), Before, start, actions) as proxy:
+        result = run(test, document, "migrate", *arguments, port=proxy.port, status=status)
+    assert not actions, result
+    return result
+
+
+def without_refusals(test):
+    test.lilyq.program = os.environ["UNGUARDED"]
+
+
+def restore(test, result):
+    """Run the command that a migration has printed to get its messages back."""
+    test.lilyq.require(*shlex.split(re.search(r"run: lilyq (dlq restore .*)", result.stderr)[1]))
+
+
+def own_policies(test):
+    return [name for name in test.vhost.topology().policies if name.startswith("lilyq.migrate.")]
+
+
+def finds_what_a_byte_limit_drops(test):
+    run(test, definitions(queue("jobs")), "apply")
+    test.fill(range(10, 40))
+    without_refusals(test)
+    result = run(test, definitions(queue("jobs", max_length_bytes=40)), "migrate", status=5)
+    assert "queue 'jobs' lacks 10 of 30 messages" in result.stderr, result
+    test.assert_in_service()
+    assert test.take() == list(range(20, 40))
+    test.vhost.reconnect()
+    run(test, definitions(queue("jobs")), "migrate")
+    restore(test, result)
+    assert test.take() == list(range(10, 40))
+
+
+def finds_that_headers_outgrow_a_byte_limit(test):
+    def document(kind):
+        return definitions(queue("jobs", queue_type=kind, max_length_bytes=1000))
+
+    run(test, document("classic"), "apply")
+    test.fill(range(30))
+    run(test, document("quorum"), "migrate", status=4)
+    without_refusals(test)
+    result = run(test, document("quorum"), "migrate", status=5)
+    assert f"lacks {30 - len(test.take())} of 30 messages" in result.stderr, result
+
+
+def finds_what_a_policy_takes_from_the_temporary_queue(test):
+    run(test, definitions(queue("jobs")), "apply")
+    test.set_policy("migrate$", {"message-ttl": 0})
+    test.fill(range(30))
+    without_refusals(test)
+    result = run(test, definitions(queue("jobs", max_length=99)), "migrate", status=5)
+    assert f"queue '{TEMPORARY}' lacks 30 of 30 messages" in result.stderr, result
+    test.assert_in_service()
+    restore(test, result)
+    assert test.take() == list(range(30))
+
+
+def dead_letter(test, numbers):
+    for number in numbers:
+        test.vhost.channel.basic_publish("shop", "in", str(number),
+                                         pika.BasicProperties(expiration="0"))
+
+
+def keeps_a_catch_all_limit_from_the_temporary_queue(test, guarded):
+    def document(**arguments):
+        return definitions(
+            queue("in", dead_letter_exchange="shop", dead_letter_routing_key="jobs"),
+            queue("jobs", **arguments),
+            policies=[policy("all", ".*", max_length=20),
+                      {**policy("long", "^jobs$", max_length=99), "priority": 2}])
+
+    run(test, document(), "apply")
+    test.fill(range(15))
+    if not guarded:
+        without_refusals(test)
+    result = migrate_with(test, document(max_length_bytes=9999), MOMENTS["first deletion"],
+                          lambda: dead_letter(test, range(15, 30)), status=0 if guarded else 5)
+    if guarded:
+        assert (test.take(), own_policies(test)) == (list(range(30)), []), result
+    else:
+        assert "was full with 20 messages" in result.stderr, result
+
+
+def finds_a_purge_of_the_temporary_queue(test):
+    run(test, definitions(queue("jobs")), "apply")
+    test.fill(range(30))
+    result = migrate_with(test, definitions(queue("jobs", queue_type="quorum")),
+                          MOMENTS["first deletion"],
+                          lambda: test.vhost.channel.queue_purge(TEMPORARY), status=5)
+    assert "lacks 30 of 30 messages" in result.stderr, result
+    restore(test, result)
+    assert test.take() == list(range(30))
+
+
+def finds_a_binding_that_is_gone_at_the_end(test):
+    run(test, definitions(queue("jobs")), "apply")
+    result = migrate_with(test, definitions(queue("jobs", max_length=9)), (DELETE, TEMPORARY),
+                          lambda: test.vhost.channel.queue_unbind("jobs", "shop", "jobs"), status=5)
+    assert "still to do: bind queue 'jobs'" in result.stderr, result
+
+
+def explains_messages_that_expire(test):
+    run(test, definitions(queue("jobs")), "apply")
+    test.vhost.channel.basic_publish("shop", "jobs", "0", pika.BasicProperties(expiration="600000"))
+    test.fill([1])
+
+    def expire_early():
+        test.vhost.channel.basic_publish("shop", "jobs", "2", pika.BasicProperties(expiration="1"))
+
+    migrate_with(test, definitions(queue("jobs", max_length=9)), (BIND, TEMPORARY, "shop"),
+                 expire_early, status=0)
+    assert test.take()[:2] == [0, 1]
+    assert not list(test.file.parent.glob("lilyq-rescue-*"))
+
+
+def rolls_back_a_long_backlog_that_does_not_fit(test):
+    """The statistics, if there are any, know only the first message, which is short."""
+    run(test, definitions(queue("jobs")), "apply")
+    channel = test.vhost.channel.connection.channel()
+    for number in range(5001):
+        channel.basic_publish("shop", "jobs", f"{number:010}")
+    broker.wait_until(lambda: test.vhost.ready("jobs") == 5001, "all have arrived")
+    test.file.with_name("d.json").write_text(
+        json.dumps(definitions(queue("jobs", max_length_bytes=50000))))
+    result = test.lilyq.run("migrate", "d.json")
+    assert result.status in (4, 5) and "its limit would be 50000" in result.stderr, result
+    test.assert_in_service()
+    assert test.take() == list(range(5001))
+
+
+def puts_a_capped_queue_back_in_service(test, moment, kind):
+    def document(kind):
+        return definitions(queue("jobs", queue_type=kind, max_length=20))
+
+    run(test, document("classic"), "apply")
+    test.fill(range(10))
+    interrupt(test, document("quorum"), signal.SIGKILL, MOMENTS[moment])
+    broker.wait_until(lambda: ("shop", "jobs", "jobs") not in test.vhost.topology().bindings,
+                      "the queue is unbound")
+    test.fill(range(10, 30))
+    result = run(test, document(kind), "migrate")
+    test.assert_in_service()
+    assert "has dropped the oldest 10 of 30" in result.stderr, result
+    assert test.take() == list(range(10, 30))
+
+
+def says_that_rejected_messages_were_copied(test):
+    def document(**arguments):
+        return definitions(queue("dead"), queue(
+            "jobs", max_length_bytes=20, overflow="reject-publish-dlx", dead_letter_exchange="shop",
+            dead_letter_routing_key="dead", **arguments))
+
+    run(test, document(), "apply")
+    test.fill(range(10, 20))
+    result = migrate_with(test, document(max_length=99), MOMENTS["first deletion"],
+                          lambda: test.fill(range(20, 25)), status=0)
+    assert f"has rejected {test.vhost.ready('dead')} message" in result.stderr, result
+    assert sorted(test.take()) == list(range(10, 25))
+
+
+def asks_the_broker_before_it_deletes(test):
+    run(test, definitions(queue("jobs")), "apply")
+    test.fill(range(3))
+    before = test.vhost.topology()
+    without_refusals(test)
+    result = run(test, definitions(queue("jobs", max_length=-1)), "migrate", status=4)
+    assert "the broker does not accept queue 'jobs'" in result.stderr, result
+    assert test.vhost.topology() == before and test.take() == [0, 1, 2], result
+
+
+def reads_no_message_with_a_delivery_limit_in_a_dry_run(test):
+    def document(**arguments):
+        return definitions(queue("jobs", queue_type="quorum", delivery_limit=5, **arguments))
+
+    run(test, document(), "apply")
+    test.fill([0])
+    run(test, document(max_length=9), "migrate", "-n", status=3)
+    assert not test.vhost.channel.basic_get("jobs")[0].redelivered
+
+
+def warns_before_the_first_step(test):
+    def document(**arguments):
+        return definitions(queue("jobs", queue_type="quorum", delivery_limit=0, **arguments))
+
+    run(test, document(), "apply")
+    result = migrate_with(test, document(max_length=9), MOMENTS["first bind"],
+                          lambda: test.lilyq.process.kill(), status=-signal.SIGKILL)
+    assert "only once" in result.stderr, result
+
+
+def keeps_the_former_policy_for_queues_that_wait(test, ending):
+    names = "jobs", "mail"
+
+    def document(kind, **keys):
+        return definitions(*(queue(name, queue_type=kind) for name in names),
+                           policies=[policy("all", "^[a-z]+$", max_length=99, **keys)])
+
+    old, new = document("classic", queue_mode="lazy"), document("quorum", delivery_limit=50)
+    run(test, old, "apply")
+    assert "still to be migrated" in run(test, new, "migrate", "--policies", "--only", "jobs").stderr
+    await_policy(test, "mail", {"max-length": 99, "queue-mode": "lazy"})
+    await_policy(test, "jobs", {"max-length": 99, "delivery-limit": 50})
+    run(test, new, "diff", status=3)
+    last = new if ending == "finished" else old
+    run(test, last, "migrate", "--policies")
+    run(test, last, "diff")
+    assert own_policies(test) == []
+
+
+def guards_the_route_of_a_replaced_queue(test, keys):
+    def document(kind, key, **more):
+        return definitions(queue("jobs", queue_type=kind), queue("dead"), policies=[policy(
+            "jobs", "^jobs$", dead_letter_exchange="shop", dead_letter_routing_key=key, **more)])
+
+    run(test, document("classic", "dead"), "apply")
+    test.fill(range(3))
+    before = test.vhost.topology()
+    run(test, document("quorum", "nowhere", **keys), "migrate", "--policies", status=4)
+    assert test.vhost.topology() == before
+
+
+def replaces_a_long_queue_by_itself(test):
+    def document(**arguments):
+        return definitions(queue("first", **arguments), queue("jobs", **arguments))
+
+    run(test, document(), "apply")
+    saved = run(test, document(max_length=99999), "migrate", "-n", "-o", "json", status=3).stdout
+    test.file.with_name("steps.json").write_text(saved)
+    test.fill([0], key="first")
+    channel = test.vhost.channel.connection.channel()
+    for _ in range(25000):
+        channel.basic_publish("shop", "jobs", "0")
+    broker.wait_until(lambda: test.vhost.ready("jobs") == 25000, "all have arrived")
+    order = [(step["kind"], step["name"]) for step in
+             steps_of(test, document(max_length=99999), "--steps", "steps.json")]
+    assert order.index(("bind", "first")) < order.index(("move", "jobs")), order
+
+
+def moves_a_queue_whatever_its_name(test):
+    def document(kind):
+        return definitions(queue("expired"), queue(
+            "scheduled-jobs", queue_type=kind, message_ttl=600000, dead_letter_exchange="shop",
+            dead_letter_routing_key="expired"))
+
+    run(test, document("classic"), "apply")
+    test.fill(range(3), key="scheduled-jobs")
+    run(test, document("quorum"), "migrate")
+    assert test.take("scheduled-jobs") == [0, 1, 2]
+
+
+def sends_moved_messages_to_no_other_queue(test):
+    """Federation binds a queue of its own to each exchange that a policy matches."""
+    run(test, definitions(queue("jobs"), queue("link")), "apply")
+    test.fill(range(3))
+    exchange = states.transfer_exchange("jobs")
+    test.vhost.channel.exchange_declare(exchange, "fanout", durable=True)
+    test.vhost.channel.queue_bind("link", exchange)
+    run(test, definitions(queue("jobs", max_length=9), queue("link")), "migrate")
+    assert (test.take(), test.take("link")) == ([0, 1, 2], [])
+
+
+def migrates_under_topic_permissions(test):
+    run(test, definitions(queue("jobs")), "apply")
+    test.fill(range(3))
+    broker.api("PUT", f"topic-permissions/{test.vhost.name}/{broker.setting('USER')}",
+               {"exchange": "shop", "write": "^jobs$", "read": "^jobs$"})
+    run(test, definitions(queue("jobs", queue_type="quorum")), "migrate")
+    assert (type_of(test), test.take()) == ("quorum", [0, 1, 2])
+
+
+def replaces_a_queue_whose_binding_has_no_key(test):
+    keyless = {"source": "amq.fanout", "destination": "jobs", "destination_type": "queue"}
+    run(test, definitions(queue("jobs")), "apply")
+    broker.api("POST", f"definitions/{test.vhost.name}", {"bindings": [keyless]})
+    test.fill(range(3))
+    run(test, definitions(queue("jobs", max_length=9),
+                          bindings=[binding("shop", "jobs", "jobs")]), "migrate")
+    test.fill([3], "amq.fanout")
+    assert test.take() == [0, 1, 2, 3]
+
+
+CASES = [
+    (finds_what_a_byte_limit_drops,),
+    (finds_what_a_policy_takes_from_the_temporary_queue,),
+    *((keeps_a_catch_all_limit_from_the_temporary_queue, guarded) for guarded in (True, False)),
+    (finds_a_purge_of_the_temporary_queue,),
+    (finds_a_binding_that_is_gone_at_the_end,),
+    (explains_messages_that_expire,),
+    (rolls_back_a_long_backlog_that_does_not_fit,),
+    (puts_a_capped_queue_back_in_service, "first unbind", "classic"),
+    (puts_a_capped_queue_back_in_service, "first deletion", "quorum"),
+    (says_that_rejected_messages_were_copied,),
+    (asks_the_broker_before_it_deletes,),
+    (reads_no_message_with_a_delivery_limit_in_a_dry_run,),
+    (warns_before_the_first_step,),
+    *((keeps_the_former_policy_for_queues_that_wait, ending) for ending in ("finished", "reverted")),
+    *((guards_the_route_of_a_replaced_queue, keys) for keys in ({}, {"delivery_limit": 50})),
+    (replaces_a_long_queue_by_itself,),
+    (moves_a_queue_whatever_its_name,),
+    (sends_moved_messages_to_no_other_queue,),
+    (migrates_under_topic_permissions,),
+    (replaces_a_queue_whose_binding_has_no_key,),
+]
+if broker.version() >= (4, 3):
+    CASES.append((finds_that_headers_outgrow_a_byte_limit,))
+
+if __name__ == "__main__":
+    raise SystemExit(states.main(CASES))
