@@ -16,7 +16,7 @@ const struct option_row option_expect_dropped = {
     .name = "expect",
     .kind = OPTION_TEXT,
     .metavar = "COUNT",
-    .help = "agree that new policies drop so many messages, or a range such as "
+    .help = "agree that the changes drop so many messages, or a range such as "
             "0-500"};
 const struct option_row option_no_policies = {
     .name = "no-policies",

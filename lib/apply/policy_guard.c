@@ -522,8 +522,9 @@ enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
     struct lq_arena *const arena = records->diags->arena;
     const struct lq_array *const pending =
         lq_map_get(&records->pending, live->vhost);
-    struct lq_array indexes; /* size_t: of each policy among the records */
-    struct lq_array list;
+    struct lq_array indexes = {.item_size =
+                                   sizeof(size_t)}; /* of the records */
+    struct lq_array list = {.item_size = sizeof(struct lq_policy)};
     struct lq_own_policies policies = {.count = 0};
     struct lq_policy_job job = {.diags = records->diags,
                                 .client = like->client,
@@ -532,8 +533,6 @@ enum lq_status lq_operator_policy_guard(struct lq_records_job *records,
     struct lq_live before;
     enum lq_status status = LQ_OK;
 
-    lq_array_init(&indexes, sizeof(size_t));
-    lq_array_init(&list, sizeof(struct lq_policy));
     for (size_t n = 0; pending && n < pending->count; ++n) {
         const size_t i = ((const size_t *)pending->items)[n];
         const struct lq_record *const record = lq_record_at(records->wanted, i);

@@ -61,7 +61,7 @@ static const char *probe(const struct lq_records_job *job,
 
     lq_diags_init(&ignored, arena);
     lq_management_tell(api, &ignored);
-    if (vhost &&
+    if (vhost && !arena->failed &&
         lq_management_put(api,
                           lq_format(arena, "parameters/%s/%s/lilyq-probe",
                                     component, lq_url_encode(arena, vhost)),

@@ -229,7 +229,8 @@ static void check_parameter(struct record_problems *problems,
                         !!lq_json_optional(value, "src-exchange") +
                         !!lq_json_optional(value, "src-address");
 
-    if (!json_is_array(value) || lq_str_equal(component, "shovel")) {
+    if (!json_is_array(value) ||
+        !lq_str_equal(component, "federation-upstream-set")) {
         check_members(problems, component, value);
     }
     for (size_t i = 0; i < json_array_size(value); ++i) {

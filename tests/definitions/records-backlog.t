@@ -180,6 +180,10 @@ bound='.queues += [{vhost: "near", name: "moved"}] |
     .bindings += [{vhost: "near", source: "new", destination: "moved", routing_key: "k"}]'
 guarded "'move': .*routes to no queue.* 7 messages" "$move"
 guarded "'move': .*routes to no queue.* 7 messages" "$move | $bound | .bindings[-1].routing_key = \"j\""
+whole "$move"' | .policies += [{vhost: "near", name: "rest", pattern: "^new$",
+    definition: {"alternate-exchange": "amq.fanout"}}] |
+    .bindings += [{vhost: "near", source: "amq.fanout", destination: "shovelled", routing_key: ""}]' -n
+exits 3 'an alternate exchange is a destination'
 api PUT exchanges/near/new '{"type": "direct", "durable": true}'
 write "$move"
 url=$url/near run pika 'channel.queue_bind(channel.queue_declare("", exclusive=True).method.queue, "new", "k")

@@ -93,6 +93,9 @@ static void refuses_what_a_broker_would(void **state)
         {UPSTREAM("'amqp://u:9%hunter@h'"), "percent-encoded"},
         {UPSTREAM("'amqp://u:hunter/2@h'"), "percent-encoded"},
         {UPSTREAM("['amqp://h','u:hunter2@h']"), "amqp://"},
+        {"'parameters':[{'component':'federation-upstream','name':'p','value':["
+         "{'uri':'amqp://'}]}]",
+         "must have 'uri'"},
         {PARAMETER("shovel", "'src-uri':'amqp://'"),
          "must have 'dest-uri'; must have one of 'src-queue'"},
         {"'vhosts':[{'name':'v'},\n{'name':'v','tags':'a'},\n{}]",
