@@ -77,10 +77,10 @@ static void add_link(struct lq_backlogs *backlogs, const json_t *exchange,
     static const char mode[] = "resource-cleanup-mode";
     struct lq_arena *const arena = backlogs->totals.arena;
     const json_t *const value = json_object_get(upstream, "value");
-    struct lq_backlog link = {.vhost = text_of(exchange, "vhost"),
-                              .exchange = text_of(exchange, "name"),
-                              .upstream = text_of(upstream, "name"),
-                              .messages.known = true};
+    struct lq_link_backlog link = {.vhost = text_of(exchange, "vhost"),
+                                   .exchange = text_of(exchange, "name"),
+                                   .upstream = text_of(upstream, "name"),
+                                   .messages.known = true};
     const char *const vhost = target_of(backlogs->client, value, "uri").vhost;
     const char *const source = lq_json_get_text(
         member, "exchange", lq_json_get_text(value, "exchange", link.exchange));
@@ -186,7 +186,7 @@ enum lq_status lq_backlogs_read(struct lq_backlogs *backlogs)
     }
     backlogs->cluster = text_of(answers[CLUSTER], "name");
     backlogs->totals.arena = arena;
-    backlogs->links.item_size = sizeof(struct lq_backlog);
+    backlogs->links.item_size = sizeof(struct lq_link_backlog);
     /* totals are by name, which is unique only within a vhost */
     for (size_t i = 0; i < json_array_size(answers[QUEUES]); ++i) {
         json_t *const queue = json_array_get(answers[QUEUES], i);
@@ -219,7 +219,7 @@ enum lq_status lq_backlogs_read(struct lq_backlogs *backlogs)
 static void add_shovel(const char *effect, struct lq_count messages,
                        struct lq_arena *arena, struct lq_array *out)
 {
-    struct lq_backlog *const backlog = lq_alloc(arena, sizeof(*backlog));
+    struct lq_link_backlog *const backlog = lq_alloc(arena, sizeof(*backlog));
 
     if (backlog) {
         backlog->messages = messages;
@@ -280,13 +280,13 @@ enum lq_status lq_record_backlogs(struct lq_backlogs *backlogs,
     struct lq_count messages = {.known = false};
     enum lq_status status = LQ_OK;
 
-    lq_array_init(out, sizeof(struct lq_backlog *));
+    lq_array_init(out, sizeof(struct lq_link_backlog *));
     if (lq_has_prefix(component, UPSTREAM)) {
         status = lq_backlogs_read(backlogs);
         /* a set restarts every link, an upstream those of its name anywhere */
         for (size_t i = 0; i < backlogs->links.count; ++i) {
-            struct lq_backlog *const link =
-                (struct lq_backlog *)backlogs->links.items + i;
+            struct lq_link_backlog *const link =
+                (struct lq_link_backlog *)backlogs->links.items + i;
 
             if (!lq_str_equal(component, UPSTREAM) ||
                 lq_str_equal(link->upstream, text_of(record->fields, "name"))) {

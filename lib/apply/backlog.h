@@ -11,7 +11,7 @@
 #include "transfer/depth.h"
 
 /* What is lost with one link or shovel. */
-struct lq_backlog {
+struct lq_link_backlog {
     const char *vhost;    /* in which the link or shovel is defined */
     const char *exchange; /* that is federated; NULL for a shovel */
     const char *upstream; /* of a link */
@@ -23,7 +23,7 @@ struct lq_backlog {
 /* A broker's links and queue totals. The caller sets only `client`. */
 struct lq_backlogs {
     struct lq_client *client;
-    struct lq_array links; /* struct lq_backlog, of all visible vhosts */
+    struct lq_array links; /* struct lq_link_backlog, of all visible vhosts */
     struct lq_map totals;  /* by vhost and name */
     const char *cluster;   /* its name; NULL: nothing is read yet */
 };
@@ -32,8 +32,8 @@ struct lq_backlogs {
 enum lq_status lq_backlogs_read(struct lq_backlogs *backlogs) LQ_CHECK;
 
 /*
- * Sets `out` to the struct lq_backlog * of what the broker restarts when an
- * upstream, upstream set or existing shovel is written; none for any other
+ * Sets `out` to the struct lq_link_backlog * of what the broker restarts when
+ * an upstream, upstream set or existing shovel is written; none for any other
  * record. Returns as lq_management_json().
  */
 enum lq_status lq_record_backlogs(struct lq_backlogs *backlogs,

@@ -36,7 +36,7 @@ struct risk_count {
 /* A link that a policy restarts. */
 struct restarted_link {
     const struct lq_policy *policy;
-    const struct lq_backlog *backlog;
+    const struct lq_link_backlog *backlog;
 };
 
 static struct counted_queue *queue_at(const struct risk_count *count,
@@ -357,7 +357,7 @@ static void judge(struct lq_policy_job *job, const struct risk_count *count,
                       true);
     }
     for (size_t i = 0; i < links->count; ++i) {
-        const struct lq_backlog *const link = restarted[i].backlog;
+        const struct lq_link_backlog *const link = restarted[i].backlog;
 
         report_policy(job, restarted[i].policy,
                       lq_format(arena, "the change %s", link->text), advice,
@@ -384,8 +384,8 @@ static enum lq_status list_links(struct lq_policy_job *job,
         }
         status = lq_backlogs_read(backlogs);
         for (size_t j = 0; j < backlogs->links.count; ++j) {
-            struct lq_backlog *const link =
-                (struct lq_backlog *)backlogs->links.items + j;
+            struct lq_link_backlog *const link =
+                (struct lq_link_backlog *)backlogs->links.items + j;
 
             if (!link->reported &&
                 lq_str_equal(link->exchange, risks[i].exchange) &&
@@ -427,8 +427,12 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
     struct lq_session own = {.client = NULL};
     struct risk_count count = {.session = session ? session : &own};
     struct lq_array links = {.item_size = sizeof(struct restarted_link)};
-    enum lq_status status = list_links(job, &links);
+    enum lq_status status = LQ_OK;
 
+    if (job->risks.count == 0) {
+        return LQ_OK;
+    }
+    status = list_links(job, &links);
     if (status == LQ_OK && job->risks.count > 0 && !session) {
         lq_session_use(&own, job->client);
         status = lq_session_connect(&own);
@@ -452,8 +456,8 @@ static void judge_record(struct lq_records_job *records, size_t index,
     const struct lq_record *const record = lq_record_at(records->wanted, index);
 
     for (size_t i = 0; i < losses->count; ++i) {
-        struct lq_backlog *const loss =
-            ((struct lq_backlog **)losses->items)[i];
+        struct lq_link_backlog *const loss =
+            ((struct lq_link_backlog **)losses->items)[i];
         const char *const advice =
             loss->reported || loss->messages.value == 0
                 ? NULL
@@ -486,7 +490,8 @@ enum lq_status lq_parameter_guard(struct lq_records_job *records,
         const struct lq_record *const record = lq_record_at(records->wanted, i);
         const struct lq_record_step *const step = &records->steps[i];
         const json_t *const value = json_object_get(step->body, "value");
-        struct lq_array losses = {.item_size = sizeof(struct lq_backlog *)};
+        struct lq_array losses = {.item_size =
+                                      sizeof(struct lq_link_backlog *)};
 
         /* a new shovel has no queue yet */
         if (lq_str_equal(record->vhost, live->vhost) &&
