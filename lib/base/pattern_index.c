@@ -1,5 +1,6 @@
 #include "base/pattern_index.h"
 
+#include "base/ascii.h"
 #include "base/map.h"
 #include "base/text.h"
 
@@ -55,6 +56,15 @@ struct pattern_reader {
     bool failed; /* the pattern has syntax that is not understood here */
 };
 
+/*
+ * Literals and names are compared in one letter case, so that (?i) needs no
+ * index of its own. The broker also folds the bytes of Latin-1 letters.
+ */
+static char fold(char c)
+{
+    return (char)((unsigned char)c < 0x80 ? lq_ascii_lower(c) : c | 0x20);
+}
+
 /* The rarest literals tell a pattern from the others best. */
 static void keep_better(struct literal_set *best, struct literal_set other)
 {
@@ -109,7 +119,7 @@ static void read_run(struct pattern_reader *reader, struct literal_set *best)
 
     while (length < LITERAL_MAX && literal_width(reader->at) > 0) {
         reader->at += literal_width(reader->at);
-        run[length++] = reader->at[-1];
+        run[length++] = fold(reader->at[-1]);
     }
     offer(reader, run, length - is_quantifier(*reader->at), best);
 }
@@ -149,9 +159,21 @@ static struct literal_set read_alternatives(struct pattern_reader *reader);
 /* NOLINTNEXTLINE(misc-no-recursion): up to DEPTH_MAX */
 static void read_group(struct pattern_reader *reader, struct literal_set *best)
 {
+    const char *const open = reader->at++;
+    bool is_matched = true; /* not a lookahead or lookbehind */
     struct literal_set inner;
 
-    reader->at += strncmp(reader->at, "(?:", 3) == 0 ? 3 : 1;
+    if (open[1] == '?') {
+        const char *const flags = open + 2 + strspn(open + 2, "ims-");
+        const char *const look = open + 2 + (open[2] == '<');
+
+        if (is_one_of(*flags, ":)")) {
+            reader->at = flags + (*flags == ':');
+        } else if (is_one_of(*look, "=!")) {
+            reader->at = look + 1;
+            is_matched = false;
+        }
+    }
     if (is_one_of(*reader->at, "?*") || reader->depth == DEPTH_MAX) {
         reader->failed = true;
         return;
@@ -160,7 +182,7 @@ static void read_group(struct pattern_reader *reader, struct literal_set *best)
     inner = read_alternatives(reader);
     --reader->depth;
     reader->failed = reader->failed || *reader->at != ')';
-    if (!reader->failed && !is_quantifier(*++reader->at)) {
+    if (!reader->failed && !is_quantifier(*++reader->at) && is_matched) {
         keep_better(best, inner);
     }
 }
@@ -303,7 +325,7 @@ size_t lq_pattern_index_find(struct lq_pattern_index *index, const char *name,
 
     for (; index->buckets.count > 0 && *name; ++name) {
         for (size_t i = 0; i < LITERAL_MAX && name[i]; ++i) {
-            part[i] = name[i];
+            part[i] = fold(name[i]);
             part[i + 1] = '\0';
             if (index->has_length[i + 1]) {
                 count = collect(index, part, count);

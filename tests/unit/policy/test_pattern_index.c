@@ -30,12 +30,18 @@ static const char *draw_text(uint32_t *seed, const char *const *pieces,
 static void leaves_out_no_pattern_that_matches(void **state)
 {
     static const char *const syntax[] = {
-        "a",    "b",    "ab",     "1",     "\\.",    ".",      "^",
-        "$",    "|",    "(",      ")",     "(a|b1)", "(?:ba)", "?",
-        "*",    "+",    "{0,1}",  "{",     "}",      "[ab]",   "[^]a]",
-        "\\d",  "(?i)", "(?!a)",  "\\x61", "\\Qa|",  "[\\]b]", "[[:alpha:]1]",
-        "(b|)", "]",    "[\\w-.]"};
-    static const char *const letters[] = {"a", "b", "1", ".", "A", "]", "{"};
+        "a",      "b",     "ab",      "1",
+        "\\.",    ".",     "^",       "$",
+        "|",      "(",     ")",       "(a|b1)",
+        "(?:ba)", "?",     "*",       "+",
+        "{0,1}",  "{",     "}",       "[ab]",
+        "[^]a]",  "\\d",   "(?i)",    "(?!a)",
+        "\\x61",  "\\Qa|", "[\\]b]",  "[[:alpha:]1]",
+        "(b|)",   "]",     "[\\w-.]", "B",
+        "(?i:A)", "(?-i)", "(?=ab)",  "(?<!b)",
+        "(?<=a)"};
+    static const char *const letters[] = {"a", "b", "1", ".",
+                                          "A", "B", "]", "{"};
     struct lq_arena *const arena = &((struct fixture *)*state)->arena;
     struct lq_pattern_index *const index =
         lq_pattern_index_new(PATTERNS, arena);
@@ -83,7 +89,9 @@ static void tells_patterns_apart_by_any_part(void **state)
 {
     static const char *const ends[][2] = {{"^production\\.(?:s", ")$"},
                                           {"^production\\..*\\.s", "$"},
-                                          {"(s", "|other)$"}};
+                                          {"(s", "|other)$"},
+                                          {"(?i)^[a-z]+[.]S", "$"},
+                                          {"^(?!amq\\.)(?si:.*S", ")"}};
     struct lq_arena *const arena = &((struct fixture *)*state)->arena;
 
     for (size_t i = 0; i < COUNT(ends); ++i) {
