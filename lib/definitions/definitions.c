@@ -349,6 +349,10 @@ enum lq_status lq_definitions_plan(const struct lq_definitions_input *input,
     if (!plan || diags->arena->failed) {
         return LQ_NOMEM;
     }
+    if (objects.count > LQ_DEFINITIONS_MAX_OBJECTS) {
+        *out = NULL;
+        return LQ_INVALID;
+    }
     objects.incomplete = diags->error_count > errors;
     if (input->from_vhost) {
         deploy_vhost(input, &objects, diags);

@@ -264,11 +264,6 @@ static enum lq_status add_object(struct file_reader *reader,
     object->text = reader->scan;
     object->place.file = reader->file->file;
     object->place.line = reader->scan.line;
-    if (++reader->objects->count > LQ_DEFINITIONS_MAX_OBJECTS) {
-        return lq_error(reader->diags, &object->place,
-                        "definitions must have at most %zu objects in all",
-                        LQ_DEFINITIONS_MAX_OBJECTS);
-    }
     if (reader->diags->error_count > (size_t)LQ_ERRORS_MAX * LQ_ERRORS_MAX) {
         return LQ_INVALID;
     }
@@ -300,6 +295,14 @@ static enum lq_status take_element(void *data,
     const size_t list = index_of(element->key, lists, LIST_COUNT);
 
     lq_json_scan_element(&reader->scan);
+    if (list < LIST_COUNT &&
+        ++reader->objects->count > LQ_DEFINITIONS_MAX_OBJECTS) {
+        return lq_error(reader->diags,
+                        &(struct lq_place){.file = reader->file->file,
+                                           .line = reader->scan.line},
+                        "definitions must have at most %zu objects in all",
+                        LQ_DEFINITIONS_MAX_OBJECTS);
+    }
     if (list < LQ_OBJECT_KINDS) {
         return add_object(reader, element, (enum lq_object_kind)list);
     }

@@ -106,7 +106,7 @@ static enum lq_status add_definitions(struct lq_wanted *wanted,
         return LQ_OK;
     }
     status = lq_definitions_plan(input, *plan, diags, plan);
-    if (status == LQ_NOMEM) {
+    if (status == LQ_NOMEM || !*plan) {
         return status;
     }
     wanted->home_vhost = (*plan)->next ? "/" : (*plan)->vhost;

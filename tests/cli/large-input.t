@@ -82,6 +82,26 @@ run "$lilyq" diff --against fields.json "$root/tests/data/plan/plain/input.ini"
 exits 2 'an earlier file with as many problems is refused'
 has "$err" 'lilyq: … and 53 more problems' 'and they are counted'
 
+for list in users vhosts permissions parameters; do
+    {
+        printf '{"queues":[{"name":"q","durable":true}],"exchanges":[],"%s":[' "$list"
+        many 499999 '{},'
+        printf '{}]}'
+    } >records.json
+    holds "$list count towards the limit of objects" 2 $((base + 10 * 1500)) \
+        "$lilyq" plan --whole-file records.json
+    run "$lilyq" plan records.json
+    has "$err" 'at most 500000 objects in all' 'with or without --whole-file'
+done
+
+for limit in 1 2; do
+    jq -n --argjson limit $limit '[range(5000) | "tenant-\(.)"] | {vhosts: map({name: .}),
+        queues: map({vhost: ., name: "q", durable: true, arguments: {"x-max-length": $limit}})}' \
+        >tenants$limit.json
+done
+holds 'advice for 5000 vhosts takes 60 KiB each' 3 $((base + 5000 * 60)) \
+    "$lilyq" diff --against tenants1.json tenants2.json
+
 yes '[queue:a]' | head -n 70000 >queues.ini
 run "$lilyq" plan queues.ini
 exits 2 'more than 65536 queues are refused'
