@@ -199,6 +199,7 @@ static enum lq_status find_deployed(const struct adviser *it,
     lq_live_add_missing(out, live);
     out->version = live->version;
     out->shovels = live->shovels;
+    out->shovels_by_queue = live->shovels_by_queue;
     out->operator_policies = live->operator_policies;
     out->policies = lq_live_with_policies(live, plan->policies,
                                           plan->policy_count, it->arena)

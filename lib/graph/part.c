@@ -107,16 +107,14 @@ static void add_alternates(struct part_search *search)
     }
 }
 
-static void add_named(struct part_search *search, const char *name)
+/* Adds the policies and queues whose names are in a set. */
+static void add_named(struct part_search *search, const struct lq_map *names)
 {
     const struct lq_topology *const whole = search->whole;
 
-    if (lq_live_exchange(&search->live, name)) {
-        add(&search->part->exchanges, name);
-    }
     for (size_t i = 0; i < whole->policy_count; ++i) {
-        if (lq_str_equal(whole->policies[i].name, name)) {
-            add(&search->part->policies, name);
+        if (lq_map_get(names, whole->policies[i].name)) {
+            add(&search->part->policies, whole->policies[i].name);
         }
     }
     for (size_t i = 0; i < search->graph.count; ++i) {
@@ -124,10 +122,10 @@ static void add_named(struct part_search *search, const char *name)
         const struct lq_live_policy *const policy =
             node->facts.in_force.policy.policy;
 
-        if (lq_str_equal(node->queue->name, name)) {
-            add(&search->part->queues, name);
+        if (lq_map_get(names, node->queue->name)) {
+            add(&search->part->queues, node->queue->name);
             follow(search, node);
-        } else if (policy && lq_str_equal(policy->name, name) &&
+        } else if (policy && lq_map_get(names, policy->name) &&
                    lq_live_argument(&policy->definition,
                                     "dead-letter-exchange")) {
             follow(search, node);
@@ -240,11 +238,17 @@ static void add_policies(const struct part_search *search)
 
 static void search_part(struct part_search *search, const char *const *names)
 {
+    struct lq_map named;
     size_t size = 0;
 
+    lq_map_init(&named, search->arena);
     for (; *names; ++names) {
-        add_named(search, *names);
+        add(&named, *names);
+        if (lq_live_exchange(&search->live, *names)) {
+            add(&search->part->exchanges, *names);
+        }
     }
+    add_named(search, &named);
     while (size != size_of(search->part)) {
         size = size_of(search->part);
         add_alternates(search);

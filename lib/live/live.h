@@ -149,6 +149,8 @@ struct lq_live {
     struct lq_array policies;
     struct lq_array operator_policies;
     struct lq_array shovels; /* struct lq_live_shovel, of those that are seen */
+    /* By the name of a queue: the struct lq_array of those that name it. */
+    struct lq_map shovels_by_queue;
     bool shovels_denied;     /* the API was asked for them, and refused */
     struct lq_map exchange_index;
     struct lq_map queue_index;

@@ -81,6 +81,21 @@ static void read_end(const json_t *value, const struct shovel_end *end,
     }
 }
 
+static void add_end(struct lq_live *live, const struct lq_live_shovel *end)
+{
+    struct lq_array *const fresh = lq_alloc(live->arena, sizeof(*fresh));
+    struct lq_array *ends = NULL;
+
+    lq_array_add(&live->shovels, end, live->arena);
+    if (fresh) {
+        lq_array_init(fresh, sizeof(*end));
+        ends = lq_map_keep(&live->shovels_by_queue, end->queue, fresh);
+    }
+    if (ends) {
+        lq_array_add(ends, end, live->arena);
+    }
+}
+
 void lq_live_add_shovel(struct lq_live *live, const json_t *parameter)
 {
     static const struct shovel_end ends[] = {
@@ -103,7 +118,7 @@ void lq_live_add_shovel(struct lq_live *live, const json_t *parameter)
             end.exchange = end.queue ? NULL : lq_strdup(arena, end.exchange);
             end.queue = end.queue ? lq_strdup(arena, end.queue) : "";
             end.key = key ? lq_strdup(arena, key) : NULL;
-            lq_array_add(&live->shovels, &end, arena);
+            add_end(live, &end);
         }
     }
 }

@@ -330,24 +330,23 @@ static void check_federation(struct replacement *it)
 
 static void check_shovels(struct replacement *it)
 {
-    const struct lq_array *const shovels = &it->query->live->shovels;
-    const struct lq_live_shovel *const items = shovels->items;
+    const struct lq_array *const shovels =
+        lq_map_get(&it->query->live->shovels_by_queue, it->live->name);
 
-    for (size_t i = 0; i < shovels->count; ++i) {
-        if (lq_str_equal(items[i].queue, it->live->name)) {
-            refuse(
-                it, LQ_OBSTACLE_SHOVEL,
-                lq_format(it->arena,
-                          "is the %s of shovel '%s' in vhost '%s', which would "
-                          "%s; deleting a shovel can delete the messages that "
-                          "wait for it",
-                          items[i].is_source ? "source" : "destination",
-                          items[i].name, items[i].vhost,
-                          items[i].is_source
-                              ? "declare it again once it is deleted"
-                              : "lose messages while it is deleted"),
-                NULL);
-        }
+    for (size_t i = 0; shovels && i < shovels->count; ++i) {
+        const struct lq_live_shovel *const end =
+            (const struct lq_live_shovel *)shovels->items + i;
+
+        refuse(it, LQ_OBSTACLE_SHOVEL,
+               lq_format(it->arena,
+                         "is the %s of shovel '%s' in vhost '%s', which would "
+                         "%s; deleting a shovel can delete the messages that "
+                         "wait for it",
+                         end->is_source ? "source" : "destination", end->name,
+                         end->vhost,
+                         end->is_source ? "declare it again once it is deleted"
+                                        : "lose messages while it is deleted"),
+               NULL);
     }
 }
 
