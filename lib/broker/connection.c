@@ -90,6 +90,13 @@ const char *lq_connection_address(struct lq_arena *arena,
                      bracketed ? "]" : "", connection->port);
 }
 
+const char *lq_tls_client_hint(const struct lq_connection *connection)
+{
+    return connection->tls_cert_file
+               ? " (it may not trust the client certificate)"
+               : " (it may want a client certificate)";
+}
+
 const char *lq_tls_untrusted(int error, const struct lq_connection *connection,
                              struct lq_arena *arena)
 {

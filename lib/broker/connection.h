@@ -87,6 +87,9 @@ uint64_t lq_connection_deadline(const struct lq_connection *connection);
 const char *lq_connection_address(struct lq_arena *arena,
                                   const struct lq_connection *connection);
 
+/* " (it may ...)": why a peer would end TLS right after the handshake. */
+const char *lq_tls_client_hint(const struct lq_connection *connection);
+
 /*
  * Why a peer's certificate is refused, to follow the peer's name. `error` is
  * OpenSSL's X509_V_ERR_*.

@@ -201,7 +201,8 @@ static void set_if(const char **out, const char *value)
 static bool has_tls_elsewhere(const struct lilyq_connection *connection)
 {
     if (connection->read_management_url) {
-        return connection->read_management_url->tls;
+        return connection->read_management_url->tls ||
+               endpoint_of(connection->read_management_url)->proxy.tls;
     }
     return connection->management_url &&
            strncasecmp(connection->management_url, "https://", 8) == 0;
@@ -424,6 +425,10 @@ enum lq_status lq_resolve_management(const struct lilyq_connection *connection,
         set_if(&peer->tls_ca_file, way->tls_ca_file);
         set_if(&peer->tls_cert_file, way->tls_cert_file);
         set_if(&peer->tls_key_file, way->tls_key_file);
+    }
+    if (out->proxy.tls) {
+        out->proxy.tls_ca_file = connection->tls_ca_file;
+        set_if(&out->proxy.tls_ca_file, way->tls_ca_file);
     }
     lq_management_settle(out);
     return status;

@@ -1,6 +1,7 @@
 #include "live/read.h"
 
 #include "base/text.h"
+#include "broker/http/management.h"
 #include "live/object.h"
 
 #include <string.h>
@@ -291,11 +292,10 @@ enum lq_status lq_live_close(struct lq_live_reader *reader)
         if (reader->other) {
             lq_check_fail(&reader->intake.check, NULL, NULL,
                           lq_format(live->arena,
-                                    "is about vhost '%s', not '%s': a proxy "
-                                    "decodes %%2F in the path; with nginx, end "
-                                    "'proxy_pass' at the port, without a URI",
+                                    "is about vhost '%s', not '%s': %s",
                                     lq_shown(live->arena, reader->other),
-                                    lq_shown(live->arena, live->vhost)));
+                                    lq_shown(live->arena, live->vhost),
+                                    LQ_DECODED_SLASH_TEXT));
         }
         end_list(reader, &parts[reader->what]);
     } else if (reader->what == LQ_DOCUMENT_SUMS) {

@@ -116,11 +116,13 @@ enum lq_status lq_live_ask_shovels(struct lq_management *management,
     const enum lq_status status =
         lq_management_get(management, "parameters/shovel", &response);
 
-    if (status != LQ_OK || response.status != 200) {
-        live->shovels_denied = status == LQ_OK && response.status != 404;
+    if (status != LQ_OK || response.status != 200 || response.is_foreign) {
+        live->shovels_denied =
+            status == LQ_OK && (response.status != 404 || response.is_foreign);
         return status;
     }
     lq_array_init(&live->shovels, sizeof(struct lq_live_shovel));
+    lq_map_init(&live->shovels_by_queue, live->arena);
     return visit_answer(&response, visit_shovel, live);
 }
 

@@ -88,6 +88,14 @@ ca=(--tls-ca-cert-file alone.pem)
 PEER_CERT=alone.pem PEER_KEY=alone.key peer broker
 apply_to "amqps://localhost:$peer_port" "${ca[@]}" lilyq.ini
 exits 0 'which can be its own authority, when it is named'
+mkdir issuing
+cp "$certs"/ca.{pem,key} issuing
+node_certificate issuing issuer /CN=issuer 'basicConstraints=critical,CA:TRUE'
+mv issuing/issuer.pem issuing/ca.pem && mv issuing/issuer.key issuing/ca.key
+node_certificate issuing leaf /CN=leaf 'subjectAltName=DNS:localhost'
+PEER_CERT=issuing/leaf.pem PEER_KEY=issuing/leaf.key peer broker
+apply_to "amqps://localhost:$peer_port" --tls-ca-cert-file issuing/ca.pem lilyq.ini
+exits 0 'an intermediate authority needs no root'
 ca=(--tls-ca-cert-file "$certs/ca.pem")
 
 # --- versions --------------------------------------------------------------------------

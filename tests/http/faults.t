@@ -79,6 +79,8 @@ fault huge "$refused" 'API: the answer is larger than 256 MiB' \
     'a body that is announced as too large'
 fault flood "$refused" 'API: the answer is larger than 256 MiB' \
     'a body that does not end'
+fault inflate "$refused" 'API: the answer is larger than 256 MiB' \
+    'a small body that is too large once it is inflated'
 peer bighead
 survey "$url" /
 isnt "$status" 0 'headers without end are not read to their end'

@@ -14,6 +14,7 @@ import sys
 import threading
 import time
 import urllib.parse
+import zlib
 
 DEFINITIONS = b"""{"rabbit_version":"3.10.8","policies":[],"parameters":[],
 "queues":[{"name":"q","durable":true,"auto_delete":false,"arguments":{}}],
@@ -78,6 +79,9 @@ ANSWERS = {
     "unavailable": answer(b"503 Service Unavailable", headers=b"Retry-After: 1\r\n"),
     "busy": answer(b"429 Too Many Requests", b"slow down", b"text/plain"),
     "gzip": answer(b"200 OK", gzip.compress(b"[]"), headers=b"Content-Encoding: gzip\r\n"),
+    "timeout": answer(b"504 Gateway Timeout", HTML, b"text/html"),
+    "noroute": answer(b"404 Not Found", b'{"message":"no route"}'),
+    "down": answer(b"521 Web Server Is Down", NO_LUCK),
     "html404": answer(b"404 Not Found", HTML, b"text/html"),
     "json404": answer(b"404 Not Found", NO_OBJECT),
     "vhost": answer(b"400 Bad Request", NO_VHOST),
@@ -107,8 +111,16 @@ PUTS = {
     "put500": answer(b"500 Internal Server Error", NO_LUCK),
     "puthangup": b"",
     "putcut": answer(b"200 OK", b"{", length=9),
+    "putpage": answer(b"200 OK", HTML, b"text/html"),
+    "putjson": answer(b"201 Created", b'{"status":"blocked"}'),
+    "put200": answer(b"200 OK"),
+    "put202": answer(b"202 Accepted"),
     "put302": redirect(b"302 Found"),
 }
+
+
+# The only kind of login that these modes take.
+LOGINS = {"bearer": b"Authorization: Bearer eyJ", "basic": b"Authorization: Basic "}
 
 
 def read_request(stream):
@@ -124,7 +136,7 @@ def read_request(stream):
             body = stream.read(int(line.split(b":")[1]))
     with open("requests", "ab") as log:
         log.write(head + body)
-    return head.split(b" ")[:2]
+    return *head.split(b" ")[:2], head
 
 
 def page(path):
@@ -229,6 +241,14 @@ def flood(connection):
         connection.sendall(b" " * 1048576)
 
 
+def inflate(connection):
+    """An answer of 300 kB that is 300 MiB once it is inflated."""
+    packer = zlib.compressobj(wbits=31)
+    body = packer.compress(b"[") + b"".join(packer.compress(b" " * 2**20) for _ in range(300))
+    connection.sendall(answer(b"200 OK", body + packer.flush(),
+                              headers=b"Content-Encoding: gzip\r\n"))
+
+
 def serve(connection, mode, context):
     try:
         if mode == "mute":
@@ -239,8 +259,10 @@ def serve(connection, mode, context):
             connection = context.wrap_socket(connection, server_side=True)
         stream = connection.makefile("rb")
         while request := read_request(stream):
-            method, path = request
-            if method != b"GET" and mode not in ANSWERS:
+            method, path, head = request
+            if mode in LOGINS and LOGINS[mode] not in head:
+                connection.sendall(ANSWERS["login"])
+            elif method != b"GET" and mode not in ANSWERS:
                 text = put(path, mode)
                 connection.sendall(text)
                 if not text or mode == "putcut":
@@ -257,6 +279,8 @@ def serve(connection, mode, context):
                 creep(connection)
             elif mode == "flood":
                 flood(connection)
+            elif mode == "inflate":
+                inflate(connection)
             elif mode in ANSWERS:
                 connection.sendall(ANSWERS[mode])
                 break
@@ -273,6 +297,8 @@ def main(mode, *pair):
     if pair:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(*pair)
+    if mode == "mutual":
+        context.verify_mode = ssl.CERT_REQUIRED
     listener = socket.create_server(("127.0.0.1", 0))
     print(listener.getsockname()[1], flush=True)
     while True:

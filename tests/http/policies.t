@@ -88,6 +88,9 @@ fails put500 5 uncertain 'the request failed: it broke (500)'
 fails puthangup 5 uncertain 'the peer hung up without an answer'
 fails putcut 5 uncertain 'the answer broke off'
 fails put302 5 failed 'the server redirects'
+for mode in putpage putjson put200 put202; do
+    fails $mode 5 uncertain "to PUT policies/a%2Fb/lilyq-dlq is not the broker's"
+done
 
 # --- before anything is set -------------------------------------------------------
 

@@ -66,6 +66,21 @@ compare --proxy "http://$address"
 has "$err" 'the proxy needs a valid user and password in its URL (407)' \
     'a refused tunnel names the cause'
 end_peer
+
+# The peer takes a request for any host, so it serves as a proxy with TLS too.
+peer good certs/server.pem certs/server.key
+reserve_port
+url=http://someone:$password@$closed
+compare --proxy "https://localhost:$port" --tls-ca-file certs/ca.pem
+exits 3 'the named authorities count for a proxy'
+SSL_CERT_FILE=certs/ca.pem compare --proxy "https://localhost:$port"
+exits 3 'so does SSL_CERT_FILE'
+compare --proxy "https://localhost:$port" --insecure
+exits 3 'and --insecure'
+compare --proxy "https://localhost:$port"
+has "$err" "at the proxy, the peer's certificate is signed by no authority" \
+    'a proxy that is not trusted is named'
+end_peer
 hasnt "$(<seen)" hush "no output shows the proxy's password"
 
 peer flaky
@@ -83,5 +98,20 @@ end_peer
 peer broken
 compare
 is "$(grep -c '^GET' requests)" 1 'a 500 is not retried'
+
+peer good
+second=$url
+for mode in timeout down silent500 html html404 noroute redirect; do
+    peer $mode
+    first=$url
+    url=$first,$second compare
+    like "$status $err" "^3 .*warning: .*:$port .* is not the broker's" \
+        "the next URL takes over from a gateway ($mode)"
+done
+url=$first,$first/ compare
+like "$status $err" '^1 .*the server redirects' 'without a broker behind any, the first answer counts'
+peer forbidden
+url=$url,$second compare
+exits 1 'a refused login is not tried at the next URL'
 
 done_testing

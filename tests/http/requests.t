@@ -26,7 +26,7 @@ is "$(asked)" "/api/$exchanges
 /api/definitions/%2F" 'takes two requests'
 is "$(grep -c '^Authorization: Basic ' requests)" 2 'each with the user and password'
 hasnt "$(<requests)" "$password" 'which the URL does not have'
-is "$(grep -ci '^accept-encoding' requests)" 0 'none asks for compression'
+is "$(grep -ci '^accept-encoding' requests)" 2 'each asks for compression'
 hasnt "$out$err" "$password" 'the password is not shown'
 
 rm requests
@@ -122,6 +122,25 @@ exits "$invalid" "a user with ':' cannot ask"
 has "$err" "HTTP cannot send a user name with ':'" "a user with ':' cannot ask: says so"
 survey "http://a@127.0.0.1:$port" /
 exits "$invalid" 'a user needs a password'
+
+# --- tokens -------------------------------------------------------------------------------
+
+token=eyJhbGciOiJIUzI1NiJ9.$(head -c 9000 /dev/zero | tr '\0' a).c2ln
+peer bearer
+survey "http://ci:$token@127.0.0.1:$port" /
+exits 0 'a token goes as Bearer'
+is "$(grep -c '^Authorization' requests)" "$(grep -cF "Bearer $token" requests)" 'and only so'
+survey "http://ci:eyJust.a.pass%0D%0Aword@127.0.0.1:$port" /
+is "$(credentials)" $'ci:eyJust.a.pass\r\nword' 'a password that only begins like one does not'
+peer basic
+survey "http://ci:$token@127.0.0.1:$port" /
+exits 0 'a broker without OAuth 2 gets the token as a password'
+is "$(grep -c '^Authorization: Bearer' requests)" 1 'after one refusal'
+peer login
+survey "http://ci:$token@127.0.0.1:$port" /
+has "$err" 'access is refused: Login failed' 'a token that is refused both ways is an error'
+hasnt "$err" aaaaaaaa 'which does not show it'
+peer good
 
 # --- the environment says nothing ---------------------------------------------------------
 

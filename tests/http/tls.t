@@ -46,6 +46,14 @@ exits "$io" 'a file of authorities that is not there'
 has "$err" "cannot load 'nowhere.pem': No such file or directory" \
     'a file of authorities that is not there: says so'
 
+SSL_CERT_FILE=certs/ca.pem survey "$url" /
+exits 0 "SSL_CERT_FILE replaces the system's authorities"
+mkdir hashed && cp certs/ca.pem hashed && openssl rehash hashed
+SSL_CERT_DIR=hashed survey "$url" /
+exits 0 'and so does SSL_CERT_DIR'
+SSL_CERT_FILE=certs/ca.pem refuses "the peer's certificate is signed by no authority in 'other.pem'" \
+    'a file that is named replaces that too' -c other.pem
+
 secure elsewhere
 refuses "the peer's certificate is not for 'localhost'" \
     'a certificate of another host' "${ca[@]}"
@@ -84,6 +92,9 @@ has "$err" 'no connection within 500 ms' 'a handshake that does not end: says so
 
 # --- a client's certificate ----------------------------------------------------------------
 
+peer mutual certs/server.pem certs/server.key
+survey "${ca[@]}" "https://someone:$password@localhost:$port" /
+has "$err" 'it may want a client certificate' 'a peer that wants one is named as such'
 secure certs/server
 survey "${ca[@]}" -C certs/client.pem -K certs/client.key "$url" /
 exits 0 'a client may have a certificate'

@@ -42,6 +42,16 @@ struct lq_amqp_server lq_amqp_server(const struct lq_broker *broker);
  */
 void lq_amqp_keep_alive(struct lq_link *const *links);
 
+/* Whether a version such as "OpenSSL/3.0.17", or NULL, is of our TLS library.
+ */
+bool lq_tls_is_ours(const char *version);
+
+/*
+ * Makes an SSL_CTX of that library trust the system's authorities, or those of
+ * SSL_CERT_FILE and SSL_CERT_DIR. False when out of memory.
+ */
+bool lq_tls_trust_system(void *context);
+
 /* Says goodbye if the peer still listens, and hangs up. NULL is fine. */
 void lq_amqp_close(struct lq_broker *broker);
 

@@ -55,9 +55,7 @@ static enum lq_status login_status(struct lq_link *link, int status)
         return lq_amqp_fail(link, LQ_LOST,
                             "the peer broke off TLS before the login was "
                             "done%s",
-                            link->connection.tls_cert_file
-                                ? " (it may not trust the client certificate)"
-                                : " (it may want a client certificate)");
+                            lq_tls_client_hint(&link->connection));
     case AMQP_STATUS_CONNECTION_CLOSED:
     case AMQP_STATUS_SOCKET_ERROR:
         return lq_amqp_fail(

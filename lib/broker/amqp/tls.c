@@ -94,6 +94,17 @@ static bool expect_peer(const char *host, SSL *tls)
            SSL_set_tlsext_host_name(tls, X509_VERIFY_PARAM_get0_host(param, 0));
 }
 
+bool lq_tls_is_ours(const char *version)
+{
+    return version && strncmp(version, "OpenSSL/" OPENSSL_VERSION_STR,
+                              strlen("OpenSSL/3")) == 0;
+}
+
+bool lq_tls_trust_system(void *context)
+{
+    return SSL_CTX_set_default_verify_paths(context) == 1;
+}
+
 /* As with libcurl, an intermediate authority is trusted without its root. */
 static enum lq_status load_authorities(struct lq_link *link, SSL_CTX *context)
 {
@@ -104,7 +115,7 @@ static enum lq_status load_authorities(struct lq_link *link, SSL_CTX *context)
                                       X509_V_FLAG_PARTIAL_CHAIN);
     ERR_clear_error();
     if (!file) {
-        return SSL_CTX_set_default_verify_paths(context) ? LQ_OK : LQ_NOMEM;
+        return lq_tls_trust_system(context) ? LQ_OK : LQ_NOMEM;
     }
     return SSL_CTX_load_verify_locations(context, file, NULL)
                ? LQ_OK

@@ -85,7 +85,13 @@ static enum lq_status not_trusted(const struct lq_management *management,
     long reason = 0;
     const char *text = NULL;
 
-    if (strstr(management->error, "subject name")) {
+    if (!curl_easy_getinfo(management->easy, CURLINFO_PROXY_SSL_VERIFYRESULT,
+                           &reason) &&
+        reason > 1) { /* 1: not verified yet */
+        text = lq_format(
+            arena, "at the proxy, %s",
+            lq_tls_untrusted((int)reason, &management->settings->proxy, arena));
+    } else if (strstr(management->error, "subject name")) {
         text = lq_format(arena, "the peer's certificate is not for '%s'",
                          management->target->host);
     } else if (curl_easy_getinfo(management->easy, CURLINFO_SSL_VERIFYRESULT,
@@ -110,7 +116,10 @@ static enum lq_status broken_off(const struct lq_management *management,
         status == 0) {
         return lq_management_fail(
             management, LQ_LOST, "the peer hung up without an answer%s",
-            management->peer.tls ? "" : " (a TLS port wants https://)");
+            !management->peer.tls ? " (a TLS port wants https://)"
+            : code == CURLE_GOT_NOTHING || management->answered
+                ? ""
+                : lq_tls_client_hint(&management->peer));
     }
     return fail_in_own_words(management, LQ_LOST, code,
                              "the answer broke off: ");

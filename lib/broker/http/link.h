@@ -27,6 +27,7 @@ struct lq_management {
     bool started;              /* curl_global_init() was called */
     CURL *easy;
     CURLM *multi; /* drives `easy` after lq_management_send(); else NULL */
+    /* With a token as the password, the first of each list is that token. */
     struct curl_slist *headers;     /* of a request without a body */
     struct curl_slist *put_headers; /* of one with a body */
     struct lq_api_target *targets;  /* one for each node */
@@ -36,6 +37,12 @@ struct lq_management {
     uint64_t deadline; /* of the whole run: lq_now_millis() or LQ_NEVER */
     char error[CURL_ERROR_SIZE]; /* of the last request */
     bool answered; /* a request has succeeded, so the API is at this URL */
+    bool has_token;   /* the password is a JSON Web Token */
+    bool needs_basic; /* the API takes that token only as a password */
+    const struct lq_api_target *keeps_slashes; /* is known to pass %2F on */
+    /* the current request */
+    const char *method;  /* NULL: GET */
+    const char *content; /* its body, with a method */
     /* the current answer */
     const struct lilyq_sink *sink; /* for a document; NULL: the body has it */
     bool passed_on;                /* the sink has a part of the answer */

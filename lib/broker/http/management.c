@@ -21,6 +21,25 @@ static long time_left(const struct lq_management *management)
     return left < LONG_MAX ? (long)left : LONG_MAX;
 }
 
+/* Sets the method, the headers and the body. */
+static CURLcode set_request(const struct lq_management *management)
+{
+    CURL *const easy = management->easy;
+    const char *const method = management->method;
+    struct curl_slist *const headers =
+        method ? management->put_headers : management->headers;
+
+    return curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, method) ||
+                   curl_easy_setopt(easy, CURLOPT_HTTPHEADER,
+                                    management->needs_basic ? headers->next
+                                                            : headers) ||
+                   (method ? curl_easy_setopt(easy, CURLOPT_POSTFIELDS,
+                                              management->content)
+                           : curl_easy_setopt(easy, CURLOPT_HTTPGET, 1L))
+               ? CURLE_OUT_OF_MEMORY
+               : CURLE_OK;
+}
+
 CURLcode lq_management_prepare(struct lq_management *management,
                                const char *url)
 {
@@ -46,7 +65,7 @@ CURLcode lq_management_prepare(struct lq_management *management,
     if (management->deadline != LQ_NEVER && !time_left(management)) {
         return CURLE_OPERATION_TIMEDOUT;
     }
-    return code;
+    return code ? code : set_request(management);
 }
 
 static CURLcode ask(struct lq_management *management, const char *url)
@@ -128,14 +147,43 @@ static bool is_failed_health_check(const struct lq_management *management,
            lq_str_equal(error_member(management, response, "status"), "failed");
 }
 
+/*
+ * RabbitMQ answers a read with JSON, a write with no body, and gives a reason
+ * for a failure; only its web server refuses a path without one. A refused
+ * login counts as the broker's, since another attempt could lock the user out.
+ */
+static bool is_foreign(const struct lq_management *management,
+                       const struct lq_response *response)
+{
+    const int status = response->status;
+
+    if (status < 300) {
+        return management->method
+                   ? response->length > 0 || (status != 201 && status != 204)
+                   : status != 200 || !lq_management_is_json(response->type);
+    }
+    if (status > 500) {
+        return !is_failed_health_check(management, response);
+    }
+    if (response->length == 0 &&
+        (status == 400 || status == 405 || status == 406)) {
+        return false;
+    }
+    return !lq_management_denies(response) && status != 407 &&
+           !*error_member(management, response, "reason");
+}
+
 /* Sends a request until its answer is not transient. */
 static enum lq_status ask_until_answered(struct lq_management *management,
-                                         const char *url,
+                                         const char *path,
                                          struct lq_response *out)
 {
+    const char *const url = lq_format(management->diags->arena, "%s%s",
+                                      management->target->base, path);
     struct lq_http_retry retry = {.begun = lq_now_millis()};
     long status = 0;
 
+    *out = (struct lq_response){.url = lq_management_url(management, path)};
     do {
         const CURLcode code = ask(management, url);
 
@@ -145,7 +193,8 @@ static enum lq_status ask_until_answered(struct lq_management *management,
         status = code ? lq_management_tunnel_refusal(management) : out->status;
         if (!lq_http_is_transient(status) ||
             (!code && is_failed_health_check(management, out))) {
-            management->answered |= status / 100 == 2;
+            out->is_foreign = !code && is_foreign(management, out);
+            management->answered |= status / 100 == 2 && !out->is_foreign;
             return code ? lq_management_failed(management, code) : LQ_OK;
         }
     } while (lq_management_back_off(management, &retry));
@@ -171,14 +220,65 @@ static bool has_dot_segment(const char *path)
     return false;
 }
 
-static enum lq_status ask_target(struct lq_management *management,
-                                 const char *path, struct lq_response *out)
+/*
+ * A token goes as Bearer. A broker without OAuth 2 may still take it as a
+ * password, and pass it to an HTTP backend.
+ */
+static enum lq_status ask_logged_in(struct lq_management *management,
+                                    const char *path, struct lq_response *out)
 {
-    *out = (struct lq_response){.url = lq_management_url(management, path)};
-    return ask_until_answered(management,
-                              lq_format(management->diags->arena, "%s%s",
-                                        management->target->base, path),
-                              out);
+    enum lq_status status = ask_until_answered(management, path, out);
+    struct lq_response refusal = *out;
+
+    if (status != LQ_OK || out->status != 401 || !management->has_token ||
+        management->answered || management->needs_basic) {
+        return status;
+    }
+    refusal.body = lq_strndup(management->diags->arena, out->body, out->length);
+    refusal.length = strlen(refusal.body);
+    management->needs_basic = true;
+    status = ask_until_answered(management, path, out);
+    if (!management->answered && out->status != 404) {
+        management->needs_basic = false;
+        *out = refusal;
+    }
+    return status;
+}
+
+/*
+ * Refuses a path with %2F if a proxy decodes that, as the broker would read or
+ * write something else. Only a decoded "whoami%2F" exists.
+ */
+static enum lq_status check_slashes(struct lq_management *management,
+                                    const char *path, struct lq_response *out)
+{
+    const char *const method = management->method;
+    const struct lilyq_sink *const sink = management->sink;
+    const char *const end = path + strcspn(path, "?");
+    const char *const slash = strstr(path, "%2F");
+    enum lq_status status = LQ_OK;
+
+    if (!slash || slash > end ||
+        management->keeps_slashes == management->target ||
+        (!method && slash[-1] == '/' && slash + strlen("%2F") == end)) {
+        return LQ_OK;
+    }
+    management->method = NULL;
+    management->sink = NULL;
+    status = ask_logged_in(management, "whoami%2F", out);
+    management->method = method;
+    management->sink = sink;
+    if (status == LQ_OK && out->status == 200 &&
+        *error_member(management, out, "name")) {
+        out->status = 400; /* for the caller, nothing was written */
+        return lq_management_fail(management, LQ_REFUSED,
+                                  "cannot ask for %.*s: %s", (int)(end - path),
+                                  path, LQ_DECODED_SLASH_TEXT);
+    }
+    if (status == LQ_OK && out->status < 500) {
+        management->keeps_slashes = management->target;
+    }
+    return status;
 }
 
 /* A sink cannot take a document again once it has a part of it. */
@@ -196,6 +296,8 @@ static enum lq_status ask_any_node(struct lq_management *management,
     struct lq_api_nodes *const nodes = management->settings->nodes;
     const struct lq_diags before = *management->diags;
     const size_t first = nodes ? nodes->current : 0;
+    const struct lq_api_target *gateway = NULL; /* the first with an answer */
+    struct lq_response page = {.status = 0};
     enum lq_status status = LQ_LOST;
 
     for (size_t i = 0; i < management->target_count && status == LQ_LOST &&
@@ -205,11 +307,30 @@ static enum lq_status ask_any_node(struct lq_management *management,
 
         management->answered &= i == 0;
         management->target = &management->targets[node];
-        status = ask_target(management, path, out);
-        if (status == LQ_OK && nodes) {
-            nodes->current = node;
-            lq_diags_excuse(management->diags, &before);
+        status = check_slashes(management, path, out);
+        if (status == LQ_OK) {
+            status = ask_logged_in(management, path, out);
         }
+        if (status == LQ_OK && nodes && out->is_foreign) {
+            page = gateway ? page : *out;
+            gateway = gateway ? gateway : management->target;
+            status = lq_management_fail(management, LQ_LOST,
+                                        "the answer (%d) is not the broker's",
+                                        out->status);
+        } else if (status == LQ_OK && nodes) {
+            nodes->current = node;
+        }
+    }
+    if (status == LQ_LOST && gateway && !management->passed_on) {
+        /* the caller may do without a path that every gateway hides */
+        management->target = gateway;
+        *out = page;
+        out->body = "";
+        out->length = 0;
+        status = LQ_OK;
+    }
+    if (status == LQ_OK && nodes) {
+        lq_diags_excuse(management->diags, &before);
     }
     return status;
 }
@@ -236,22 +357,22 @@ static enum lq_status submit(struct lq_management *management,
                              const char *method, const char *path,
                              const char *body, struct lq_response *out)
 {
-    CURL *const easy = management->easy;
     enum lq_status status = LQ_OK;
 
-    if (curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE,
-                         (curl_off_t)strlen(body)) ||
-        curl_easy_setopt(easy, CURLOPT_POSTFIELDS, body) ||
-        curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, method) ||
-        curl_easy_setopt(easy, CURLOPT_HTTPHEADER, management->put_headers)) {
-        return LQ_NOMEM;
-    }
+    management->method = method;
+    management->content = body;
     status = lq_management_get(management, path, out);
-    if (curl_easy_setopt(easy, CURLOPT_POSTFIELDS, (char *)NULL) ||
-        curl_easy_setopt(easy, CURLOPT_HTTPGET, 1L) ||
-        curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, (char *)NULL) ||
-        curl_easy_setopt(easy, CURLOPT_HTTPHEADER, management->headers)) {
-        return LQ_NOMEM;
+    management->method = NULL;
+    /* callers take a 404 for "already gone", and a 405 for "not needed" */
+    if (status == LQ_OK && out->is_foreign &&
+        (out->status < 300 || (!lq_str_equal(method, "PUT") &&
+                               (out->status == 404 || out->status == 405)))) {
+        status = lq_management_fail(
+            management, LQ_REFUSED,
+            "the answer (%d) to %s %s is not the broker's: a gateway or "
+            "firewall may have stopped the request",
+            out->status, method, path);
+        out->status = 0; /* the broker's is not known */
     }
     return status;
 }
@@ -356,7 +477,8 @@ static enum lq_status check(const struct lq_management *management)
         return lq_management_fail(management, LQ_INVALID,
                                   "the user has no password");
     }
-    if (peer->username && strchr(peer->username, ':')) {
+    if (peer->username && strchr(peer->username, ':') &&
+        !management->has_token) {
         return lq_management_fail(management, LQ_INVALID,
                                   "HTTP cannot send a user name with ':'");
     }
@@ -410,6 +532,17 @@ static enum lq_status start(struct lq_management *management)
     return status == LQ_OK ? lq_management_set_up(management) : status;
 }
 
+/* A JSON Web Token is parts in base64url, the first of which begins with {". */
+static bool is_token(const char *password)
+{
+    static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+                                   "abcdefghijklmnopqrstuvwxyz0123456789-_=.";
+
+    return password && strncmp(password, "eyJ", 3) == 0 &&
+           strchr(password, '.') != strrchr(password, '.') &&
+           !password[strspn(password, alphabet)];
+}
+
 enum lq_status lq_management_open(const struct lq_management_settings *settings,
                                   struct lq_diags *diags,
                                   struct lq_management **out)
@@ -426,6 +559,7 @@ enum lq_status lq_management_open(const struct lq_management_settings *settings,
     management->diags = diags;
     management->settings = settings;
     management->peer = settled.peer;
+    management->has_token = is_token(settled.peer.password);
     management->deadline = lq_connection_deadline(&settings->peer);
     status = start(management);
     if (status != LQ_OK) {
@@ -516,6 +650,8 @@ static const char *status_words(int status, const char *reason)
         return *reason ? "there is no such virtual host, or this user may not "
                          "use it"
                        : "there is no management API";
+    case 431:
+        return "the password or token is longer than the server takes";
     case 407:
         return LQ_PROXY_LOGIN_TEXT;
     default:

@@ -9,6 +9,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* To follow what shows that a proxy has changed a path. */
+#define LQ_DECODED_SLASH_TEXT                                                  \
+    "a proxy decodes %2F in the path; with nginx, end 'proxy_pass' at the "    \
+    "port, without a URI, or as in lilyq-connection(7)"
+
 /* Where one node, or a proxy before it, serves the management API. */
 struct lq_api_node {
     const char *host;
@@ -111,6 +116,8 @@ struct lq_response {
     const char *body; /* valid until the next request, or closing */
     size_t length;
     const char *location; /* where a redirection leads, or NULL */
+    /* RabbitMQ does not answer like this, so it says nothing of the broker. */
+    bool is_foreign;
 };
 
 /*
@@ -124,8 +131,12 @@ struct lq_response {
  * A 429, 502 or 503 is retried, and is LQ_LOST if it lasts. The only 503 that a
  * caller sees is the broker's own answer to a health check that fails.
  *
- * In place of LQ_LOST, each further node is asked in turn. Once one answers,
- * the errors of those before it are warnings.
+ * In place of LQ_LOST or a foreign answer, each further node is asked in turn.
+ * Once one answers, the errors of those before it are warnings. If there are
+ * only foreign answers, the caller gets the first, without its body.
+ *
+ * A path that a proxy would change by decoding %2F is LQ_REFUSED. The exception
+ * is a list of the virtual host "/", whose rows the caller must check.
  */
 enum lq_status lq_management_get(struct lq_management *management,
                                  const char *path,
@@ -160,7 +171,8 @@ const char *lq_management_url(const struct lq_management *management,
 
 /*
  * Sends a JSON document to "/api/PATH" by PUT, as lq_management_get() asks for
- * one. With LQ_LOST it may have been accepted.
+ * one. With LQ_LOST it may have been accepted. A foreign answer that could be
+ * taken for a completed write is LQ_REFUSED.
  */
 enum lq_status lq_management_put(struct lq_management *management,
                                  const char *path, const char *body,

@@ -1,4 +1,5 @@
 #include "base/clock.h"
+#include "base/text.h"
 #include "broker/amqp/amqp.h"
 #include "broker/http/link.h"
 #include "broker/http/management.h"
@@ -181,6 +182,8 @@ static CURLcode set_numbers(const struct lq_management *management)
         {CURLOPT_SSLVERSION, CURL_SSLVERSION_TLSv1_2},
         {CURLOPT_SSL_VERIFYPEER, !peer->insecure},
         {CURLOPT_SSL_VERIFYHOST, peer->insecure ? 0 : 2},
+        {CURLOPT_PROXY_SSL_VERIFYPEER, !peer->insecure},
+        {CURLOPT_PROXY_SSL_VERIFYHOST, peer->insecure ? 0 : 2},
     };
     CURLcode code = CURLE_OK;
 
@@ -204,6 +207,10 @@ static CURLcode set_texts(const struct lq_management *management)
         {CURLOPT_PROTOCOLS_STR, "http,https"},
 #endif
         {CURLOPT_USERAGENT, "lilyq"},
+        {CURLOPT_ACCEPT_ENCODING, ""}, /* all that it can decode */
+        {CURLOPT_CAINFO, peer->tls_ca_file},
+        /* the system's directory of authorities counts for a proxy too */
+        {CURLOPT_PROXY_CAINFO, management->settings->proxy.tls_ca_file},
         {CURLOPT_USERNAME, peer->username},
         {CURLOPT_PASSWORD, peer->password},
         {CURLOPT_SSLCERT, peer->tls_cert_file},
@@ -218,15 +225,35 @@ static CURLcode set_texts(const struct lq_management *management)
                                     options[i].value);
         }
     }
-    if (!code && peer->tls_ca_file) {
-        code = curl_easy_setopt(management->easy, CURLOPT_CAINFO,
-                                peer->tls_ca_file);
-        if (!code) { /* else the system's authorities count too */
-            code = curl_easy_setopt(management->easy, CURLOPT_CAPATH,
-                                    (char *)NULL);
-        }
-    }
     return code;
+}
+
+static CURLcode trust_system(CURL *easy, void *context, void *data)
+{
+    (void)easy;
+    (void)data;
+    return lq_tls_trust_system(context) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
+}
+
+/*
+ * libcurl's own authorities ignore SSL_CERT_FILE and SSL_CERT_DIR. They give
+ * way to a file that is named, or else to those of AMQP if libcurl has the same
+ * TLS library.
+ */
+static CURLcode set_authorities(const struct lq_management *management)
+{
+    CURL *const easy = management->easy;
+
+    if (!management->peer.tls_ca_file) {
+        if (management->settings->proxy.tls_ca_file ||
+            management->peer.insecure ||
+            !lq_tls_is_ours(curl_version_info(CURLVERSION_NOW)->ssl_version) ||
+            curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, trust_system)) {
+            return CURLE_OK;
+        }
+        (void)curl_easy_setopt(easy, CURLOPT_CAINFO, (char *)NULL);
+    }
+    return curl_easy_setopt(easy, CURLOPT_CAPATH, (char *)NULL);
 }
 
 static CURLcode set_callbacks(struct lq_management *management)
@@ -237,8 +264,7 @@ static CURLcode set_callbacks(struct lq_management *management)
         curl_easy_setopt(easy, CURLOPT_WRITEDATA, management) ||
         curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, watch) ||
         curl_easy_setopt(easy, CURLOPT_XFERINFODATA, management) ||
-        curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, management->error) ||
-        curl_easy_setopt(easy, CURLOPT_HTTPHEADER, management->headers)) {
+        curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, management->error)) {
         return CURLE_OUT_OF_MEMORY;
     }
     return curl_easy_setopt(easy, CURLOPT_MAXFILESIZE_LARGE,
@@ -260,6 +286,16 @@ static bool make_headers(struct lq_management *management)
 {
     static const char accept[] = "Accept: application/json";
 
+    if (management->has_token) {
+        const char *const bearer =
+            lq_format(management->diags->arena, "Authorization: Bearer %s",
+                      management->peer.password);
+
+        if (!add_header(&management->headers, bearer) ||
+            !add_header(&management->put_headers, bearer)) {
+            return false;
+        }
+    }
     return add_header(&management->headers, accept) &&
            /* requests about replicas offer no JSON, and would get a 406 */
            add_header(&management->put_headers,
@@ -284,6 +320,9 @@ enum lq_status lq_management_set_up(struct lq_management *management)
     code = set_numbers(management);
     if (!code) {
         code = set_texts(management);
+    }
+    if (!code) {
+        code = set_authorities(management);
     }
     if (!code) {
         code = set_callbacks(management);
