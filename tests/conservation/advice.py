@@ -168,6 +168,7 @@ class Operator:
         self.traffic = traffic
         self.kills = list(scenario.kills)
         self.consumer = scenario.consumer  # None once it has returned
+        self.burst = scenario.burst  # empty once it is published
         self.results = []
         self.problems = []
 
@@ -180,11 +181,12 @@ class Operator:
                 result = self.lilyq.run(*arguments, port=relay.port)
         elif self.consumer and arguments[0] == "migrate":
             result = self.run_beside_consumer(arguments)
-        elif self.scenario.burst and arguments[0] == "migrate":
+        elif self.burst and arguments[0] == "migrate":
             name = self.scenario.queue.encode()
-            with faults.Relay(lambda _: list(map(self.traffic.publish, self.scenario.burst)), 1,
+            with faults.Relay(lambda _: list(map(self.traffic.publish, self.burst)), 1,
                               marker=REQUESTS["delete"] + bytes([0, 0, len(name)]) + name) as relay:
                 result = self.lilyq.run(*arguments, port=relay.port)
+            self.burst = [] if relay.fired else self.burst
         else:
             result = self.lilyq.run(*arguments)
         self.results.append(result)
@@ -290,9 +292,13 @@ def imported(scenario):
 def judge_end(operator, last, before):
     """Yield what is wrong with the last result and with the topology."""
     scenario, vhost = operator.scenario, operator.lilyq.vhost
-    reason, said = scenario.refusal or scenario.obstacle, last.stdout + last.stderr
+    reason = scenario.refusal or scenario.obstacle
+    # The warning of a default delivery limit would pass for a refusal at a limit.
+    said = (last.stdout + last.stderr).replace("delivery-limit", "")
     if last.status == DONE and not scenario.refusal:
         before = imported(scenario)
+        if operator.burst:
+            yield "harness", f"the relay did not see the deletion of {scenario.queue}"
     elif not reason:
         yield "sync", "the advice did not end the drift"
     elif last.status == PARTLY and scenario.obstacle:

@@ -149,7 +149,7 @@ def catch_all_policy(scenario):
         scenario.add("policies", {**exempt, "priority": -1})
     scenario.queue = scenario.awaited = name
     scenario.variant = [scope, definition, f"to {new_type}"]
-    scenario.obstacle = None if scope == "all" else "catch-all"
+    scenario.obstacle = None if scope == "all" else "catch-all|a policy sets"
 
 
 def ignored_policy(scenario):
