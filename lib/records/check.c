@@ -281,11 +281,20 @@ static const char *differences(const struct lq_records_job *job,
 
 static void warn(const struct lq_records_job *job,
                  const struct lq_record *record, const struct lq_record *actual,
-                 const struct lq_record_match *match)
+                 const struct lq_record_match *match, const char *change)
 {
     const char *text = NULL;
 
-    if (actual && match->secret_differs && !job->update_passwords) {
+    if (change &&
+        lq_str_equal(lq_json_get_text(json_object_get(actual->fields, "value"),
+                                      "resource-cleanup-mode", ""),
+                     "never") &&
+        lq_matches("value[.](expires|message-ttl|queue-type|ha-policy) is ",
+                   change, job->diags->arena) == LQ_MATCH_YES) {
+        text = "a link cannot declare the queue that it keeps with another "
+               "'expires', 'message-ttl', 'queue-type' or 'ha-policy', and "
+               "stops until that queue is deleted upstream";
+    } else if (actual && match->secret_differs && !job->update_passwords) {
         text = lq_own_password(job, lq_record_user(record))
                    ? "the password differs and stays: the run logs in with it"
                    : "the password differs and stays; '--update-passwords' "
@@ -347,7 +356,7 @@ static enum lq_status decide(const struct record_check *check, size_t index)
         (change || !json_object_get(match.fields, "description"));
 
     step->actual = actual;
-    warn(job, &record, actual, &match);
+    warn(job, &record, actual, &match, change);
     if (actual && !change && !new_password && !unused) {
         step->outcome.result = LQ_EXISTING;
         return LQ_OK;

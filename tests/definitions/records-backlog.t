@@ -143,8 +143,11 @@ like "$status $err" "^4 .*up to $total messages in all, which is not what" 'anot
 accepted 'the sum goes ahead' "$change" --policies --expect "$total"
 like "$err" "warning: .*$used.*warning: .*restarts the shovel" 'with warnings'
 fill
-accepted 'a link that keeps its queue may be restarted' '.parameters[0].value.expires = 900000'
+accepted 'a link that keeps its queue may be restarted' '.parameters[0].value["max-hops"] = 2'
 has "$err" "$link 'used', which keeps its queue" 'and is named'
+hasnt "$err" 'cannot declare' 'and can declare that queue again'
+whole '.parameters[0].value.expires = 900000' --dry-run
+like "$err" "warning: .*'used': a link cannot declare .*'expires'" 'but not with other arguments'
 accepted 'also by a set' '.parameters += [{vhost: "near", component: "federation-upstream-set",
     name: ("plain", "keeping"), value: [{upstream: "unused"}]}] |
     .parameters[-1].value[0]["resource-cleanup-mode"] = "never"'
@@ -188,7 +191,7 @@ api PUT exchanges/near/new '{"type": "direct", "durable": true}'
 write "$move"
 url=$url/near run pika 'channel.queue_bind(channel.queue_declare("", exclusive=True).method.queue, "new", "k")
 sys.exit(subprocess.run(sys.argv[2:], check=False).returncode)' \
-    "$lilyq" apply --whole-file --dry-run --url "$url" "${managed[@]}" d.json
+    "$lilyq" apply --whole-file --dry-run --username "$BROKER_USER" "${managed[@]}" d.json
 exits 3 "a subscriber's exclusive queue is a destination"
 accepted 'so is a queue that the file binds' "$move | $bound"
 hasnt "$err" "'move'" 'without a warning'

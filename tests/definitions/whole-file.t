@@ -131,6 +131,13 @@ write ".queues = [{vhost: \"$vhost\", name: \"late\"}] | {queues}"
 run "$lilyq" apply --whole-file --url "amqp://$BROKER_USER@$closed" "${managed[@]}" d.json
 like "$status $err" '^0 .*through the management API instead' 'also while AMQP is down'
 
+# The broker lists no permissions for a user of OAuth or LDAP.
+write ".queues = [{vhost: \"$vhost\", name: \"later\"}] | {queues}"
+run "$lilyq" apply --whole-file --url "${url/$BROKER_USER/outsider}" d.json \
+    --management-url "http://$BROKER_USER:$BROKER_PASSWORD@127.0.0.1:$BROKER_API_PORT"
+like "$status $err" '^0 .*created 0 exchanges, 1 queue' 'a user whose permissions are unknown declares'
+hasnt "$err" instead 'without trying AMQP'
+
 # Each of two vhosts would lose 3 messages.
 for target in "$b" "$vhost"; do
     vhost=$target allow "$BROKER_USER" '.*' '.*' '.*'
