@@ -69,7 +69,6 @@ enum lq_status lq_headroom_add(struct lq_headroom *headroom, uint64_t messages)
         const uint64_t credit = headroom->credit[index];
 
         status = receive(headroom, index, 1, SILENCE_MILLIS);
-        lq_consumer_heartbeat(session->consumer);
         if (headroom->credit[index] == credit) {
             break;
         }

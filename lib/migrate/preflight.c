@@ -121,12 +121,9 @@ static void add_probes(struct lq_array *requests,
     }
 }
 
-static bool send_heartbeat(void *data, size_t answered)
+static bool is_cancelled(void *session, size_t answered)
 {
-    const struct lq_session *const session = data;
-
     (void)answered;
-    lq_consumer_heartbeat(session->consumer);
     return lq_session_is_cancelled(session);
 }
 
@@ -139,7 +136,7 @@ static enum lq_status run_probes(struct lq_session *session,
         .count = requests->count,
         .answers =
             lq_alloc_array(arena, requests->count, sizeof(struct lq_answer)),
-        .tick = send_heartbeat,
+        .tick = is_cancelled,
         .data = session};
     const enum lq_status status =
         batch.answers ? session->control->run(session->control, &batch)

@@ -15,13 +15,6 @@
 #define LOCK_ANSWER_MILLIS 10000
 #define API_LAG_MILLIS 1000 /* assumed where no lock shows it */
 
-static bool send_heartbeat(void *data, size_t answered)
-{
-    (void)answered;
-    lq_session_heartbeat(data);
-    return false;
-}
-
 /*
  * Whether a lock is on a node that is down. With Khepri, such a lock stays
  * until the node returns, and a passive declare waits a minute for it.
@@ -47,9 +40,7 @@ static bool is_orphaned(struct lq_session *session, const char *queue)
 
         silent = broker->run(broker, &(struct lq_batch){.requests = &request,
                                                         .count = 1,
-                                                        .answers = &answer,
-                                                        .tick = send_heartbeat,
-                                                        .data = session}) ==
+                                                        .answers = &answer}) ==
                      LQ_LOST &&
                  lq_now_millis() >= until;
     }
@@ -138,14 +129,10 @@ static enum lq_status plan_without_api(const struct lq_migration *migration,
 /* Whether the way back finds that a queue was not deleted. */
 static bool is_old(const struct lq_migration *back, const char *queue)
 {
-    struct lq_replaced *const *const items = back->replaced.items;
+    const struct lq_replaced *const item =
+        lq_map_get(&back->replaced_index, queue);
 
-    for (size_t i = 0; i < back->replaced.count; ++i) {
-        if (lq_str_equal(items[i]->planned[LQ_ORIGINAL]->name, queue)) {
-            return items[i]->reverted;
-        }
-    }
-    return true;
+    return !item || item->reverted;
 }
 
 /* Makes sure that no member of the deleted queue is left in its replacement. */

@@ -198,7 +198,6 @@ static enum lq_status unsubscribe(struct lq_browse *browse)
 
     while (status == LQ_OK && lq_consumer_is_active(browse->consumer) &&
            (lq_now_millis() < until || silence_of(browse) < TRANSIT_MILLIS)) {
-        lq_session_heartbeat(browse->session);
         status = receive(browse, lq_now_millis() + CHECK_MILLIS);
     }
     if (status == LQ_OK) {
@@ -221,7 +220,6 @@ static enum lq_status read_batch(struct lq_browse *browse, size_t size,
     while (status == LQ_OK && *more && browse->looked < browse->requested) {
         const size_t before = browse->looked;
 
-        lq_session_heartbeat(browse->session);
         status = receive(browse, lq_now_millis() + CHECK_MILLIS);
         if (status == LQ_OK && browse->looked == before &&
             silence_of(browse) >= CHECK_MILLIS) {
@@ -933,7 +931,6 @@ enum lq_status lq_browse_adopt(struct lq_browse *browse,
     }
     *browse->follower = *follower;
     browse->follower->enough = true; /* `data` may not live as long */
-    browse->session->follower = follower->consumer;
     return LQ_OK;
 }
 
@@ -942,7 +939,6 @@ enum lq_status lq_browse_requeue(struct lq_browse *browse)
     enum lq_status status = browse->rescue.session ? finish(browse) : LQ_OK;
 
     if (browse->follower) {
-        browse->session->follower = NULL;
         status = lq_worse(status, finish_follower(browse->follower));
         browse->follower = NULL;
     }

@@ -50,15 +50,6 @@ static enum lq_status stats_of(struct lq_session *session, const char *queue,
                                    queue, reason ? reason : "");
 }
 
-static bool send_heartbeat(void *data, size_t answered)
-{
-    (void)answered;
-    if (data) {
-        lq_consumer_heartbeat(data);
-    }
-    return false;
-}
-
 enum lq_status lq_queue_stats_read(struct lq_session *session,
                                    const char *queue,
                                    struct lq_queue_stats *out)
@@ -66,11 +57,8 @@ enum lq_status lq_queue_stats_read(struct lq_session *session,
     const struct lq_queue named = {.name = queue};
     const struct lq_request request = {LQ_CHECK_QUEUE, {.queue = &named}};
     struct lq_answer answer = {.kind = LQ_UNSENT};
-    const struct lq_batch batch = {.requests = &request,
-                                   .count = 1,
-                                   .answers = &answer,
-                                   .tick = send_heartbeat,
-                                   .data = session->consumer};
+    const struct lq_batch batch = {
+        .requests = &request, .count = 1, .answers = &answer};
     const enum lq_status status =
         session->diags->arena->failed
             ? LQ_NOMEM
@@ -271,9 +259,7 @@ static enum lq_status declare_all(struct lq_session *session,
     const struct lq_batch batch = {
         .requests = requests,
         .count = count,
-        .answers = lq_alloc_array(scratch, count, sizeof(struct lq_answer)),
-        .tick = send_heartbeat,
-        .data = session->consumer};
+        .answers = lq_alloc_array(scratch, count, sizeof(struct lq_answer))};
 
     if (!queues || !requests || !batch.answers ||
         session->diags->arena->failed) {

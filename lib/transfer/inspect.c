@@ -123,7 +123,6 @@ static enum lq_status await_event(struct lq_session *session,
             session->connection.answer_timeout_millis) {
             return lq_session_refuse(session, "the broker confirms no message");
         }
-        lq_consumer_heartbeat(session->consumer);
         status =
             lq_publisher_next(publisher, lq_now_millis() + SLICE_MILLIS, out);
     }

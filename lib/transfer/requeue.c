@@ -188,7 +188,6 @@ static enum lq_status recount(const struct lq_requeue *requeue,
                               struct lq_queue_stats *out)
 {
     (void)poll(NULL, 0, POLL_MILLIS);
-    lq_session_heartbeat(requeue->rescue->session);
     return lq_queue_stats_read(requeue->rescue->session,
                                requeue->rescue->queue->name, out);
 }

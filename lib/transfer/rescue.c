@@ -85,7 +85,7 @@ void lq_rescue_init(struct lq_rescue *rescue, struct lq_session *session,
 bool lq_rescue_read(struct lq_rescue *rescue, const struct lq_rescue_item *item,
                     struct lq_message *out)
 {
-    lq_session_heartbeat(rescue->session);
+    lq_consumer_heartbeat(rescue->session->consumer);
     if (item->kept) {
         *out = *item->kept;
         return true;
@@ -569,7 +569,6 @@ static enum lq_status check_progress(void *data, size_t *bounces)
 
     *bounces = 0;
     lq_consumer_heartbeat(run->rescue->consumer);
-    lq_session_heartbeat(session);
     if (run->mover.alarm ||
         lq_now_millis() - lq_publisher_active_at(run->mover.publisher) >
             session->connection.answer_timeout_millis) {

@@ -105,28 +105,6 @@ struct lq_run_remedy lq_session_remedy(const struct lq_session *session)
     return remedy;
 }
 
-void lq_session_heartbeat(const struct lq_session *session)
-{
-    if (session->consumer) {
-        lq_consumer_heartbeat(session->consumer);
-    }
-    if (session->follower) {
-        lq_consumer_heartbeat(session->follower);
-    }
-}
-
-/* The broker closes a connection that stays silent while another waits. */
-static bool send_heartbeat(void *data)
-{
-    lq_session_heartbeat(data);
-    return false;
-}
-
-static bool should_stop(void *data)
-{
-    return send_heartbeat(data) || lq_session_is_cancelled(data);
-}
-
 enum lq_status lq_session_survey(struct lq_session *session)
 {
     const struct lq_live_wants wants = {.policies = true,
@@ -182,9 +160,7 @@ enum lq_status lq_session_connect(struct lq_session *session)
     session->connection.stop = session->hooks->stop;
     session->connection.stop_data = session->hooks->data;
     session->stages =
-        (struct lq_stages){.broker = session->control,
-                           .diags = session->diags,
-                           .hooks = {.stop = send_heartbeat, .data = session}};
+        (struct lq_stages){.broker = session->control, .diags = session->diags};
     status = lq_stages_reserve(&session->stages, 1);
     if (status == LQ_OK) {
         status = lq_consumer_open(&session->connection, session->diags,
@@ -193,8 +169,6 @@ enum lq_status lq_session_connect(struct lq_session *session)
     if (status == LQ_OK) {
         (void)lq_version_read(lq_consumer_version(session->consumer),
                               &session->version);
-        client->api.stop = should_stop;
-        client->api.data = session;
     }
     return status;
 }
@@ -208,10 +182,6 @@ enum lq_status lq_session_open(struct lq_session *session)
 
 void lq_session_close(struct lq_session *session)
 {
-    if (session->client) {
-        session->client->api.stop = session->hooks->stop;
-        session->client->api.data = session->hooks->data;
-    }
     lq_consumer_close(session->consumer);
     lq_amqp_close(session->control);
     session->lock = NULL;
@@ -233,19 +203,12 @@ void lq_session_note_bind(struct lq_session *session,
     ++session->binds;
 }
 
-static bool tick_heartbeat(void *data, size_t answered)
-{
-    (void)answered;
-    return send_heartbeat(data);
-}
-
 enum lq_status lq_session_catch_up(struct lq_session *session)
 {
     const struct lq_binding *const barrier = session->connection.barrier;
 
     return barrier ? lq_barrier_run(session->control, barrier,
-                                    (struct lq_batch){.tick = tick_heartbeat,
-                                                      .data = session})
+                                    (struct lq_batch){.tick = NULL})
                    : LQ_OK;
 }
 

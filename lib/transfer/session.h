@@ -52,11 +52,10 @@ struct lq_session {
     struct lq_consumer *consumer;
     struct lq_version version;
     /* Set on demand. */
-    struct lq_consumer *follower; /* a second one that idles; borrowed */
-    const char *lock;             /* the lock queue declared last, or NULL */
-    size_t binds;                 /* calls of lq_session_note_bind() */
-    size_t refused;               /* errors added by lq_session_refuse() */
-    size_t liftable;              /* those of them that `remedy.options` lift */
+    const char *lock; /* the lock queue declared last, or NULL */
+    size_t binds;     /* calls of lq_session_note_bind() */
+    size_t refused;   /* errors added by lq_session_refuse() */
+    size_t liftable;  /* those of them that `remedy.options` lift */
     struct lq_run_remedy remedy;
     /* Set by a caller who can follow the routes of `live`; else NULL. */
     const struct lq_queue_graph *graph;
@@ -68,10 +67,7 @@ struct lq_session {
 /* Makes it a session on a client, which the caller closes after the session. */
 void lq_session_use(struct lq_session *session, struct lq_client *client);
 
-/*
- * Connects over AMQP. Until the session is closed, which the caller does
- * whatever the result, requests to the management API send its heartbeats.
- */
+/* Connects over AMQP. The caller closes the session whatever the result. */
 enum lq_status lq_session_connect(struct lq_session *session) LQ_CHECK;
 
 /* The same after reading the virtual host, if there is a management API. */
@@ -149,14 +145,11 @@ struct lq_run_remedy lq_session_remedy(const struct lq_session *session);
 /* Whether the `stop` hook asks to end the run. */
 bool lq_session_is_cancelled(const struct lq_session *session);
 
-/* Sends the heartbeats that are due on its consumers' connections. */
-void lq_session_heartbeat(const struct lq_session *session);
-
 /* Sleeps, sending heartbeats. The consumer must not be consuming. */
 enum lq_status lq_session_sleep(const struct lq_session *session,
                                 uint64_t millis) LQ_CHECK;
 
-/* Sends the idle consumer's heartbeats while another connection waits. */
+/* Watches the connection that holds the locks while another waits. */
 struct lq_keepalive {
     const struct lq_session *session;
     enum lq_status status; /* LQ_OK until the consumer's connection fails */
