@@ -164,6 +164,18 @@ static bool has_source(const struct dlx_target *target, size_t count,
     return count > 0;
 }
 
+/* Whether what expires in `source` may find a replaced queue gone, or full. */
+static bool may_lose_inflow(const struct lq_replaced *item,
+                            const struct lq_queue_node *source)
+{
+    const struct lq_queue_limits *const limits = &item->limits[LQ_ORIGINAL];
+
+    return lq_str_equal(source->exchange, "") ||
+           (lq_loses_when_full(limits, false) &&
+            (limits->messages != LQ_UNLIMITED ||
+             limits->bytes != LQ_UNLIMITED));
+}
+
 /* Adds the queues that dead-letter to `queue`, which may be missing. */
 static void add_sources(struct lq_flows *flows, struct dlx_target *target,
                         const char *queue)
@@ -184,8 +196,10 @@ static void add_sources(struct lq_flows *flows, struct dlx_target *target,
 
         last = at->from;
         if (backlog && !has_source(target, known, backlog)) {
-            backlog->needs_size |= target->item && last->ttl >= 0 &&
-                                   last->ttl <= LQ_EXPIRY_HORIZON_MILLIS;
+            backlog->needs_size |=
+                target->item &&
+                ((last->ttl >= 0 && last->ttl <= LQ_EXPIRY_HORIZON_MILLIS) ||
+                 (backlog->is_moved && may_lose_inflow(target->item, last)));
             lq_array_add(&target->sources, &backlog, flows->arena);
         }
     }
@@ -458,8 +472,8 @@ static void check_lossy(const struct demand *demand, enum lq_holder holder,
         key = "overflow";
     } else if (limits->deliveries < OVERFILL_DELIVERIES) {
         key = "a low delivery-limit";
-    } else if (limits->messages < demand->after.messages ||
-               limits->bytes < demand->after.bytes) {
+    } else if (holder == LQ_TEMPORARY &&
+               (lq_has_lowest_length(item) || lq_has_lowest_size(item))) {
         key = "a length limit";
     }
     if (key && (demand->backlog.messages + demand->inflow.messages >
@@ -754,6 +768,7 @@ static void mark_growth(const struct lq_flows *flows, const char *queue)
     const struct lq_backlog *const own =
         lq_map_get(&flows->backlog_index, queue);
 
+    item->grows = own && own->new_max_bytes != LQ_UNLIMITED;
     item->outgrows_old = own && most_bytes(own) > own->old_max_bytes;
 }
 

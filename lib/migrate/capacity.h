@@ -14,7 +14,7 @@ struct lq_backlog {
     bool has_amqp10;  /* messages with a sign of AMQP 1.0 */
     bool is_moved;    /* lilyq publishes its messages again */
     bool to_quorum;   /* they move to a quorum queue */
-    bool needs_size;  /* its bytes count towards a replaced queue */
+    bool needs_size;  /* its messages may expire into a replaced queue */
     bool is_measured; /* as far as it can be; no earlier refusal stopped that */
     uint64_t held;    /* at-least-once dead letters among the messages */
     uint64_t expiring;       /* known to have a short expiration of their own */

@@ -246,11 +246,13 @@ static void warn_of_kept_policies(const struct checker *checker)
         if (!uses[i]->is_deleted) {
             lq_warning(
                 checker->diags, NULL,
-                "policy '%s' stays, and outranks the file's policies "
-                "for %s still to be migrated; a later 'lilyq migrate' "
-                "deletes it",
+                "policy '%s' stays, and outranks the file's policies for %s "
+                "still to be migrated; a later 'lilyq migrate' deletes it%s",
                 uses[i]->policy,
-                lq_counted(checker->diags->arena, uses[i]->count, "queue"));
+                lq_counted(checker->diags->arena, uses[i]->count, "queue"),
+                checker->about->lacks_tag
+                    ? ", if its user has the tag policymaker"
+                    : "");
         }
     }
 }

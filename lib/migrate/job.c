@@ -182,7 +182,7 @@ enum lq_status lq_steps_job_close(struct lq_steps_job *job,
     }
     lq_session_close(&job->session);
     lq_client_close(job->session.client);
-    lq_private_copy_end(&job->copy, job->diags);
+    lq_private_copy_end(&job->copy, job->session.connection.vhost, job->diags);
     job->document.copies = job->copy.list;
     drop_repeats(job);
     report->millis = lq_now_millis() - job->began;

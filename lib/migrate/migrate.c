@@ -390,7 +390,10 @@ static enum lq_status prepare(struct migrate_job *own)
             &(struct lq_members_check){.need = LQ_NEED_WHOLE,
                                        .wait_millis = LQ_MEMBERS_WAIT_MILLIS});
     }
-    if (status == LQ_OK) {
+    /* if an earlier run's temporary queues take all room, that run has asked */
+    if (status == LQ_OK &&
+        (!own->input.limited ||
+         own->input.free_queues > (holder ? migration->locks.count : 0))) {
         status = lq_preflight_successors(session, migration);
     }
     if (status == LQ_OK) {

@@ -87,7 +87,7 @@ static enum lq_status copy_message(const struct move *move,
         move->moved_through &&
         lq_bytes_equal(message->exchange, lq_bytes_of(move->moved_through));
 
-    move->source->gave += returns;
+    move->source->gave += returns || move->source->earlier > 0;
     return returns && move->copy->covers_temporary
                ? LQ_OK
                : judge_copy(move,
@@ -430,6 +430,18 @@ static enum lq_status close_copy(const struct move *move, enum lq_status status)
     return status == LQ_OK ? judge_copy(move, complete) : status;
 }
 
+/* Notes what a temporary queue holds when a resumed run first meets it. */
+static void note_earlier(const struct move *move)
+{
+    struct lq_queue_run *const run =
+        move->moved_through ? move->source : move->target;
+
+    if (move->resumes && run->took + run->gave + run->earlier == 0) {
+        run->earlier = move->moved_through ? move->source_before.ready
+                                           : move->target_before.ready;
+    }
+}
+
 /*
  * After the move of a backlog, and before its target is bound: counts the
  * target, and goes on only if the new queue will take what the temporary queue
@@ -489,6 +501,7 @@ enum lq_status lq_move_step(struct lq_execution *execution,
         lq_transfer_exchange_init(&move.exchange, session, step->to);
         status = lq_queue_stats_read(session, step->to, &move.target_before);
         if (status == LQ_OK) {
+            note_earlier(&move);
             status = move_all(&move);
         }
         account(&move);

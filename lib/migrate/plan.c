@@ -605,7 +605,8 @@ enum lq_status lq_migration_plan(const struct lq_migration_input *input,
         .needed_exchanges.arena = arena,
         .routes.arena = arena};
 
-    *out = (struct lq_migration){.replaced_index.arena = arena,
+    *out = (struct lq_migration){.lacks_tag = input->lacks_tag,
+                                 .replaced_index.arena = arena,
                                  .policy_index.arena = arena,
                                  .policy_of.arena = arena};
     lq_array_init(&out->policies, sizeof(struct lq_policy_use *));

@@ -58,7 +58,8 @@ struct lq_migration {
      */
     struct lq_array others;
     struct lq_array
-        locks; /* const char *: `locked` of the replaced queues, once */
+        locks;      /* const char *: `locked` of the replaced queues, once */
+    bool lacks_tag; /* as in its input */
     size_t needed_queues;  /* the fewest that the virtual host must take */
     struct lq_diff diff;   /* of lq_diff() */
     struct lq_diff extras; /* of lq_diff_unexpected() */

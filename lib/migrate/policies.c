@@ -23,26 +23,29 @@ static void note_need(struct lq_migration *migration, const char *policy,
     }
 }
 
-/* The queues of the whole plan by name; replaced queues have their new type. */
-static struct lq_map index_queues(const struct lq_topology *plan,
-                                  const struct lq_migration *migration,
-                                  struct lq_arena *arena)
+/* Adds the managed queues of a plan by name, unless the index has the name. */
+static void index_queues(const struct lq_topology *plan, struct lq_map *index)
 {
-    const struct lq_topology *const parts[] = {&migration->plan,
-                                               lq_whole(plan)};
-    struct lq_map index;
-
-    lq_map_init(&index, arena);
-    for (size_t at = 0; at < 2; ++at) {
-        for (size_t i = 0; i < parts[at]->queue_count; ++i) {
-            const struct lq_queue *const queue = &parts[at]->queues[i];
-
-            if (queue->ownership != LQ_EXTERNAL) {
-                (void)lq_map_keep(&index, queue->name, queue);
-            }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        if (plan->queues[i].ownership != LQ_EXTERNAL) {
+            (void)lq_map_keep(index, plan->queues[i].name, &plan->queues[i]);
         }
     }
-    return index;
+}
+
+/* Another run may be about to declare the temporary queue of that queue. */
+static void judge_other(struct lq_migration *migration, const char *queue,
+                        struct lq_arena *arena)
+{
+    const char *const name = lq_name_join(arena, queue, LQ_TEMPORARY_SUFFIX);
+    struct lq_in_force found = {0};
+
+    lq_arena_note(arena, lq_policies_find(&migration->present,
+                                          LQ_TARGET_CLASSIC, name, &found));
+    if (lq_is_migration_policy(found.policy.policy) &&
+        !lq_live_queue(migration->present.live, name)) {
+        note_need(migration, found.policy.policy->name, name, arena);
+    }
 }
 
 /* Whether a queue would meet a stricter limit while it may have messages. */
@@ -74,19 +77,22 @@ static void judge_queue(struct lq_migration *migration,
     const struct lq_live_policy *const next = then.in_force.policy.policy;
     const bool is_replaced =
         lq_map_get(&migration->replaced_index, queue->name);
+    const struct lq_live_policy *const present = now.in_force.policy.policy;
     const bool needs = planned && lq_needs_former_policy(&now, &then, &new) &&
-                       (is_replaced || lq_queue_type_name(planned)) &&
                        lq_target_of_type(queue->type) != LQ_TARGET_STREAM;
+    const bool is_kept = lq_is_migration_policy(present);
 
-    if (!lq_is_migration_policy(now.in_force.policy.policy)) {
-        if (needs &&
-            !(next && lq_has_prefix(next->name, LQ_OWN_POLICY_PREFIX))) {
-            lq_keep_former_policy(added, planned, &now, new.target);
+    if (is_kept && !(next && next->priority >= present->priority)) {
+        if (needs || !planned ||
+            (!is_replaced && is_at_risk(queue, &now, &then))) {
+            note_need(migration, present->name, queue->name, arena);
         }
-    } else if (needs || !planned ||
-               (!is_replaced && is_at_risk(queue, &now, &then))) {
-        note_need(migration, now.in_force.policy.policy->name, queue->name,
-                  arena);
+    } else if (needs &&
+               /* a queue that is not chosen may have the default type */
+               (is_kept || is_replaced || lq_queue_type_name(planned) ||
+                now.target == new.target) &&
+               !(next && lq_has_prefix(next->name, LQ_OWN_POLICY_PREFIX))) {
+        lq_keep_former_policy(added, planned, &now, new.target);
     }
 }
 
@@ -125,9 +131,13 @@ void lq_add_policy_steps(const struct lq_migration_input *input,
 {
     const struct lq_live *const live = input->live;
     struct lq_replaced *const *const items = migration->replaced.items;
-    const struct lq_map planned = index_queues(input->plan, migration, arena);
+    struct lq_map chosen = {.arena = arena};
+    struct lq_map planned = {.arena = arena};
     struct lq_migration_policies added;
 
+    index_queues(input->plan, &chosen);
+    index_queues(&migration->plan, &planned); /* these have their new type */
+    index_queues(lq_whole(input->plan), &planned);
     lq_migration_policies_init(&added, live, migration->future.live, arena);
     for (size_t i = 0; i < live->policies.count; ++i) {
         if (lq_is_migration_policy(lq_live_policy_at(&live->policies, i))) {
@@ -144,6 +154,9 @@ void lq_add_policy_steps(const struct lq_migration_input *input,
 
         judge_queue(migration, queue, lq_map_get(&planned, queue->name),
                     &added);
+        if (!lq_map_get(&chosen, queue->name)) {
+            judge_other(migration, queue->name, arena);
+        }
     }
     for (size_t i = 0; i < migration->replaced.count; ++i) {
         judge_temporary(input, migration, items[i], &added);
@@ -184,7 +197,8 @@ void lq_insert_policy_deletions(struct lq_migration *migration, size_t first,
         for (size_t j = 0; (i == first || (deleted_queue && !deletes)) &&
                            j < migration->policies.count;
              ++j) {
-            if (uses[j]->count == 0 && !uses[j]->is_deleted) {
+            if (uses[j]->count == 0 && !uses[j]->is_deleted &&
+                !migration->lacks_tag) {
                 uses[j]->is_deleted = true;
                 lq_steps_add(&migration->steps,
                              &(struct lq_step){.kind = LQ_STEP_DELETE_POLICY,

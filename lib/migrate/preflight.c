@@ -21,7 +21,7 @@
 
 /* Reading more would strain the broker; the first move then is the proof. */
 #define MAX_INSPECTED_MESSAGES 100000
-/* A run that is not dry reads only so many, which takes a moment. */
+/* A run that is not dry leaves more to the first move, if that is in time. */
 #define FEW_MESSAGES 5000
 #define MAX_INSPECTED_BYTES (UINT64_C(256) << 20)
 /* So many are still read if the new queue might drop some. */
@@ -505,7 +505,7 @@ static bool should_inspect(const struct lq_flows *flows,
     const struct lq_live_queue *const queue = backlog->queue;
     const struct lq_queue_limits limits =
         lq_limits_of_live(queue, &flows->migration->present, flows->arena);
-    const bool is_short = queue->messages <= (dry_run || !backlog->is_moved
+    const bool is_short = queue->messages <= (dry_run || backlog->needs_size
                                                   ? MAX_INSPECTED_MESSAGES
                                                   : FEW_MESSAGES) &&
                           queue->bytes <= MAX_INSPECTED_BYTES;

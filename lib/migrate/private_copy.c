@@ -180,7 +180,8 @@ bool lq_queue_copy_close(struct lq_queue_copy *copy)
     return !copy->file.failed;
 }
 
-void lq_private_copy_end(struct lq_private_copy *copy, struct lq_diags *diags)
+void lq_private_copy_end(struct lq_private_copy *copy, const char *vhost,
+                         struct lq_diags *diags)
 {
     struct lq_queue_copy *const *const queues =
         (struct lq_queue_copy *const *)copy->list.items;
@@ -194,7 +195,7 @@ void lq_private_copy_end(struct lq_private_copy *copy, struct lq_diags *diags)
             lq_warning(
                 diags, NULL,
                 "'%s' has %s copy of the messages that moved for queue '%s': "
-                "%s run: lilyq dlq restore --expect %zu %s",
+                "%s run: lilyq dlq restore --expect %zu %s --vhost %s",
                 file->path,
                 file->failed || queues[i]->has_gap ? "an incomplete" : "a",
                 file->queue,
@@ -204,7 +205,8 @@ void lq_private_copy_end(struct lq_private_copy *copy, struct lq_diags *diags)
                     : "delete it once they are consumed or the cluster is "
                       "known to be whole; if a node's restart loses them, "
                       "declare the queue again and",
-                file->count, lq_shell_quoted(arena, file->path));
+                file->count, lq_shell_quoted(arena, file->path),
+                lq_shell_quoted(arena, vhost));
         }
     }
 }

@@ -72,6 +72,7 @@ bool lq_queue_copy_save(struct lq_session *session, const char *queue);
 bool lq_queue_copy_close(struct lq_queue_copy *copy);
 
 /* Frees the spill, names each rescue file, and says how to restore it. */
-void lq_private_copy_end(struct lq_private_copy *copy, struct lq_diags *diags);
+void lq_private_copy_end(struct lq_private_copy *copy, const char *vhost,
+                         struct lq_diags *diags);
 
 #endif

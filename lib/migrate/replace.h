@@ -27,6 +27,7 @@ struct lq_replaced {
      */
     const char *why;
     bool reverted;          /* differs, but stays: a rollback */
+    bool grows; /* its messages may, against a limit that drops the oldest */
     bool outgrows_old; /* once moved, its messages may not fit the old queue */
     struct lq_queue_limits former; /* of the old queue, before the run */
     /* of each holder, when messages move to it */
@@ -34,6 +35,24 @@ struct lq_replaced {
     struct lq_array routes; /* struct lq_inbound */
     uint64_t messages[LQ_HOLDER_COUNT]; /* after the steps so far */
 };
+
+/* Whether the temporary queue takes fewer messages than the old and the new. */
+static inline bool lq_has_lowest_length(const struct lq_replaced *item)
+{
+    const uint64_t limit = item->limits[LQ_TEMPORARY].messages;
+
+    return limit < item->former.messages &&
+           limit < item->limits[LQ_ORIGINAL].messages;
+}
+
+/* The same for bytes. */
+static inline bool lq_has_lowest_size(const struct lq_replaced *item)
+{
+    const uint64_t limit = item->limits[LQ_TEMPORARY].bytes;
+
+    return limit < item->former.bytes &&
+           limit < item->limits[LQ_ORIGINAL].bytes;
+}
 
 /*
  * Adds the steps that replace the queues together, so that they share each

@@ -223,6 +223,8 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     struct lq_arena *const arena = session->diags->arena;
     const struct lq_migration_input input = {.plan = &rollback->migration->plan,
                                              .live = &session->live,
+                                             .lacks_tag =
+                                                 rollback->migration->lacks_tag,
                                              .rollback = true};
     struct lq_migration back = {.policy_of.arena = arena};
     enum lq_status verified = LQ_OK;

@@ -17,7 +17,8 @@ struct lq_queue_run {
     struct lq_inspection got;     /* all that was published to it */
     uint64_t filled_since;        /* lq_now_millis() at the first of those */
     uint64_t took;                /* confirmed messages among those */
-    uint64_t gave;       /* of those: moved on, or reported as missing */
+    uint64_t earlier; /* of a temporary queue: what an earlier run left in it */
+    uint64_t gave;    /* of both: moved on, or reported as missing */
     bool has_exchange;   /* its transfer exchange was declared */
     uint64_t duplicates; /* that this run may have put in it */
     uint64_t excess;     /* messages moved in after it was full */

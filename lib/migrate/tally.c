@@ -18,8 +18,9 @@ struct tally {
     struct lq_execution *execution;
     const struct lq_replaced *item;
     enum lq_holder holder;
-    struct lq_queue_run *run; /* of the holder */
-    uint64_t earlier;         /* that it had before the move */
+    struct lq_queue_run *run;        /* of the holder */
+    const struct lq_inspection *got; /* what is known of the messages */
+    uint64_t earlier;                /* that it had before the move */
     uint64_t expected;
 };
 
@@ -30,23 +31,28 @@ static struct tally tally_of(struct lq_execution *execution,
                           .item = step->replaced,
                           .holder = lq_is_temporary(queue) ? LQ_TEMPORARY
                                                            : LQ_ORIGINAL,
-                          .run = lq_queue_run_of(execution, queue)};
+                          .run = lq_queue_run_of(execution, queue),
+                          .got = &lq_queue_run_of(execution, queue)->got};
 }
 
-/* Only the TTL of the old or the new queue explains a loss; no other does. */
+/* A temporary queue's TTL explains nothing unless the queue has that TTL too.
+ */
 static uint64_t most_expired(const struct tally *tally)
 {
     const uint64_t elapsed = lq_now_millis() - tally->run->filled_since;
-    const struct lq_inspection *const got = &tally->run->got;
+    const struct lq_replaced *const item = tally->item;
+    const struct lq_inspection *const got = tally->got;
+    const uint64_t ttl = item->limits[tally->holder].ttl_millis;
+    const bool has_ttl =
+        ttl != LQ_UNLIMITED && (ttl >= item->limits[LQ_ORIGINAL].ttl_millis ||
+                                ttl >= item->former.ttl_millis);
 
-    if (tally->item->limits[LQ_ORIGINAL].ttl_millis <= elapsed ||
-        tally->item->former.ttl_millis <= elapsed ||
-        (tally->earlier > 0 &&
-         tally->item->limits[LQ_ORIGINAL].ttl_millis != LQ_UNLIMITED)) {
+    if (has_ttl && ttl <= elapsed) {
         return UINT64_MAX;
     }
+    /* nothing tells how old the earlier messages are */
     if (got->with_ttl == 0 || got->shortest_ttl > elapsed) {
-        return got->with_ttl > 0 ? tally->earlier : 0;
+        return has_ttl || got->with_ttl > 0 ? tally->earlier : 0;
     }
     return tally->earlier +
            (elapsed > LQ_EXPIRY_HORIZON_MILLIS ? got->with_ttl : got->expiring);
@@ -62,23 +68,25 @@ static uint64_t bytes_of(const struct lq_inspection *messages,
 /*
  * What a queue with drop-head drops for messages that arrived during the
  * migration, as it would in service. That explains nothing unless the backlog
- * alone fits. After a kill, nothing tells how much headers have grown.
+ * alone fits, as it does if the old queue dropped at the same limits.
  */
 static uint64_t most_displaced(const struct tally *tally)
 {
     const struct lq_queue_limits *const limits =
         &tally->item->limits[LQ_ORIGINAL];
     const struct lq_inspection *const backlog = &tally->run->backlog;
+    const struct lq_queue_limits *const former = &tally->item->former;
+    const bool fits = (former->drops_head && !tally->item->grows &&
+                       former->messages <= limits->messages &&
+                       former->bytes <= limits->bytes) ||
+                      (backlog->messages <= limits->messages &&
+                       bytes_of(backlog, limits) <= limits->bytes);
 
-    if (tally->holder == LQ_TEMPORARY || !limits->drops_head ||
-        backlog->messages > limits->messages ||
-        bytes_of(backlog, limits) > limits->bytes) {
+    if (tally->holder == LQ_TEMPORARY || !limits->drops_head || !fits) {
         return 0;
     }
     if (limits->bytes != LQ_UNLIMITED &&
-        (backlog->messages > 0 || !limits->counts_headers) &&
-        (tally->earlier > 0 ||
-         bytes_of(&tally->run->got, limits) > limits->bytes)) {
+        (tally->earlier > 0 || bytes_of(tally->got, limits) > limits->bytes)) {
         return UINT64_MAX;
     }
     return tally->expected > limits->messages
@@ -173,12 +181,13 @@ void lq_count_returned(struct lq_execution *execution,
     struct tally tally = tally_of(execution, step, step->name);
     const struct lq_replaced *const item = step->replaced;
     const struct lq_queue_limits *const limits = &item->limits[LQ_TEMPORARY];
-    const struct lq_queue_limits *const own = &item->limits[LQ_ORIGINAL];
     const struct lq_inspection *const held =
         &lq_queue_run_of(execution, step->partner)->got;
 
-    tally.expected = tally.run->took;
-    if (tally.run->gave < tally.expected) {
+    tally.earlier = tally.run->earlier;
+    tally.expected = tally.earlier + tally.run->took;
+    tally.got = tally.got->messages > 0 ? tally.got : held;
+    if (tally.run->depth.empty && tally.run->gave < tally.expected) {
         judge(&tally, tally.expected - tally.run->gave);
     }
     if (!limits->in_force.policy.policy &&
@@ -186,10 +195,8 @@ void lq_count_returned(struct lq_execution *execution,
         return;
     }
     /* what a full queue has dropped or rejected cannot be counted */
-    if ((limits->messages < own->messages &&
-         limits->messages < item->former.messages &&
-         held->messages >= limits->messages) ||
-        (limits->bytes < own->bytes && limits->bytes < item->former.bytes &&
+    if ((lq_has_lowest_length(item) && held->messages >= limits->messages) ||
+        (lq_has_lowest_size(item) &&
          bytes_of(held, limits) + held->largest_body > limits->bytes)) {
         execution->has_loss = true;
         (void)lq_session_refuse(

@@ -143,16 +143,21 @@ static void add_queue(struct lq_migration_policies *policies, const char *group,
  * The keys of a policy, or NULL, that begin with `prefix`. A definition must
  * not be empty, so it then gets the `overflow` that the queue has anyway.
  */
-static struct lq_policy copy_keys(const struct lq_live_policy *policy,
-                                  const char *prefix, const char *overflow,
-                                  struct lq_arena *arena)
+static struct lq_policy copy_keys(const struct lq_migration_policies *policies,
+                                  const struct lq_live_policy *policy,
+                                  const char *prefix, const char *overflow)
 {
+    struct lq_arena *const arena = policies->arena;
+    /* an upgraded broker keeps the keys of mirrors, and takes none */
+    const bool mirrors = lq_broker_may(lq_version_of(policies->live->version),
+                                       LQ_DOES_CLASSIC_MIRRORING);
     const struct lq_argument *const all =
         policy ? lq_planned_table_of(&policy->definition, arena) : NULL;
     struct lq_array keys = {.item_size = sizeof(*all)};
 
     for (size_t i = 0; all && i < policy->definition.count; ++i) {
-        if (lq_has_prefix(all[i].key, prefix)) {
+        if (lq_has_prefix(all[i].key, prefix) &&
+            (mirrors || !lq_has_prefix(all[i].key, "ha-"))) {
             lq_array_add(&keys, &all[i], arena);
         }
     }
@@ -177,7 +182,7 @@ void lq_keep_former_policy(struct lq_migration_policies *policies,
     const struct lq_live_policy *const former = now->in_force.policy.policy;
     const char *const set = lq_setting_of(now, "x-overflow").text;
     const char *const overflow = set ? set : "drop-head";
-    struct lq_policy model = copy_keys(former, "", overflow, arena);
+    struct lq_policy model = copy_keys(policies, former, "", overflow);
     const struct lq_live_policy *copy = NULL;
 
     if (lq_broker_does(now->broker, LQ_DOES_POLICIES_BY_QUEUE_TYPE)) {
@@ -198,7 +203,7 @@ void lq_exempt_temporary_queue(struct lq_migration_policies *policies,
                                const struct lq_queue *queue,
                                const struct lq_live_policy *displaced)
 {
-    add_queue(
-        policies, lq_format(policies->arena, "temporary %s", displaced->name),
-        copy_keys(displaced, "ha-", "reject-publish", policies->arena), queue);
+    add_queue(policies,
+              lq_format(policies->arena, "temporary %s", displaced->name),
+              copy_keys(policies, displaced, "ha-", "reject-publish"), queue);
 }

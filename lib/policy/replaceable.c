@@ -516,6 +516,7 @@ bool lq_temporary_needs_policy(struct lq_replace_query *query,
     struct replacement it = replacement_of(query, planned);
 
     it.temporary.in_force.operator_policy = (struct lq_winner){NULL};
+    it.before = it.after; /* what arrives may need the room of the new queue */
     return deleting_setting(&it) || lowest_length(&it) ||
            temporary_drops_head(&it) || federation_of(&it.temporary).policy;
 }

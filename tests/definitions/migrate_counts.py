@@ -43,7 +43,9 @@ def without_refusals(test):
 
 def restore(test, result):
     """Run the command that a migration has printed to get its messages back."""
-    test.lilyq.require(*shlex.split(re.search(r"run: lilyq (dlq restore .*)", result.stderr)[1]))
+    words = shlex.split(re.search(r"run: lilyq (dlq restore .*)", result.stderr)[1])
+    assert words[words.index("--vhost") + 1] == test.vhost.name, words
+    test.lilyq.require(*words)
 
 
 def own_policies(test):
@@ -240,6 +242,121 @@ def keeps_the_former_policy_for_queues_that_wait(test, ending):
     assert own_policies(test) == []
 
 
+def outranks_a_policy_whose_priority_has_risen(test):
+    def document(kind, priority, limit):
+        return definitions(queue("jobs", queue_type=kind), queue("mail", queue_type=kind), policies=[
+            {**policy("all", "^[a-z]+$", max_length=limit), "priority": priority}])
+
+    run(test, document("classic", 1, 90), "apply")
+    test.fill(range(5), key="mail")
+    for priority, limit in (1, 99), (5, 2):
+        run(test, document("quorum", priority, limit), "migrate", "--policies", "--only", "jobs")
+    assert test.take("mail") == list(range(5))
+
+
+def keeps_the_route_of_a_queue_that_a_rollback_leaves_old(test):
+    route = {"dead_letter_exchange": "amq.fanout"}
+
+    def document(arguments, keys):
+        return definitions(queue("jobs", **arguments), queue("mail", **arguments),
+                           policies=[policy("all", "^[a-z]+$", max_length=99, **keys)])
+
+    run(test, document({}, route), "apply")
+    broker.api("PUT", f"vhost-limits/{test.vhost.name}/max-queues", {"value": 5})
+    interrupt(test, document(route, {}), signal.SIGTERM, MOMENTS["first deletion"], "--policies")
+    await_policy(test, "mail", {"max-length": 99, "dead-letter-exchange": "amq.fanout"})
+
+
+def resumes_with_no_room_for_another_queue(test):
+    def document(**arguments):
+        return definitions(queue("jobs", **arguments), queue("mail", **arguments))
+
+    run(test, document(), "apply")
+    test.fill(range(3))
+    broker.api("PUT", f"vhost-limits/{test.vhost.name}/max-queues", {"value": 5})
+    interrupt(test, document(max_length=9), signal.SIGKILL, MOMENTS["first unbind"])
+    broker.wait_until(lambda: len(broker.api("GET", f"queues/{test.vhost.name}")) == 3,
+                      "the locks are gone")
+    run(test, document(max_length=9), "migrate")
+    assert test.take() == [0, 1, 2]
+
+
+def counts_what_a_killed_run_left(test):
+    new = definitions(queue("jobs", max_length=99))
+    run(test, definitions(queue("jobs")), "apply")
+    test.fill(range(30))
+    interrupt(test, new, signal.SIGKILL, (BIND, TEMPORARY, "shop"))
+    test.fill([30], "", "jobs")
+    result = migrate_with(test, new, MOMENTS["first deletion"],
+                          lambda: test.vhost.channel.queue_purge(TEMPORARY), status=5)
+    assert "lacks 31 of 31" in result.stderr and "no copy has the 30" in result.stderr, result
+
+
+def migrates_a_queue_that_drops_its_head_under_a_publisher(test):
+    def document(**arguments):
+        return definitions(queue("jobs", max_length_bytes=100, **arguments))
+
+    run(test, document(), "apply")
+    test.fill(range(50))
+    with test.publishing(10 ** 6, pause=0.005):
+        run(test, document(max_length=999), "migrate")
+
+
+def gives_a_temporary_queue_the_room_of_the_new_queue(test):
+    everyone = policy("all", ".*", max_length=10)
+    run(test, definitions(queue("jobs"), policies=[everyone]), "apply")
+    test.fill(range(8))
+    run(test, definitions(queue("jobs", max_length_bytes=999), policies=[
+        everyone, {**policy("long", "^jobs$", max_length=99), "priority": 2}]), "migrate")
+    assert test.take() == list(range(8))
+
+
+def leaves_a_policy_that_the_user_may_not_delete(test):
+    user = "monitor-" + test.vhost.name
+    run(test, definitions(queue("jobs")), "apply")
+    broker.api("PUT", f"policies/{test.vhost.name}/lilyq.migrate.0",
+               {"pattern": "^gone$", "definition": {"max-length": 1}})
+    broker.api("PUT", f"users/{user}", {"password": broker.setting("PASSWORD"), "tags": "monitoring"})
+    broker.api("PUT", f"permissions/{test.vhost.name}/{user}",
+               dict.fromkeys(("configure", "write", "read"), ".*"))
+    run(test, definitions(queue("jobs", max_length=9)), "migrate", "--url",
+        f"amqp://{user}@{broker.HOST}:{broker.setting('PORT')}/{test.vhost.name}",
+        "--management-url", f"http://{broker.HOST}:{broker.setting('API_PORT')}")
+    broker.api("DELETE", f"users/{user}")
+    run(test, definitions(queue("jobs", max_length=9)), "migrate")
+    assert own_policies(test) == []
+
+
+def leaves_the_policy_of_another_run(test):
+    run(test, definitions(queue("jobs"), queue("mail")), "apply")
+    broker.api("PUT", f"policies/{test.vhost.name}/lilyq.migrate.0",
+               {"pattern": f"^{TEMPORARY}$", "definition": {"overflow": "reject-publish"}})
+    run(test, definitions(queue("mail")), "migrate")
+    assert own_policies(test) == ["lilyq.migrate.0"]
+    run(test, definitions(queue("jobs")), "migrate")
+    assert own_policies(test) == []
+
+
+def reads_a_long_queue_that_expires_into_a_lower_limit(test):
+    def document(limit):
+        return definitions(queue("dead", max_length=limit), queue(
+            "jobs", dead_letter_exchange="shop", dead_letter_routing_key="dead", revision=limit))
+
+    run(test, document(9999), "apply")
+    channel = test.vhost.channel.connection.channel()
+    for _ in range(5001):
+        channel.basic_publish("shop", "jobs", "0", pika.BasicProperties(expiration="600000"))
+    broker.wait_until(lambda: test.vhost.ready("jobs") == 5001, "all have arrived")
+    assert "gets 5001 more" in run(test, document(10), "migrate", status=4).stderr
+
+
+def lets_no_long_ttl_explain_a_loss(test):
+    run(test, definitions(queue("jobs", message_ttl=600000)), "apply")
+    test.fill(range(30))
+    without_refusals(test)
+    run(test, definitions(queue("jobs", message_ttl=600000, max_length=20)), "migrate", status=5)
+
+
 def guards_the_route_of_a_replaced_queue(test, keys):
     def document(kind, key, **more):
         return definitions(queue("jobs", queue_type=kind), queue("dead"), policies=[policy(
@@ -328,6 +445,16 @@ CASES = [
     (warns_before_the_first_step,),
     *((keeps_the_former_policy_for_queues_that_wait, ending) for ending in ("finished", "reverted")),
     *((guards_the_route_of_a_replaced_queue, keys) for keys in ({}, {"delivery_limit": 50})),
+    (outranks_a_policy_whose_priority_has_risen,),
+    (keeps_the_route_of_a_queue_that_a_rollback_leaves_old,),
+    (resumes_with_no_room_for_another_queue,),
+    (counts_what_a_killed_run_left,),
+    (migrates_a_queue_that_drops_its_head_under_a_publisher,),
+    (gives_a_temporary_queue_the_room_of_the_new_queue,),
+    (leaves_a_policy_that_the_user_may_not_delete,),
+    (leaves_the_policy_of_another_run,),
+    (reads_a_long_queue_that_expires_into_a_lower_limit,),
+    (lets_no_long_ttl_explain_a_loss,),
     (replaces_a_long_queue_by_itself,),
     (moves_a_queue_whatever_its_name,),
     (sends_moved_messages_to_no_other_queue,),

@@ -84,7 +84,7 @@ static enum lq_status take(struct lq_session *session,
     printf("did %zu of %zu, moved %" PRIu64 ", duplicates %" PRIu64 "\n",
            walk.done, steps->items.count, walk.moved, walk.duplicates);
     lq_session_close(session);
-    lq_private_copy_end(&copy, session->diags);
+    lq_private_copy_end(&copy, session->connection.vhost, session->diags);
     session->copy = NULL;
     return status;
 }
