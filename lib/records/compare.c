@@ -202,9 +202,35 @@ static bool is_creator_permission(const struct lq_records *live,
            lq_str_equal(lq_record_text(record, "read"), ".*");
 }
 
-/* A record that the files lack is drift if it is of one of their own. */
+/* The sets of users with a permission in the files' vhosts, and in others. */
+struct user_places {
+    struct lq_map inside;
+    struct lq_map outside;
+};
+
+/*
+ * Whether a user who is not in the files is there only for their vhosts. An
+ * administrator needs no permission to take one.
+ */
+static bool is_further_user(const struct user_places *places,
+                            const struct lq_record *record)
+{
+    const char *const name = lq_record_text(record, "name");
+
+    return record->kind == LQ_RECORD_USER &&
+           !lq_map_get(&places->outside, name) &&
+           (lq_map_get(&places->inside, name) ||
+            lq_has_word(json_object_get(record->fields, "tags"),
+                        "administrator"));
+}
+
+/*
+ * A record that the files lack is drift if it is of one of their users or, as
+ * far as they own those, of their vhosts.
+ */
 static void judge_extra(const struct lq_records_job *job,
-                        const struct record_differ *differ)
+                        const struct record_differ *differ,
+                        const struct user_places *places)
 {
     const struct lq_record *const record = differ->record;
     const char *const user = lq_record_user(record);
@@ -212,21 +238,47 @@ static void judge_extra(const struct lq_records_job *job,
         user && lq_records_find(job->wanted, LQ_RECORD_USER, user, "");
     const bool in_vhost =
         record->vhost && lq_records_vhost(job->wanted, record->vhost);
+    const bool owned =
+        job->owns_vhosts && (in_vhost || is_further_user(places, record));
 
     if (job->live->earlier) {
         add(differ, LILYQ_UNEXPECTED, "orphaned",
             "no longer planned; apply leaves it");
-    } else if (is_creator_permission(job->live, record) ||
+    } else if (((of_user || !owned) &&
+                is_creator_permission(job->live, record)) ||
                (!of_user && lq_own_password(job, user))) {
         return;
-    } else if (of_user ||
-               (in_vhost &&
-                (job->owns_vhosts || record->kind == LQ_RECORD_VHOST_LIMIT))) {
+    } else if (of_user || owned ||
+               (in_vhost && record->kind == LQ_RECORD_VHOST_LIMIT)) {
         add(differ, LILYQ_UNEXPECTED, "extra", "not in the files");
     } else if (in_vhost || !record->vhost ||
                (record->kind == LQ_RECORD_VHOST &&
                 !lq_str_equal(record->vhost, "/"))) {
         add(differ, LILYQ_NOTE, "undefined", "not in the files");
+    }
+}
+
+static void judge_extras(const struct lq_records_job *job,
+                         struct record_differ *differ)
+{
+    struct user_places places = {.inside.arena = differ->arena,
+                                 .outside.arena = differ->arena};
+
+    for (size_t i = 0; i < job->live->items.count; ++i) {
+        const struct lq_record *const record = lq_record_at(job->live, i);
+
+        if (record->kind == LQ_RECORD_PERMISSION) {
+            (void)lq_map_keep(lq_records_vhost(job->wanted, record->vhost)
+                                  ? &places.inside
+                                  : &places.outside,
+                              lq_record_user(record), record);
+        }
+    }
+    for (size_t i = 0; i < job->live->items.count; ++i) {
+        differ->record = lq_record_at(job->live, i);
+        if (!lq_map_get(&job->wanted->by_id, differ->record->id)) {
+            judge_extra(job, differ, &places);
+        }
     }
 }
 
@@ -258,12 +310,7 @@ enum lq_status lq_records_compare(struct lq_records_job *job)
                             : "the source does not list such records");
         }
     }
-    for (size_t i = 0; i < job->live->items.count; ++i) {
-        differ.record = lq_record_at(job->live, i);
-        if (!lq_map_get(&job->wanted->by_id, differ.record->id)) {
-            judge_extra(job, &differ);
-        }
-    }
+    judge_extras(job, &differ);
     memset(job->counts, 0, sizeof(job->counts));
     for (size_t i = 0; i < job->findings.count; ++i) {
         ++job->counts[((const struct lq_record_finding *)job->findings.items)[i]
