@@ -24,7 +24,7 @@ static const struct option_row max_steps_option = {
     .kind = OPTION_TEXT,
     .metavar = "COUNT",
     .help = "do nothing if there are more steps; unlike '--expect', this also "
-            "counts bindings, exchanges and policies"};
+            "counts bindings, exchanges, policies and records"};
 static const struct option_row against_option = {
     .name = "against",
     .kind = OPTION_INPUT_FILE,
@@ -50,12 +50,17 @@ static const struct option_row no_owns_vhost_option = {
     .name = "no-owns-vhost",
     .help = "allow other topologies, even if [broker] owns_vhost is set"};
 
-static const struct option_row *const options[] = {
-    &expect_option,       &max_steps_option,
-    &against_option,      &only_option,
-    &move_letters_option, &steps_no_lock_option,
-    &owns_vhost_option,   &no_owns_vhost_option,
-    &option_no_policies,  NULL};
+static const struct option_row *const options[] = {&expect_option,
+                                                   &max_steps_option,
+                                                   &against_option,
+                                                   &only_option,
+                                                   &move_letters_option,
+                                                   &steps_no_lock_option,
+                                                   &owns_vhost_option,
+                                                   &no_owns_vhost_option,
+                                                   &option_no_policies,
+                                                   &option_whole_file,
+                                                   NULL};
 
 /* Shows the steps at a terminal, and asks for the number of queues. */
 static bool ask(const struct invocation *invocation, size_t queues)
@@ -202,7 +207,11 @@ const struct command cmd_prune = {
              "\n"
              "With a definitions file it deletes the bindings, queues, "
              "exchanges and policies that 'lilyq diff' with the same options "
-             "calls left over, but no route that dead letters need.\n"
+             "calls left over, but no route that dead letters need. With "
+             "--whole-file it does so in every vhost of the file, and also "
+             "deletes users, permissions, limits and parameters, but no "
+             "vhost, not its own access, and no shovel or link that may hold "
+             "messages.\n"
              "\n"
              "The command checks everything first, shows the steps, and asks "
              "before it starts; without a terminal, --expect gives the number "

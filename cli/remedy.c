@@ -3,6 +3,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "connection.h"
+#include "definitions.h"
 #include "input.h"
 
 #include <inttypes.h>
@@ -213,7 +214,8 @@ void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
             const struct option_row *const row = given->values[i].row;
 
             if (is_passed_on(command, row) &&
-                !has_option(advised->arguments, row)) {
+                !has_option(advised->arguments,
+                            row == &option_whole_file ? &option_vhost : row)) {
                 remedy_add_option(&line, &given->values[i]);
             }
         }

@@ -59,6 +59,15 @@ static const char *share(struct lq_arena *arena,
                : lq_format(arena, "%zu of %s", report->done, all);
 }
 
+/* "host:5672 vhost '/'"; for a whole file, the management API */
+static const char *place(struct lq_arena *arena,
+                         const struct lilyq_steps_report *report)
+{
+    return report->vhost ? lq_format(arena, "%s vhost '%s'", report->broker,
+                                     report->vhost)
+                         : report->broker;
+}
+
 /* "migrated host:5672 vhost '/' in 12 steps and 3 s, 6 messages moved" */
 static const char *account(const struct invocation *invocation,
                            const struct stepping *stepping,
@@ -71,8 +80,8 @@ static const char *account(const struct invocation *invocation,
                         lq_counted(arena, (size_t)report->moved, "message"))
             : "";
 
-    return lq_format(arena, "%s %s vhost '%s': %s in %s%s", stepping->done,
-                     report->broker, report->vhost, share(arena, report),
+    return lq_format(arena, "%s %s: %s in %s%s", stepping->done,
+                     place(arena, report), share(arena, report),
                      words_time(arena, report->millis), moved);
 }
 
@@ -128,12 +137,12 @@ static enum exit_code conclude(const struct invocation *invocation,
     case LILYQ_STEPS_DRY:
     case LILYQ_STEPS_DONE:
         if (report->steps == 0) {
-            report_note(reporter, "nothing to %s on %s vhost '%s'",
-                        stepping->verb, report->broker, report->vhost);
+            report_note(reporter, "nothing to %s on %s", stepping->verb,
+                        place(arena, report));
         } else if (report->ending == LILYQ_STEPS_DRY) {
-            report_note(reporter, "would take %s on %s vhost '%s'",
+            report_note(reporter, "would take %s on %s",
                         lq_counted(arena, report->steps, "step"),
-                        report->broker, report->vhost);
+                        place(arena, report));
             if (report->queues > 0) {
                 report_note(reporter, "to delete %s, use '--expect %zu'",
                             lq_counted(arena, report->queues, "queue"),

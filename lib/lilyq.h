@@ -152,7 +152,8 @@ enum lilyq_option {
      * plan. */
     LILYQ_OPTION_ALL_VHOSTS,
     /* 0 or 1: the same with their users, permissions and parameters, and for
-     * lilyq_diff() and lilyq_apply() too. Set it before lilyq_plan(). */
+     * lilyq_diff(), lilyq_apply() and lilyq_prune() too. Set it before
+     * lilyq_plan(). */
     LILYQ_OPTION_WHOLE_FILE,
     /* 0 or 1: lilyq_apply() changes those of them that exist and differ */
     LILYQ_OPTION_UPDATE,
@@ -1392,6 +1393,8 @@ struct lilyq_steps_report {
     size_t extras;      /* resources that a former plan left, and that stay */
     size_t queues;      /* of lilyq_prune(): queues to delete */
     const char *broker; /* "host:5672"; NULL: not reached */
+    /* With LILYQ_OPTION_WHOLE_FILE, NULL; `broker` is then the URL of the API.
+     */
     const char *vhost;
 };
 
@@ -1424,6 +1427,7 @@ lilyq_set_migrate_policies(struct lilyq *run,
  * queues of entries that are gone, their bindings and exchanges, and what
  * version 1 left. Buckets first return what they hold. A queue goes only when
  * it is empty and nobody consumes it, and nothing goes that others have bound.
+ * With LILYQ_OPTION_WHOLE_FILE it also deletes the records that are left over.
  * The same returns, and it can be run again as lilyq_migrate().
  */
 LILYQ_API enum lilyq_status

@@ -104,7 +104,7 @@ enum lilyq_status lilyq_prune(struct lilyq *run,
         status = lq_session_earlier(run, job.options->against, &against);
     }
     return end(run, &job,
-               status == LQ_OK ? lq_prune_vhost(&job, &request) : status, out);
+               status == LQ_OK ? lq_prune_run(&job, &request) : status, out);
 }
 
 static enum lq_status render(struct lilyq *run, enum lilyq_steps_format format,

@@ -93,9 +93,10 @@ static void add_link(struct lq_backlogs *backlogs, const json_t *exchange,
     } else if (!lq_str_equal(source, link.exchange)) {
         queue = lq_format(arena, "%s:%s", queue, link.exchange);
     }
+    link.waiting = count_queue(backlogs, vhost, queue);
     if (!lq_str_equal(lq_json_get_text(member, mode, text_of(value, mode)),
                       "never")) {
-        link.messages = count_queue(backlogs, vhost, queue);
+        link.messages = link.waiting;
         effect = lq_format(arena, "deletes its queue '%s' upstream with %s",
                            queue, count_text(link.messages, arena));
     }

@@ -17,6 +17,7 @@ struct lq_link_backlog {
     const char *upstream; /* of a link */
     const char *text;     /* "the link of ..., which deletes ...", printable */
     struct lq_count messages; /* at most */
+    struct lq_count waiting;  /* for a link, even if it keeps its queue */
     bool reported; /* an earlier write of the run has the same loss */
 };
 

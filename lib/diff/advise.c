@@ -216,8 +216,8 @@ static struct name_list find_busy(const struct adviser *it,
     struct lq_array deleted;
     struct lq_array risks;
 
-    lq_arena_note(it->arena,
-                  lq_unwanted_risks(steps, live, it->arena, &deleted, &risks));
+    lq_arena_note(it->arena, lq_unwanted_risks(steps, false, live, it->arena,
+                                               &deleted, &risks));
     for (size_t i = 0; i < risks.count; ++i) {
         const struct lq_policy_risk *const risk =
             (const struct lq_policy_risk *)risks.items + i;
@@ -323,11 +323,30 @@ static void advise_on_kept(const struct adviser *it,
     }
 }
 
-/* Derives prune's steps for the broker as the other commands will leave it. */
-static void advise_prune(const struct adviser *it, const struct lq_live *live)
+/* Adds a prune that agrees to so many queues and steps. */
+static void add_prune(const struct adviser *it, size_t queues, size_t steps,
+                      const char *const *only)
 {
     const char **const agreement =
         lq_alloc_array(it->arena, 5, sizeof(*agreement));
+
+    if (agreement) {
+        agreement[0] = "--expect";
+        agreement[1] = lq_format(it->arena, "%zu", queues);
+        agreement[2] = "--max-steps";
+        agreement[3] = lq_format(it->arena, "%zu", steps);
+        add_command(
+            it,
+            (struct lilyq_command){.purpose = "to delete what is left over",
+                                   .name = "prune",
+                                   .agreement = agreement},
+            NULL, only);
+    }
+}
+
+/* Derives prune's steps for the broker as the other commands will leave it. */
+static void advise_prune(const struct adviser *it, const struct lq_live *live)
+{
     struct lq_live deployed;
     struct lq_prune_case about = {.plan = it->plan,
                                   .live = &deployed,
@@ -339,7 +358,7 @@ static void advise_prune(const struct adviser *it, const struct lq_live *live)
     size_t queues = 0;
 
     lq_diags_init(&unheard, it->arena);
-    if (!agreement || find_deployed(it, live, &deployed) != LQ_OK ||
+    if (find_deployed(it, live, &deployed) != LQ_OK ||
         lq_prune(&about, &unheard, &steps) == LQ_NOMEM) {
         return;
     }
@@ -353,15 +372,7 @@ static void advise_prune(const struct adviser *it, const struct lq_live *live)
     for (size_t i = 0; i < steps.items.count; ++i) {
         queues += lq_step_at(&steps, i)->kind == LQ_STEP_DELETE_QUEUE;
     }
-    agreement[0] = "--expect";
-    agreement[1] = lq_format(it->arena, "%zu", queues);
-    agreement[2] = "--max-steps";
-    agreement[3] = lq_format(it->arena, "%zu", steps.items.count);
-    add_command(it,
-                (struct lilyq_command){.purpose = "to delete what is left over",
-                                       .name = "prune",
-                                       .agreement = agreement},
-                NULL, about.only);
+    add_prune(it, queues, steps.items.count, about.only);
 }
 
 bool lq_advice_has_prune(const struct lq_diff *diff, bool owns_vhost)
@@ -423,6 +434,9 @@ void lq_advise_whole_file(const struct lq_advice *advice,
     const struct lq_record_finding *const records = drift->records.items;
     struct adviser it = begin(advice, &drift->diff);
     const char *flags[3] = {NULL};
+    /* the steps of a topology that is not pruned yet would differ */
+    const bool prunes = !it.blocked && !(it.menders & LILYQ_MENDS_PRUNE);
+    size_t left = 0;
 
     it.vhost = NULL;
     it.menders &= LILYQ_MENDS_APPLY | LILYQ_MENDS_POLICIES;
@@ -431,6 +445,8 @@ void lq_advise_whole_file(const struct lq_advice *advice,
             lq_str_equal_or_null(records[i].field, "password");
 
         it.menders |= records[i].kind == LILYQ_MISSING ? LILYQ_MENDS_APPLY : 0U;
+        left += records[i].kind == LILYQ_UNEXPECTED &&
+                records[i].record->kind != LQ_RECORD_VHOST;
         if (records[i].kind == LILYQ_DIFFERENT) {
             flags[password] = password ? "--update-passwords" : "--update";
         }
@@ -446,6 +462,9 @@ void lq_advise_whole_file(const struct lq_advice *advice,
                                        : "to set what differs",
                         .name = "apply"},
                     flags, NULL);
+    }
+    if (prunes && left > 0) {
+        add_prune(&it, 0, left, NULL);
     }
 }
 

@@ -22,7 +22,8 @@ bool lq_advice_has_prune(const struct lq_diff *diff, bool owns_vhost);
 /* Completes the advice of the findings, and with definitions adds commands. */
 void lq_advise_diff(const struct lq_advice *advice, struct lq_diff *diff);
 
-/* After the diff of a whole file, adds the one apply for all of it. */
+/* After the diff of a whole file, adds the apply and the prune for all of it.
+ */
 void lq_advise_whole_file(const struct lq_advice *advice,
                           const struct lq_diff_document *drift);
 

@@ -30,7 +30,9 @@ const char *lq_step_precondition(const struct lq_step *step)
                                   "binding or offline member"),
         [LQ_STEP_DELETE_EXCHANGE] = "the exchange has no new binding",
         [LQ_STEP_SET_POLICY] = "no other policy conflicts",
-        [LQ_STEP_DELETE_POLICY] = "the policies that remain remove no message"};
+        [LQ_STEP_DELETE_POLICY] = "the policies that remain remove no message",
+        [LQ_STEP_DELETE_RECORD] =
+            "no message and no login of the run needs it"};
 
     return step->kind == LQ_STEP_UNBIND && !step->partner
                ? "the plan does not have the binding"
@@ -62,7 +64,8 @@ const char *lq_step_code(enum lq_step_kind kind)
         [LQ_STEP_DELETE_QUEUE] = "delete-queue",
         [LQ_STEP_DELETE_EXCHANGE] = "delete-exchange",
         [LQ_STEP_SET_POLICY] = "set-policy",
-        [LQ_STEP_DELETE_POLICY] = "delete-policy"};
+        [LQ_STEP_DELETE_POLICY] = "delete-policy",
+        [LQ_STEP_DELETE_RECORD] = "delete-record"};
 
     return codes[kind];
 }
@@ -80,6 +83,9 @@ const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena)
     const char *const name = lq_shown(arena, step->name);
     const bool binds = step->kind == LQ_STEP_BIND;
 
+    if (step->record) {
+        return lq_format(arena, "delete the record (%s)", step->name);
+    }
     if (starts[step->kind]) {
         return lq_format(arena, "%s '%s'", starts[step->kind], name);
     }

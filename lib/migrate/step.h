@@ -23,12 +23,14 @@ enum lq_step_kind {
     LQ_STEP_DELETE_QUEUE, /* only when it is empty and has no consumers */
     LQ_STEP_DELETE_EXCHANGE, /* only when nothing is bound to or from it */
     LQ_STEP_SET_POLICY,
-    LQ_STEP_DELETE_POLICY
+    LQ_STEP_DELETE_POLICY,
+    LQ_STEP_DELETE_RECORD /* of a whole file; prune takes it by itself */
 };
 
-#define LQ_STEP_KIND_COUNT (LQ_STEP_DELETE_POLICY + 1)
+#define LQ_STEP_KIND_COUNT (LQ_STEP_DELETE_RECORD + 1)
 
 struct lq_policy;
+struct lq_record;
 struct lq_replaced;
 
 struct lq_step {
@@ -38,6 +40,8 @@ struct lq_step {
     const struct lq_exchange *exchange; /* to be declared, else NULL */
     const struct lq_queue *queue;       /* the same */
     const struct lq_binding *binding;   /* to be bound or unbound, else NULL */
+    const struct lq_record *record;     /* to be deleted; `name` is its label */
+    const char *vhost; /* of a topology's step in a whole file; else NULL */
     const struct lq_logical *logical;   /* whose it is; NULL: no entry's */
     /* The planned queue that a migration declares, binds or replaces; or NULL.
      */

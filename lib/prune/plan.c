@@ -303,9 +303,10 @@ static void check_shovels(const struct pruner *pruner)
     const struct lq_live_shovel *const ends = live->shovels.items;
 
     if (live->shovels_denied && !pruner->about->quiet) {
-        lq_warning(pruner->diags, NULL,
-                   "the management API does not show shovels to this user: "
-                   "check that none needs what is deleted");
+        lq_warning(
+            pruner->diags, NULL,
+            "the management API does not show shovels and links to this user: "
+            "check that none needs what is deleted");
     }
     for (size_t i = 0; i < live->shovels.count; ++i) {
         if (lq_map_get(&pruner->left.queues, ends[i].queue)) {

@@ -1,122 +1,22 @@
 #include "prune/prune.h"
 
-#include "apply/policy_guard.h"
 #include "base/text.h"
 #include "live/planned.h"
-#include "live/status.h"
-#include "migrate/replicas.h"
-#include "prune/plan.h"
-#include "prune/unwanted.h"
-#include "transfer/depth.h"
+#include "prune/links.h"
+#include "prune/vhost.h"
+#include "records/remove.h"
 #include "vhosts/choose.h"
+#include "vhosts/survey.h"
 
-/* Between readings of the result; together, the lag of the API's node. */
-#define FIRST_PAUSE_MILLIS 300
-#define LAST_PAUSE_MILLIS 2400
-
-/* Observes a queue, unless it is missing or cannot be counted. */
-static void list_queue(const struct lq_live *live, const char *name,
-                       struct lq_map *listed, struct lq_array *depths)
-{
-    const struct lq_live_queue *const queue = lq_live_queue(live, name);
-    const struct lq_depth depth = lq_depth_of(name);
-
-    if (queue && queue->exclusive != LQ_LIVE_YES &&
-        lq_target_of_type(queue->type) != LQ_TARGET_STREAM &&
-        !lq_map_get(listed, name)) {
-        (void)lq_map_keep(listed, name, listed);
-        lq_array_add(depths, &depth, listed->arena);
-    }
-}
-
-/*
- * Counts the messages of queues, in every state. A lower bound is enough to
- * plan and to refuse: each deletion proves its queue empty.
- */
-static enum lq_status count_messages(struct lq_session *session,
-                                     const struct lq_array *list)
-{
-    struct lq_depth *const depths = list->items;
-    enum lq_status status = lq_depth_read(session, depths, list->count);
-
-    for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
-        /* such a total may be outdated */
-        if (depths[i].total.value > depths[i].ready) {
-            status = lq_depth_wait(session, depths, list->count, LQ_DEPTH_FRESH,
-                                   LQ_DEPTH_TIMEOUT_MILLIS);
-            break;
-        }
-    }
-    for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
-        struct lq_live_queue *const queue =
-            lq_live_queue(&session->live, depths[i].queue);
-
-        queue->counted = true;
-        queue->messages = depths[i].total.value;
-        queue->consumers = depths[i].consumers;
-    }
-    return lq_arena_status(session->diags->arena, status);
-}
-
-/*
- * Counts the queues that definitions may delete and, if a binding may go, those
- * whose messages may need it as dead letters.
- */
-static enum lq_status count_unwanted(struct lq_steps_job *job,
-                                     const struct lq_prune_case *about)
-{
-    const struct lq_topology *const whole = lq_whole(about->plan);
-    struct lq_arena *const arena = job->diags->arena;
-    struct lq_diff files;
-    struct lq_diff entries;
-    struct lq_array depths = {.item_size = sizeof(struct lq_depth)};
-    struct lq_map listed = {.arena = arena};
-    const enum lq_status status =
-        lq_unwanted_find(about, arena, &files, &entries);
-    bool unbinds = false;
-
-    for (size_t i = 0; i < files.findings.count; ++i) {
-        const struct lq_finding *const finding = lq_diff_at(&files, i);
-
-        unbinds |= finding->binding != NULL;
-        if (finding->resource == LQ_QUEUE ||
-            (finding->binding && !finding->to_exchange)) {
-            list_queue(about->live, finding->name, &listed, &depths);
-        }
-    }
-    for (size_t i = 0; unbinds && i < whole->queue_count; ++i) {
-        if (whole->queues[i].ownership != LQ_EXTERNAL) {
-            list_queue(about->live, whole->queues[i].name, &listed, &depths);
-        }
-    }
-    return status == LQ_OK ? count_messages(&job->session, &depths) : status;
-}
-
-/* Refuses to delete policies if that would remove messages, or may. */
-static enum lq_status guard_policies(struct lq_steps_job *job)
-{
-    struct lq_arena *const arena = job->diags->arena;
-    struct lq_array deleted;
-    struct lq_own_policies list = {.name = NULL};
-    struct lq_policy_job guard = {.diags = job->diags,
-                                  .client = job->session.client,
-                                  .policies = &list,
-                                  .deletes = true};
-    enum lq_status status =
-        lq_unwanted_risks(&job->document.steps, &job->session.live, arena,
-                          &deleted, &guard.risks);
-
-    list.list = deleted.items;
-    list.count = deleted.count;
-    guard.steps = lq_alloc_array(arena, list.count + 1, sizeof(*guard.steps));
-    guard.outcomes =
-        lq_alloc_array(arena, list.count + 1, sizeof(*guard.outcomes));
-    if (lq_arena_status(arena, status) != LQ_OK) {
-        return LQ_NOMEM;
-    }
-    status = lq_policy_guard(&guard, &job->session);
-    return status == LQ_OK && guard.conflict ? LQ_REFUSED : status;
-}
+/* What a run has planned. The last three are for a whole file. */
+struct prune_run {
+    struct lq_steps_job *job; /* lists the steps of `records`, then `vhosts` */
+    const struct lq_prune_request *request;
+    struct lq_prune_case about; /* of the vhost that is being planned */
+    struct lq_survey survey;
+    struct lq_steps records;
+    struct lq_array vhosts; /* struct lq_steps_job: those with steps */
+};
 
 static bool has_entry(const struct lq_topology *plan, const char *name)
 {
@@ -180,153 +80,214 @@ static enum lq_status choose(const struct lq_steps_job *job,
     return lq_arena_status(diags->arena, status);
 }
 
-/* Plans once to know which queues matter, and once more with their figures. */
-static enum lq_status plan(struct lq_steps_job *job,
-                           const struct lq_prune_case *about)
+/* Checks the policies that are in force after the steps so far. */
+static enum lq_status guard_operator_policy(struct prune_run *run,
+                                            const char *vhost)
 {
-    struct lq_diags unheard;
-    struct lq_steps steps;
-    struct lq_cluster cluster;
-    struct lq_array depths = {.item_size = sizeof(struct lq_depth)};
+    struct lq_session session = run->job->session;
     enum lq_status status = LQ_OK;
 
-    lq_diags_init(&unheard, job->diags->arena);
-    status = lq_prune(about, &unheard, &steps);
-    if (status != LQ_NOMEM) {
-        status = lq_replicas_check(&job->session, &steps, &cluster);
-    }
-    for (size_t i = 0; status == LQ_OK && i < steps.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&steps, i);
-        const struct lq_depth depth = lq_depth_of(step->name);
-
-        if (step->kind == LQ_STEP_DELETE_QUEUE) {
-            lq_array_add(&depths, &depth, job->diags->arena);
-        }
-    }
-    if (status == LQ_OK) {
-        status = count_messages(&job->session, &depths);
-    }
-    return status == LQ_OK ? lq_prune(about, job->diags, &job->document.steps)
-                           : status;
-}
-
-/* Keeps others from working on dead letters whose queue goes. Names
- * every lock that is taken. */
-static enum lq_status lock(struct lq_steps_job *job)
-{
-    const struct lq_steps *const steps = &job->document.steps;
-    const char *const holder = lq_steps_job_holder(job);
-    enum lq_status status = LQ_OK;
-
-    for (size_t i = 0; holder && i < steps->items.count &&
-                       (status == LQ_OK || status == LQ_REFUSED);
-         ++i) {
-        const struct lq_step *const step = lq_step_at(steps, i);
-
-        if (step->kind == LQ_STEP_DELETE_QUEUE &&
-            step->role == LQ_ROLE_DEAD_LETTER) {
-            status = lq_worse(
-                status, lq_session_lock(&job->session, step->name, holder));
-        }
-    }
-    return status;
-}
-
-/* Whether the broker has what a step has deleted. */
-static bool remains(const struct lq_step *step, struct lq_binding_index *bound,
-                    const struct lq_map *policies)
-{
-    if (step->binding) {
-        return lq_binding_index_has(bound, step->binding) != LQ_LIVE_NO;
-    }
-    return (step->kind == LQ_STEP_DELETE_QUEUE &&
-            lq_live_queue(bound->live, step->name)) ||
-           (step->kind == LQ_STEP_DELETE_EXCHANGE &&
-            lq_live_exchange(bound->live, step->name)) ||
-           (step->kind == LQ_STEP_DELETE_POLICY &&
-            lq_map_get(policies, step->name));
+    lq_survey_enter(&run->survey, vhost);
+    status = lq_session_survey(&session);
+    return status == LQ_OK
+               ? lq_prune_guard_policies(&session, &run->records, true)
+               : status;
 }
 
 /*
- * Reads the vhost again, as a broker also confirms an unbind that removes
- * nothing. What remains is an error once lag no longer explains it.
+ * The kinds go in the reverse of the order in which they are written: shovels
+ * before their logins, and a permission before the topic permission that
+ * restricts it.
  */
-static enum lq_status verify(struct lq_steps_job *job)
+static enum lq_status plan_records(struct prune_run *run)
 {
-    const struct lq_steps *const steps = &job->document.steps;
-    struct lq_session *const session = &job->session;
-    struct lq_arena *const arena = job->diags->arena;
-    enum lq_status status = LQ_OK;
+    const struct lq_earlier *const against = run->request->against;
+    const struct lq_records *const live = &run->survey.live;
+    struct lq_diags *const diags = run->job->diags;
+    struct lq_map left = {.arena = diags->arena};
+    struct lq_map deleted = left;
+    struct lq_map losses = left;
+    enum lq_status status = lq_records_left_over(
+        &run->survey.records, against ? &against->records : NULL, &left);
 
-    session->figures = false;
-    for (uint64_t pause = FIRST_PAUSE_MILLIS; status == LQ_OK; pause *= 2) {
-        struct lq_binding_index bound = {&session->live, {.arena = arena}};
-        struct lq_map policies;
-        size_t left = 0;
+    if (status == LQ_OK) {
+        status =
+            lq_prune_find_backlogs(run->survey.client, live, &left, &losses);
+    }
+    for (size_t i = live->items.count; status == LQ_OK && i-- > 0;) {
+        const struct lq_record *const record = lq_record_at(live, i);
+        struct lq_step step = {.kind = LQ_STEP_DELETE_RECORD, .record = record};
+        const char *stays = lq_map_get(&losses, record->id);
 
-        status = lq_session_survey(session);
-        policies = lq_policy_index(&session->live, arena);
-        for (size_t i = 0; status == LQ_OK && i < steps->items.count; ++i) {
-            const struct lq_step *const step = lq_step_at(steps, i);
-
-            if (!remains(step, &bound, &policies)) {
-                continue;
-            }
-            ++left;
-            if (pause > LAST_PAUSE_MILLIS) {
-                (void)lq_error(
-                    job->diags, NULL, "the step to %s has had no effect: %s",
-                    lq_step_text(step, arena),
-                    step->binding
-                        ? "a client has bound it again, or the broker imported "
-                          "it without 'routing_key', and deletes it only with "
-                          "its queue or exchange"
-                        : "somebody has declared it again");
-            }
+        if (!lq_map_get(&left, record->id) ||
+            lq_record_goes_with_user(record, &left)) {
+            continue;
         }
-        if (left == 0 || pause > LAST_PAUSE_MILLIS) {
-            job->document.report.done -= left;
-            return left > 0 ? LQ_REFUSED : lq_arena_status(arena, status);
+        step.name = lq_record_label(record, diags->arena);
+        stays = stays ? stays
+                      : lq_record_need(&run->survey.records, record, &deleted);
+        if (!stays) {
+            (void)lq_map_keep(&deleted, record->id, record);
+            lq_steps_add(&run->records, &step, diags->arena);
+        } else if (!run->about.quiet) {
+            lq_warning(diags, NULL, "will not %s: %s",
+                       lq_step_text(&step, diags->arena), stays);
         }
-        status = lq_session_sleep(session, pause);
+        if (record->kind == LQ_RECORD_OPERATOR_POLICY) {
+            status = guard_operator_policy(run, record->vhost);
+        }
     }
     return status;
 }
 
-enum lq_status lq_prune_vhost(struct lq_steps_job *job,
-                              const struct lq_prune_request *request)
+/* Plans one vhost of a whole file. Only one with leftovers needs AMQP. */
+static enum lq_status plan_one_of(struct prune_run *run,
+                                  const struct lq_vhost *vhost)
+{
+    const struct lq_earlier *const against = run->request->against;
+    struct lq_arena *const arena = run->job->diags->arena;
+    struct lq_steps_job part = *run->job;
+    struct lq_prune_case about = run->about;
+    struct lq_diags unheard;
+    enum lq_status status = LQ_OK;
+
+    lq_survey_enter(&run->survey, vhost->name);
+    while (about.before &&
+           !lq_str_equal(about.before->vhost ? about.before->vhost
+                                             : part.wanted->home_vhost,
+                         vhost->name)) {
+        about.before = about.before->next;
+    }
+    /* a permission alone does not make the topology of a vhost the file's */
+    if ((against && !about.before) || lq_topology_is_empty(vhost->plan) ||
+        !lq_survey_has_vhost(&run->survey)) {
+        return LQ_OK;
+    }
+    about.plan = vhost->plan;
+    about.live = &part.session.live;
+    lq_diags_init(&unheard, arena);
+    status = lq_session_survey(&part.session);
+    if (status != LQ_OK ||
+        lq_prune(&about, &unheard, &part.document.steps) == LQ_NOMEM ||
+        part.document.steps.items.count + unheard.items.count == 0) {
+        return lq_arena_status(arena, status);
+    }
+    status = lq_session_connect(&part.session);
+    if (status == LQ_OK) {
+        status = lq_session_identify(&part.session, part.document.command);
+    }
+    if (status == LQ_OK) {
+        status = lq_prune_vhost_plan(&part, &about);
+    }
+    lq_session_close(&part.session);
+    lq_array_add(&run->vhosts, &part, arena);
+    for (size_t i = 0; i < part.document.steps.items.count; ++i) {
+        struct lq_step step = *lq_step_at(&part.document.steps, i);
+
+        step.vhost = vhost->name;
+        lq_steps_add(&run->job->document.steps, &step, arena);
+    }
+    return status;
+}
+
+static enum lq_status plan_whole_file(struct prune_run *run)
+{
+    struct lq_steps_job *const job = run->job;
+    struct lq_live *const live = &job->session.live;
+    enum lq_status status = LQ_OK;
+
+    if (run->about.only || run->about.moves_letters) {
+        return lq_error(job->diags, NULL,
+                        "'--whole-file' cannot be used with '--%s'",
+                        run->about.only ? "only" : "move-letters");
+    }
+    run->survey.records.owns_vhosts = run->about.owns_vhost;
+    status = lq_survey_open(&run->survey, job->wanted, job->connection,
+                            job->hooks, true, job->diags);
+    if (run->survey.client) {
+        lq_session_use(&job->session, run->survey.client);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    job->session.copy = &job->copy;
+    job->session.figures = true;
+    live->vhost = run->survey.home;
+    live->source = lq_client_api_address(run->survey.client);
+    job->document.report.broker = live->source;
+    status = plan_records(run);
+    lq_steps_add_all(&job->document.steps, &run->records, job->diags->arena);
+    for (const struct lq_vhost *at = &job->wanted->first; at && status == LQ_OK;
+         at = at->next) {
+        status = plan_one_of(run, at);
+    }
+    lq_survey_enter(&run->survey, NULL);
+    return status;
+}
+
+/* Records go first, while their backlogs are as they were counted. */
+static enum lq_status execute_whole_file(struct prune_run *run)
+{
+    struct lilyq_steps_report *const report = &run->job->document.report;
+    const struct lq_client *const client = run->survey.client;
+    enum lq_status status = LQ_OK;
+
+    report->ending = LILYQ_STEPS_PARTLY; /* until the job ends well */
+    while (status == LQ_OK && report->done < run->records.items.count) {
+        status =
+            lq_client_is_stopped(client)
+                ? LQ_REFUSED
+                : lq_record_delete(
+                      client, lq_step_at(&run->records, report->done)->record);
+        report->done += status == LQ_OK;
+    }
+    if (status == LQ_OK && report->done > 0) {
+        status = lq_prune_verify(run->job, &run->records);
+    }
+    for (size_t i = 0; status == LQ_OK && i < run->vhosts.count; ++i) {
+        struct lq_steps_job *const part =
+            (struct lq_steps_job *)run->vhosts.items + i;
+
+        lq_survey_enter(&run->survey, part->session.live.vhost);
+        status = lq_session_connect(&part->session);
+        status = status == LQ_OK ? lq_prune_vhost_execute(part) : status;
+        lq_session_close(&part->session);
+        report->done += part->document.report.done;
+    }
+    lq_survey_enter(&run->survey, NULL);
+    return status;
+}
+
+enum lq_status lq_prune_run(struct lq_steps_job *job,
+                            const struct lq_prune_request *request)
 {
     const struct lq_vhost *const vhost = &job->wanted->first;
     struct lq_steps_document *const document = &job->document;
-    struct lq_prune_case about = {
-        .plan = vhost->all->entries ? vhost->plan : vhost->all,
-        .live = &job->session.live,
-        .before = request->against ? request->against->plan : NULL,
-        .only = request->only,
-        .owns_vhost = request->owns_vhost,
-        /* The dry run that found these steps has warned already. */
-        .quiet = job->options->steps && !job->options->dry_run,
-        .moves_letters = job->options->move_letters};
-    struct lq_execution execution = {.policies = NULL};
-    enum lq_status status = lq_steps_job_open(job, vhost->plan);
+    struct prune_run run = {
+        .job = job,
+        .request = request,
+        .about = {.plan = vhost->all->entries ? vhost->plan : vhost->all,
+                  .live = &job->session.live,
+                  .before = request->against ? request->against->plan : NULL,
+                  .only = request->only,
+                  .owns_vhost = request->owns_vhost,
+                  /* The dry run that found these steps has warned already. */
+                  .quiet = job->options->steps && !job->options->dry_run,
+                  .moves_letters = job->options->move_letters},
+        .records = document->steps,
+        .vhosts.item_size = sizeof(*job)};
+    enum lq_status status = LQ_OK;
     bool take = false;
 
     /* Find what is left over, and check that no message depends on it. */
-    if (status == LQ_OK) {
-        status = choose(job, request->against, &about);
-    }
-    if (status == LQ_OK) {
+    if (job->wanted->records) {
+        status = plan_whole_file(&run);
+    } else {
+        status = lq_steps_job_open(job, vhost->plan);
+        status = status == LQ_OK ? choose(job, request->against, &run.about)
+                                 : status;
         status =
-            lq_live_ask_shovels(job->session.management, &job->session.live);
-    }
-    if (status == LQ_OK && vhost->all->entries) {
-        status = count_unwanted(job, &about);
-    }
-    if (status == LQ_OK) {
-        status = plan(job, &about);
-    }
-    if (status == LQ_OK) {
-        status = guard_policies(job);
+            status == LQ_OK ? lq_prune_vhost_plan(job, &run.about) : status;
     }
     document->lists_all = vhost->all->entries != NULL;
     for (size_t i = 0; i < document->steps.items.count; ++i) {
@@ -334,15 +295,10 @@ enum lq_status lq_prune_vhost(struct lq_steps_job *job,
             lq_step_at(&document->steps, i)->kind == LQ_STEP_DELETE_QUEUE;
     }
     status = lq_steps_job_review(job, status, &take);
-    /* Lock, delete, and read the result. */
+    /* Delete, and read the result. */
     if (take) {
-        status = lock(job);
-    }
-    if (take && status == LQ_OK) {
-        status = lq_steps_job_execute(job, &execution);
-    }
-    if (take && status == LQ_OK) {
-        status = verify(job);
+        status = job->wanted->records ? execute_whole_file(&run)
+                                      : lq_prune_vhost_execute(job);
     }
     return lq_steps_job_close(job, status);
 }

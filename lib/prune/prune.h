@@ -12,10 +12,10 @@ struct lq_prune_request {
 };
 
 /*
- * Deletes what the plan has left over, unless that could lose a message. Fills
- * in the job's `document`, and returns as lilyq_prune().
+ * Deletes what the plan, or the whole file, has left over, unless that could
+ * lose a message. Fills in the job's `document`, and returns as lilyq_prune().
  */
-enum lq_status lq_prune_vhost(struct lq_steps_job *job,
-                              const struct lq_prune_request *request) LQ_CHECK;
+enum lq_status lq_prune_run(struct lq_steps_job *job,
+                            const struct lq_prune_request *request) LQ_CHECK;
 
 #endif

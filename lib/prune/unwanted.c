@@ -14,6 +14,7 @@
 #include "live/system.h"
 #include "policy/pcre.h"
 #include "prune/feed.h"
+#include "records/records.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -693,7 +694,7 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
     return lq_arena_status(arena, status);
 }
 
-enum lq_status lq_unwanted_risks(const struct lq_steps *steps,
+enum lq_status lq_unwanted_risks(const struct lq_steps *steps, bool of_operator,
                                  const struct lq_live *live,
                                  struct lq_arena *arena,
                                  struct lq_array *deleted, struct lq_array *out)
@@ -704,13 +705,19 @@ enum lq_status lq_unwanted_risks(const struct lq_steps *steps,
     lq_array_init(out, sizeof(struct lq_policy_risk));
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
+        const struct lq_record *const record = step->record;
 
         /* to the objects, that is a policy that matches no name any more */
-        if (step->kind == LQ_STEP_DELETE_POLICY) {
+        if (record ? record->kind == LQ_RECORD_OPERATOR_POLICY &&
+                         lq_str_equal(record->vhost, live->vhost)
+                   : step->kind == LQ_STEP_DELETE_POLICY) {
             lq_array_add(deleted,
-                         &(struct lq_policy){.name = step->name,
-                                             .pattern = "(?!)",
-                                             .apply_to = "all"},
+                         &(struct lq_policy){
+                             .name = record ? lq_json_get_text(record->fields,
+                                                               "name", "")
+                                            : step->name,
+                             .pattern = "(?!)",
+                             .apply_to = "all"},
                          arena);
         }
     }
@@ -718,6 +725,6 @@ enum lq_status lq_unwanted_risks(const struct lq_steps *steps,
                ? lq_policy_list_risks(&(struct lq_own_policies){NULL,
                                                                 deleted->items,
                                                                 deleted->count},
-                                      false, &nothing, live, arena, out)
+                                      of_operator, &nothing, live, arena, out)
                : lq_arena_status(arena, LQ_OK);
 }

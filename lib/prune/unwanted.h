@@ -42,10 +42,10 @@ enum lq_status lq_unwanted_steps(const struct lq_prune_case *about,
 
 /*
  * Lists, as struct lq_policy_risk, the messages that the steps could remove by
- * deleting policies; `deleted` gets what the risks name as their `policy`.
- * LQ_OK or LQ_NOMEM.
+ * deleting policies or, if they are those for records, operator policies;
+ * `deleted` gets what the risks name as their `policy`. LQ_OK or LQ_NOMEM.
  */
-enum lq_status lq_unwanted_risks(const struct lq_steps *steps,
+enum lq_status lq_unwanted_risks(const struct lq_steps *steps, bool of_operator,
                                  const struct lq_live *live,
                                  struct lq_arena *arena,
                                  struct lq_array *deleted,

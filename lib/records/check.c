@@ -402,12 +402,11 @@ static enum lq_status decide(const struct record_check *check, size_t index)
     return LQ_OK;
 }
 
-static enum lq_status ask_broker(struct record_check *check,
-                                 struct lq_management *api)
+enum lq_status lq_records_need_administrator(struct lq_records_job *job)
 {
-    struct lq_records_job *const job = check->job;
     json_t *answer = NULL;
-    enum lq_status status = lq_records_get(api, "whoami", job->diags, &answer);
+    const enum lq_status status =
+        lq_records_get(job->client->management, "whoami", job->diags, &answer);
 
     job->user = lq_json_get_text(answer, "name", "");
     if (status == LQ_OK && job->live->shown != (1U << LQ_RECORD_KINDS) - 1) {
@@ -417,6 +416,16 @@ static enum lq_status ask_broker(struct record_check *check,
                  job->user);
         return LQ_REFUSED;
     }
+    return status;
+}
+
+static enum lq_status ask_broker(struct record_check *check,
+                                 struct lq_management *api)
+{
+    struct lq_records_job *const job = check->job;
+    json_t *answer = NULL;
+    enum lq_status status = lq_records_need_administrator(job);
+
     if (status == LQ_OK) {
         status = lq_records_get(
             api,

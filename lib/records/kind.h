@@ -42,6 +42,15 @@ const char *lq_record_user(const struct lq_record *record);
 /* Whether a JSON array has that string. */
 bool lq_has_word(const json_t *list, const char *word);
 
+/* check.c: sets `user`; LQ_REFUSED with an error unless `live` has all kinds.
+ */
+enum lq_status
+lq_records_need_administrator(struct lq_records_job *job) LQ_CHECK;
+
+/* write.c: its path in the API, without the exchange of a topic permission. */
+const char *lq_record_path(const struct lq_record *record,
+                           struct lq_arena *arena);
+
 /* read.c: reads the lists of an API, each under its name in a file. */
 void lq_records_take(json_t *lists, struct lq_diags *diags,
                      struct lq_records *out);

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-static const char *path_of(const struct lq_record *record,
+const char *lq_record_path(const struct lq_record *record,
                            struct lq_arena *arena)
 {
     const struct lq_kind_row *const row = &lq_record_kinds[record->kind];
@@ -110,7 +110,7 @@ static enum lq_status write_record(struct lq_records_job *job,
     struct lq_arena *const arena = job->diags->arena;
     const struct lq_record *const record = lq_record_at(job->wanted, index);
     struct lq_record_step *const step = &job->steps[index];
-    const char *const path = path_of(record, arena);
+    const char *const path = lq_record_path(record, arena);
     const char *const body = body_of(step, arena);
     struct lq_response response = {.status = 0};
     enum lq_status status = arena->failed

@@ -320,8 +320,8 @@ const char *lq_record_advice(const struct lq_record_finding *finding)
         [LILYQ_DIFFERENT] =
             "change the file to match, or the broker with 'lilyq apply "
             "--whole-file --update'; passwords need '--update-passwords'",
-        [LILYQ_UNEXPECTED] = "lilyq deletes none: add it to the file, or "
-                             "remove it with rabbitmqctl",
+        [LILYQ_UNEXPECTED] = "add it to the file, or delete it with 'lilyq "
+                             "prune --whole-file', which deletes no vhost",
         [LILYQ_UNVERIFIED] = "to verify, use '--whole-file' as an "
                              "administrator, with the file's variables set"};
 

@@ -23,7 +23,7 @@ rooms=(
     'vhosts: records definitions graph policy live broker plan config model json base'
     'apply: vhosts records transfer compare graph policy live broker model json base'
     'migrate: apply vhosts transfer letter compare graph policy live broker model json base'
-    'prune: migrate apply vhosts transfer compare graph policy live broker model json base'
+    'prune: migrate apply vhosts records transfer compare graph policy live broker model json base'
     'rehearse: apply transfer letter compare policy live broker plan model json base'
     'lint: vhosts compare graph policy live broker model json base'
     'explain: plan model json base'

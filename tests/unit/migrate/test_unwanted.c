@@ -137,8 +137,8 @@ static void keeps_a_route_that_a_remaining_policy_sets(void **state)
     assert_string_equal(prune(state, &it),
                         "delete-policy p; unbind dead>>dlq; "
                         "delete-exchange dead; delete-queue dlq; ");
-    assert_int_equal(lq_unwanted_risks(&it.steps, &it.live, &fixture->arena,
-                                       &deleted, &risks),
+    assert_int_equal(lq_unwanted_risks(&it.steps, false, &it.live,
+                                       &fixture->arena, &deleted, &risks),
                      LQ_OK);
     assert_true(risks.count > 0);
 }

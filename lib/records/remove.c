@@ -1,0 +1,129 @@
+#include "records/remove.h"
+
+#include "broker/url.h"
+#include "records/kind.h"
+#include "json/dump.h"
+
+#include <string.h>
+
+#define HTTP_NOT_FOUND 404
+
+enum lq_status lq_records_left_over(struct lq_records_job *job,
+                                    const struct lq_records_input *earlier,
+                                    struct lq_map *out)
+{
+    struct lq_records before;
+    struct lq_records_job compared = *job;
+    enum lq_status status = lq_records_need_administrator(job);
+
+    if (status == LQ_OK && earlier) {
+        compared.live = &before;
+        status = lq_records_read(earlier, job->diags, &before);
+    }
+    if (status == LQ_OK) {
+        status = lq_records_compare(&compared);
+    }
+    for (size_t i = 0; status == LQ_OK && i < compared.findings.count; ++i) {
+        const struct lq_record_finding *const finding =
+            (const struct lq_record_finding *)compared.findings.items + i;
+        const char *const id = finding->record->id;
+
+        if (finding->kind == LILYQ_UNEXPECTED &&
+            lq_map_get(&job->live->by_id, id)) {
+            (void)lq_map_keep(out, id, out);
+        }
+    }
+    for (size_t i = 0; out->count > 0 && i < job->wanted->items.count; ++i) {
+        const struct lq_record *const wanted = lq_record_at(job->wanted, i);
+
+        if (!lq_map_get(&job->live->by_id, wanted->id) &&
+            !lq_record_runs_once(wanted)) {
+            (void)lq_error(job->diags, NULL,
+                           "the broker is not as planned yet: %s is missing; "
+                           "run 'lilyq apply --whole-file' first",
+                           lq_record_label(wanted, out->arena));
+            return LQ_REFUSED;
+        }
+    }
+    return status;
+}
+
+bool lq_record_goes_with_user(const struct lq_record *record,
+                              const struct lq_map *left)
+{
+    const char *const keys[] = {lq_record_text(record, "user"), "", ""};
+
+    return lq_map_get(left, lq_record_id(LQ_RECORD_USER, keys, left->arena));
+}
+
+/* Whether a parameter has a URI with that login, which may lead to `vhost`. */
+static bool logs_in(const struct lq_record *parameter, const char *user,
+                    const char *vhost, struct lq_arena *arena)
+{
+    const char *const text = lq_percent_decoded(
+        lq_json_canonical(json_object_get(parameter->fields, "value"), arena),
+        arena);
+
+    return strstr(text, lq_format(arena, "://%s:", user)) &&
+           strstr(text, lq_format(arena, "/%s", vhost ? vhost : ""));
+}
+
+const char *lq_record_need(const struct lq_records_job *job,
+                           const struct lq_record *record,
+                           const struct lq_map *deleted)
+{
+    const char *const exchange = lq_record_text(record, "exchange");
+    const char *const user = lq_record_user(record);
+
+    if (record->kind == LQ_RECORD_VHOST) {
+        return "lilyq deletes no vhost";
+    }
+    /* such a path would name all topic permissions of the user */
+    if (record->kind == LQ_RECORD_TOPIC_PERMISSION &&
+        !exchange[strspn(exchange, ".")]) {
+        return "the management API cannot delete it alone";
+    }
+    if (record->kind != LQ_RECORD_USER &&
+        record->kind != LQ_RECORD_PERMISSION) {
+        return NULL;
+    }
+    if (lq_own_password(job, user)) {
+        return "it is the run's own access";
+    }
+    /* parameters are the last kind */
+    for (size_t i = job->live->items.count; i-- > 0;) {
+        const struct lq_record *const other = lq_record_at(job->live, i);
+
+        if (other->kind != LQ_RECORD_PARAMETER) {
+            break;
+        }
+        if (!lq_map_get(deleted, other->id) &&
+            logs_in(other, user, record->vhost, deleted->arena)) {
+            return lq_format(deleted->arena, "the %s logs in with it",
+                             lq_record_label(other, deleted->arena));
+        }
+    }
+    return NULL;
+}
+
+enum lq_status lq_record_delete(const struct lq_client *client,
+                                const struct lq_record *record)
+{
+    struct lq_arena *const arena = client->diags->arena;
+    const char *path = lq_record_path(record, arena);
+    struct lq_response response;
+    enum lq_status status = LQ_OK;
+
+    if (record->kind == LQ_RECORD_TOPIC_PERMISSION) {
+        path =
+            lq_format(arena, "%s/%s", path,
+                      lq_url_encode(arena, lq_record_text(record, "exchange")));
+    }
+    /* a part of a path could name another record */
+    status = arena->failed
+                 ? LQ_NOMEM
+                 : lq_management_delete(client->management, path, &response);
+    return status == LQ_OK && response.status != HTTP_NOT_FOUND
+               ? lq_management_accept(client->management, &response)
+               : status;
+}
