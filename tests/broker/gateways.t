@@ -130,7 +130,7 @@ done
 jq -n --arg name "/$neighbour-new" '{vhosts: [{$name}]}' >vhost.json
 through "$decoding" apply --whole-file vhost.json
 has "$status $err" 'a proxy decodes %2F' 'so does the creation of a vhost'
-not_ok 'which creates none of another name' api GET "vhosts/$neighbour-new" 2>/dev/null
+hasnt "$(api GET 'vhosts?columns=name')" "$neighbour-new" 'which creates none of another name'
 jq -n '{policies: [{name: "a/b", pattern: "^x$", definition: {"max-length": 1}}]}' >policy.json
 vhost=$neighbour through "$decoding" apply policy.json
 like "$status $err" '^1 .*a proxy decodes %2F' "and a slash in a policy's name"
