@@ -119,6 +119,12 @@ PUTS = {
 }
 
 
+# What a proxy makes of the answer if the request accepts compression.
+MISLABELLED = {
+    "unlabelled": answer(b"200 OK", gzip.compress(EXCHANGES)),
+    "inflated": answer(b"200 OK", EXCHANGES, headers=b"Content-Encoding: gzip\r\n"),
+}
+
 # The only kind of login that these modes take.
 LOGINS = {"bearer": b"Authorization: Bearer eyJ", "basic": b"Authorization: Basic "}
 
@@ -279,6 +285,8 @@ def serve(connection, mode, context):
                 creep(connection)
             elif mode == "flood":
                 flood(connection)
+            elif mode in MISLABELLED and b"Accept-Encoding" in head:
+                connection.sendall(MISLABELLED[mode])
             elif mode == "inflate":
                 inflate(connection)
             elif mode in ANSWERS:

@@ -83,6 +83,14 @@ has "$err" "at the proxy, the peer's certificate is signed by no authority" \
 end_peer
 hasnt "$(<seen)" hush "no output shows the proxy's password"
 
+for mode in unlabelled inflated; do
+    peer $mode
+    compare
+    exits 3 "a wrong Content-Encoding does no harm ($mode)"
+    is "$(grep -c '^GET /api/exchanges' requests)" 2 'as the request is sent once more'
+    end_peer
+done
+
 peer flaky
 start=$SECONDS
 compare --connect-timeout "$patience"

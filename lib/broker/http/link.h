@@ -40,6 +40,7 @@ struct lq_management {
     bool has_token;   /* the password is a JSON Web Token */
     bool needs_basic; /* the API takes that token only as a password */
     const struct lq_api_target *keeps_slashes; /* is known to pass %2F on */
+    bool uncompressed; /* a proxy mislabels compressed answers */
     /* the current request */
     const char *method;  /* NULL: GET */
     const char *content; /* its body, with a method */

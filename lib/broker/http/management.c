@@ -30,6 +30,9 @@ static CURLcode set_request(const struct lq_management *management)
         method ? management->put_headers : management->headers;
 
     return curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, method) ||
+                   /* "": all that libcurl can decode */
+                   curl_easy_setopt(easy, CURLOPT_ACCEPT_ENCODING,
+                                    management->uncompressed ? NULL : "") ||
                    curl_easy_setopt(easy, CURLOPT_HTTPHEADER,
                                     management->needs_basic ? headers->next
                                                             : headers) ||
@@ -68,11 +71,21 @@ CURLcode lq_management_prepare(struct lq_management *management,
     return code ? code : set_request(management);
 }
 
+/* Sends a request, and again without compression if that spoils the answer. */
 static CURLcode ask(struct lq_management *management, const char *url)
 {
-    const CURLcode code = lq_management_prepare(management, url);
+    CURLcode code = CURLE_OK;
 
-    return code ? code : curl_easy_perform(management->easy);
+    for (bool again = true; again;) {
+        const bool was_uncompressed = management->uncompressed;
+
+        code = lq_management_prepare(management, url);
+        code = code ? code : curl_easy_perform(management->easy);
+        management->uncompressed |=
+            code == CURLE_BAD_CONTENT_ENCODING && !management->passed_on;
+        again = management->uncompressed != was_uncompressed;
+    }
+    return code;
 }
 
 enum lq_status lq_management_describe(const struct lq_management *management,

@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #define READ_BUFFER_BYTES (256L * 1024)
+#define GZIP_FIRST_BYTE 0x1f
 
 void lq_management_settle(struct lq_management_settings *settings)
 {
@@ -84,6 +85,11 @@ static size_t take_body(char *bytes, size_t size, size_t count, void *data)
     const struct lilyq_sink *const sink = management->sink;
     const size_t length = size * count;
 
+    if (management->got == 0 && length > 0 && *bytes == GZIP_FIRST_BYTE &&
+        !management->uncompressed) {
+        management->uncompressed = true; /* Content-Encoding was dropped */
+        return 0;
+    }
     if (length > LQ_BODY_MAX_BYTES - management->got) {
         management->too_large = true;
         return 0;
@@ -207,7 +213,6 @@ static CURLcode set_texts(const struct lq_management *management)
         {CURLOPT_PROTOCOLS_STR, "http,https"},
 #endif
         {CURLOPT_USERAGENT, "lilyq"},
-        {CURLOPT_ACCEPT_ENCODING, ""}, /* all that it can decode */
         {CURLOPT_CAINFO, peer->tls_ca_file},
         /* the system's directory of authorities counts for a proxy too */
         {CURLOPT_PROXY_CAINFO, management->settings->proxy.tls_ca_file},
