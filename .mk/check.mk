@@ -43,7 +43,8 @@ CONSERVATION_SCRIPT := tests/conservation/conservation.t
 # It raises alarms, so it does too.
 READS_SCRIPT := tests/conservation/reads.t
 ADVICE_SCRIPT := tests/conservation/definitions.t
-BROKER_SCRIPTS += $(CONSERVATION_SCRIPT) $(READS_SCRIPT) $(ADVICE_SCRIPT)
+RECORDS_SCRIPT := tests/conservation/records.t
+BROKER_SCRIPTS += $(CONSERVATION_SCRIPT) $(READS_SCRIPT) $(ADVICE_SCRIPT) $(RECORDS_SCRIPT)
 CLUSTER_SCRIPTS := $(wildcard tests/cluster/*.t)
 BROKERS ?= 3.10 3.12 3.13 4.0 4.1 4.2 newest
 # The one that takes minutes starts first.
@@ -82,10 +83,11 @@ QUICK_PLAIN := $(patsubst %,tests/%.t,rehearse/rehearse dlq/replay dlq/discard d
 	broker/import broker/migrator broker/toml release/abi cli/usage build/layers build/library \
 	build/versions)
 # The tests of `make check-slow`, which CI does not run: they take much processor time,
-# and do not count messages. `make check-versions` runs the last six on 4.2.
+# and do not count messages. `make check-versions` runs the last eight on 4.2
+# or on the newest version.
 SLOW_PLAIN := $(patsubst %,tests/%.t,rehearse/large oom/oom broker/permissions broker/hangs \
 	definitions/oracle definitions/oracle-whole definitions/violations definitions/drift \
-	definitions/records broker/one-target)
+	definitions/records broker/one-target definitions/prune-whole conservation/records)
 # The sanitized tests that `make check` leaves to `make check-more`.
 SLOW_SAN := $(patsubst %,tests/cli/%.t,alerts lint completion completion-names connect diff \
 	graphviz hidden import lint-all-queues manual own-policies policies spellings terraform) \
@@ -103,6 +105,10 @@ VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/disc
 # and moves of messages, and a cluster with Mnesia and with mirrored queues.
 VERSION_SCRIPTS_3_13 := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard \
 	migrate/migrate definitions/migrate cluster/members cluster/mirrored)
+
+# The newest version changes what an import takes and what restarts a link.
+VERSION_SCRIPTS_NEWEST := $(patsubst %,tests/%.t,conservation/records definitions/oracle \
+	definitions/oracle-whole definitions/export definitions/prune-whole)
 
 .PHONY: check check-brokers check-conservation check-debian13 check-faults check-frameworks \
 	check-hazards check-more check-san check-slow check-valgrind check-versions coverage \
@@ -184,9 +190,10 @@ check-debian13: plain-build ## run the broker tests of `check` on Debian 13's Ra
 	JOBS=$$(($(JOBS) + 2)) tests/broker/versions $(BUILD) 4.0 -- -s 3 \
 		$(filter $(BROKER_SCRIPTS),$(QUICK_PLAIN))
 
-check-versions: plain-build ## run a selection on RabbitMQ 3.13 and 4.2, with a cluster
+check-versions: plain-build ## run a selection on RabbitMQ 3.13, 4.2 and the newest, with a cluster
 	JOBS=$(JOBS) tests/broker/versions $(BUILD) 3.13 -- $(VERSION_SCRIPTS_3_13)
 	JOBS=$(JOBS) tests/broker/versions $(BUILD) 4.2 -- $(VERSION_SCRIPTS)
+	JOBS=$(JOBS) tests/broker/versions $(BUILD) newest -- $(VERSION_SCRIPTS_NEWEST)
 
 check-brokers: plain-build ## run the broker tests on BROKERS="3.10 3.12 3.13 4.0 4.1 4.2 newest"
 	JOBS=$(JOBS) tests/broker/versions $(BUILD) $(BROKERS) -- \
@@ -210,7 +217,7 @@ check-conservation: ## count messages in SCENARIOS=100 random states on BROKERS=
 	SEEDS=$(FIRST_SEED)-$$(($(FIRST_SEED) + $(SCENARIOS) - 1)) \
 		tests/broker/versions $(BUILD) $(BROKERS) -- \
 		-c -t $$((900 + 10 * $(SCENARIOS))) $(CONSERVATION_SCRIPT) $(READS_SCRIPT) \
-		$(ADVICE_SCRIPT)
+		$(ADVICE_SCRIPT) $(RECORDS_SCRIPT)
 	tests/broker/versions $(BUILD) $(CLUSTER_BROKERS) -- -c -t 3600 tests/conservation/cluster.t
 	NODES=3 SEEDS=1-20 tests/broker/versions $(BUILD) $(CLUSTER_BROKERS) -- -c -t 3600 \
 		$(ADVICE_SCRIPT)
