@@ -170,10 +170,14 @@ static bool is_foreign(const struct lq_management *management,
 {
     const int status = response->status;
 
+    if (status < 300 && management->method) {
+        /* 202: the removal of a quorum queue's member */
+        return response->length > 0 ||
+               (status != 201 && status != 204 &&
+                (status != 202 || !strstr(response->url, "/replicas/")));
+    }
     if (status < 300) {
-        return management->method
-                   ? response->length > 0 || (status != 201 && status != 204)
-                   : status != 200 || !lq_management_is_json(response->type);
+        return status != 200 || !lq_management_is_json(response->type);
     }
     if (status > 500) {
         return !is_failed_health_check(management, response);
