@@ -10,10 +10,10 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "live/cluster.h"
 
 #include <poll.h>
 
-#define SAVE_MILLIS 1500 /* that second, and time for the disk */
 #define CHECK_MILLIS 250
 
 static bool may_have_created_quorum(const struct lq_job *job)
@@ -48,7 +48,7 @@ static enum lq_status check_alive(struct lq_job *job)
 
 enum lq_status lq_job_await_durable(struct lq_job *job, uint64_t declared_at)
 {
-    const uint64_t until = declared_at + SAVE_MILLIS;
+    const uint64_t until = declared_at + LQ_QUORUM_SAVE_MILLIS;
     enum lq_status status = LQ_OK;
 
     if (!job->options->await_durable || !may_have_created_quorum(job)) {

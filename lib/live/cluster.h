@@ -9,6 +9,12 @@
 /* The members of a new quorum queue, unless the broker is set up otherwise. */
 #define LQ_DEFAULT_MEMBERS 3
 
+/*
+ * Until a new quorum queue would survive a crash of the broker: up to a second,
+ * as apply/durable.c explains, and time for the disk.
+ */
+#define LQ_QUORUM_SAVE_MILLIS 1500
+
 /* The replicas of a quorum queue, or a classic queue and its mirrors. */
 struct lq_members {
     size_t count;        /* less than 2: not replicated, or missing */

@@ -2,9 +2,9 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "live/cluster.h"
 #include "transfer/delete.h"
 
-#define SETTLE_MILLIS 2000
 #define ANSWER_MILLIS 10000 /* more than an election takes */
 /* A queue that the broker has not forgotten has a leader by then, even on a
    busy machine whose broker has just started again. */
@@ -88,7 +88,7 @@ static enum lq_status find_leader(const struct lq_session *session,
 
 enum lq_status lq_leader_settle(const struct lq_session *session)
 {
-    return lq_session_sleep(session, SETTLE_MILLIS);
+    return lq_session_sleep(session, LQ_QUORUM_SAVE_MILLIS);
 }
 
 enum lq_status lq_leader_check(struct lq_session *session,
