@@ -67,6 +67,7 @@ static const struct {
     {"prune", "ma", "management-url"},
     {"prune", "o", "output"},
     {"prune", "p", "password-file"},
+    {"prune", "w", "wait"},
     {"rehearse", "pr", "priority"},
 };
 
