@@ -127,6 +127,8 @@ class Broker:
             return None
         kind, channel, size = struct.unpack(">BHI", header)
         payload = self.stream.read(size + 1)
+        if kind == 8:  # a heartbeat
+            return self.read()
         if kind != 1 or len(payload) < 5:
             return None
         return channel, struct.unpack(">HH", payload[:4]), payload[4:-1]
