@@ -376,6 +376,9 @@ static void tells_templates_from_passwords(void **state)
                                             "amqp://u:p@${HOST}",
                                             "amqps://h?password=%SECRET%"};
     static const char *const plain[] = {"",
+                                        "$uperSecret123",
+                                        "$trongPassword1",
+                                        "amqp://u:$ecurePass@h",
                                         "${env:PW}",
                                         "amqp://u:${env:PW}@h",
                                         "$ecret",
