@@ -166,7 +166,7 @@ enum lq_status lq_backlogs_read(struct lq_backlogs *backlogs)
     static const char *const paths[COUNT] = {
         "cluster-name",
         ("queues?disable_stats=true&enable_queue_totals=true&columns=vhost,"
-         "name,type,state,messages"),
+         "name,type,state,messages,auto_delete"),
         "exchanges?disable_stats=true&columns=vhost,name,policy,internal",
         "policies",
         "parameters/federation-upstream",
@@ -188,6 +188,7 @@ enum lq_status lq_backlogs_read(struct lq_backlogs *backlogs)
     backlogs->cluster = text_of(answers[CLUSTER], "name");
     backlogs->totals.arena = arena;
     backlogs->links.item_size = sizeof(struct lq_link_backlog);
+    backlogs->queues = index_of(answers[QUEUES], arena);
     /* totals are by name, which is unique only within a vhost */
     for (size_t i = 0; i < json_array_size(answers[QUEUES]); ++i) {
         json_t *const queue = json_array_get(answers[QUEUES], i);
@@ -270,6 +271,27 @@ static enum lq_status count_shovel(struct lq_backlogs *backlogs,
     return status;
 }
 
+/* Appends the source queue of a shovel, if it goes with its last consumer. */
+static enum lq_status add_auto_delete(struct lq_backlogs *backlogs,
+                                      const json_t *shovel,
+                                      struct lq_array *out)
+{
+    const enum lq_status status = lq_backlogs_read(backlogs);
+    struct lq_arena *const arena = backlogs->totals.arena;
+    const char *const vhost =
+        target_of(backlogs->client, shovel, "src-uri").vhost;
+    const char *const queue = text_of(shovel, "src-queue");
+
+    if (json_is_true(json_object_get(
+            lq_map_get(&backlogs->queues, id_of(vhost, queue, arena)),
+            "auto_delete"))) {
+        add_shovel("restarts the shovel, which may delete its auto-delete "
+                   "queue with",
+                   count_queue(backlogs, vhost, queue), arena, out);
+    }
+    return status;
+}
+
 enum lq_status lq_record_backlogs(struct lq_backlogs *backlogs,
                                   const struct lq_record *record,
                                   struct lq_array *out)
@@ -306,6 +328,8 @@ enum lq_status lq_record_backlogs(struct lq_backlogs *backlogs,
     } else if (lq_str_equal(text_of(value, "ack-mode"), "no-ack")) {
         add_shovel("restarts the shovel, which with 'no-ack' may drop",
                    messages, arena, out);
+    } else {
+        status = add_auto_delete(backlogs, value, out);
     }
     return lq_arena_status(arena, status);
 }

@@ -26,6 +26,7 @@ struct lq_backlogs {
     struct lq_client *client;
     struct lq_array links; /* struct lq_link_backlog, of all visible vhosts */
     struct lq_map totals;  /* by vhost and name */
+    struct lq_map queues;  /* json_t, likewise */
     const char *cluster;   /* its name; NULL: nothing is read yet */
 };
 

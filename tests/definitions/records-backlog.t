@@ -175,6 +175,12 @@ is "$(grep -c "'away': writing it restarts .* messages that lilyq cannot count" 
 
 url=$url/other pika 'channel.queue_declare("full", durable=True)
 for _ in range(7): channel.basic_publish("", "full", "m")'
+url=$url/other pika 'channel.queue_declare("brief", durable=True, auto_delete=True)
+for _ in range(50): channel.basic_publish("", "brief", "m")'
+accepted 'a shovel from an auto-delete queue may start' '.parameters += [
+    {vhost: "other", component: "shovel", name: "brief", value: {"src-uri": "amqp:///other",
+     "src-queue": "brief", "src-prefetch-count": 1, "dest-uri": "amqp:///near", "dest-queue": "shovelled"}}]'
+guarded "'brief': .*its auto-delete queue with $some" '.parameters[-1].value["reconnect-delay"] = 9'
 move='.exchanges += [{vhost: "near", name: "new", type: "direct"}] |
     .parameters += [{vhost: "other", component: "shovel", name: "move", value: {
         "src-uri": "amqp:///other", "src-queue": "full",
