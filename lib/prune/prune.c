@@ -102,13 +102,14 @@ static enum lq_status guard_operator_policy(struct prune_run *run,
 static enum lq_status plan_records(struct prune_run *run)
 {
     const struct lq_earlier *const against = run->request->against;
-    const struct lq_records *const live = &run->survey.live;
+    struct lq_records_job *const job = &run->survey.records;
+    const struct lq_records *const live = job->live;
     struct lq_diags *const diags = run->job->diags;
     struct lq_map left = {.arena = diags->arena};
     struct lq_map deleted = left;
     struct lq_map losses = left;
-    enum lq_status status = lq_records_left_over(
-        &run->survey.records, against ? &against->records : NULL, &left);
+    enum lq_status status =
+        lq_records_left_over(job, against ? &against->records : NULL, &left);
 
     if (status == LQ_OK) {
         status =
@@ -117,15 +118,16 @@ static enum lq_status plan_records(struct prune_run *run)
     for (size_t i = live->items.count; status == LQ_OK && i-- > 0;) {
         const struct lq_record *const record = lq_record_at(live, i);
         struct lq_step step = {.kind = LQ_STEP_DELETE_RECORD, .record = record};
+        const struct lq_record *const user = lq_left_user_of(record, &left);
         const char *stays = lq_map_get(&losses, record->id);
 
+        /* the broker deletes a user's records with the user */
         if (!lq_map_get(&left, record->id) ||
-            lq_record_goes_with_user(record, &left)) {
+            (user && !lq_record_need(job, user, &left, &deleted))) {
             continue;
         }
         step.name = lq_record_label(record, diags->arena);
-        stays = stays ? stays
-                      : lq_record_need(&run->survey.records, record, &deleted);
+        stays = stays ? stays : lq_record_need(job, record, &left, &deleted);
         if (!stays) {
             (void)lq_map_keep(&deleted, record->id, record);
             lq_steps_add(&run->records, &step, diags->arena);

@@ -202,10 +202,17 @@ static bool is_creator_permission(const struct lq_records *live,
            lq_str_equal(lq_record_text(record, "read"), ".*");
 }
 
-/* The sets of users with a permission in the files' vhosts, and in others. */
+bool lq_is_kept_access(const struct lq_records_job *job,
+                       const struct lq_record *permission)
+{
+    return lq_map_get(&job->wanted->by_id, permission->id) ||
+           !lq_records_vhost(job->wanted, permission->vhost);
+}
+
+/* The sets of users with a permission that is kept access, and with another. */
 struct user_places {
-    struct lq_map inside;
-    struct lq_map outside;
+    struct lq_map kept;
+    struct lq_map further;
 };
 
 /*
@@ -217,9 +224,8 @@ static bool is_further_user(const struct user_places *places,
 {
     const char *const name = lq_record_text(record, "name");
 
-    return record->kind == LQ_RECORD_USER &&
-           !lq_map_get(&places->outside, name) &&
-           (lq_map_get(&places->inside, name) ||
+    return record->kind == LQ_RECORD_USER && !lq_map_get(&places->kept, name) &&
+           (lq_map_get(&places->further, name) ||
             lq_has_word(json_object_get(record->fields, "tags"),
                         "administrator"));
 }
@@ -261,16 +267,15 @@ static void judge_extra(const struct lq_records_job *job,
 static void judge_extras(const struct lq_records_job *job,
                          struct record_differ *differ)
 {
-    struct user_places places = {.inside.arena = differ->arena,
-                                 .outside.arena = differ->arena};
+    struct user_places places = {.further.arena = differ->arena,
+                                 .kept.arena = differ->arena};
 
     for (size_t i = 0; i < job->live->items.count; ++i) {
         const struct lq_record *const record = lq_record_at(job->live, i);
 
         if (record->kind == LQ_RECORD_PERMISSION) {
-            (void)lq_map_keep(lq_records_vhost(job->wanted, record->vhost)
-                                  ? &places.inside
-                                  : &places.outside,
+            (void)lq_map_keep(lq_is_kept_access(job, record) ? &places.kept
+                                                             : &places.further,
                               lq_record_user(record), record);
         }
     }

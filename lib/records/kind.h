@@ -113,6 +113,10 @@ const char *lq_percent_decoded(const char *text, struct lq_arena *arena);
 /* secret.c: the password of one of the run's users; NULL for any other. */
 const char *lq_own_password(const struct lq_records_job *job, const char *user);
 
+/* compare.c: whether the files give a permission, or lack its vhost. */
+bool lq_is_kept_access(const struct lq_records_job *job,
+                       const struct lq_record *permission);
+
 /* compare.c: appends a finding for each member that differs, or may. */
 void lq_record_differences(const struct lq_records_job *job,
                            const struct lq_record *wanted, const json_t *fields,

@@ -1,6 +1,7 @@
 #include "records/remove.h"
 
 #include "broker/url.h"
+#include "policy/pcre.h"
 #include "records/kind.h"
 #include "json/dump.h"
 
@@ -26,11 +27,11 @@ enum lq_status lq_records_left_over(struct lq_records_job *job,
     for (size_t i = 0; status == LQ_OK && i < compared.findings.count; ++i) {
         const struct lq_record_finding *const finding =
             (const struct lq_record_finding *)compared.findings.items + i;
-        const char *const id = finding->record->id;
+        const struct lq_record *const record =
+            lq_map_get(&job->live->by_id, finding->record->id);
 
-        if (finding->kind == LILYQ_UNEXPECTED &&
-            lq_map_get(&job->live->by_id, id)) {
-            (void)lq_map_keep(out, id, out);
+        if (finding->kind == LILYQ_UNEXPECTED && record) {
+            (void)lq_map_keep(out, record->id, record);
         }
     }
     for (size_t i = 0; out->count > 0 && i < job->wanted->items.count; ++i) {
@@ -48,8 +49,8 @@ enum lq_status lq_records_left_over(struct lq_records_job *job,
     return status;
 }
 
-bool lq_record_goes_with_user(const struct lq_record *record,
-                              const struct lq_map *left)
+const struct lq_record *lq_left_user_of(const struct lq_record *record,
+                                        const struct lq_map *left)
 {
     const char *const keys[] = {lq_record_text(record, "user"), "", ""};
 
@@ -64,12 +65,18 @@ static bool logs_in(const struct lq_record *parameter, const char *user,
         lq_json_canonical(json_object_get(parameter->fields, "value"), arena),
         arena);
 
-    return strstr(text, lq_format(arena, "://%s:", user)) &&
+    /* a direct URI needs no password, and a host without a login gets guest */
+    return (strstr(text, lq_format(arena, "://%s:", user)) ||
+            strstr(text, lq_format(arena, "://%s@", user)) ||
+            (lq_str_equal(user, "guest") &&
+             lq_matches("amqp://[^/@\"]+[/\"]", text, arena) ==
+                 LQ_MATCH_YES)) &&
            strstr(text, lq_format(arena, "/%s", vhost ? vhost : ""));
 }
 
 const char *lq_record_need(const struct lq_records_job *job,
                            const struct lq_record *record,
+                           const struct lq_map *left,
                            const struct lq_map *deleted)
 {
     const char *const exchange = lq_record_text(record, "exchange");
@@ -83,6 +90,15 @@ const char *lq_record_need(const struct lq_records_job *job,
         !exchange[strspn(exchange, ".")]) {
         return "the management API cannot delete it alone";
     }
+    if (record->kind == LQ_RECORD_TOPIC_PERMISSION) {
+        const struct lq_record *const permission = lq_records_find(
+            job->live, LQ_RECORD_PERMISSION, record->vhost, user);
+
+        return permission && lq_map_get(left, permission->id) &&
+                       !lq_map_get(deleted, permission->id)
+                   ? "it restricts a permission that stays"
+                   : NULL;
+    }
     if (record->kind != LQ_RECORD_USER &&
         record->kind != LQ_RECORD_PERMISSION) {
         return NULL;
@@ -90,16 +106,17 @@ const char *lq_record_need(const struct lq_records_job *job,
     if (lq_own_password(job, user)) {
         return "it is the run's own access";
     }
-    /* parameters are the last kind */
-    for (size_t i = job->live->items.count; i-- > 0;) {
+    for (size_t i = 0; i < job->live->items.count; ++i) {
         const struct lq_record *const other = lq_record_at(job->live, i);
 
-        if (other->kind != LQ_RECORD_PARAMETER) {
-            break;
-        }
-        if (!lq_map_get(deleted, other->id) &&
-            logs_in(other, user, record->vhost, deleted->arena)) {
-            return lq_format(deleted->arena, "the %s logs in with it",
+        if (other->kind == LQ_RECORD_PARAMETER
+                ? !lq_map_get(deleted, other->id) &&
+                      logs_in(other, user, record->vhost, deleted->arena)
+                : other->kind == LQ_RECORD_PERMISSION && !record->vhost &&
+                      lq_str_equal(lq_record_user(other), user) &&
+                      !lq_map_get(left, other->id) &&
+                      lq_is_kept_access(job, other)) {
+            return lq_format(deleted->arena, "the %s needs it",
                              lq_record_label(other, deleted->arena));
         }
     }

@@ -15,16 +15,17 @@ enum lq_status lq_records_left_over(struct lq_records_job *job,
                                     const struct lq_records_input *earlier,
                                     struct lq_map *out) LQ_CHECK;
 
-/* Whether a record is deleted with its user, who is `left` over. */
-bool lq_record_goes_with_user(const struct lq_record *record,
-                              const struct lq_map *left);
+/* The user of a permission or limit, if `left` over; otherwise NULL. */
+const struct lq_record *lq_left_user_of(const struct lq_record *record,
+                                        const struct lq_map *left);
 
 /*
  * Why a record of the broker must stay, printable; NULL: it need not. The
- * parameters whose ids are in the set `deleted` need nothing any more.
+ * records whose ids are in the set `deleted` need nothing any more.
  */
 const char *lq_record_need(const struct lq_records_job *job,
                            const struct lq_record *record,
+                           const struct lq_map *left,
                            const struct lq_map *deleted);
 
 /* One that is gone already counts as deleted. As lq_management_accept(). */

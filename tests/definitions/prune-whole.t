@@ -147,8 +147,32 @@ like "$status $err" '^0 .*: 3 steps' "'--against' deletes what the earlier file 
 is "$(api GET users | jq -r 'map(.name) | sort | join(" ")')" \
     "$BROKER_USER app idle neighbour operator stranger" 'and no other user'
 has "$err" "(vhost 'former'): lilyq deletes no vhost" 'but no vhost'
-is "$(grep -c "the run's own access" <<<"$err")" 1 'not its own access'
+is "$(grep -c "the run's own access" <<<"$err")" 2 'not its own user and permission'
 like "$err" "named 'away'.*cannot count" 'and no shovel whose backlog is unknown'
+
+# Each of these users is needed by something that is not left over.
+add_user granted '' shop
+add_user shared '' shop "$vhost"
+add_user direct '' shop
+add_user guest '' shop
+api PUT topic-permissions/shop/direct '{"exchange": "amq.topic", "write": "^a", "read": ""}'
+api PUT "parameters/shovel/$vhost/theirs" "{\"value\": {\"src-uri\": \"amqp://direct@/shop\",
+    \"src-queue\": \"work\", \"dest-uri\": \"amqp://$closed/shop\", \"dest-queue\": \"b\"}}"
+write ".users += [{name: (\"granted\", \"shared\"), tags: []}] |
+    .permissions += [{vhost: \"shop\", user: (\"granted\", \"shared\")} + $all]"
+jq 'del(.users[1, 2], .permissions[2])' d.json >granted.json
+whole prune granted.json --owns-vhost --dry-run -o json
+is "$(jq -r '[.steps[].record | [.resource, .user, .name | values] | join(":")] | join(" ")' <<<"$out")" \
+    'permission:shared user:stranger' 'a user whom the file or a shovel needs stays'
+like "$err" "user 'guest'.*'theirs' needs it" 'guest for a URI without a login'
+has "$err" 'it restricts a permission that stays' 'and is not restricted less'
+hasnt "$err" "delete the record (user 'granted')" 'a user with a permission of the file is no drift'
+whole prune granted.json --against d.json --expect 0
+is "$status $(api GET permissions | jq -r 'map(select(.user | test("^(granted|shared)$")).vhost) |
+    sort | join(" ")')" "0 $(printf '%s\n' shop "$vhost" | sort | paste -sd ' ')" \
+    "'--against' leaves a user the access that is not left over"
+like "$err" "user 'shared'.: the permission in vhost '$vhost' .* needs it" 'and says why'
+api DELETE "parameters/shovel/$vhost/theirs"
 
 api PUT users/watcher '{"password": "hunter3", "tags": "monitoring"}'
 LILYQ_PASSWORD=hunter3 run "$lilyq" prune --whole-file --username watcher "${managed[@]}" base.json -n
