@@ -121,7 +121,7 @@ static void judge_temporary(const struct lq_migration_input *input,
         lq_exempt_temporary_queue(added, queue, policy);
     }
     if (needs || has_policy) {
-        facts.in_force.policy = (struct lq_winner){NULL};
+        facts.in_force.policy = (struct lq_winner){.policy = NULL};
     }
     item->limits[LQ_TEMPORARY] = lq_limits_of(&facts);
 }

@@ -515,7 +515,7 @@ bool lq_temporary_needs_policy(struct lq_replace_query *query,
 {
     struct replacement it = replacement_of(query, planned);
 
-    it.temporary.in_force.operator_policy = (struct lq_winner){NULL};
+    it.temporary.in_force.operator_policy = (struct lq_winner){.policy = NULL};
     it.before = it.after; /* what arrives may need the room of the new queue */
     return deleting_setting(&it) || lowest_length(&it) ||
            temporary_drops_head(&it) || federation_of(&it.temporary).policy;
@@ -536,7 +536,7 @@ struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
         return it.obstacles;
     }
     if (!query->lacks_tag && lq_temporary_needs_policy(query, planned)) {
-        it.temporary.in_force.policy = (struct lq_winner){NULL};
+        it.temporary.in_force.policy = (struct lq_winner){.policy = NULL};
     }
     if (planned->auto_delete && (it.live->messages > 0 || !it.live->counted)) {
         add_obstacle(

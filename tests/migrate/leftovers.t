@@ -69,7 +69,7 @@ stops_for_a_consumer() {
     ) &
     prune --expect 1
     exits 5 'a binding that comes back stops it'
-    has "$err" "queue 'orders.retry.v2.20000ms' is bound to exchange 'orders.retry.v2' again: somebody still uses it" \
+    has "$err" "queue 'orders.retry.v2.20000ms' is bound to exchange 'orders.retry.v2' again, such as by a client" \
         'and it says who that may be'
     has "$err" 'fix the cause, then run the command again to resume' 'and what then'
 }

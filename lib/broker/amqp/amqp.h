@@ -42,9 +42,8 @@ struct lq_amqp_server lq_amqp_server(const struct lq_broker *broker);
  */
 void lq_amqp_keep_alive(struct lq_link *const *links);
 
-/* Whether a version such as "OpenSSL/3.0.17", or NULL, is of our TLS library.
- */
-bool lq_tls_is_ours(const char *version);
+/* Whether a TLS library such as "OpenSSL/3.0.17", or NULL, is ours. */
+bool lq_tls_is_ours(const char *library);
 
 /*
  * Makes an SSL_CTX of that library trust the system's authorities, or those of

@@ -94,9 +94,9 @@ static bool expect_peer(const char *host, SSL *tls)
            SSL_set_tlsext_host_name(tls, X509_VERIFY_PARAM_get0_host(param, 0));
 }
 
-bool lq_tls_is_ours(const char *version)
+bool lq_tls_is_ours(const char *library)
 {
-    return version && strncmp(version, "OpenSSL/" OPENSSL_VERSION_STR,
+    return library && strncmp(library, "OpenSSL/" OPENSSL_VERSION_STR,
                               strlen("OpenSSL/3")) == 0;
 }
 
