@@ -27,6 +27,8 @@ UNIT_BINARIES := $(PURE_BINARIES) $(LINKED_BINARIES)
 DRIVERS := $(addprefix $(BUILD)/tests/,http/survey broker/carry broker/hold broker/letters broker/look \
 	migrate/walk)
 DRIVERS += $(BUILD)/tests/broker/transfer
+# The program without some refusals of migrate.
+UNGUARDED := $(BUILD)/tests/migrate/unguarded
 
 CLI_SCRIPTS := $(wildcard tests/cli/*.t)
 HTTP_SCRIPTS := $(wildcard tests/http/*.t)
@@ -114,11 +116,9 @@ VERSION_SCRIPTS_NEWEST := $(patsubst %,tests/%.t,conservation/records definition
 	check-hazards check-more check-san check-slow check-valgrind check-versions coverage \
 	plain-build san-build units
 
-units: $(UNIT_BINARIES) $(DRIVERS) $(BUILD)/tests/migrate/unguarded
+units: $(UNIT_BINARIES) $(DRIVERS) $(UNGUARDED)
 
-# The program without some refusals of migrate.
-$(BUILD)/tests/migrate/unguarded: $(BUILD)/obj/tests/migrate/unguarded.o $(CLI_OBJECTS) \
-	$(BUILD)/liblilyq.a
+$(UNGUARDED): $(BUILD)/obj/tests/migrate/unguarded.o $(CLI_OBJECTS) $(BUILD)/liblilyq.a
 	@mkdir -p $(@D)
 	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ $(DEP_LIBS) $(TOML_LIBS) -lm \
 		-Wl,--wrap=lq_queue_violations,--wrap=lq_capacity_check,--wrap=lq_capacity_measured \
@@ -148,7 +148,7 @@ $(DRIVERS): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a
 plain-build:
 	@tests/lib/localhost
 	.mk/packages $(TEST_PACKAGES)
-	$(MAKE) -j$(JOBS) STRICT=-Werror all $(DRIVERS) $(PLAIN_UNITS) $(BUILD)/fail_alloc.so
+	$(MAKE) -j$(JOBS) STRICT=-Werror all $(DRIVERS) $(UNGUARDED) $(PLAIN_UNITS) $(BUILD)/fail_alloc.so
 
 san-build:
 	+$(SAN_MAKE) -j$(JOBS) STRICT=-Werror units
