@@ -27,10 +27,9 @@ sed 's/^\(retention.*\) = /&9/' old.ini >new.ini
 new_vhost
 apply -q old.ini
 
-policy policies 'migrate$' '{"message-ttl":1000}'
-stops 'a policy that removes messages from a stand-in' \
-    "'orders.lilyq-migrate', for which policy 'bite' would set message-ttl = 1000: exclude that queue with the pattern"
-api DELETE "policies/$vhost/bite"
+policy operator-policies 'migrate$' '{"message-ttl":1000}'
+stops 'an operator policy that removes messages from a stand-in' \
+    "'orders.lilyq-migrate', for which operator policy 'bite' would set message-ttl = 1000: exclude that queue with the pattern"
 policy operator-policies '^orders' '{"expires":60000}'
 stops 'an operator policy that deletes idle queues' \
     "'orders.lilyq-migrate', for which operator policy 'bite' would set expires = 60000"
