@@ -50,6 +50,7 @@ bool lq_is_template(const char *text, struct lq_arena *arena)
         "|(?<![$\\\\])\\$([A-Z]{2,}_[A-Z]{2,}|env:\\w)"
         /* signs that passwords have too: only as a whole, or a whole part */
         "|(^|[:/=])(\\$[A-Z_][A-Z0-9_]+|\\$[a-z]+(_[a-z]+)+"
+        /* a password may begin with '$' in place of the S of "Secret" */
         "|\\$(?i:(?!uper|trong|ec[ru])[a-z_]*(pass|pw|secret|token|user)\\w*)"
         "|\\$\\([\\w./ -]+\\)"
         "|[#%]\\{[\\w.-]+\\}#?|%\\(\\w+\\)s|\\(\\([\\w./-]+\\)\\)|<[\\w:/#.-]+>"
