@@ -4,8 +4,8 @@
 
 #include "apply/policy_risk.h"
 #include "base/text.h"
-#include "compare/finding.h"
 #include "model/names.h"
+#include "policy/during.h"
 #include "policy/pcre.h"
 
 /* Notes which policies a new one takes the place of on an object. */
@@ -87,7 +87,7 @@ static void warn_outranked(const struct lq_topology *plan,
             policy->name, met->other->name, met->other->priority,
             met->kind == LQ_POLICY_RIVAL ? "is" : "may be",
             lq_meeting_objects(met, arena),
-            lq_has_prefix(met->other->name, LQ_ROAD_PREFIX)
+            lq_is_migration_policy(met->other)
                 ? LQ_FINISH_MIGRATION
                 : "raise the priority in the file, or narrow the other "
                   "policy's pattern");

@@ -5,6 +5,7 @@
 #include "compare/defined.h"
 #include "live/planned.h"
 #include "model/names.h"
+#include "policy/during.h"
 
 struct finding_row {
     const char *code;

@@ -209,11 +209,6 @@ bool lq_finding_is_foreign(const struct lq_finding *finding);
  */
 bool lq_finding_in_place(enum lq_finding_code code);
 
-/* The advice where a policy that migrate has set is in force. */
-#define LQ_FINISH_MIGRATION                                                    \
-    "a migration is unfinished: 'lilyq migrate' with this file deletes its "   \
-    "policy once no queue needs it"
-
 /* What to do about it, in one sentence without a full stop; printable. */
 const char *lq_finding_advice(const struct lq_finding *finding);
 

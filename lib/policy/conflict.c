@@ -4,6 +4,7 @@
 #include "live/planned.h"
 #include "model/names.h"
 #include "policy/difference.h"
+#include "policy/during.h"
 
 #include <inttypes.h>
 
@@ -112,13 +113,15 @@ static void tell(struct lq_judge *judge, const struct lq_meeting *met)
             judge, met->own,
             lq_format(arena,
                       "the policy '%s' of priority %.15g %s for %s, and not "
-                      "this one of priority %" PRId64
-                      "; use a higher '--priority', or "
-                      "exclude those queues from the other policy's pattern",
+                      "this one of priority %" PRId64 "; %s",
                       met->other->name, met->other->priority,
                       met->kind == LQ_POLICY_RIVAL ? "would be in force"
                                                    : "may be in force",
-                      queues, own->priority));
+                      queues, own->priority,
+                      lq_is_migration_policy(met->other)
+                          ? LQ_FINISH_MIGRATION
+                          : "use a higher '--priority', or exclude those "
+                            "queues from the other policy's pattern"));
     } else if (met->kind == LQ_POLICY_STRANGER) {
         add_conflict(
             judge, met->own,

@@ -9,6 +9,11 @@
 
 #include "policy/settings.h"
 
+/* The advice where a policy that migrate has set is in force. */
+#define LQ_FINISH_MIGRATION                                                    \
+    "a migration is unfinished: 'lilyq migrate' with this file deletes its "   \
+    "policy once no queue needs it"
+
 /* Whether a migration has set the policy, which may be NULL. */
 bool lq_is_migration_policy(const struct lq_live_policy *policy);
 

@@ -169,6 +169,18 @@ static void refuses_where_another_of_a_higher_priority_would_win(void **state)
     assert_int_equal(scene.fixture->diags.error_count, 2);
 }
 
+static void does_not_advise_to_outrank_the_policy_of_a_migration(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state);
+    add_policy(&scene.live, "lilyq.migrate.0123456789abcdef ", 6,
+               "max-length=9");
+    assert_int_equal(judge(&scene), LQ_OK);
+    assert_non_null(strstr(scene.steps[0].conflict, "lilyq migrate"));
+    assert_null(strstr(scene.steps[0].conflict, "--priority"));
+}
+
 static void refuses_where_one_of_the_same_priority_may_win(void **state)
 {
     struct scene scene;
@@ -357,6 +369,7 @@ int main(void)
         TEST(keeps_what_is_as_wanted),
         TEST(updates_what_differs),
         TEST(refuses_where_another_of_a_higher_priority_would_win),
+        TEST(does_not_advise_to_outrank_the_policy_of_a_migration),
         TEST(refuses_where_one_of_the_same_priority_may_win),
         TEST(refuses_where_a_third_of_the_same_priority_may_win),
         TEST(says_nothing_about_a_policy_that_does_the_same),
