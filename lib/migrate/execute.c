@@ -1,7 +1,6 @@
 #include "migrate/execute.h"
 
 #include "apply/policies.h"
-#include "base/clock.h"
 #include "base/text.h"
 #include "broker/url.h"
 #include "migrate/demand.h"
@@ -117,19 +116,6 @@ static bool holds_nothing(const struct lq_queue_limits *limits)
     return limits->known && !limits->at_least_once && !limits->delays_requeues;
 }
 
-/* Waits until new quorum queues would survive a crash, unless a move does. */
-static enum lq_status settle(const struct lq_stage *stage)
-{
-    struct lq_execution *const execution = stage->execution;
-    const struct lq_step *const next = stage->steps + stage->count;
-
-    execution->durable_at = lq_now_millis() + LQ_QUORUM_SAVE_MILLIS;
-    return next < lq_step_at(execution->steps, execution->steps->items.count) &&
-                   lq_early_messages(execution, next) > 0
-               ? LQ_OK
-               : lq_leader_settle(execution->session);
-}
-
 /* Nothing leads to a new queue before it would survive a broker crash. */
 static enum lq_status declare_queues(const struct lq_stage *stage)
 {
@@ -140,7 +126,7 @@ static enum lq_status declare_queues(const struct lq_stage *stage)
         status = catch_up(session);
     }
     if (status == LQ_OK && has_quorum_queue(stage)) {
-        status = settle(stage);
+        status = lq_leader_settle(session);
     }
     status = status == LQ_OK ? await_members(stage) : status;
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {

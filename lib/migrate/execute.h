@@ -31,7 +31,6 @@ struct lq_execution {
     /* Private. */
     struct lq_map queues; /* struct lq_queue_run by name */
     struct lq_seen seen;
-    uint64_t durable_at; /* when the last new quorum queue survives a crash */
 };
 
 /* LQ_OK once all steps are done without a loss, or a status of

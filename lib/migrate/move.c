@@ -22,12 +22,6 @@
 /* With more in flight, the consumers that make room would fall behind. */
 #define OVERFILL_WINDOW 32
 
-/* A backlog from this length on moves while its new target is being saved. */
-#define LONG_BACKLOG 10000
-/* So much at most, all of which a kill then duplicates. */
-#define EARLY_MESSAGES LQ_SEEN_LEAST
-#define EARLY_BYTES (UINT64_C(64) << 20)
-
 struct move {
     struct lq_execution *execution;
     const struct lq_step *step;
@@ -160,30 +154,6 @@ static bool doubts_zero(const struct move *move)
            (step->messages > 0 || move->execution->rollback);
 }
 
-/* An old quorum queue would count a delivery for each message at a kill. */
-unsigned lq_early_messages(const struct lq_execution *execution,
-                           const struct lq_step *step)
-{
-    const struct lq_live_queue *const live =
-        lq_live_queue(&execution->session->live, step->name);
-    const struct lq_inspection *const got =
-        &lq_queue_run_of(execution, step->name)->got;
-    uint64_t messages = got->messages;
-    uint64_t bytes = got->body_bytes;
-
-    if (step->kind != LQ_STEP_MOVE || !step->replaced || execution->rollback) {
-        return 0;
-    }
-    if (!lq_is_temporary(step->name) && live && step->type == LQ_CLASSIC) {
-        messages = live->messages;
-        bytes = live->bytes;
-    }
-    return messages < LONG_BACKLOG || bytes < messages
-               ? 0
-               : (unsigned)lesser(EARLY_MESSAGES,
-                                  EARLY_BYTES / (bytes / messages));
-}
-
 static enum lq_status attempt(struct move *move, struct lq_drain *drain)
 {
     struct lq_session *const session = move->execution->session;
@@ -199,11 +169,7 @@ static enum lq_status attempt(struct move *move, struct lq_drain *drain)
         .may_fill = true,
         .doubts_zero = doubts_zero(move),
         .window = move->headroom.count > 0 ? OVERFILL_WINDOW : 0,
-        .ack_from = move->execution->durable_at,
         .is_fed = move->step->is_fed};
-    if (drain->window == 0 && lq_now_millis() < drain->ack_from) {
-        drain->prefetch = lq_early_messages(move->execution, move->step);
-    }
     /* a message that was nacked comes again, and is no duplicate of itself */
     if (move->deduplicates) {
         status = lq_seen_begin(&move->execution->seen, session->diags->arena);
@@ -332,9 +298,7 @@ static uint64_t count_duplicates(const struct move *move)
         return lesser(move->moved, had + arrived);
     }
     return move->resumes && !move->execution->rollback
-               ? lesser(lesser(move->moved, had),
-                        move->moved + had < LONG_BACKLOG ? LQ_DRAIN_WINDOW
-                                                         : EARLY_MESSAGES)
+               ? lesser(lesser(move->moved, had), LQ_DRAIN_WINDOW)
                : 0;
 }
 
@@ -545,10 +509,6 @@ enum lq_status lq_move_step(struct lq_execution *execution,
     }
     lq_observe_again(execution, step->name);
     status = close_copy(&move, status);
-    if (status == LQ_OK) {
-        status =
-            lq_session_sleep(session, lq_millis_until(execution->durable_at));
-    }
     return status == LQ_OK && step->replaced && !step->overlaps &&
                    move.moved > 0
                ? check_result(&move)

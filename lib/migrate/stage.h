@@ -51,13 +51,6 @@ static inline void lq_observe_again(const struct lq_execution *execution,
     run->observed = true;
 }
 
-/*
- * move.c: how many messages a move may make before its new target would survive
- * a crash, and so before any is acknowledged. 0: it waits for that instead.
- */
-unsigned lq_early_messages(const struct lq_execution *execution,
-                           const struct lq_step *step);
-
 /* move.c: runs a move, and counts its messages and duplicates. */
 enum lq_status lq_move_step(struct lq_execution *execution,
                             const struct lq_step *step) LQ_CHECK;

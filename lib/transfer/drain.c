@@ -31,10 +31,7 @@ struct drain_round {
     struct lq_rescue rescue;
     struct lq_arena scratch;                  /* of the messages */
     struct drain_slot slots[LQ_DRAIN_WINDOW]; /* ring, by the mover's index */
-    size_t unacked;    /* index of the first unacknowledged message */
-    uint64_t held_tag; /* up to which acknowledgements are held; 0: none */
-    size_t held;       /* their number */
-    unsigned prefetch;
+    size_t unacked;      /* index of the first unacknowledged message */
     uint64_t received;   /* deliveries */
     uint64_t dropped;    /* of those */
     uint64_t backlog;    /* ready messages at the last count */
@@ -57,37 +54,16 @@ static enum lq_status prepare(void *data, size_t index,
     return LQ_OK;
 }
 
-/* Waits for the drain's `ack_from`, and sends what was held until then. */
-static enum lq_status release_acks(struct drain_round *round)
-{
-    const uint64_t until = round->drain->ack_from;
-    enum lq_status status = LQ_OK;
-
-    while (lq_now_millis() < until) {
-        (void)poll(NULL, 0, SLICE_MILLIS);
-    }
-    if (round->held > 0) {
-        status =
-            lq_consumer_ack(round->session->consumer, round->held_tag, true);
-    }
-    round->held = status == LQ_OK ? 0 : round->held;
-    return status;
-}
-
 /* Sends one basic.ack for the range, unless an earlier message is open. */
 static enum lq_status ack(void *data, size_t first, size_t count)
 {
     struct drain_round *const round = data;
     const bool multiple = first == round->unacked;
     const size_t end = first + count;
-    const bool holds = multiple && lq_now_millis() < round->drain->ack_from;
-    enum lq_status status = holds ? LQ_OK : release_acks(round);
+    enum lq_status status = LQ_OK;
 
     for (size_t i = first; i < end && status == LQ_OK; ++i) {
-        if (holds) {
-            round->held_tag = slot_at(round, i)->tag;
-            ++round->held;
-        } else if (!multiple || i + 1 == end) {
+        if (!multiple || i + 1 == end) {
             status = lq_consumer_ack(round->session->consumer,
                                      slot_at(round, i)->tag, multiple);
         }
@@ -275,11 +251,7 @@ static void feed(struct drain_round *round)
     const struct lq_session *const session = round->session;
     const size_t binds = session->binds;
 
-    round->failure =
-        lq_now_millis() < round->drain->ack_from ? LQ_OK : release_acks(round);
-    if (round->failure == LQ_OK) {
-        round->failure = check_progress(round);
-    }
+    round->failure = check_progress(round);
     if (round->failure == LQ_OK) {
         round->failure = fetch(round);
     }
@@ -313,8 +285,7 @@ static enum lq_status move(struct drain_round *round)
                                           ? 0
                                           : lq_now_millis() + SLICE_MILLIS);
     }
-    status = lq_mover_finish(mover, status);
-    return lq_worse(status, release_acks(round));
+    return lq_mover_finish(mover, status);
 }
 
 /* Reports why the mover stopped. */
@@ -432,7 +403,7 @@ static enum lq_status stop_consuming(struct drain_round *round,
 {
     struct lq_consumer *const consumer = round->session->consumer;
     const uint64_t filled =
-        round->mover.counts.acked + round->dropped + round->prefetch;
+        round->mover.counts.acked + round->dropped + round->mover.pace.window;
     struct lq_answer answer;
     enum lq_status status =
         receive_rest(round, filled < round->goal ? filled : round->goal);
@@ -487,7 +458,7 @@ static enum lq_status subscribe(const struct drain_round *round)
 {
     struct lq_session *const session = round->session;
     const char *const from = round->drain->from;
-    const unsigned prefetch = round->prefetch;
+    const unsigned prefetch = (unsigned)round->mover.pace.window;
     const struct lq_live_queue *const queue =
         session->surveyed ? lq_live_queue(&session->live, from) : NULL;
     const struct lq_live_argument *const single =
@@ -529,8 +500,7 @@ static enum lq_status consume(struct drain_round *round, bool *left)
     drain->moved += counts->confirmed;
     drain->nacked += counts->nacked;
     drain->dropped += round->dropped;
-    drain->doubtful +=
-        counts->doubtful + counts->confirmed - counts->acked + round->held;
+    drain->doubtful += counts->doubtful + counts->confirmed - counts->acked;
     drain->reordered |= counts->acked > round->unacked;
     return lq_worse(status, unsubscribe(round, left));
 }
@@ -554,7 +524,6 @@ static enum lq_status run_round(struct lq_drain *drain, uint64_t ready,
                   .pace = {.window = window,
                            .flight = window,
                            .until = LQ_NEVER}},
-        .prefetch = drain->prefetch ? drain->prefetch : (unsigned)window,
         .backlog = ready,
         .goal = ready,
     };

@@ -4,10 +4,7 @@
 
 #include "transfer/session.h"
 
-/*
- * The most messages that are in both queues if the process is killed, once
- * `ack_from` has passed.
- */
+/* The most messages that are in both queues if the process is killed. */
 #define LQ_DRAIN_WINDOW 256
 
 /* Why a drain ended. */
@@ -43,12 +40,6 @@ struct lq_drain {
                          shrinking */
     bool doubts_zero; /* consume even if it counts 0: only a leader delivers */
     size_t window;    /* 1 to LQ_DRAIN_WINDOW; 0: the latter */
-    /*
-     * No message is acknowledged before this lq_now_millis(). Until then, up to
-     * `prefetch` messages move; 0: as many as the window.
-     */
-    uint64_t ack_from;
-    unsigned prefetch;
     /* Results, valid whatever the status. */
     enum lq_drain_end end;
     uint64_t moved;    /* confirmed by the target */

@@ -5,8 +5,6 @@ import os
 import re
 import shlex
 import signal
-import struct
-import time
 
 import pika
 from migrate import (BIND, DELETE, MOMENTS, TEMPORARY, await_policy, binding, definitions,
@@ -388,36 +386,6 @@ def replaces_a_long_queue_by_itself(test):
     assert order.index(("bind", "first")) < order.index(("move", "jobs")), order
 
 
-class Timeline(relay.Link):
-    """Notes when lilyq first sends each of some requests."""
-
-    def __init__(self, times):
-        self.times = times
-
-    def forward(self, side, data):
-        for request, seen in self.times.items():
-            if side == relay.CLIENT and not seen and re.search(request, data, re.DOTALL):
-                self.times[request] = time.monotonic()
-        super().forward(side, data)
-
-
-def acknowledges_nothing_before_the_new_queue_is_saved(test):
-    run(test, definitions(queue("jobs")), "apply")
-    channel = test.vhost.channel.connection.channel()
-    for number in range(10000):
-        channel.basic_publish("shop", "jobs", str(number))
-    broker.wait_until(
-        lambda: broker.api("GET", f"queues/{test.vhost.name}/jobs").get("messages") == 10000,
-        "the statistics show all messages")
-    declare = re.escape(TEMPORARY.encode() + b"\x02")  # durable, and not passive
-    ack = re.escape(struct.pack(">IHH", 13, 60, 80))
-    times = dict.fromkeys((declare, ack))
-    with relay.Relay(broker.setting("PORT"), Timeline, times) as proxy:
-        run(test, definitions(queue("jobs", queue_type="quorum")), "migrate", port=proxy.port)
-    assert times[ack] - times[declare] >= 1.5, times
-    assert test.take() == list(range(10000))
-
-
 def moves_a_queue_whatever_its_name(test):
     def document(kind):
         return definitions(queue("expired"), queue(
@@ -488,7 +456,6 @@ CASES = [
     (reads_a_long_queue_that_expires_into_a_lower_limit,),
     (lets_no_long_ttl_explain_a_loss,),
     (replaces_a_long_queue_by_itself,),
-    (acknowledges_nothing_before_the_new_queue_is_saved,),
     (moves_a_queue_whatever_its_name,),
     (sends_moved_messages_to_no_other_queue,),
     (migrates_under_topic_permissions,),
