@@ -232,7 +232,8 @@ def keeps_the_former_policy_for_queues_that_wait(test, ending):
 
     old, new = document("classic", queue_mode="lazy"), document("quorum", delivery_limit=50)
     run(test, old, "apply")
-    assert "still to be migrated" in run(test, new, "migrate", "--policies", "--only", "jobs").stderr
+    partly = run(test, new, "migrate", "--policies", "--only", "jobs")
+    assert "still to be migrated" in partly.stderr
     await_policy(test, "mail", {"max-length": 99, "queue-mode": "lazy"})
     await_policy(test, "jobs", {"max-length": 99, "delivery-limit": 50})
     run(test, new, "diff", status=3)
@@ -244,8 +245,9 @@ def keeps_the_former_policy_for_queues_that_wait(test, ending):
 
 def outranks_a_policy_whose_priority_has_risen(test):
     def document(kind, priority, limit):
-        return definitions(queue("jobs", queue_type=kind), queue("mail", queue_type=kind), policies=[
-            {**policy("all", "^[a-z]+$", max_length=limit), "priority": priority}])
+        return definitions(
+            queue("jobs", queue_type=kind), queue("mail", queue_type=kind),
+            policies=[{**policy("all", "^[a-z]+$", max_length=limit), "priority": priority}])
 
     run(test, document("classic", 1, 90), "apply")
     test.fill(range(5), key="mail")
@@ -316,7 +318,8 @@ def leaves_a_policy_that_the_user_may_not_delete(test):
     run(test, definitions(queue("jobs")), "apply")
     broker.api("PUT", f"policies/{test.vhost.name}/lilyq.migrate.0",
                {"pattern": "^gone$", "definition": {"max-length": 1}})
-    broker.api("PUT", f"users/{user}", {"password": broker.setting("PASSWORD"), "tags": "monitoring"})
+    broker.api("PUT", f"users/{user}",
+               {"password": broker.setting("PASSWORD"), "tags": "monitoring"})
     broker.api("PUT", f"permissions/{test.vhost.name}/{user}",
                dict.fromkeys(("configure", "write", "read"), ".*"))
     run(test, definitions(queue("jobs", max_length=9)), "migrate", "--url",
@@ -443,7 +446,8 @@ CASES = [
     (asks_the_broker_before_it_deletes,),
     (reads_no_message_with_a_delivery_limit_in_a_dry_run,),
     (warns_before_the_first_step,),
-    *((keeps_the_former_policy_for_queues_that_wait, ending) for ending in ("finished", "reverted")),
+    *((keeps_the_former_policy_for_queues_that_wait, ending)
+      for ending in ("finished", "reverted")),
     *((guards_the_route_of_a_replaced_queue, keys) for keys in ({}, {"delivery_limit": 50})),
     (outranks_a_policy_whose_priority_has_risen,),
     (keeps_the_route_of_a_queue_that_a_rollback_leaves_old,),
