@@ -270,7 +270,9 @@ uint64_t lq_consumer_heard(const struct lq_consumer *consumer)
 
 void lq_consumer_heartbeat(struct lq_consumer *consumer)
 {
-    lq_carrier_heartbeat(&consumer->carrier);
+    if (consumer) {
+        lq_carrier_heartbeat(&consumer->carrier);
+    }
 }
 
 bool lq_consumer_fits(const struct lq_consumer *consumer,

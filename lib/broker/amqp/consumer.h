@@ -131,7 +131,10 @@ struct lq_delivery {
 enum lq_status lq_consumer_next(struct lq_consumer *consumer, uint64_t until,
                                 struct lq_delivery *out) LQ_CHECK;
 
-/* Sends the run's heartbeats that are due, without taking a delivery. */
+/*
+ * Sends the run's heartbeats that are due, without taking a delivery. Does
+ * nothing for NULL.
+ */
 void lq_consumer_heartbeat(struct lq_consumer *consumer);
 
 /* Whether this broker's frame_max lets the message be published. */
