@@ -436,6 +436,10 @@ static enum lq_status find_undone(const struct migrate_job *own,
     enum lq_status status = lq_session_survey(session);
 
     if (status == LQ_OK) {
+        status =
+            lq_live_ask_types(session->management, input.plan, &session->live);
+    }
+    if (status == LQ_OK) {
         status = lq_migration_plan(&input, session->diags->arena, &rest);
     }
     *out = NULL;
