@@ -72,6 +72,8 @@ struct lq_live_binding {
     const char *source;
     const char *destination;
     bool to_exchange; /* the destination is one, not a queue */
+    /* Imported without a key: the API shows "undefined" or, on 4.2, none. */
+    bool keyless;
     const char *routing_key;
     struct lq_live_arguments arguments;
     const struct lq_live_binding *next; /* another one to the same queue */

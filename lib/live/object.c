@@ -268,6 +268,8 @@ void lq_read_binding(struct lq_intake *intake, const json_t *object,
     out->destination = take_name(intake, object, "destination");
     kind = lq_check_text(check, object, "destination_type");
     out->routing_key = take_text(intake, object, "routing_key", "");
+    out->keyless = lq_str_equal(
+        lq_json_get_text(object, "routing_key", "undefined"), "undefined");
     out->arguments = take_arguments(intake, object, "arguments");
     if (lq_check_ok(check)) {
         out->to_exchange = lq_str_equal(kind, "exchange");

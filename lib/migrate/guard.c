@@ -74,16 +74,14 @@ static void build_sets(struct guard *guard, const struct lq_stage *stage)
 }
 
 /*
- * Whether the run has unbound a binding, and that must show. The API shows the
- * key "undefined" for a binding that was imported without a key. No unbind
- * removes such a binding, but the deletion of its queue does.
+ * Whether the run has unbound a binding, and that must show. No unbind removes
+ * a binding without a key, but the deletion of its queue does.
  */
 static bool must_be_gone(const struct guard *guard,
                          const struct lq_live_binding *binding)
 {
     return lq_map_get(&guard->unbound, id_of(guard, binding)) &&
-           !(is_to_queue(guard, binding) &&
-             lq_str_equal(binding->routing_key, "undefined"));
+           !(is_to_queue(guard, binding) && binding->keyless);
 }
 
 static enum lq_status check_binding(const struct guard *guard,
