@@ -178,7 +178,7 @@ static void leave_behind(const struct change *change, const struct lq_live *new)
 
         /* a broker's export may have a policy that only migrate may delete */
         if (!lq_map_get(&policies, about.name) &&
-            !lq_has_prefix(about.name, LQ_ROAD_PREFIX)) {
+            !lq_name_is_migration_policy(about.name)) {
             leave(change, about, LQ_POLICY_ORPHANED);
         }
     }

@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 #include "compare/compare.h"
-#include "compare/unfinished.h"
 #include "live/planned.h"
 #include "live/system.h"
 #include "model/names.h"
@@ -287,7 +286,7 @@ static void search_all(struct undefined_search *search, bool policies_only,
            migrate deletes its own */
         if ((!lq_has_v2_part(plan) ||
              !lq_has_prefix(name, LQ_OWN_POLICY_PREFIX)) &&
-            !lq_has_prefix(name, LQ_ROAD_PREFIX)) {
+            !lq_name_is_migration_policy(name)) {
             add(search, LQ_POLICY, name);
         }
     }

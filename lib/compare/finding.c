@@ -4,7 +4,6 @@
 #include "compare/compare.h"
 #include "compare/defined.h"
 #include "live/planned.h"
-#include "model/names.h"
 #include "policy/during.h"
 
 struct finding_row {
@@ -554,13 +553,6 @@ enum lq_remedy lq_finding_remedy(enum lq_finding_code code)
     return rows[code].remedy;
 }
 
-/* Whether the cause of a finding is a policy that migrate has set. */
-static bool is_left_by_migrate(const struct lq_finding *finding)
-{
-    return finding->policy &&
-           lq_has_prefix(finding->policy->name, LQ_ROAD_PREFIX);
-}
-
 unsigned lq_finding_mender(const struct lq_finding *finding)
 {
     static const unsigned char others[LQ_FINDING_CODE_COUNT] = {
@@ -586,7 +578,7 @@ unsigned lq_finding_mender(const struct lq_finding *finding)
         [LQ_POLICY_UNDEFINED] = LILYQ_MENDS_PRUNE,
     };
 
-    if (is_left_by_migrate(finding)) {
+    if (lq_is_migration_policy(finding->policy)) {
         return LILYQ_MENDS_MIGRATE;
     }
     if (finding->code == LQ_POLICY_MISSING ||
@@ -634,7 +626,7 @@ const char *lq_finding_advice(const struct lq_finding *finding)
         return "another connection owns an exclusive queue of this name: close "
                "that connection, or use another name";
     }
-    if (is_left_by_migrate(finding)) {
+    if (lq_is_migration_policy(finding->policy)) {
         return LQ_FINISH_MIGRATION;
     }
     if (finding->advice) {

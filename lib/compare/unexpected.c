@@ -3,7 +3,6 @@
 #include "base/buffer.h"
 #include "base/text.h"
 #include "compare/former.h"
-#include "compare/unfinished.h"
 #include "live/planned.h"
 #include "live/system.h"
 #include "model/names.h"

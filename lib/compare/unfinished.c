@@ -22,15 +22,6 @@ void lq_warn_temporary(const char *queue, struct lq_diags *diags)
         queue, queue);
 }
 
-const char *lq_original_name(const char *queue, struct lq_arena *arena)
-{
-    size_t length = 0;
-
-    return lq_name_ends(queue, LQ_TEMPORARY_SUFFIX, &length)
-               ? lq_strndup(arena, queue, length)
-               : NULL;
-}
-
 const struct lq_queue *lq_managed_queue(const struct lq_topology *plan,
                                         const char *name)
 {

@@ -5,9 +5,6 @@
 #include "broker/broker.h"
 #include "live/live.h"
 
-/* The queue that a temporary queue stands in for; NULL for any other name. */
-const char *lq_original_name(const char *queue, struct lq_arena *arena);
-
 /* The queue of that name that a plan manages, or NULL. Takes linear time. */
 const struct lq_queue *lq_managed_queue(const struct lq_topology *plan,
                                         const char *name);

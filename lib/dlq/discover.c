@@ -122,10 +122,9 @@ static void add_node(const struct lq_queue_node *node, struct lq_arena *arena,
 static bool is_counted_elsewhere(const struct lq_queue_graph *graph,
                                  const char *name)
 {
-    size_t length = 0;
+    const char *const original = lq_original_name(name, graph->arena);
 
-    return lq_name_ends(name, LQ_TEMPORARY_SUFFIX, &length) &&
-           lq_graph_node(graph, lq_strndup(graph->arena, name, length));
+    return original && lq_graph_node(graph, original);
 }
 
 void lq_discover_all(const struct lq_queue_graph *graph, struct lq_array *rows)

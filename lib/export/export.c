@@ -194,7 +194,7 @@ static void take_policies(const struct lq_live *live, struct lq_topology *out)
             lq_live_policy_at(&live->policies, i);
 
         if (!lq_has_prefix(policy->name, LQ_FORMER_POLICY_PREFIX) &&
-            !lq_has_prefix(policy->name, LQ_ROAD_PREFIX)) {
+            !lq_name_is_migration_policy(policy->name)) {
             keep(&list, policy->name, policy, live->arena);
         }
     }

@@ -325,7 +325,7 @@ static enum lq_status write_policies(const struct lq_stage *stage)
 /* Whether a step sets a policy of policy/during.h. */
 static bool is_for_migration(const struct lq_step *step)
 {
-    return step->policy && lq_has_prefix(step->name, LQ_ROAD_PREFIX);
+    return step->policy && lq_name_is_migration_policy(step->name);
 }
 
 /* A queue declared through a node that lacks a new policy never gets it. */

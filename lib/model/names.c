@@ -226,6 +226,20 @@ bool lq_name_ends(const char *name, const char *suffix, size_t *length)
     return true;
 }
 
+const char *lq_original_name(const char *queue, struct lq_arena *arena)
+{
+    size_t length = 0;
+
+    return lq_name_ends(queue, LQ_TEMPORARY_SUFFIX, &length)
+               ? lq_strndup(arena, queue, length)
+               : NULL;
+}
+
+bool lq_name_is_migration_policy(const char *policy)
+{
+    return lq_has_prefix(policy, LQ_ROAD_PREFIX);
+}
+
 /* As written in a name: digits without a leading zero. */
 static bool read_delay(const char *digits, size_t count, uint64_t *out)
 {

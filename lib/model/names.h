@@ -89,6 +89,12 @@ bool lq_has_template(const char *text);
 /* Whether a name ends in a suffix; if so, sets `length` to what precedes it. */
 bool lq_name_ends(const char *name, const char *suffix, size_t *length);
 
+/* The queue that a temporary queue stands in for; NULL for any other name. */
+const char *lq_original_name(const char *queue, struct lq_arena *arena);
+
+/* Whether a name is that of a policy which a migration sets for a while. */
+bool lq_name_is_migration_policy(const char *policy);
+
 /*
  * The reverse of lq_name_bucket_queue(): whether a name is that of a bucket,
  * and then the length of the queue's name in it and the delay.

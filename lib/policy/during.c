@@ -21,7 +21,7 @@ struct open_policy {
 
 bool lq_is_migration_policy(const struct lq_live_policy *policy)
 {
-    return policy && lq_has_prefix(policy->name, LQ_ROAD_PREFIX);
+    return policy && lq_name_is_migration_policy(policy->name);
 }
 
 struct lq_live lq_live_without_migration_policies(const struct lq_live *live,
