@@ -370,17 +370,11 @@ static void check_object(struct risk_search *search,
 static void check_links(struct risk_search *search,
                         const struct lq_affected *object)
 {
-    const struct lq_live_policy *const policy =
-        object->facts.in_force.policy.policy;
-    bool federated = false;
-
-    for (size_t i = 0; policy && i < policy->definition.count; ++i) {
-        federated |= lq_has_prefix(policy->definition.items[i].key,
-                                   "federation-upstream");
+    if (object->facts.target != LQ_TARGET_EXCHANGE ||
+        !lq_policy_federates(object->facts.in_force.policy.policy)) {
+        return;
     }
-    for (const struct lq_candidate *at = object->candidates;
-         federated && object->facts.target == LQ_TARGET_EXCHANGE && at->write;
-         ++at) {
+    for (const struct lq_candidate *at = object->candidates; at->write; ++at) {
         if (lq_may_be_in_force(object, at, at->is_new ? LQ_FINAL_STATE : 0)) {
             lq_array_add(search->risks,
                          &(struct lq_policy_risk){.policy = at->write->wanted,

@@ -228,6 +228,17 @@ const struct lq_live_policy *lq_policy_named(const struct lq_policies *policies,
     return NULL;
 }
 
+bool lq_policy_federates(const struct lq_live_policy *policy)
+{
+    for (size_t i = 0; policy && i < policy->definition.count; ++i) {
+        if (lq_has_prefix(policy->definition.items[i].key,
+                          "federation-upstream")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const char *lq_unsupported_keys(const struct lq_live_policy *policy,
                                 enum lq_target target, struct lq_version broker,
                                 struct lq_arena *arena)

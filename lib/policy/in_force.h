@@ -99,6 +99,9 @@ enum lq_status lq_policies_init(struct lq_policies *policies,
 const struct lq_live_policy *lq_policy_named(const struct lq_policies *policies,
                                              const char *name);
 
+/* Whether a policy, which may be NULL, has a key that names upstreams. */
+bool lq_policy_federates(const struct lq_live_policy *policy);
+
 /*
  * The keys for which a type of queue ignores the whole of a policy, such as
  * "ha-mode, queue-mode"; "" if there are none.

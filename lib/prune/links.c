@@ -2,6 +2,7 @@
 
 #include "apply/backlog.h"
 #include "base/text.h"
+#include "policy/in_force.h"
 
 #include <string.h>
 
@@ -9,13 +10,8 @@
 static bool has_federation(const struct lq_live *live)
 {
     for (size_t i = 0; i < live->policies.count; ++i) {
-        const struct lq_live_arguments *const keys =
-            &lq_live_policy_at(&live->policies, i)->definition;
-
-        for (size_t k = 0; k < keys->count; ++k) {
-            if (lq_has_prefix(keys->items[k].key, "federation-upstream")) {
-                return true;
-            }
+        if (lq_policy_federates(lq_live_policy_at(&live->policies, i))) {
+            return true;
         }
     }
     return false;
