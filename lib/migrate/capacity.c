@@ -547,11 +547,11 @@ static bool loses_way_out(const struct lq_flows *flows,
     bool loses = false;
 
     lq_arena_init(&scratch);
-    if (lq_live_of(flows->input->plan, &scratch, &deployed) == LQ_OK) {
+    if (has_way_out(before, flows->input->live, &migration->present,
+                    &scratch) &&
+        lq_live_of(flows->input->plan, &scratch, &deployed) == LQ_OK) {
         lq_live_add_missing(&deployed, flows->input->live);
-        loses = has_way_out(before, flows->input->live, &migration->present,
-                            &scratch) &&
-                !has_way_out(after, &deployed, &migration->future, &scratch);
+        loses = !has_way_out(after, &deployed, &migration->future, &scratch);
     }
     lq_arena_note(flows->arena, lq_arena_status(&scratch, LQ_OK));
     lq_arena_free(&scratch);

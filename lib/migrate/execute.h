@@ -9,6 +9,9 @@
 #include "migrate/step.h"
 #include "transfer/session.h"
 
+/* The longest wait for the node of the API to learn of a step. */
+#define LQ_STEP_LAG_MILLIS 5000
+
 struct lq_flows;
 struct lq_policy_job;
 

@@ -5,7 +5,6 @@
 #include "live/planned.h"
 #include "live/source.h"
 
-#define LAG_MILLIS 5000 /* for the node of the API to learn of an unbind */
 #define POLL_MILLIS 250
 
 /* Sets, in memory of one check. */
@@ -157,7 +156,7 @@ static bool shows_unbound(const struct guard *guard, const struct lq_live *live)
 static enum lq_status read_current(const struct guard *guard,
                                    struct lq_live *out)
 {
-    const uint64_t until = lq_now_millis() + LAG_MILLIS;
+    const uint64_t until = lq_now_millis() + LQ_STEP_LAG_MILLIS;
     const struct lq_arena_mark mark = lq_arena_mark(guard->arena);
     enum lq_status status = read_live(guard, out);
 

@@ -18,9 +18,6 @@
 
 #include <string.h>
 
-#define LAG_MILLIS                                                             \
-    5000 /* for the node of the API to learn of the last step                  \
-          */
 #define POLL_MILLIS 250
 
 struct migrate_job {
@@ -458,7 +455,7 @@ static enum lq_status find_undone(const struct migrate_job *own,
 static enum lq_status read_result(const struct migrate_job *own)
 {
     struct lq_session *const session = &own->job->session;
-    const uint64_t until = lq_now_millis() + LAG_MILLIS;
+    const uint64_t until = lq_now_millis() + LQ_STEP_LAG_MILLIS;
     const struct lq_step *undone = NULL;
     enum lq_status status = LQ_OK;
 
