@@ -17,11 +17,19 @@ static const struct option_row stopped_option = {
     .name = "publishers-stopped",
     .help = "say that nothing is sent to the replaced queues by name, through "
             "the default exchange"};
+const struct option_row option_rename = {
+    .name = "rename",
+    .kind = OPTION_LINES,
+    .metavar = "OLD=NEW",
+    .help = "move the bindings and messages of queue OLD to the file's queue "
+            "NEW, and delete OLD; may be given several times"};
 
 static const struct option_row *const options[] = {
-    &option_only,          &stopped_option,     &option_expect_dropped,
-    &steps_no_lock_option, &confirm_option,     &no_confirm_option,
-    &option_policies,      &option_no_policies, NULL};
+    &option_only,          &option_rename,
+    &stopped_option,       &option_expect_dropped,
+    &steps_no_lock_option, &confirm_option,
+    &no_confirm_option,    &option_policies,
+    &option_no_policies,   NULL};
 
 static bool ask(struct invocation *invocation,
                 const struct lilyq_steps_report *found)
@@ -91,6 +99,10 @@ static enum exit_code prepare(struct invocation *invocation,
         status = lilyq_set_option_text(
             invocation->run, LILYQ_OPTION_EXPECT_DROPPED,
             option_text(invocation, &option_expect_dropped));
+    }
+    if (status == LILYQ_OK) {
+        status = lilyq_set_option_text(invocation->run, LILYQ_OPTION_RENAMES,
+                                       option_text(invocation, &option_rename));
     }
     input_show_problems(invocation);
     if (status == LILYQ_NOMEM) {

@@ -10,6 +10,9 @@ extern const struct option_row *const steps_options[];
 /* For the commands' own tables: it comes last there. */
 extern const struct option_row steps_no_lock_option;
 
+/* Of migrate and sync: LILYQ_OPTION_RENAMES. */
+extern const struct option_row option_rename;
+
 /* A command that takes steps. */
 struct stepping {
     const char *verb; /* "migrate" */

@@ -169,6 +169,9 @@ enum lilyq_option {
     /* 0 or 1: lilyq_dlq_list() succeeds even if a queue is not scanned in full
      */
     LILYQ_OPTION_PARTIAL_SCAN,
+    /* text: lines of "OLD=NEW"; lilyq_migrate() moves the bindings and messages
+     * of queue OLD to the plan's queue NEW, and deletes OLD */
+    LILYQ_OPTION_RENAMES,
 };
 
 /*

@@ -61,6 +61,7 @@ static const struct option_spec options[] = {
     TEXT(LILYQ_OPTION_ORIGIN_HEADER, NULL),
     NUMBER(LILYQ_OPTION_ALLOW_UNROUTABLE, 1),
     NUMBER(LILYQ_OPTION_PARTIAL_SCAN, 1),
+    TEXT(LILYQ_OPTION_RENAMES, NULL),
 };
 
 #define OPTION_COUNT (sizeof(options) / sizeof(options[0]))

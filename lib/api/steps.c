@@ -69,7 +69,7 @@ enum lilyq_status lilyq_migrate(struct lilyq *run,
                                 const struct lilyq_hooks *hooks,
                                 struct lilyq_steps_report *out)
 {
-    const struct lq_migrate_request request = {
+    struct lq_migrate_request request = {
         .policies = run->migrate_policies,
         .expect_dropped = lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED),
         .publishers_stopped =
@@ -77,8 +77,13 @@ enum lilyq_status lilyq_migrate(struct lilyq *run,
         .announce = lq_steps_announce};
     struct lq_steps_job job = {
         .connection = connection, .options = options, .hooks = hooks};
-    const enum lq_status status = begin(run, "migrate", &job);
+    enum lq_status status = begin(run, "migrate", &job);
 
+    if (status == LQ_OK) {
+        status =
+            lq_renames_read(lq_option_text(run, LILYQ_OPTION_RENAMES),
+                            &run->wanted.first, &run->diags, &request.renames);
+    }
     return end(run, &job, status == LQ_OK ? lq_migrate(&job, &request) : status,
                out);
 }

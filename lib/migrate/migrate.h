@@ -3,12 +3,15 @@
 #define LQ_MIGRATE_MIGRATE_H
 
 #include "migrate/job.h"
+#include "migrate/rename.h"
 #include "policy/own_policies.h"
 
 struct lq_migrate_request {
     const struct lq_policy_wants *policies; /* lilyq's own; NULL: none */
     const char *expect_dropped;             /* see lq_drop_consent_read() */
     bool publishers_stopped;
+    /* Of lq_renames_read(); those that apply to the plan are carried out. */
+    struct lq_array renames;
     /* Tells the user of the risks, just before the first step. */
     void (*announce)(const struct lq_steps_document *about,
                      const struct lilyq_hooks *hooks, struct lq_arena *arena);
