@@ -10,7 +10,6 @@
 #include "base/text.h"
 
 #include <stdio.h>
-#include <string.h>
 
 static const struct option_row expect_option = {
     .name = "expect",
@@ -62,22 +61,26 @@ static const struct option_row *const options[] = {&expect_option,
                                                    &option_whole_file,
                                                    NULL};
 
-/* Shows the steps at a terminal, and asks for the number of queues. */
-static bool ask(const struct invocation *invocation, size_t queues)
+static bool ask_for_count(size_t queues)
 {
     char line[32] = "";
     uint64_t typed = 0;
 
-    steps_show(invocation);
-    (void)fprintf(stderr,
-                  "To delete %s, type the number; to cancel, press Enter: ",
-                  lq_counted(invocation->arena, queues, "queue"));
+    (void)fputs("To prune, type the number of queues; to cancel, press Enter: ",
+                stderr);
     (void)fflush(stderr); /* the line has no end */
-    if (interrupt_or_line(line, sizeof(line))) {
-        line[strcspn(line, "\n")] = '\0';
-        if (lq_parse_u64(line, &typed) == LQ_NUMBER_OK && typed == queues) {
-            return true;
-        }
+    return interrupt_or_line(line, sizeof(line)) &&
+           lq_parse_u64(line, &typed) == LQ_NUMBER_OK && typed == queues;
+}
+
+/* Shows the steps at a terminal, and asks for the number of queues, if any. */
+static bool ask(const struct invocation *invocation, size_t queues)
+{
+    steps_show(invocation);
+    report_paragraph(&invocation->reporter, "This deletes %s.",
+                     steps_deletions(invocation));
+    if (queues > 0 ? ask_for_count(queues) : interrupt_or_yes("prune")) {
+        return true;
     }
     report_error(&invocation->reporter, "cancelled; nothing was changed");
     return false;
@@ -127,7 +130,7 @@ static bool can_agree(const struct invocation *invocation)
     }
     report_error(&invocation->reporter,
                  "'--expect COUNT' is required without a terminal; '--dry-run' "
-                 "counts the queues");
+                 "counts the queues, and the steps for '--max-steps'");
     return false;
 }
 
@@ -215,7 +218,8 @@ const struct command cmd_prune = {
              "\n"
              "The command checks everything first, shows the steps, and asks "
              "before it starts; without a terminal, --expect gives the number "
-             "of queues. With --dry-run it only prints the steps, and exits "
+             "of queues, and --max-steps limits all deletions. It names what "
+             "it deleted. With --dry-run it only prints the steps, and exits "
              "with 3 if there are any. To resume after a stop, run it again.\n"
              "\n"
              "It needs the management API: --management-url, or [broker] "

@@ -85,6 +85,25 @@ static const char *account(const struct invocation *invocation,
                      words_time(arena, report->millis), moved);
 }
 
+const char *steps_deletions(const struct invocation *invocation)
+{
+    const char *text = NULL;
+
+    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_DELETIONS, &text);
+    return text ? text : "nothing";
+}
+
+static void report_deleted(const struct invocation *invocation)
+{
+    const char *line = NULL;
+
+    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_DELETED, &line);
+    for (; *line; line += strcspn(line, "\n") + 1) {
+        report_note(&invocation->reporter, "%.*s", (int)strcspn(line, "\n"),
+                    line);
+    }
+}
+
 /* Says what a run leaves for somebody to look at. */
 static void report_rest(const struct invocation *invocation,
                         const struct lilyq_steps_report *report)
@@ -143,10 +162,11 @@ static enum exit_code conclude(const struct invocation *invocation,
             report_note(reporter, "would take %s on %s",
                         lq_counted(arena, report->steps, "step"),
                         place(arena, report));
-            if (report->queues > 0) {
-                report_note(reporter, "to delete %s, use '--expect %zu'",
-                            lq_counted(arena, report->queues, "queue"),
-                            report->queues);
+            if (stepping->act == lilyq_prune) {
+                report_note(reporter,
+                            "to delete %s, use '--expect %zu --max-steps %zu'",
+                            steps_deletions(invocation), report->queues,
+                            report->steps);
             }
         } else {
             report_note(reporter, "%s", account(invocation, stepping, report));
@@ -277,6 +297,7 @@ static enum exit_code act(struct invocation *invocation,
         return code;
     }
     printed = print_steps(invocation, &report);
+    report_deleted(invocation);
     code = conclude(invocation, stepping, &report);
     return code == EXIT_DONE ? printed : code;
 }

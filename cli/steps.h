@@ -44,6 +44,10 @@ steps_run_prepared(struct invocation *invocation, struct stepping stepping,
 /* Shows on stderr the steps that were found. */
 void steps_show(const struct invocation *invocation);
 
+/* What the steps that were found delete: "3 bindings, 1 queue", or "nothing".
+ */
+const char *steps_deletions(const struct invocation *invocation);
+
 bool steps_dry(const struct invocation *invocation);
 
 /* Whether the user has reviewed the steps: there is a file of them. */

@@ -246,6 +246,13 @@ enum lilyq_info {
      * between its purpose, its name, further options, and those that agree.
      */
     LILYQ_INFO_COMMANDS,
+    /* text: what the last prune found to delete, as "3 bindings, 1 queue" */
+    LILYQ_INFO_DELETIONS,
+    /*
+     * Text: a line for each deletion that it made, such as "deleted queue 'a'".
+     * After a failure, a line may begin with "may have".
+     */
+    LILYQ_INFO_DELETED,
 };
 
 /* A command of the program that ends drift. The run owns it. */

@@ -98,6 +98,10 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
         return text(run->command_lines);
     case LILYQ_INFO_ROLLBACK:
         return text(run->steps.rollback);
+    case LILYQ_INFO_DELETIONS:
+        return text(run->steps.deletions);
+    case LILYQ_INFO_DELETED:
+        return text(lq_buffer_text(&run->steps.deleted));
     case LILYQ_INFO_REMEDY_OPTIONS:
         return text(dlq->remedy.options);
     case LILYQ_INFO_REMEDY_POLICY:

@@ -37,6 +37,7 @@ static enum lilyq_status end(struct lilyq *run, const struct lq_steps_job *job,
         run->steps = job->document;
     }
     run->steps.rollback = job->document.rollback;
+    run->steps.deleted = job->document.deleted;
     run->steps.copies = job->document.copies;
     run->steps.report = *out = job->document.report;
     return lq_session_end(run, job->first_unseen, status);

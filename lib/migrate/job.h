@@ -2,6 +2,7 @@
 #ifndef LQ_MIGRATE_JOB_H
 #define LQ_MIGRATE_JOB_H
 
+#include "base/buffer.h"
 #include "migrate/disk.h"
 #include "migrate/execute.h"
 #include "migrate/private_copy.h"
@@ -19,6 +20,8 @@ struct lq_steps_document {
     struct lilyq_steps_report report; /* what became of them */
     struct lq_array copies;           /* struct lq_queue_copy * */
     const char *rollback;             /* LILYQ_INFO_ROLLBACK */
+    const char *deletions;            /* LILYQ_INFO_DELETIONS */
+    struct lq_buffer deleted;         /* LILYQ_INFO_DELETED */
 };
 
 struct lq_steps_job {

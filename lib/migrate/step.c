@@ -107,6 +107,16 @@ const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena)
                      lq_binding_arguments_text(binding, arena));
 }
 
+const char *lq_step_text_in_vhost(const struct lq_step *step,
+                                  struct lq_arena *arena)
+{
+    const char *const text = lq_step_text(step, arena);
+
+    return step->vhost ? lq_format(arena, "%s in vhost '%s'", text,
+                                   lq_shown(arena, step->vhost))
+                       : text;
+}
+
 uint64_t lq_steps_least_millis(const struct lq_steps *steps)
 {
     uint64_t sum = 0;

@@ -106,6 +106,10 @@ const char *lq_step_code(enum lq_step_kind kind);
  */
 const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena);
 
+/* The same with " in vhost 'a'" for a step of a whole file. */
+const char *lq_step_text_in_vhost(const struct lq_step *step,
+                                  struct lq_arena *arena);
+
 /* What all of them take at least; neighbours that drain do so together. */
 uint64_t lq_steps_least_millis(const struct lq_steps *steps);
 

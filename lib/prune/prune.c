@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "live/planned.h"
+#include "prune/deletions.h"
 #include "prune/links.h"
 #include "prune/vhost.h"
 #include "records/remove.h"
@@ -184,11 +185,10 @@ static enum lq_status plan_one_of(struct prune_run *run,
     lq_session_close(&part.session);
     lq_array_add(&run->vhosts, &part, arena);
     for (size_t i = 0; i < part.document.steps.items.count; ++i) {
-        struct lq_step step = *lq_step_at(&part.document.steps, i);
-
-        step.vhost = vhost->name;
-        lq_steps_add(&run->job->document.steps, &step, arena);
+        ((struct lq_step *)part.document.steps.items.items)[i].vhost =
+            vhost->name;
     }
+    lq_steps_add_all(&run->job->document.steps, &part.document.steps, arena);
     return status;
 }
 
@@ -231,6 +231,7 @@ static enum lq_status plan_whole_file(struct prune_run *run)
 static enum lq_status execute_whole_file(struct prune_run *run)
 {
     struct lilyq_steps_report *const report = &run->job->document.report;
+    struct lq_buffer *const deleted = &run->job->document.deleted;
     const struct lq_client *const client = run->survey.client;
     enum lq_status status = LQ_OK;
 
@@ -243,7 +244,9 @@ static enum lq_status execute_whole_file(struct prune_run *run)
                       client, lq_step_at(&run->records, report->done)->record);
         report->done += status == LQ_OK;
     }
-    if (status == LQ_OK && report->done > 0) {
+    if (status != LQ_OK) {
+        lq_deletions_add_stopped(deleted, &run->records, report->done);
+    } else if (report->done > 0) {
         status = lq_prune_verify(run->job, &run->records);
     }
     for (size_t i = 0; status == LQ_OK && i < run->vhosts.count; ++i) {
@@ -255,6 +258,7 @@ static enum lq_status execute_whole_file(struct prune_run *run)
         status = status == LQ_OK ? lq_prune_vhost_execute(part) : status;
         lq_session_close(&part->session);
         report->done += part->document.report.done;
+        lq_buffer_add(deleted, lq_buffer_text(&part->document.deleted));
     }
     lq_survey_enter(&run->survey, NULL);
     return status;
@@ -281,6 +285,7 @@ enum lq_status lq_prune_run(struct lq_steps_job *job,
     enum lq_status status = LQ_OK;
     bool take = false;
 
+    lq_buffer_init(&document->deleted, job->diags->arena);
     /* Find what is left over, and check that no message depends on it. */
     if (job->wanted->records) {
         status = plan_whole_file(&run);
@@ -292,10 +297,7 @@ enum lq_status lq_prune_run(struct lq_steps_job *job,
             status == LQ_OK ? lq_prune_vhost_plan(job, &run.about) : status;
     }
     document->lists_all = vhost->all->entries != NULL;
-    for (size_t i = 0; i < document->steps.items.count; ++i) {
-        document->report.queues +=
-            lq_step_at(&document->steps, i)->kind == LQ_STEP_DELETE_QUEUE;
-    }
+    lq_deletions_count(document, job->diags->arena);
     status = lq_steps_job_review(job, status, &take);
     /* Delete, and read the result. */
     if (take) {

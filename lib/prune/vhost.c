@@ -5,6 +5,7 @@
 #include "live/planned.h"
 #include "live/status.h"
 #include "migrate/replicas.h"
+#include "prune/deletions.h"
 #include "prune/links.h"
 #include "prune/unwanted.h"
 #include "transfer/depth.h"
@@ -224,10 +225,13 @@ enum lq_status lq_prune_verify(struct lq_steps_job *job,
                                   : lq_records_fetch(session->management,
                                                      job->diags, &records);
         policies = lq_policy_index(&session->live, arena);
-        for (size_t i = 0; status == LQ_OK && i < steps->items.count; ++i) {
+        lq_buffer_init(&job->document.deleted, arena);
+        for (size_t i = 0; i < steps->items.count; ++i) {
             const struct lq_step *const step = lq_step_at(steps, i);
 
-            if (!remains(step, &bound, &policies, &records)) {
+            if (status != LQ_OK ||
+                !remains(step, &bound, &policies, &records)) {
+                lq_deletions_add(&job->document.deleted, step, true);
                 continue;
             }
             ++left;
@@ -256,9 +260,14 @@ enum lq_status lq_prune_vhost_execute(struct lq_steps_job *job)
     struct lq_execution execution = {.policies = NULL};
     enum lq_status status = lock(job);
 
-    if (status == LQ_OK) {
-        status = lq_steps_job_execute(job, &execution);
+    if (status != LQ_OK) {
+        return status;
     }
-    return status == LQ_OK ? lq_prune_verify(job, &job->document.steps)
-                           : status;
+    status = lq_steps_job_execute(job, &execution);
+    if (status == LQ_OK) {
+        return lq_prune_verify(job, &job->document.steps);
+    }
+    lq_deletions_add_stopped(&job->document.deleted, &job->document.steps,
+                             execution.done);
+    return status;
 }

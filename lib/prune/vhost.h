@@ -28,7 +28,8 @@ enum lq_status lq_prune_guard_policies(struct lq_session *session,
 /*
  * Reads the session's vhost again or, if it is connected to none, the broker's
  * records. What remains is an error once lag no longer explains it,
- * and is taken off the steps that are done.
+ * and is taken off the steps that are done. The rest becomes
+ * `document.deleted`.
  */
 enum lq_status lq_prune_verify(struct lq_steps_job *job,
                                const struct lq_steps *steps) LQ_CHECK;

@@ -279,15 +279,6 @@ static const char *together_text(const struct lq_step *first, size_t count,
                      figures_text(arena, messages, millis));
 }
 
-static const char *step_text(const struct lq_step *step, struct lq_arena *arena)
-{
-    const char *const text = lq_step_text(step, arena);
-
-    return step->vhost ? lq_format(arena, "%s in vhost '%s'", text,
-                                   lq_shown(arena, step->vhost))
-                       : text;
-}
-
 static void write_item(struct steps_printer *printer, const char *label,
                        const char *text)
 {
@@ -320,7 +311,7 @@ static void write_steps(struct steps_printer *printer,
             count > 1
                 ? together_text(step, count, arena)
                 : lq_format(
-                      arena, "%s%s%s%s", step_text(step, arena),
+                      arena, "%s%s%s%s", lq_step_text_in_vhost(step, arena),
                       figures_text(arena, step->messages, step->least_millis),
                       step->why ? "; " : "", step->why ? step->why : ""));
     }
@@ -508,7 +499,7 @@ static void write_step(struct lq_json *json, const struct lq_step *step,
     lq_json_object_begin(json, NULL);
     lq_json_text(json, "kind", lq_step_code(step->kind));
     write_name(json, "name", step->name, arena);
-    lq_json_text(json, "text", step_text(step, arena));
+    lq_json_text(json, "text", lq_step_text_in_vhost(step, arena));
     if (step->vhost) {
         write_name(json, "vhost", step->vhost, arena);
     }

@@ -36,6 +36,7 @@ pika 'channel.queue_bind("work", "shop", "", {"x-match": "any", "size": 1})'
 on_broker prune base.json --dry-run
 like "$status $out" "^3 .*unbind exchange 'shop' from exchange 'in' with key '#'" \
     'further bindings are shown'
+has "$err" "to delete 3 bindings, use '--expect 0 --max-steps 3'" 'with options that count them'
 on_broker prune base.json
 exits 2 'and need an agreement'
 before=$(contents)
@@ -44,6 +45,7 @@ like "$status $err" '^4 .*found 3 steps instead of at most 2' "'--max-steps' cou
 is "$(contents)" "$before" 'and keeps them all'
 on_broker prune base.json --expect 0
 exits 0 'they go'
+is "$out$(grep -c '^lilyq: unbound ' <<<"$err")" 3 'and are named on stderr'
 is "$(contents)" "$wanted" 'but not their twins without arguments'
 
 deploy '.exchanges += [{name: "old", type: "fanout", auto_delete: true}] |
@@ -67,6 +69,7 @@ api DELETE "queues/$vhost/retired/contents"
 on_broker prune base.json --against before.json --expect 1
 is "$status $(names queues), $(names exchanges), $(names policies)" \
     '0 neighbour work work.dlq, dead in shop, all' 'what the former file had goes'
+like "$err" "deleted queue 'retired'.*deleted policy 'retired'" 'and is named'
 on_broker prune base.json --owns-vhost --expect 1
 is "$status $(contents | jq -c 'del(.. | .vhost?)')" "0 $(jq -c 'del(.. | .vhost?)' <<<"$wanted")" \
     "and with '--owns-vhost' all else"

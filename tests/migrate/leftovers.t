@@ -72,6 +72,8 @@ stops_for_a_consumer() {
     has "$err" "queue 'orders.retry.v2.20000ms' is bound to exchange 'orders.retry.v2' again, such as by a client" \
         'and it says who that may be'
     has "$err" 'fix the cause, then run the command again to resume' 'and what then'
+    has "$err" "lilyq: unbound queue 'orders.retry.v2.20000ms'" 'it names what it did before'
+    is "$(grep -c 'lilyq: deleted queue' <<<"$err")" 0 'and not what it left'
 }
 
 # answer TEXT: runs prune at a terminal, where somebody types it
@@ -91,7 +93,7 @@ asks_at_a_terminal() {
     answer ''
     is "$status" 4 'somebody at a terminal may decline'
     has "$shown" "delete queue 'orders.dlq.v2'" 'after seeing the steps'
-    has "$shown" 'To delete 2 queues, type the number' 'and what to type'
+    like "$shown" 'This deletes [0-9]+ bindings?, 2 queues.*type the number of queues' 'and what to type'
     answer 2
     is "$status" 0 'or agree'
     in_sync 'and then it is done'

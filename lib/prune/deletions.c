@@ -1,0 +1,61 @@
+#include "prune/deletions.h"
+
+#include "base/text.h"
+
+#include <string.h>
+
+/* What a kind of step deletes; NULL: nothing. */
+static const char *const nouns[LQ_STEP_KIND_COUNT] = {
+    [LQ_STEP_UNBIND] = "binding",
+    [LQ_STEP_DELETE_QUEUE] = "queue",
+    [LQ_STEP_DELETE_EXCHANGE] = "exchange",
+    [LQ_STEP_DELETE_POLICY] = "policy",
+    [LQ_STEP_DELETE_RECORD] = "record"};
+
+void lq_deletions_count(struct lq_steps_document *document,
+                        struct lq_arena *arena)
+{
+    size_t counts[LQ_STEP_KIND_COUNT] = {0};
+    const char *text = NULL;
+
+    for (size_t i = 0; i < document->steps.items.count; ++i) {
+        ++counts[lq_step_at(&document->steps, i)->kind];
+    }
+    for (size_t kind = 0; kind < LQ_STEP_KIND_COUNT; ++kind) {
+        if (nouns[kind] && counts[kind] > 0) {
+            const char *const part =
+                lq_counted(arena, counts[kind], nouns[kind]);
+
+            text = text ? lq_format(arena, "%s, %s", text, part) : part;
+        }
+    }
+    document->deletions = text;
+    document->report.queues = counts[LQ_STEP_DELETE_QUEUE];
+}
+
+void lq_deletions_add(struct lq_buffer *lines, const struct lq_step *step,
+                      bool is_certain)
+{
+    const char *const text = lq_step_text_in_vhost(step, lines->arena);
+
+    if (nouns[step->kind]) {
+        /* the past tense takes the place of the step's first word */
+        lq_buffer_add(lines, lq_format(lines->arena, "%s%s%s\n",
+                                       is_certain ? "" : "may have ",
+                                       step->binding ? "unbound" : "deleted",
+                                       text + strcspn(text, " ")));
+    }
+}
+
+void lq_deletions_add_stopped(struct lq_buffer *lines,
+                              const struct lq_steps *steps, size_t done)
+{
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        if (i > done && (step->record || step->kind != step[-1].kind)) {
+            break;
+        }
+        lq_deletions_add(lines, step, i < done);
+    }
+}

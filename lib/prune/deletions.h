@@ -1,0 +1,22 @@
+/* Says in words what a prune will delete, and what it has deleted. */
+#ifndef LQ_PRUNE_DELETIONS_H
+#define LQ_PRUNE_DELETIONS_H
+
+#include "migrate/job.h"
+
+/* Sets `deletions` and `report.queues` of a document from its steps. */
+void lq_deletions_count(struct lq_steps_document *document,
+                        struct lq_arena *arena);
+
+/* Adds a line such as "deleted queue 'a'", if the step deletes or unbinds. */
+void lq_deletions_add(struct lq_buffer *lines, const struct lq_step *step,
+                      bool is_certain);
+
+/*
+ * The same for `steps` that failed after the first `done`. Neighbours of one
+ * kind run together, so each of them may have succeeded beside the failure.
+ */
+void lq_deletions_add_stopped(struct lq_buffer *lines,
+                              const struct lq_steps *steps, size_t done);
+
+#endif
