@@ -35,7 +35,7 @@ def api(path, body=None, login=LOGIN):
         method="PUT" if body else "GET",
     )
     try:
-        with urllib.request.urlopen(request) as response:
+        with urllib.request.urlopen(request, timeout=300) as response:
             return json.loads(response.read() or "true")
     except urllib.error.HTTPError:
         return None

@@ -58,17 +58,16 @@ consume() {
     framework work plan.json orders "$1" "$2" >consumer.out 2>consumer.err &
     consumer=$!
     at_exit "kill $consumer 2>/dev/null"
-    while kill -0 "$consumer" 2>/dev/null; do
-        ! grep -q consuming consumer.out || return 0
-        pause 0.05
-    done
-    bail_out "the consumer did not start: $(<consumer.err)"
+    wait_until 'the consumer starts' consumer_said_or_ended consuming
+    grep -q consuming consumer.out || bail_out "the consumer did not start: $(<consumer.err)"
+}
+
+consumer_said_or_ended() {
+    grep -qsx "$1" consumer.out || has_ended "$consumer"
 }
 
 consumed() {
     # no child of the subshell that this may run in
-    while kill -0 "$consumer" 2>/dev/null && ! grep -qx over consumer.out; do
-        pause 0.05
-    done
+    wait_until 'the consumer is done' consumer_said_or_ended over
     grep -vx -e consuming -e over consumer.out | sort -k 2n -k 3n
 }

@@ -21,7 +21,9 @@ finished=0 # runs, by others
 
 # journal_says WORD: waits until the journal of $verb does, or the run is over
 journal_says() {
+    local -r deadline=$((SECONDS + patience))
     while kill -0 "$pid" 2>/dev/null; do
+        ((SECONDS < deadline)) || bail_out "the journal never said '$1'"
         ! grep -qs "$1" "lilyq-$verb"-*.jsonl || return 0
         pause 0.002
     done

@@ -30,7 +30,7 @@ completes() {
 
 # apply checks for a signal at intervals: the last sleep is longer than one.
 gate "kill -INT \$(cat pid)
-    until grep -q stopping '$err_file'; do sleep 0.02; done
+    timeout $patience sh -c 'until grep -q stopping \"\$0\"; do sleep 0.02; done' '$err_file'
     sleep 0.5"
 run sh -c 'echo $$ >pid && exec "$@"' - env --default-signal=INT \
     "$lilyq" apply -o json --max-in-flight 4 --url "$gate_url" lilyq.ini
@@ -53,7 +53,8 @@ completes
 
 # The limit doubles until the run gets as far as the gate.
 for ((limit = 1; limit < patience; limit *= 2)); do
-    gate "touch held.$limit; until test -e over.$limit; do sleep 0.05; done"
+    gate "touch held.$limit
+        timeout $patience sh -c 'until test -e over.$limit; do sleep 0.05; done'"
     apply_to "$gate_url" --timeout $limit -o json lilyq.ini
     touch over.$limit
     [[ ! -e held.$limit ]] || break

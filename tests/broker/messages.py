@@ -59,7 +59,9 @@ def dead_letter(channel, queue):
 
 def poison(channel, queue, count, step, *sizes):
     put(channel.connection.channel(), queue, count, *sizes)
+    deadline = time.monotonic() + 10 * PATIENCE
     while ready(channel, queue) > 0 or count > 0:
+        assert time.monotonic() < deadline, f"{queue} does not get empty"
         method, _, body = channel.basic_get(queue)
         if method:
             count -= not method.redelivered

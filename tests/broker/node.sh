@@ -301,7 +301,9 @@ node_end() {
     rm -f "$1"
     kill -KILL "$pid" 2>/dev/null || return 0
     wait "$pid" 2>/dev/null
-    while kill -0 "$pid" 2>/dev/null; do
+    # Where nobody collects an orphan, its pid stays.
+    local -r deadline=$((SECONDS + 30))
+    while kill -0 "$pid" 2>/dev/null && ((SECONDS < deadline)); do
         sleep 0.05
     done
 }

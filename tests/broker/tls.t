@@ -108,7 +108,7 @@ serve() {
         -cert "$certs/server.pem" -key "$certs/server.key" "$@" \
         >server.out 2>&1 </dev/null &
     at_exit "kill $! 2>/dev/null"
-    until node_listening "$server_port"; do pause 0.05; done
+    wait_until 'the TLS server listens' node_listening "$server_port"
 }
 
 for version in tls1 tls1_1; do

@@ -45,8 +45,11 @@ start() {
         >"$verb.out" 2>"$verb.err" &
     traffic[$verb]=$!
     at_exit "kill $! 2>/dev/null"
+    local -r deadline=$((SECONDS + patience))
     until [[ -s $verb.out ]]; do
-        kill -0 "${traffic[$verb]}" || bail_out "no $verb: $(<"$verb.err")"
+        if ((SECONDS >= deadline)) || has_ended "${traffic[$verb]}"; then
+            bail_out "no $verb: $(<"$verb.err")"
+        fi
         pause 0.05
     done
 }

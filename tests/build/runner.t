@@ -63,6 +63,38 @@ judge 1 '2 passed, 1 failed' 'a missing test is a failure' ./short.t
 judge 1 '2 passed, 1 failed' 'a test over the plan is a failure' ./long.t
 judge 1 '0 passed, 1 failed' 'there is no "to do"' ./todo.t
 judge 1 '1 passed, 1 failed' 'a slow program is ended' -t 1 ./slow.t
+
+# Its children hold a lock: one in a session of its own, and one that ignores SIGTERM.
+script hangs.t <<'END'
+exec 9>hangs.lock && flock 9
+setsid sleep 600 &
+(trap '' TERM && exec sleep 600) &
+echo 'ok 1 - the last that works'
+wait
+END
+judge 1 '3 passed, 1 failed' 'the run goes on after a script that hangs' -t 2 ./hangs.t ./good.t
+like "$out" 'FAILED.*hangs.t.*took too long.*the last that works' 'its name and place are shown'
+ok 'and none of its processes is left' flock -w "$patience" hangs.lock true
+
+tap waits.t <<<$'patience=1\nwait_until "it is true" true\nwait_until "pigs fly" false\ndone_testing'
+judge 1 '0 passed, 1 failed' 'a wait for an event has a limit' ./waits.t
+has "$out" 'waited 1 s until pigs fly' 'and names the event'
+
+# unlimited_loops FILE...: the loops that sleep, and never look at the clock
+unlimited_loops() {
+    awk '/^ *({ )?(until|while) / && !start { start = FNR; text = "" }
+        start { text = text $0 "\n" }
+        start && /(^|[ ;])done($|[ ;])/ {
+            if (text ~ /[ ;](pause|sleep) [0-9]/ && text !~ /SECONDS|deadline/)
+                print FILENAME ":" start
+            start = 0
+        }
+        FNR == 1 { start = 0 }' "$@"
+}
+printf '%s\n' : 'until test -e a; do pause 1; done' 'while :; do' '    sleep 1' 'done' >loops
+is "$(unlimited_loops loops)" $'loops:2\nloops:3' 'a loop without a limit is recognized'
+is "$(unlimited_loops "$root"/tests/*/*.{t,sh})" '' 'no script has one'
+
 judge 1 '0 passed, 1 failed' 'a missing program is a failure' ./missing.t
 
 tap env.t <<<$'is "$COLOUR" "deep red" "the setting is there"\ndone_testing'
@@ -72,12 +104,14 @@ judge 0 '1 passed, 0 failed' 'settings reach the programs' \
 # A program, a script and a setup, called amid files and settings that none may see.
 mkdir -p house/checkout && touch house/user house/checkout/secret house/.curlrc
 # shellcheck disable=SC2016 # for the programs
-clean='test -z "$LILYQ_URL$LILYQ_RESCUE_DIR$XDG_STATE_HOME" -a -d ~ -a ! -e ~/.curlrc'
+clean='test -z "$(env | grep =from-the-caller)" -a -d ~ -a ! -e ~/.curlrc'
+inherited=(LILYQ_URL LILYQ_RESCUE_DIR RABBITMQ_URL AMQP_URL http_proxy HTTPS_PROXY ALL_PROXY
+    no_proxy XDG_STATE_HOME XDG_CONFIG_HOME SSL_CERT_FILE)
 script house/checkout/unit <<<"$clean -a ! -e ../user -a ! -e secret -a -e tests/run &&
     echo $'1..1\\nok 1'"
 script house/checkout/in/setup <<<"$clean && echo ready && exec sleep infinity"
 script house/checkout/in/a.t <<<"$clean && echo $'1..1\\nok 1'"
-run env -C house/checkout HOME="$tmp/house" LILYQ_URL=x LILYQ_RESCUE_DIR=x XDG_STATE_HOME=x \
+run env -C house/checkout HOME="$tmp/house" "${inherited[@]/%/=from-the-caller}" \
     "$root/tests/run" ./unit in/a.t '+test -e ~/.curlrc'
 has "$out" '3 passed, 0 failed' "only a command sees the caller's files and settings"
 
@@ -93,7 +127,7 @@ script with/setup <<'END'
 trap 'touch "$PWD/stopped"; exit' TERM
 echo NODE=here
 echo ready
-while sleep 0.05; do :; done
+while ((SECONDS < 600)); do sleep 0.05; done
 END
 tap with/a.t <<<$'is "$NODE" here "set by the setup"\ndone_testing'
 cp with/a.t with/b.t

@@ -30,9 +30,11 @@ count_queues() {
 start_apply() {
     "$lilyq" apply -o json --url "$1" quorum.ini >applied.out 2>applied.err &
     apply_pid=$!
-    until (($(count_queues) > 5)) || ! kill -0 $apply_pid 2>/dev/null; do
-        pause 0.02
-    done
+    wait_until 'apply has declared some queues' has_declared_some
+}
+
+has_declared_some() {
+    (($(count_queues) > 5)) || has_ended "$apply_pid"
 }
 
 # Waits for that apply; sets $status, $out and $err.

@@ -5,6 +5,8 @@ import contextlib
 import http.client
 import json
 import os
+import subprocess
+import threading
 import time
 import uuid
 from dataclasses import dataclass
@@ -17,6 +19,21 @@ PATIENCE = 300  # seconds after which anything counts as hanging, even on a busy
 
 class SetupError(Exception):
     """The state that a scenario asks for could not be built."""
+
+
+class Process(subprocess.Popen):
+    """A program that is killed if it hangs, which ends every read from it and wait for it."""
+
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self._watchdog = threading.Timer(2 * PATIENCE, self.kill)
+        self._watchdog.daemon = True
+        self._watchdog.start()
+
+    def wait(self, timeout=None):
+        status = super().wait(timeout)
+        self._watchdog.cancel()
+        return status
 
 
 def nodes():

@@ -35,7 +35,10 @@ class Census:
         """Consume until the queues are empty and the expected messages came, or never will."""
         vhost = self.site.vhost
         self._last_activity = time.monotonic()
+        deadline = time.monotonic() + patience + 2 * broker.PATIENCE
         while True:
+            if time.monotonic() > deadline:
+                raise broker.SetupError("timed out waiting until the queues are empty")
             count = len(self.deliveries)
             ready = any(map(vhost.ready, self._queues))
             vhost.channel.connection.sleep(2 if self._silence() > 2 else 0.5)

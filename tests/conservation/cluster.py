@@ -102,12 +102,19 @@ def rounds(scenarios):
             yield Round(event, some)
 
 
+def wait_for(event, what):
+    """Wait for another thread, which may run a few commands first."""
+    if not event.wait(4 * broker.PATIENCE):
+        raise broker.SetupError(f"timed out waiting for {what}")
+
+
 def on_node(node, script, *arguments):
     """Run shell code that has the functions of node.sh and the settings of a node."""
     functions = pathlib.Path(__file__).parent.parent / "broker" / "node.sh"
     subprocess.run(
         ["bash", "-c", f'. "$0" && node_use "$1" && shift && {script}', functions,
-         broker.setting("DIR", node), *arguments], check=True, stdout=subprocess.DEVNULL)
+         broker.setting("DIR", node), *arguments],
+        check=True, stdout=subprocess.DEVNULL, timeout=4 * broker.PATIENCE)
 
 
 def evaluate(node, expression):
@@ -173,15 +180,15 @@ class Round:
         """Enter when the scenario's command is due, and leave when all nodes are back."""
         self._prepared[scenario.seed].set()
         if scenario.late:
-            self._happened.wait()
+            wait_for(self._happened, "the event")
         else:
-            self._started.wait()
+            wait_for(self._started, "the start")
             time.sleep(self._longest_lead - self._lead(scenario))
         try:
             yield
         finally:
             self.release(scenario)
-            self._recovered.wait()
+            wait_for(self._recovered, "the recovery of the nodes")
 
     def release(self, scenario):
         """Wait for a scenario no longer."""
@@ -192,7 +199,7 @@ class Round:
         """Bring the event about, while other threads play the scenarios."""
         try:
             for prepared in self._prepared.values():
-                prepared.wait()
+                wait_for(prepared, "a scenario's setup")
             time.sleep(2)  # a node that is killed forgets the queues of its last second
             getattr(self, f"_{self.event}")()
         finally:
@@ -212,7 +219,7 @@ class Round:
         self._started.set()
         self._happened.set()
         for finished in self._finished.values():
-            finished.wait()
+            wait_for(finished, "a scenario's command")
 
     def _calm(self):
         self._started.set()

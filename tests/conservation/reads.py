@@ -76,7 +76,9 @@ def fill(shop, series):
     for key, body in sent:
         channel.basic_publish("failures" if series.failure == "published" else "amq.topic",
                               key, body, pika.BasicProperties(delivery_mode=2))
+    deadline = time.monotonic() + broker.PATIENCE
     while shop.vhost.ready("failed") < COUNT:
+        assert time.monotonic() < deadline, "the messages are not dead-lettered"
         method = channel.basic_get("orders")[0]
         if method:
             channel.basic_reject(method.delivery_tag, requeue=series.failure == "crashed")

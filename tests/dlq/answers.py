@@ -4,7 +4,9 @@ import json
 import os
 import subprocess
 import sys
+import time
 
+import broker
 from shop import API, BOTH, run_cases, validate
 
 WORK = "is a work queue, not a dead-letter queue"
@@ -86,7 +88,9 @@ def replay_to_broken_consumer(shop):
     channel = shop.vhost.connect()
     channel.basic_consume("billing", handle)
     process = shop.start("dlq replay --dlq dead --selection s -o json")
+    deadline = time.monotonic() + broker.PATIENCE
     while process.poll() is None or shop.counts("billing") != [0]:
+        assert time.monotonic() < deadline, "the replay does not end, or its messages stay"
         channel.connection.sleep(0.05)
     channel.connection.close()
     return json.loads(process.communicate()[0])

@@ -44,7 +44,9 @@ def dead_letter():
     declare("slow.wait", "errors", ttl=1)
     publish("slow", "expired")
     publish("slow.wait", "waited")
+    deadline = time.monotonic() + 300
     while declare("errors") < 3:
+        assert time.monotonic() < deadline, "the messages do not expire"
         time.sleep(0.05)
 
 

@@ -4,7 +4,6 @@ import os
 import pty
 import re
 import shlex
-import subprocess
 import sys
 import uuid
 
@@ -27,8 +26,8 @@ def steps(path, start, end):
 def type_at_terminal(shop, words):
     """Run a command, answer its question with COUNT, and return its status and screen."""
     terminal, device = pty.openpty()
-    process = subprocess.Popen([os.environ["LILYQ"], *words], cwd=shop.directory,
-                               env=environment_of(shop), stdin=device, stdout=device, stderr=device)
+    process = broker.Process([os.environ["LILYQ"], *words], cwd=shop.directory,
+                             env=environment_of(shop), stdin=device, stdout=device, stderr=device)
     os.close(device)
     screen = b""
     try:

@@ -4,7 +4,6 @@ import json
 import os
 import pty
 import re
-import subprocess
 import sys
 
 import broker
@@ -33,7 +32,7 @@ def question(shop, command):
                    "LILYQ_URL": f"amqp://{shop.user}@{address}/{shop.vhost.name}"}
     if shop.managed:
         environment["LILYQ_MANAGEMENT_URL"] = f"http://{broker.HOST}:{broker.setting('API_PORT')}"
-    with subprocess.Popen(
+    with broker.Process(
             [os.environ["LILYQ"], *command.split(), "--no-color", "--connect-timeout=300"],
             cwd=shop.directory, env=environment,
             stdin=theirs, stdout=theirs, stderr=theirs) as process, \

@@ -67,7 +67,7 @@ stops() {
     rm -f lilyq-* notes
     "$build/tests/broker/carry" "$url" lock lilyq.lock.orders.dlq.v2 jane@desk 60 >lock.out &
     local -r holder=$!
-    until grep -q locked lock.out; do pause 0.05; done
+    wait_until 'the lock is taken' grep -qs locked lock.out
     dlq replay -m --expect 3 --allow-no-consumer orders
     exits 4 "$type: nobody replays the same letters at the same time"
     kill $holder
@@ -100,9 +100,11 @@ asks() {
     has "$shown" 'up to 3 of them may be delivered twice' 'and what may go wrong'
     untouched 'and no letter is touched'
     rm -f lilyq-replay-*
-    { until [[ -e $(echo lilyq-replay-*) ]]; do pause 0.05; done && fill 1 4; } &
+    { wait_until 'the replay has a journal' compgen -G 'lilyq-replay-*' >/dev/null && fill 1 4; } &
+    local -r publisher=$!
     types 3 --rate 2/s
-    wait $!
+    ((status == 0)) || kill "$publisher" # no journal will come
+    wait "$publisher"
     exits 0 "$type: the right one goes on"
     like "$shown" '% of 3, [0-9]+/s' 'and shows how fast'
     is "$(numbers orders)/$(numbers orders.dlq.v2)" '1 2 3/4' \

@@ -5,6 +5,7 @@ import os
 import pathlib
 import subprocess
 import sys
+import time
 
 import pika
 
@@ -140,7 +141,9 @@ def a_filter_leaves_no_message_without_room(shop):
     shop.declare("work", queue_type="quorum", delivery_limit=1, dead_letter_exchange="",
                  dead_letter_routing_key="tight")
     put_numbered(shop, "work", FEW)
+    deadline = time.monotonic() + broker.PATIENCE
     while shop.vhost.ready("tight") < FEW:
+        assert time.monotonic() < deadline, "the messages are not dead-lettered"
         method = shop.channel.basic_get("work")[0]
         if method:
             shop.channel.basic_reject(method.delivery_tag)

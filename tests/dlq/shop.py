@@ -94,7 +94,7 @@ class Shop:
         return environment
 
     def start(self, command, wrapper=()):
-        return subprocess.Popen(
+        return broker.Process(
             [*wrapper, os.environ["LILYQ"], *command.split(), "--connect-timeout=300"],
             cwd=self.directory, env=self.environment(), encoding="utf-8",
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)

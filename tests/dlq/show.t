@@ -91,7 +91,7 @@ is "$(jq -r '.letters[5].message.properties.headers[] |
 
 "$build/tests/broker/carry" "$url" watch orders.created.dlq.v2 60 >watch.out &
 holder=$!
-until grep -q held watch.out; do pause 0.05; done
+wait_until 'a message is held' grep -qs held watch.out
 show orders.created
 has "$err" "somebody consumes queue 'orders.created.dlq.v2': the messages that they hold are left out" \
     'a letter may be in the hands of another program'

@@ -19,10 +19,14 @@ refill() {
     fill 20
 }
 
+journal_has() {
+    grep -qs "$1" lilyq-replay-*
+}
+
 # breaks COMMAND...: runs it within a replay
 breaks() {
     refill
-    { until grep -qs 'confirmed.*"last":3' lilyq-replay-*; do pause 0.02; done && "$@"; } &
+    { wait_until 'a few messages are replayed' journal_has 'confirmed.*"last":3' && "$@"; } &
     replay --expect 20
     wait $!
 }
@@ -32,7 +36,7 @@ starves() {
     refill
     node_ctl set_vm_memory_high_watermark 0.000001 >/dev/null
     {
-        until grep -qs intended lilyq-replay-*; do pause 0.02; done
+        wait_until 'the replay begins' journal_has intended
         "$@" >/dev/null
         node_ctl set_vm_memory_high_watermark 0.9 >/dev/null
     } &
@@ -47,7 +51,7 @@ keep_away() {
     [[ $type == classic ]] || option=-qs
     "$build/tests/broker/hold" $option -m "$management" "$url" orders.dlq.v2 0 \
         < <(sleep 2) >held.out 2>&1 &
-    until grep -q held held.out; do pause 0.05; done
+    wait_until 'the messages are held' grep -qs held held.out
 }
 
 # goes_on WHAT: another run finishes it

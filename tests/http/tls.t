@@ -77,7 +77,8 @@ has "$err" 'TLS port wants https://' 'a TLS port that is asked in plain: says so
 openssl s_server -accept 127.0.0.1:0 -cert certs/server.pem -key certs/server.key \
     -tls1_1 -cipher DEFAULT@SECLEVEL=0 >>server.out 2>&1 </dev/null &
 at_exit "kill $! 2>/dev/null"
-until [[ $(<server.out) =~ ACCEPT\ [^:]*:([0-9]+) ]]; do pause 0.05; done
+wait_until 'the TLS server listens' grep -q 'ACCEPT [^:]*:[0-9]' server.out
+[[ $(<server.out) =~ ACCEPT\ [^:]*:([0-9]+) ]]
 port=${BASH_REMATCH[1]}
 url=https://someone:$password@localhost:$port
 refuses 'the TLS handshake failed: ' 'a server of TLS 1.1 only' -k

@@ -10,6 +10,7 @@ isolate_environment() {
         [[ $name == LILYQ_TEST_PORTS ]] || unset "$name"
     done
     unset RABBITMQ_URL AMQP_URL NO_COLOR CDPATH CURL_HOME ZDOTDIR
+    unset SSL_CERT_FILE SSL_CERT_DIR SSLKEYLOGFILE
     unset http_proxy HTTP_PROXY https_proxy HTTPS_PROXY all_proxy ALL_PROXY no_proxy NO_PROXY
     mkdir -p "$1" && export HOME=$1 LC_ALL=C
 }

@@ -11,6 +11,7 @@ function wrong(text)
 function test_line(line, good,    number, directive)
 {
     ++seen
+    last = line
     sub(/^(not )?ok/, "", line)
     number = line
     sub(/^ +/, "", number)
@@ -52,7 +53,8 @@ END {
     if (planned != "" && seen == 0 && !skips_all)
         wrong("no tests")
     if (code == 124 || code == 137)
-        wrong("took too long (exit status " code ")")
+        wrong("took too long (exit status " code "), " \
+            (seen ? "after: " last : "before its first test"))
     else if (code > 128)
         wrong("killed by signal " code - 128)
     else if (code != 0 && failed == 0)

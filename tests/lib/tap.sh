@@ -35,6 +35,9 @@
 #   pass NAME, fail NAME, skip NAME REASON
 #   diag TEXT...          a comment in the output
 #   example PAGE COMMAND  prints what man/PAGE shows below "$ COMMAND..."
+#   wait_until WHAT CMD...  repeats the command until it succeeds. After $patience, it
+#                         ends the script as failed; WHAT is the event, as a clause.
+#   has_ended PID         whether the process is gone
 #   pause SECONDS         as sleep, without a process: for loops that wait
 #   reserve_port          sets $closed_port to a loopback port that the script holds
 #                         and that refuses connections, and $closed to 127.0.0.1:PORT
@@ -90,6 +93,19 @@ trap 'exit 143' TERM
 exec {tap_silence}<> <(:)
 pause() {
     read -rt "$1" -u "$tap_silence" || :
+}
+
+wait_until() {
+    local -r tap_event=$1 tap_deadline=$((SECONDS + patience))
+    shift
+    until "$@"; do
+        ((SECONDS < tap_deadline)) || bail_out "waited $patience s until $tap_event"
+        pause 0.02
+    done
+}
+
+has_ended() {
+    ! kill -0 "$1" 2>/dev/null
 }
 
 at_exit() {

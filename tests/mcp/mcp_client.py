@@ -53,7 +53,7 @@ def environment_of(shop):
             "LILYQ_MANAGEMENT_URL": f"http://{broker.HOST}:{broker.setting('API_PORT')}"}
 
 
-class Server(subprocess.Popen):
+class Server(broker.Process):
     """A running server, which ends with its `with` block."""
 
     def __init__(self, shop, *options):

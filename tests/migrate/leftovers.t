@@ -62,7 +62,9 @@ stops_for_a_consumer() {
     apply -q
     send 1 orders.retry.v2 orders.retry.20000ms
     (
+        deadline=$((SECONDS + patience))
         while api GET "bindings/$vhost" | grep -q orders.retry.20000ms; do
+            ((SECONDS < deadline)) || bail_out 'prune did not unbind the bucket'
             pause 0.1
         done
         "$lilyq" apply -q --url "$url" before.ini

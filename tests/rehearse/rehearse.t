@@ -179,8 +179,11 @@ begin() {
         "${api_options[@]}" classic.ini \
         >out.txt 2>err.txt &
     pid=$!
-    until [[ -n $(scratches) ]]; do pause 0.1; done
-    until is_under_way || ! kill -0 "$pid"; do pause 0.1; done
+    local -r deadline=$((SECONDS + patience))
+    until { [[ -n $(scratches) ]] && is_under_way; } || has_ended "$pid"; do
+        ((SECONDS < deadline)) || bail_out 'the rehearsal did not begin'
+        pause 0.1
+    done
 }
 
 begin
