@@ -40,6 +40,7 @@ struct demand {
     struct lq_queue_limits before;
     struct lq_queue_limits after;
     struct amount backlog;
+    bool grows; /* as in struct lq_backlog */
     struct amount inflow;
     bool unattended; /* some of the inflow is from a queue without consumers */
     bool blocks;     /* a source cannot be deleted until the inflow is taken */
@@ -76,9 +77,10 @@ static bool is_bucket_of(const char *queue, const char *group)
 }
 
 /*
- * Whether moved messages may count for more bytes than they do now. Headers
- * count once a classic queue's messages are in a quorum queue, and the x-death
- * of a dead letter once that is published again.
+ * Whether moved messages may count for many more bytes than they do now.
+ * Headers count once a classic queue's messages are in a quorum queue, and the
+ * x-death of a dead letter once that is published again. Other messages gain an
+ * empty table at most, which only a reading of them shows.
  */
 static bool may_grow(const struct lq_flows *flows, const char *queue)
 {
@@ -104,7 +106,9 @@ static uint64_t most_bytes(const struct lq_backlog *backlog)
         return queue->bytes + backlog->property_bytes;
     }
     return queue->bytes > 0
-               ? queue->bytes + queue->messages * MAX_PROPERTY_BYTES
+               ? queue->bytes + queue->messages * (backlog->grows
+                                                       ? MAX_PROPERTY_BYTES
+                                                       : LQ_EMPTY_TABLE_BYTES)
                : LQ_UNLIMITED;
 }
 
@@ -119,6 +123,7 @@ void lq_backlog_update(struct lq_backlog *backlog,
     struct lq_live_queue *const queue = backlog->queue;
 
     backlog->expiring = found->expiring;
+    backlog->grows |= found->empty_tables > 0;
     /* held messages cannot be read, and count as average ones */
     queue->messages = found->messages + backlog->held;
     queue->bytes =
@@ -144,8 +149,8 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
                 backlog->is_deleted && queue->role != LQ_ROLE_RETRY;
             backlog->to_quorum = lq_queue_is_quorum(queue);
         }
-        if (backlog && backlog->is_moved && i == LQ_ORIGINAL &&
-            may_grow(flows, queue->name)) {
+        if (backlog && backlog->is_moved && i == LQ_ORIGINAL) {
+            backlog->grows = may_grow(flows, queue->name);
             backlog->new_max_bytes = dropping_limit(&item->limits[i]);
             backlog->old_max_bytes = dropping_limit(&item->former);
         }
@@ -418,9 +423,10 @@ static void check_limits(const struct lq_flows *flows,
          (after->drops_head ? !before->drops_head
                             : drops_inflow && demand->unattended && !resumes));
     const bool fewer_bytes = after->bytes < before->bytes;
-    const bool grows =
-        after->counts_headers &&
-        (after->drops_head ? may_grow(flows, demand->name) : !before->quorum);
+    const bool grows = after->counts_headers &&
+                       (after->drops_head ? may_grow(flows, demand->name) ||
+                                                (demand->grows && !resumes)
+                                          : !before->quorum);
 
     if (!refuse_excess(
             demand, must_fit || (matters && after->messages < before->messages),
@@ -441,7 +447,7 @@ static void check_limits(const struct lq_flows *flows,
 static void check_unread(const struct demand *demand,
                          const struct lq_backlog *own, struct lq_diags *diags)
 {
-    if (own->is_measured && own->property_bytes == 0 &&
+    if (own->is_measured && own->grows && own->property_bytes == 0 &&
         lq_backlog_may_outgrow(own) && most_bytes(own) > own->old_max_bytes) {
         (void)lq_error(
             diags, demand->target->planned->place,
@@ -678,6 +684,7 @@ static void check_ttl(const struct lq_flows *flows, const struct demand *demand,
 static void add_backlog(struct demand *demand, const struct lq_backlog *backlog)
 {
     if (backlog) {
+        demand->grows |= backlog->grows;
         add_amount(demand, &demand->backlog, backlog,
                    backlog->queue->messages - backlog->held);
     }
@@ -768,8 +775,9 @@ static void mark_growth(const struct lq_flows *flows, const char *queue)
     const struct lq_backlog *const own =
         lq_map_get(&flows->backlog_index, queue);
 
-    item->grows = own && own->new_max_bytes != LQ_UNLIMITED;
-    item->outgrows_old = own && most_bytes(own) > own->old_max_bytes;
+    item->grows = own && own->grows && own->new_max_bytes != LQ_UNLIMITED;
+    item->outgrows_old =
+        own && own->grows && most_bytes(own) > own->old_max_bytes;
 }
 
 enum lq_status lq_capacity_measured(struct lq_flows *flows, const char *queue,

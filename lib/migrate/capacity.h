@@ -16,7 +16,8 @@ struct lq_backlog {
     bool to_quorum;   /* they move to a quorum queue */
     bool needs_size;  /* its messages may expire into a replaced queue */
     bool is_measured; /* as far as it can be; no earlier refusal stopped that */
-    uint64_t held;    /* at-least-once dead letters among the messages */
+    bool grows;    /* its messages count for more bytes once they are moved */
+    uint64_t held; /* at-least-once dead letters among the messages */
     uint64_t expiring;       /* known to have a short expiration of their own */
     uint64_t property_bytes; /* 0: unknown */
     /*

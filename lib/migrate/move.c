@@ -81,12 +81,9 @@ static enum lq_status judge_copy(const struct move *move, bool complete)
 }
 
 static enum lq_status copy_message(const struct move *move,
-                                   const struct lq_message *message)
+                                   const struct lq_message *message,
+                                   bool returns)
 {
-    const bool returns =
-        move->moved_through &&
-        lq_bytes_equal(message->exchange, lq_bytes_of(move->moved_through));
-
     move->source->gave += returns || move->source->earlier > 0;
     return returns && move->copy->covers_temporary
                ? LQ_OK
@@ -96,7 +93,8 @@ static enum lq_status copy_message(const struct move *move,
 }
 
 /* Sums up a message as it is published. */
-static void measure(struct move *move, const struct lq_message *message)
+static void measure(struct move *move, const struct lq_message *message,
+                    bool returns)
 {
     const struct lq_session *const session = move->execution->session;
 
@@ -106,6 +104,10 @@ static void measure(struct move *move, const struct lq_message *message)
     lq_inspect_message(session, message, &move->target->got);
     if (move->backlog.messages < move->source_before.ready) {
         lq_inspect_message(session, message, &move->backlog);
+    }
+    /* an earlier run's backlog is known only by the exchange that moved it */
+    if (move->resumes && returns) {
+        lq_inspect_message(session, message, &move->target->backlog);
     }
 }
 
@@ -119,10 +121,14 @@ static enum lq_status prepare(void *data, struct lq_message *message,
         .drop_expiration =
             move->step->logical && move->step->role == LQ_ROLE_DEAD_LETTER,
         .keep_cc = true};
+    /* lilyq has moved it to the temporary queue, which it now leaves */
+    const bool returns =
+        move->moved_through &&
+        lq_bytes_equal(message->exchange, lq_bytes_of(move->moved_through));
     enum lq_status status = lq_headroom_poll(&move->headroom);
 
     if (status == LQ_OK) {
-        status = copy_message(move, message);
+        status = copy_message(move, message, returns);
     }
     move->source->by_name += message->exchange.length == 0;
     move->target->has_exchange = true;
@@ -131,7 +137,7 @@ static enum lq_status prepare(void *data, struct lq_message *message,
     *drop = move->deduplicates &&
             is_duplicate(&move->execution->seen, message, scratch);
     if (!*drop) {
-        measure(move, message);
+        measure(move, message, returns);
     }
     return status == LQ_OK ? lq_transfer_exchange_bind(&move->exchange,
                                                        message->routing_key)

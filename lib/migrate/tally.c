@@ -67,31 +67,35 @@ static uint64_t bytes_of(const struct lq_inspection *messages,
 
 /*
  * What a queue with drop-head drops for messages that arrived during the
- * migration, as it would in service. That explains nothing unless the backlog
- * alone fits, as it does if the old queue dropped at the same limits.
+ * migration, as it would in service. An excess shows that messages arrived only
+ * if the backlog alone fits, or if the old queue kept to the same limit and no
+ * message has grown since. A full queue still keeps as many messages as fit.
  */
 static uint64_t most_displaced(const struct tally *tally)
 {
-    const struct lq_queue_limits *const limits =
-        &tally->item->limits[LQ_ORIGINAL];
+    const struct lq_replaced *const item = tally->item;
+    const struct lq_queue_limits *const limits = &item->limits[LQ_ORIGINAL];
     const struct lq_inspection *const backlog = &tally->run->backlog;
-    const struct lq_queue_limits *const former = &tally->item->former;
-    const bool fits = (former->drops_head && !tally->item->grows &&
-                       former->messages <= limits->messages &&
-                       former->bytes <= limits->bytes) ||
-                      (backlog->messages <= limits->messages &&
-                       bytes_of(backlog, limits) <= limits->bytes);
+    const struct lq_inspection *const got = tally->got;
+    /* once an earlier run has deleted the old queue, its limits are unknown */
+    const bool was_capped =
+        (item->why || item->reverted) && item->former.drops_head;
+    const bool grew =
+        item->grows || (limits->counts_headers && got->empty_tables > 0);
+    uint64_t kept = limits->messages;
 
-    if (tally->holder == LQ_TEMPORARY || !limits->drops_head || !fits) {
+    if (tally->holder == LQ_TEMPORARY || !limits->drops_head ||
+        (backlog->messages > limits->messages &&
+         (!was_capped || item->former.messages > limits->messages)) ||
+        (bytes_of(backlog, limits) > limits->bytes &&
+         (!was_capped || grew || item->former.bytes > limits->bytes))) {
         return 0;
     }
-    if (limits->bytes != LQ_UNLIMITED &&
-        (tally->earlier > 0 || bytes_of(tally->got, limits) > limits->bytes)) {
-        return UINT64_MAX;
+    if ((tally->earlier > 0 || bytes_of(got, limits) > limits->bytes) &&
+        limits->bytes / got->largest_message < kept) {
+        kept = limits->bytes / got->largest_message;
     }
-    return tally->expected > limits->messages
-               ? tally->expected - limits->messages
-               : 0;
+    return tally->expected > kept ? tally->expected - kept : 0;
 }
 
 /* Writes the rescue file. Returns "", or a clause that says what it lacks. */

@@ -35,6 +35,8 @@ void lq_inspect_message(const struct lq_session *session,
                         struct lq_inspection *inspection)
 {
     const uint64_t ttl = lq_message_ttl(message, UINT64_MAX);
+    const uint64_t bytes = message->body.length + message->properties.length;
+    struct lq_properties properties;
 
     ++inspection->messages;
     inspection->body_bytes += message->body.length;
@@ -42,6 +44,12 @@ void lq_inspect_message(const struct lq_session *session,
     if (message->body.length > inspection->largest_body) {
         inspection->largest_body = message->body.length;
     }
+    if (bytes > inspection->largest_message) {
+        inspection->largest_message = bytes;
+    }
+    inspection->empty_tables +=
+        lq_properties_read(message->properties, &properties) &&
+        properties.parts[LQ_HEADERS].length == LQ_EMPTY_TABLE_BYTES;
     inspection->oversized += !lq_consumer_fits(session->consumer, message);
     inspection->expiring += ttl <= LQ_EXPIRY_HORIZON_MILLIS;
     if (inspection->with_ttl == 0 || ttl < inspection->shortest_ttl) {
@@ -72,7 +80,8 @@ static enum lq_status inspect_delivery(void *data,
     /* a requeue may add a delivery count, whose empty table then stays */
     if (lq_properties_read(moved.properties, &properties) &&
         properties.parts[LQ_HEADERS].length == 0) {
-        inspection->out->property_bytes += sizeof(uint32_t);
+        inspection->out->property_bytes += LQ_EMPTY_TABLE_BYTES;
+        ++inspection->out->empty_tables;
     }
     lq_inspect_message(inspection->session, &moved, inspection->out);
     lq_arena_free(&scratch);

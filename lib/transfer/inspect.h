@@ -12,6 +12,9 @@
 /* Messages with at most this TTL, a bucket's longest, may expire in a run. */
 #define LQ_EXPIRY_HORIZON_MILLIS 900000
 
+/* An empty table of headers, which a message without one gets by a requeue. */
+#define LQ_EMPTY_TABLE_BYTES 4
+
 /* A summary of messages. Zeroed at first. */
 struct lq_inspection {
     bool skipped; /* not read: it has consumers, or LQ_COST_SPENT */
@@ -19,7 +22,9 @@ struct lq_inspection {
     uint64_t body_bytes;
     uint64_t property_bytes;
     uint64_t largest_body;
-    uint64_t oversized;    /* messages whose headers exceed frame_max */
+    uint64_t largest_message; /* its body and its properties */
+    uint64_t empty_tables;    /* messages that may have grown by a requeue */
+    uint64_t oversized;       /* messages whose headers exceed frame_max */
     uint64_t expiring;     /* messages whose expiration is within the horizon */
     uint64_t with_ttl;     /* messages with any expiration */
     uint64_t shortest_ttl; /* of those, in milliseconds */

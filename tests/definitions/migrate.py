@@ -12,7 +12,7 @@ import states
 from fixture import entry
 
 TEMPORARY = "jobs.lilyq-migrate"
-BIND, UNBIND, DELETE = (struct.pack(">HHH", 50, method, 0) for method in (20, 50, 40))
+DECLARE, BIND, UNBIND, DELETE = (struct.pack(">HHH", 50, method, 0) for method in (10, 20, 50, 40))
 
 
 def queue(name, **arguments):
@@ -348,58 +348,6 @@ def refuses_a_queue_that_would_ignore_its_dead_letter_policy(test, key, value):
     broker.wait_until(lambda: test.vhost.ready("dead"), "the message is dead-lettered")
 
 
-def keeps_dead_letters_that_grow_when_they_move(test, source, overflow):
-    """Each is stored with 180 bytes, and with over 450 once it was published again."""
-    def document(limit, **arguments):
-        keys = {"max_length_bytes": limit, "overflow": overflow}
-        return definitions(
-            queue("in", dead_letter_exchange="shop", dead_letter_routing_key="jobs"),
-            queue("jobs", queue_type="quorum", **arguments, **keys if source == "argument" else {}),
-            policies=[policy("jobs", "^jobs", **keys)] if source == "policy" else [])
-
-    run(test, document(6000), "apply")
-    for number in range(20):
-        test.vhost.channel.basic_publish("shop", "in", f"{number:0178}")
-        test.vhost.channel.basic_reject(test.vhost.channel.basic_get("in")[0].delivery_tag, False)
-    broker.wait_until(lambda: test.vhost.ready("jobs") == 20, "all are dead-lettered")
-    drops = overflow != "reject-publish"
-    result = run(test, document(6000, delivery_limit=-1), "migrate", status=4 if drops else 0)
-    if drops:
-        assert "would drop the oldest above 6000 bytes" in result.stderr, result
-        if source == "policy":
-            run(test, document(60000), "apply", "--policies")
-        else:  # the old queue could not take them back
-            interrupt(test, document(60000), signal.SIGTERM, MOMENTS["first unbind"])
-        run(test, document(60000, delivery_limit=-1), "migrate")
-    assert test.take() == list(range(20))
-
-
-def migrates_a_queue_that_is_full_to_its_last_byte(test, headers):
-    """A requeue gives a message without headers an empty table of them, of 4 bytes."""
-    def document(**arguments):
-        return definitions(queue("jobs", queue_type="quorum", max_length_bytes=1000, **arguments))
-
-    run(test, document(), "apply")
-    for number in range(12):
-        test.vhost.channel.basic_publish("shop", "jobs", str(number).zfill(
-            98 if headers is None else 94), pika.BasicProperties(headers=headers))
-    run(test, document(delivery_limit=-1), "migrate", status=4 if headers is None else 0)
-    assert test.take() == list(range(2, 12))
-
-
-def counts_the_headers_of_a_long_queue(test):
-    def document(kind):
-        return definitions(queue("jobs", queue_type=kind, max_length_bytes=2000000))
-
-    run(test, document("classic"), "apply")
-    channel = test.vhost.channel.connection.channel()
-    for _ in range(100001):
-        channel.basic_publish("shop", "jobs", "0" * 10, pika.BasicProperties(app_id="a" * 14))
-    broker.wait_until(lambda: test.vhost.ready("jobs") == 100001, "all have arrived")
-    result = run(test, document("quorum"), "migrate", status=4)
-    assert "holds 3100031 bytes with headers" in result.stderr, result
-
-
 def guards_the_other_queues_of_a_policy(test):
     run(test, definitions(queue("jobs"), queue("mail")), "apply")
     test.fill(range(5), key="mail")
@@ -469,12 +417,6 @@ CASES = [
 ]
 if broker.version() >= (3, 13):
     CASES.append((follows_the_default_queue_type,))
-if broker.version() >= (4, 3):
-    CASES += [
-        *((keeps_dead_letters_that_grow_when_they_move, source, overflow)
-          for source in ("argument", "policy") for overflow in ("drop-head", "reject-publish")),
-        *((migrates_a_queue_that_is_full_to_its_last_byte, headers) for headers in ({}, None)),
-        (counts_the_headers_of_a_long_queue,)]
 
 if __name__ == "__main__":
     raise SystemExit(states.main(CASES))

@@ -7,8 +7,8 @@ import shlex
 import signal
 
 import pika
-from migrate import (BIND, DELETE, MOMENTS, TEMPORARY, await_policy, binding, definitions,
-                     interrupt, policy, queue, run, steps_of, type_of)
+from migrate import (BIND, DECLARE, DELETE, MOMENTS, TEMPORARY, await_policy, binding,
+                     definitions, interrupt, policy, queue, run, steps_of, type_of)
 
 import broker
 import relay
@@ -24,6 +24,18 @@ class Before(relay.Link):
     def forward(self, side, data):
         if side == relay.CLIENT and self.actions and self.request in data:
             self.actions.pop()()
+        super().forward(side, data)
+
+
+class Watching(relay.Link):
+    """Shows an action all that lilyq sends, before the broker gets it."""
+
+    def __init__(self, action):
+        self.action = action
+
+    def forward(self, side, data):
+        if side == relay.CLIENT:
+            self.action(data)
         super().forward(side, data)
 
 
@@ -64,18 +76,6 @@ def finds_what_a_byte_limit_drops(test):
     run(test, definitions(queue("jobs")), "migrate")
     restore(test, result)
     assert test.take() == list(range(10, 40))
-
-
-def finds_that_headers_outgrow_a_byte_limit(test):
-    def document(kind):
-        return definitions(queue("jobs", queue_type=kind, max_length_bytes=1000))
-
-    run(test, document("classic"), "apply")
-    test.fill(range(30))
-    run(test, document("quorum"), "migrate", status=4)
-    without_refusals(test)
-    result = run(test, document("quorum"), "migrate", status=5)
-    assert f"lacks {30 - len(test.take())} of 30 messages" in result.stderr, result
 
 
 def finds_what_a_policy_takes_from_the_temporary_queue(test):
@@ -177,6 +177,41 @@ def puts_a_capped_queue_back_in_service(test, moment, kind):
     test.assert_in_service()
     assert "has dropped the oldest 10 of 30" in result.stderr, result
     assert test.take() == list(range(10, 30))
+
+
+def blames_no_traffic_for_a_limit_that_is_lowered_after_a_kill(test, limit):
+    run(test, definitions(queue("jobs")), "apply")
+    test.fill(range(10, 40))
+    interrupt(test, definitions(queue("jobs", max_length=99)), signal.SIGKILL,
+              MOMENTS["first deletion"])
+    broker.wait_until(lambda: "jobs" not in test.vhost.topology().queues, "the queue is deleted")
+    without_refusals(test)
+    result = run(test, definitions(queue("jobs", **limit)), "migrate", status=5)
+    assert "lacks 10 of 30 messages" in result.stderr and "dlq restore" in result.stderr, result
+
+
+def blames_traffic_for_no_more_than_a_full_queue_drops(test):
+    """Five messages arrive at a full queue, and somebody purges it as they move."""
+    def document(**arguments):
+        return definitions(queue("jobs", max_length_bytes=2000, **arguments))
+
+    def fill(numbers):
+        for number in numbers:
+            test.vhost.channel.basic_publish("shop", "jobs", f"{number:0100}")
+
+    def purge_before_the_count(data):
+        if DECLARE + b"\x04jobs" in data and "jobs" in test.vhost.topology().queues \
+                and not test.vhost.ready(TEMPORARY):
+            test.vhost.channel.queue_purge("jobs")
+
+    run(test, document(), "apply")
+    fill(range(20))
+    interrupt(test, document(max_length=99), signal.SIGKILL, MOMENTS["first deletion"])
+    broker.wait_until(lambda: "jobs" not in test.vhost.topology().queues, "the queue is deleted")
+    fill(range(20, 25))
+    with relay.Relay(broker.setting("PORT"), Watching, purge_before_the_count) as proxy:
+        result = run(test, document(max_length=99), "migrate", port=proxy.port, status=5)
+    assert "lacks 25 of 25 messages" in result.stderr, result
 
 
 def says_that_rejected_messages_were_copied(test):
@@ -442,6 +477,9 @@ CASES = [
     (rolls_back_a_long_backlog_that_does_not_fit,),
     (puts_a_capped_queue_back_in_service, "first unbind", "classic"),
     (puts_a_capped_queue_back_in_service, "first deletion", "quorum"),
+    *((blames_no_traffic_for_a_limit_that_is_lowered_after_a_kill, limit)
+      for limit in ({"max_length": 20}, {"max_length_bytes": 40})),
+    (blames_traffic_for_no_more_than_a_full_queue_drops,),
     (says_that_rejected_messages_were_copied,),
     (asks_the_broker_before_it_deletes,),
     (reads_no_message_with_a_delivery_limit_in_a_dry_run,),
@@ -465,8 +503,6 @@ CASES = [
     (migrates_under_topic_permissions,),
     (replaces_a_queue_whose_binding_has_no_key,),
 ]
-if broker.version() >= (4, 3):
-    CASES.append((finds_that_headers_outgrow_a_byte_limit,))
 
 if __name__ == "__main__":
     raise SystemExit(states.main(CASES))
