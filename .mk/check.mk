@@ -108,9 +108,11 @@ VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/disc
 VERSION_SCRIPTS_3_13 := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard \
 	migrate/migrate definitions/migrate cluster/members cluster/mirrored)
 
-# The newest version changes what an import takes and what restarts a link.
+# The newest version changes what an import takes, what restarts a link, and what counts
+# towards a byte limit.
 VERSION_SCRIPTS_NEWEST := $(patsubst %,tests/%.t,conservation/records definitions/oracle \
-	definitions/oracle-whole definitions/export definitions/prune-whole)
+	definitions/oracle-whole definitions/export definitions/prune-whole \
+	definitions/migrate definitions/migrate-counts definitions/migrate-bytes)
 
 .PHONY: check check-brokers check-conservation check-debian13 check-faults check-frameworks \
 	check-hazards check-more check-san check-slow check-valgrind check-versions coverage \
