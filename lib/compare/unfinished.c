@@ -36,6 +36,20 @@ const struct lq_queue *lq_managed_queue(const struct lq_topology *plan,
     return NULL;
 }
 
+const struct lq_exchange *lq_managed_exchange(const struct lq_topology *plan,
+                                              const char *name)
+{
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        const struct lq_exchange *const exchange = &plan->exchanges[i];
+
+        if (exchange->ownership != LQ_EXTERNAL &&
+            lq_str_equal(exchange->name, name)) {
+            return exchange;
+        }
+    }
+    return NULL;
+}
+
 /* Warns of the temporary queues of `planned` queues, or else of the others. */
 static void warn_temporaries(const struct lq_topology *plan,
                              const struct lq_live *live, bool planned,

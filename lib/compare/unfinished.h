@@ -9,6 +9,10 @@
 const struct lq_queue *lq_managed_queue(const struct lq_topology *plan,
                                         const char *name);
 
+/* The same for an exchange. */
+const struct lq_exchange *lq_managed_exchange(const struct lq_topology *plan,
+                                              const char *name);
+
 /* Warns that the temporary queue of `queue` exists. */
 void lq_warn_temporary(const char *queue, struct lq_diags *diags);
 

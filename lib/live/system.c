@@ -19,6 +19,7 @@ static bool is_private_exchange(const struct lq_live *live, const char *name)
         lq_live_exchange(live, name);
 
     return !*name || lq_name_is_road(name) ||
+           lq_has_prefix(name, LQ_BACKUP_PREFIX) ||
            lq_has_prefix(name, FEDERATION_PREFIX) ||
            (exchange &&
             lq_live_argument(&exchange->arguments, PURPOSE_ARGUMENT));

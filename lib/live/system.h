@@ -9,8 +9,8 @@
 #include "live/live.h"
 
 /*
- * Whether an exchange is predeclared, a transfer exchange of lilyq, or the
- * upstream end of a federation link. `live` need not list it.
+ * Whether an exchange is predeclared, a transfer or backup exchange of lilyq,
+ * or the upstream end of a federation link. `live` need not list it.
  */
 bool lq_is_system_exchange(const struct lq_live *live, const char *name);
 

@@ -1,6 +1,7 @@
 #include "model/names.h"
 
 #include "base/ascii.h"
+#include "base/sha256.h"
 #include "base/text.h"
 
 #include <inttypes.h>
@@ -181,9 +182,18 @@ const char *lq_name_bucket_key(struct lq_arena *arena, const char *name,
 
 bool lq_name_is_road(const char *exchange)
 {
-    return strncmp(exchange, LQ_ROAD_PREFIX, strlen(LQ_ROAD_PREFIX)) == 0 ||
-           strncmp(exchange, LQ_REPLAY_EXCHANGE_PREFIX,
-                   strlen(LQ_REPLAY_EXCHANGE_PREFIX)) == 0;
+    return (lq_has_prefix(exchange, LQ_ROAD_PREFIX) &&
+            !lq_has_prefix(exchange, LQ_BACKUP_PREFIX)) ||
+           lq_has_prefix(exchange, LQ_REPLAY_EXCHANGE_PREFIX);
+}
+
+const char *lq_backup_name(const char *exchange, struct lq_arena *arena)
+{
+    const struct lq_bytes name = lq_bytes_of(exchange);
+    char digest[LQ_SHA256_TEXT];
+
+    lq_sha256(&name, 1, digest);
+    return lq_format(arena, LQ_BACKUP_PREFIX "%.16s", digest);
 }
 
 bool lq_name_is_reserved(const char *name)

@@ -54,7 +54,16 @@ bool lq_event_id_valid(const char *text, size_t length);
 /* What precedes the name of an exchange by which messages move meanwhile. */
 #define LQ_ROAD_PREFIX "lilyq.migrate."
 
-/* The same for messages that are replayed or restored without an entry. */
+/*
+ * What begins the name of a backup exchange, which has a copy of each binding
+ * of an exchange while that is replaced; and its argument that names the
+ * latter.
+ */
+#define LQ_BACKUP_PREFIX LQ_ROAD_PREFIX "bindings."
+#define LQ_BACKUP_ARGUMENT "x-lilyq-bindings-of"
+
+/* As LQ_ROAD_PREFIX, for messages that are replayed or restored without an
+ * entry. */
 #define LQ_REPLAY_EXCHANGE_PREFIX "lilyq.replay."
 
 /* What v1 appended to an exchange_name, and to a queue's name. */
@@ -76,6 +85,9 @@ const char *lq_name_bucket_key(struct lq_arena *arena, const char *name,
 
 /* Whether a name is that of an exchange by which messages move. */
 bool lq_name_is_road(const char *exchange);
+
+/* The name of the backup exchange of an exchange; its length is fixed. */
+const char *lq_backup_name(const char *exchange, struct lq_arena *arena);
 
 /* Whether a name begins with "amq.", as only those of a broker's own do. */
 bool lq_name_is_reserved(const char *name);
