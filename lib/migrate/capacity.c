@@ -42,6 +42,7 @@ struct demand {
     struct amount backlog;
     bool grows; /* as in struct lq_backlog */
     struct amount inflow;
+    bool is_renamed; /* `name` is the old name; `backlog` has both queues */
     bool unattended; /* some of the inflow is from a queue without consumers */
     bool blocks;     /* a source cannot be deleted until the inflow is taken */
 };
@@ -153,6 +154,11 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
             backlog->grows = may_grow(flows, queue->name);
             backlog->new_max_bytes = dropping_limit(&item->limits[i]);
             backlog->old_max_bytes = dropping_limit(&item->former);
+        } else if (backlog && backlog->is_moved && item->renames &&
+                   item->limits[LQ_ORIGINAL].drops_head) {
+            /* no temporary queue measures the backlog, and none comes back */
+            backlog->new_max_bytes = item->limits[LQ_ORIGINAL].bytes;
+            backlog->old_max_bytes = 0;
         }
     }
 }
@@ -317,8 +323,9 @@ static void check_by_name(const struct lq_flows *flows,
         lq_graph_node(&flows->graph, queue->name);
     const char *advice = NULL;
 
-    if (!demand->target->item || !demand->target->item->why ||
-        !lq_str_equal(node->exchange, "")) {
+    if (!demand->target->item || !lq_old_queue(demand->target->item) ||
+        !lq_str_equal(node->exchange, "") ||
+        (node->key && !lq_str_equal(node->key, demand->name))) {
         return;
     }
     if (lq_limits_of(&node->facts).at_least_once ||
@@ -365,6 +372,7 @@ static bool refuse_excess(const struct demand *demand, bool messages_matter,
     const bool too_many =
         messages_matter && demand->backlog.messages + demand->inflow.messages >
                                demand->after.messages;
+    const bool renames = demand->is_renamed;
     const uint64_t inflow =
         too_many ? demand->inflow.messages : demand->inflow.bytes;
 
@@ -374,9 +382,10 @@ static bool refuse_excess(const struct demand *demand, bool messages_matter,
     }
     (void)lq_error(
         diags, demand->target->planned->place,
-        "queue '%s' holds %s%s%s, but its limit would be %" PRIu64
+        "queue '%s' %s %s%s%s, but its limit would be %" PRIu64
         ": raise the limit, or consume some messages first",
-        demand->name,
+        renames ? demand->target->planned->name : demand->name,
+        renames ? "would hold" : "holds",
         too_many ? lq_counted(diags->arena, demand->backlog.messages, "message")
                  : lq_counted(diags->arena, demand->backlog.bytes, "byte"),
         !too_many && demand->after.counts_headers ? " with headers" : "",
@@ -418,7 +427,7 @@ static void check_limits(const struct lq_flows *flows,
     const bool matters =
         item && (!resumes || after->drops_head || drops_inflow);
     const bool must_fit =
-        demand->blocks ||
+        demand->blocks || demand->is_renamed ||
         (item &&
          (after->drops_head ? !before->drops_head
                             : drops_inflow && demand->unattended && !resumes));
@@ -460,6 +469,14 @@ static void check_unread(const struct demand *demand,
     }
 }
 
+static bool is_half_full(const struct demand *demand,
+                         const struct lq_queue_limits *limits)
+{
+    return demand->backlog.messages + demand->inflow.messages >
+               limits->messages / 2 ||
+           !surely_fits(demand, limits->bytes / 2);
+}
+
 /*
  * A queue must stay far from its limits if a policy makes it lossy when full,
  * and so must a temporary queue whose limits are lower than the queue's.
@@ -482,15 +499,29 @@ static void check_lossy(const struct demand *demand, enum lq_holder holder,
                (lq_has_lowest_length(item) || lq_has_lowest_size(item))) {
         key = "a length limit";
     }
-    if (key && (demand->backlog.messages + demand->inflow.messages >
-                    limits->messages / 2 ||
-                !surely_fits(demand, limits->bytes / 2))) {
+    if (key && is_half_full(demand, limits)) {
         (void)lq_error(
             diags, queue->place,
             "queue '%s' may be more than half full, and a policy sets "
             "%s, which deletes messages if the queue fills up: raise "
             "its limits, or change the policy",
             queue->name, key);
+    }
+}
+
+/* No count shows what a queue has dropped while it has consumers. */
+static void check_consumed(const struct demand *demand, struct lq_diags *diags)
+{
+    const struct lq_live_queue *const queue =
+        demand->target->item->live[LQ_ORIGINAL];
+
+    if (queue && queue->consumers > 0 && demand->after.drops_head &&
+        is_half_full(demand, &demand->after)) {
+        (void)lq_error(diags, demand->target->planned->place,
+                       "queue '%s' may get more than half full, and drops "
+                       "messages at its limit: stop its consumers, so that the "
+                       "messages can be counted, or raise the limit",
+                       queue->name);
     }
 }
 
@@ -579,7 +610,7 @@ static void check_way_out(const struct lq_flows *flows,
     const struct lq_queue_facts after =
         lq_facts_of_planned(queue, &flows->migration->future, flows->arena);
     const uint64_t ttl = demand->after.ttl_millis;
-    const bool delays = lq_graph_node(&flows->graph, queue->name)->purpose ==
+    const bool delays = lq_graph_node(&flows->graph, demand->name)->purpose ==
                         LQ_PURPOSE_WAITING;
     const char *const messages =
         lq_counted(flows->arena, demand->backlog.messages, "message");
@@ -629,7 +660,7 @@ static void check_expires(const struct lq_flows *flows,
             run_millis = RUN_MILLIS + at->former.ttl_millis;
         }
     }
-    if (demand->target->item->why &&
+    if (lq_old_queue(demand->target->item) &&
         (expires > LQ_EXPIRY_HORIZON_MILLIS ||
          lq_queue_is_grouped(demand->target->planned)) &&
         expires <= run_millis + demand->backlog.messages) {
@@ -660,8 +691,8 @@ static void check_ttl(const struct lq_flows *flows, const struct demand *demand,
         return;
     }
     /* a millisecond for each message to move; delayed messages should expire */
-    if (demand->target->item->why && !expires_into_group &&
-        lq_graph_node(&flows->graph, queue->name)->purpose !=
+    if (lq_old_queue(demand->target->item) && !expires_into_group &&
+        lq_graph_node(&flows->graph, demand->name)->purpose !=
             LQ_PURPOSE_WAITING &&
         ttl <= flows->run_millis + count &&
         (ttl < demand->before.ttl_millis ||
@@ -697,13 +728,16 @@ static struct demand check_room(const struct lq_flows *flows,
                                 struct lq_diags *diags)
 {
     const struct lq_replaced *const item = target->item;
-    const char *const name = target->planned->name;
+    const bool is_renamed = item && item->renames;
+    const char *const name =
+        is_renamed ? lq_old_queue(item)->name : target->planned->name;
     const struct lq_backlog *const own =
         lq_map_get(&flows->backlog_index, name);
     struct lq_backlog *const *const sources = target->sources.items;
     struct demand demand = {
         .target = target,
         .name = name,
+        .is_renamed = is_renamed,
         .after = lq_limits_of_planned(target->planned,
                                       &flows->migration->future, flows->arena)};
 
@@ -714,8 +748,11 @@ static struct demand check_room(const struct lq_flows *flows,
             : lq_limits_of_planned(target->planned, NULL, flows->arena);
     add_backlog(&demand, own);
     if (item) {
-        add_backlog(&demand, lq_map_get(&flows->backlog_index,
-                                        item->planned[LQ_TEMPORARY]->name));
+        add_backlog(
+            &demand,
+            lq_map_get(
+                &flows->backlog_index,
+                item->planned[is_renamed ? LQ_ORIGINAL : LQ_TEMPORARY]->name));
     }
     for (size_t i = 0; i < target->sources.count; ++i) {
         add_inflow(flows, &demand, sources[i], diags);
@@ -723,7 +760,7 @@ static struct demand check_room(const struct lq_flows *flows,
     /* a blocked wait ends in a rollback, which puts the entry in service */
     demand.blocks &= !lq_map_get(&flows->unfinished, target->planned->group);
     check_limits(flows, &demand, diags);
-    if (own && item && item->why && demand.backlog.messages > 0) {
+    if (own && item && lq_old_queue(item) && demand.backlog.messages > 0) {
         check_unread(&demand, own, diags);
         check_way_out(flows, &demand, own, diags);
     }
@@ -755,6 +792,8 @@ static void check_target(const struct lq_flows *flows,
     if (item && !item->live[LQ_TEMPORARY]) {
         check_lossy(&demand, LQ_ORIGINAL, diags);
         check_lossy(&demand, LQ_TEMPORARY, diags);
+    } else if (demand.is_renamed) {
+        check_consumed(&demand, diags);
     }
 }
 
@@ -808,9 +847,11 @@ void lq_flows_mark(const struct lq_flows *flows, struct lq_migration *migration)
     }
     for (size_t i = 0; i < migration->steps.items.count; ++i) {
         const struct lq_backlog *const own =
-            steps[i].to
-                ? lq_map_get(&flows->backlog_index, steps[i].planned->name)
-                : NULL;
+            steps[i].to ? lq_map_get(&flows->backlog_index,
+                                     lq_step_renames(&steps[i])
+                                         ? steps[i].name
+                                         : steps[i].planned->name)
+                        : NULL;
 
         steps[i].amqp10 = own && own->has_amqp10;
     }

@@ -5,7 +5,9 @@
 #include "compare/answer.h"
 #include "compare/compare.h"
 #include "compare/unfinished.h"
+#include "migrate/exchange.h"
 #include "migrate/lapses.h"
+#include "migrate/rename.h"
 #include "migrate/temporary.h"
 #include "model/violations.h"
 #include "policy/own_policies.h"
@@ -91,10 +93,31 @@ static void check_bindings(const struct checker *checker)
     }
 }
 
-static void check_obstacles(const struct checker *checker,
-                            const struct lq_queue *queue)
+/*
+ * Whether an earlier run of a rename may have moved the bindings. It would have
+ * moved the backlog before, through a transfer exchange.
+ */
+static bool may_have_switched(const struct checker *checker,
+                              const struct lq_replaced *item)
 {
-    const struct lq_array found = lq_replace_obstacles(checker->query, queue);
+    return lq_old_queue(item)->messages == 0 ||
+           lq_live_exchange(
+               checker->about->live,
+               lq_transfer_exchange_name(item->planned[LQ_ORIGINAL]->name,
+                                         checker->diags->arena));
+}
+
+static void check_obstacles(const struct checker *checker,
+                            const struct lq_replaced *item)
+{
+    const struct lq_queue *const planned = item->planned[LQ_ORIGINAL];
+    const struct lq_queue *const queue =
+        item->renames ? item->planned[LQ_TEMPORARY] : planned;
+    const struct lq_array found =
+        item->renames
+            ? lq_rename_obstacles(checker->query, planned, queue->name,
+                                  may_have_switched(checker, item))
+            : lq_replace_obstacles(checker->query, planned);
     const struct lq_obstacle *const items = found.items;
     const struct lq_finding about = lq_about_queue(queue);
 
@@ -143,7 +166,7 @@ static void check_queue(const struct checker *checker,
                         const struct lq_replaced *item)
 {
     struct lq_arena *const arena = checker->diags->arena;
-    const struct lq_live_queue *const live = item->live[LQ_ORIGINAL];
+    const struct lq_live_queue *const live = lq_old_queue(item);
     const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
     const struct lq_policies *const policies = &checker->migration->future;
     const struct lq_queue_facts before =
@@ -156,7 +179,11 @@ static void check_queue(const struct checker *checker,
         temporary->policy.doubtful ? temporary->policy.doubtful
                                    : temporary->operator_policy.doubtful;
 
-    check_obstacles(checker, queue);
+    check_obstacles(checker, item);
+    if (item->renames) {
+        lq_rename_check(checker->about, checker->migration, item,
+                        checker->diags);
+    }
     if (queue->role == LQ_ROLE_RETRY && live->messages > 0 &&
         item->former.ttl_millis == LQ_UNLIMITED) {
         (void)lq_error(checker->diags, NULL,
@@ -277,7 +304,7 @@ void lq_migration_check(const struct lq_migration_input *about,
     check_bindings(&checker);
     check_refusals(&checker);
     for (size_t i = 0; i < migration->replaced.count; ++i) {
-        if (items[i]->why) {
+        if (lq_old_queue(items[i])) {
             check_queue(&checker, items[i]);
         }
     }

@@ -219,7 +219,7 @@ static void warn_if_unfinished(const struct lq_migration *migration,
     bool can_revert = false;
 
     for (size_t i = 0; i < migration->replaced.count; ++i) {
-        if (items[i]->live[LQ_TEMPORARY]) {
+        if (items[i]->live[LQ_TEMPORARY] && !items[i]->renames) {
             unfinished = true;
             can_revert |= members_online && items[i]->why;
         }
@@ -285,6 +285,7 @@ static enum lq_status plan_queues(struct migrate_job *own)
                                              lq_pcre_matcher(arena), arena);
 
     own->input.policies = &own->in_force;
+    lq_renames_find(&own->request->renames, &own->input, job->diags);
     if (status == LQ_OK) {
         status = lq_migration_plan(&own->input, arena, &own->migration);
     }
@@ -357,7 +358,7 @@ static enum lq_status renew_replacements(const struct migrate_job *own)
     for (size_t i = 0; i < own->migration.replaced.count; ++i) {
         const struct lq_queue *const queue = items[i]->planned[LQ_ORIGINAL];
 
-        if (!items[i]->why &&
+        if (!items[i]->why && !items[i]->renames &&
             lq_cluster_members(&own->cluster, queue->name).quorum) {
             lq_array_add(&queues, &queue, arena);
         }
@@ -428,7 +429,8 @@ static enum lq_status find_undone(const struct migrate_job *own,
 {
     struct lq_session *const session = &own->job->session;
     const struct lq_migration_input input = {.plan = own->input.plan,
-                                             .live = &session->live};
+                                             .live = &session->live,
+                                             .renames = own->input.renames};
     struct lq_migration rest = {.needed_queues = 0};
     enum lq_status status = lq_session_survey(session);
 
@@ -484,6 +486,23 @@ static void roll_back(struct migrate_job *own,
                                    .lock_holder =
                                        lq_steps_job_holder(own->job)};
 
+    /* a rename that has begun goes on, since its new queue may be in use */
+    lq_map_init(&rollback.renames, own->job->diags->arena);
+    for (size_t i = 0; i <= execution->done && i < document->steps.items.count;
+         ++i) {
+        const struct lq_step *const step = lq_step_at(&document->steps, i);
+
+        if (lq_step_renames(step) && !step->queue &&
+            !lq_map_get(&rollback.renames, step->planned->name)) {
+            const char *const old_name = lq_old_queue(step->replaced)->name;
+
+            (void)lq_map_keep(&rollback.renames, step->planned->name, old_name);
+            lq_warning(own->job->diags, NULL,
+                       "queue '%s' takes over from queue '%s', which the "
+                       "rollback does not delete: repeat the command to finish",
+                       step->planned->name, old_name);
+        }
+    }
     lq_roll_back(&rollback);
     document->report.moved += rollback.moved;
     document->report.doubled += rollback.duplicates;

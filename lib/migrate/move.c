@@ -297,7 +297,9 @@ static uint64_t count_duplicates(const struct move *move)
     const uint64_t arrived =
         move->moved - lesser(move->moved, move->source_before.ready);
 
-    if (move->step->overlaps) {
+    /* consumers may have taken what a renamed queue got twice */
+    if (move->step->overlaps ||
+        (move->step->both_bound && lq_step_renames(move->step))) {
         return move->moved;
     }
     if (move->step->both_bound) {
@@ -458,13 +460,16 @@ static enum lq_status check_result(const struct move *move)
     struct lq_execution *const execution = move->execution;
     const struct lq_step *const step = move->step;
     const bool had_loss = execution->has_loss;
-    const enum lq_status status =
-        move->target_before.consumers > 0
-            ? LQ_OK
-            : lq_count_target(execution, step, move->target_before.ready,
-                              move->moved);
+    enum lq_status status = LQ_OK;
 
-    if (status != LQ_OK || move->moved_through) {
+    if (step->replaced->renames) {
+        move->target->backlog = move->backlog;
+    }
+    if (move->target_before.consumers == 0) {
+        status = lq_count_target(execution, step, move->target_before.ready,
+                                 move->moved);
+    }
+    if (status != LQ_OK || !lq_is_temporary(step->to)) {
         return status;
     }
     if (!move->resumes) {
@@ -488,7 +493,8 @@ enum lq_status lq_move_step(struct lq_execution *execution,
         .target = lq_queue_run_of(execution, step->to),
         .limits = step->replaced
                       ? &step->replaced
-                             ->limits[moves_back ? LQ_ORIGINAL : LQ_TEMPORARY]
+                             ->limits[lq_is_temporary(step->to) ? LQ_TEMPORARY
+                                                                : LQ_ORIGINAL]
                       : NULL,
         .headroom = {.session = session, .queue = step->to},
         .resumes =

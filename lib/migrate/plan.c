@@ -75,6 +75,8 @@ static enum lq_role live_role(struct planner *planner,
     struct lq_arena *const arena = planner->arena;
     const struct lq_live_queue *const temporary = lq_live_queue(
         live, lq_name_join(arena, queue->name, LQ_TEMPORARY_SUFFIX));
+    const char *const old_name =
+        lq_map_get(&planner->input->renames, queue->name);
     const struct lq_queue_node *old = NULL;
 
     if (!planner->graph.live) {
@@ -82,7 +84,9 @@ static enum lq_role live_role(struct planner *planner,
                       lq_queue_graph_build(live, planner->out->present.matcher,
                                            arena, &planner->graph));
     }
-    old = arena->failed ? NULL : lq_graph_node(&planner->graph, queue->name);
+    old = arena->failed ? NULL
+                        : lq_graph_node(&planner->graph,
+                                        old_name ? old_name : queue->name);
     if (temporary
             ? lq_live_argument(&temporary->arguments, "x-message-ttl") != NULL
             : old && is_delay_queue(old)) {
@@ -247,7 +251,7 @@ static void find_routes(struct planner *planner, struct lq_replaced *item,
         if (route) {
             route->bound[holder] = true;
         }
-        if (is_deleted && holder == LQ_ORIGINAL &&
+        if (is_deleted && (holder == LQ_ORIGINAL || item->renames) &&
             !is_exact(&at->arguments,
                       item->routes.count > known && source &&
                           lq_str_equal_or_null(source->type, "headers"))) {
@@ -291,17 +295,34 @@ static void follow_needed(struct planner *planner)
     }
 }
 
-/* Lists a queue that differs or has a temporary queue. */
+/* The old queue of a rename, as its steps need it; NULL when out of memory. */
+static const struct lq_queue *under_name(const struct lq_queue *queue,
+                                         const char *name,
+                                         struct lq_arena *arena)
+{
+    struct lq_queue *const copy = lq_alloc(arena, sizeof(*copy));
+
+    if (copy) {
+        *copy = *queue;
+        copy->name = name;
+    }
+    return copy;
+}
+
+/* Lists a queue that differs, is renamed or has a temporary queue. */
 static void find_replaced(struct planner *planner, struct queue_state *state)
 {
     const struct lq_migration_input *const input = planner->input;
     const struct lq_queue *const queue = &state->queue;
     const struct lq_live_queue *const live =
         lq_live_queue(input->live, queue->name);
-    const struct lq_live_queue *const left =
-        lq_live_queue(input->live, lq_name_join(planner->arena, queue->name,
-                                                LQ_TEMPORARY_SUFFIX));
-    const char *const why = input->rollback ? NULL : state->why;
+    const char *const old_name = lq_map_get(&input->renames, queue->name);
+    const struct lq_live_queue *const left = lq_live_queue(
+        input->live, old_name ? old_name
+                              : lq_name_join(planner->arena, queue->name,
+                                             LQ_TEMPORARY_SUFFIX));
+    const struct lq_live_queue *const former = old_name ? left : live;
+    const char *const why = input->rollback || old_name ? NULL : state->why;
     struct lq_migration *const out = planner->out;
     struct lq_arena *const arena = planner->arena;
     const struct lq_queue *temporary = NULL;
@@ -312,8 +333,9 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
         return;
     }
     new = lq_facts_of_planned(queue, &out->future, arena);
-    old = live ? lq_facts_of_live(live, &out->present, arena) : new;
-    temporary = lq_temporary_queue(queue, &old, &out->future, arena);
+    old = former ? lq_facts_of_live(former, &out->present, arena) : new;
+    temporary = old_name ? under_name(queue, old_name, arena)
+                         : lq_temporary_queue(queue, &old, &out->future, arena);
     state->item = temporary ? lq_alloc(arena, sizeof(*state->item)) : NULL;
     if (!state->item) {
         return;
@@ -322,11 +344,17 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
         .planned = {queue, temporary},
         .live = {live, left},
         .why = why,
-        .reverted = state->why && !why,
+        .renames = old_name != NULL,
+        .reverted = (state->why && !why) || (old_name && input->rollback),
         .former = lq_limits_of(&old),
         .limits = {lq_limits_of(state->why && !why ? &old : &new)},
         .messages = {live ? live->messages : 0, left ? left->messages : 0}};
     (void)lq_map_keep(&out->replaced_index, queue->name, state->item);
+    if (old_name) {
+        (void)lq_map_keep(&out->replaced_index, old_name, state->item);
+        lq_array_add(&out->locks, &old_name, arena);
+        out->needed_queues += !input->no_lock;
+    }
     lq_array_init(&state->item->routes, sizeof(struct lq_inbound));
     for (const struct binding_state *at = state->bindings;
          at && !input->rollback; at = at->next) {
@@ -529,6 +557,12 @@ static uint64_t moved_by(const struct lq_replaced *item)
                : item->messages[LQ_ORIGINAL] + item->messages[LQ_TEMPORARY];
 }
 
+/* Whether an earlier run has left the temporary queue. */
+static bool is_resumed(const struct lq_replaced *item)
+{
+    return item->live[LQ_TEMPORARY] && !item->renames;
+}
+
 /*
  * Splits the work into batches whose temporary queues fit max-queues. A long
  * queue is a batch by itself, since a batch is out of service as a whole.
@@ -549,17 +583,17 @@ static void replace_queues(const struct planner *planner)
         size_t declared = 0;
         uint64_t messages = 0;
 
-        if (spare == 0 && !items[first]->live[LQ_TEMPORARY]) {
+        if (spare == 0 && !is_resumed(items[first])) {
             ++out->needed_queues;
             spare = 1;
         }
         while (end < out->replaced.count &&
-               (items[end]->live[LQ_TEMPORARY] ||
+               (is_resumed(items[end]) ||
                 (declared < spare &&
                  (end == first ||
                   messages + moved_by(items[end]) <= LQ_BATCH_MESSAGES)))) {
             messages += moved_by(items[end]);
-            declared += !items[end++]->live[LQ_TEMPORARY];
+            declared += !is_resumed(items[end++]);
         }
         lq_replace(items + first, end - first, planner->arena, &out->steps);
         spare += end - first - declared; /* those of an earlier run are gone */

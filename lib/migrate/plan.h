@@ -16,6 +16,7 @@ struct lq_migration_input {
     size_t free_queues;      /* how many more it then takes */
     bool no_lock;            /* no queues are declared as locks */
     bool publishers_stopped; /* those that send by name, says the user */
+    struct lq_map renames;   /* the name of a live queue, by its planned name */
     /* Steps that set policies which existing objects get; or NULL. */
     const struct lq_steps *late_policies;
     /* The set of the exchanges whose bindings those need; or NULL. */
@@ -48,7 +49,7 @@ struct lq_migration {
     struct lq_policies future;  /* after it, without those of policy/during.h */
     struct lq_steps steps;
     struct lq_array replaced;     /* struct lq_replaced * */
-    struct lq_map replaced_index; /* the same, by name */
+    struct lq_map replaced_index; /* the same, by name and old name */
     struct lq_array policies;     /* struct lq_policy_use * */
     struct lq_map policy_index;   /* the same, by name */
     struct lq_map policy_of;      /* the same, by each queue that needs one */

@@ -75,7 +75,7 @@ static void judge_queue(struct lq_migration *migration,
         planned ? lq_facts_of_planned(planned, &migration->future, arena) : now;
     /* lilyq's own policies keep a queue until it is replaced: retained.h */
     const struct lq_live_policy *const next = then.in_force.policy.policy;
-    const bool is_replaced =
+    const struct lq_replaced *const item =
         lq_map_get(&migration->replaced_index, queue->name);
     const struct lq_live_policy *const present = now.in_force.policy.policy;
     const bool needs = planned && lq_needs_former_policy(&now, &then, &new) &&
@@ -83,16 +83,18 @@ static void judge_queue(struct lq_migration *migration,
     const bool is_kept = lq_is_migration_policy(present);
 
     if (is_kept && !(next && next->priority >= present->priority)) {
-        if (needs || !planned ||
-            (!is_replaced && is_at_risk(queue, &now, &then))) {
+        if (needs || !planned || (!item && is_at_risk(queue, &now, &then))) {
             note_need(migration, present->name, queue->name, arena);
         }
     } else if (needs &&
                /* a queue that is not chosen may have the default type */
-               (is_kept || is_replaced || lq_queue_type_name(planned) ||
+               (is_kept || item || lq_queue_type_name(planned) ||
                 now.target == new.target) &&
                !(next && lq_has_prefix(next->name, LQ_OWN_POLICY_PREFIX))) {
-        lq_keep_former_policy(added, planned, &now, new.target);
+        lq_keep_former_policy(
+            added,
+            item && item->renames ? item->planned[LQ_TEMPORARY] : planned, &now,
+            new.target);
     }
 }
 
@@ -114,7 +116,8 @@ static void judge_temporary(const struct lq_migration_input *input,
     const struct lq_live_policy *const policy = facts.in_force.policy.policy;
     const bool has_policy = lq_map_get(&migration->policy_of, queue->name);
     const bool needs =
-        policy && !has_policy && !input->rollback && !input->lacks_tag &&
+        policy && !has_policy && !item->renames && !input->rollback &&
+        !input->lacks_tag &&
         lq_temporary_needs_policy(&query, item->planned[LQ_ORIGINAL]);
 
     if (needs) {
@@ -137,6 +140,12 @@ void lq_add_policy_steps(const struct lq_migration_input *input,
 
     index_queues(input->plan, &chosen);
     index_queues(&migration->plan, &planned); /* these have their new type */
+    for (size_t i = 0; i < migration->replaced.count; ++i) {
+        if (items[i]->renames) {
+            (void)lq_map_keep(&planned, lq_old_queue(items[i])->name,
+                              items[i]->planned[LQ_ORIGINAL]);
+        }
+    }
     index_queues(lq_whole(input->plan), &planned);
     lq_migration_policies_init(&added, live, migration->future.live, arena);
     for (size_t i = 0; i < live->policies.count; ++i) {

@@ -1,6 +1,9 @@
 #include "migrate/rename.h"
 
 #include "base/text.h"
+#include "graph/graph.h"
+#include "live/planned.h"
+#include "policy/transition.h"
 
 #include <string.h>
 
@@ -76,4 +79,120 @@ enum lq_status lq_renames_read(const char *text, const struct lq_vhost *vhosts,
         text += length + (text[length] != '\0');
     }
     return lq_arena_status(arena, status);
+}
+
+static bool has_old_name(const struct lq_array *pairs, const char *queue)
+{
+    const struct lq_rename *const items = pairs->items;
+    bool found = false;
+
+    for (size_t i = 0; i < pairs->count; ++i) {
+        found |= lq_str_equal(items[i].old_name, queue);
+    }
+    return found;
+}
+
+/* Whether the broker has the old queue of a pair that applies. */
+static bool add_rename(struct lq_migration_input *input,
+                       const struct lq_rename *pair)
+{
+    return lq_rename_applies(pair, input->plan) &&
+           lq_live_queue(input->live, pair->old_name) &&
+           lq_map_keep(&input->renames, pair->new_name, pair->old_name);
+}
+
+void lq_renames_find(const struct lq_array *pairs,
+                     struct lq_migration_input *input, struct lq_diags *diags)
+{
+    struct lq_arena *const arena = diags->arena;
+    const struct lq_rename *const items = pairs->items;
+
+    lq_map_init(&input->renames, arena);
+    for (size_t i = 0; i < pairs->count; ++i) {
+        if (!add_rename(input, &items[i]) &&
+            lq_rename_applies(&items[i], lq_whole(input->plan))) {
+            lq_warning(diags, NULL, "queue '%s' is not renamed: %s",
+                       items[i].old_name,
+                       lq_live_queue(input->live, items[i].old_name)
+                           ? "'--only' leaves out its new name"
+                           : "the broker has none of that name");
+        }
+    }
+    for (size_t i = 0; i < pairs->count; ++i) {
+        const struct lq_rename dead_letters = {
+            lq_name_join(arena, items[i].old_name, LQ_DEAD_LETTER_QUEUE_SUFFIX),
+            lq_name_join(arena, items[i].new_name,
+                         LQ_DEAD_LETTER_QUEUE_SUFFIX)};
+
+        if (lq_rename_applies(&items[i], input->plan) &&
+            !has_old_name(pairs, dead_letters.old_name)) {
+            (void)add_rename(input, &dead_letters);
+        }
+    }
+}
+
+/* A queue that dead-letters to `queue` by name after the run, or NULL. */
+static const char *dead_letter_source(const struct lq_migration_input *input,
+                                      const struct lq_migration *migration,
+                                      const char *queue, struct lq_arena *arena)
+{
+    struct lq_live deployed;
+    struct lq_queue_graph graph;
+
+    if (lq_live_of(input->plan, arena, &deployed) != LQ_OK) {
+        return NULL;
+    }
+    lq_live_add_missing(&deployed, input->live);
+    deployed.policies = migration->future.live->policies;
+    if (lq_queue_graph_build(&deployed, migration->future.matcher, arena,
+                             &graph) != LQ_OK ||
+        arena->failed) {
+        return NULL;
+    }
+    for (const struct lq_queue_edge *at = lq_graph_node(&graph, queue)->in; at;
+         at = at->next_in) {
+        const char *const source = at->from->queue->name;
+        const struct lq_replaced *const item =
+            lq_map_get(&migration->replaced_index, source);
+
+        /* the old queue of a rename is gone by then */
+        if (!*at->from->exchange &&
+            (!item || lq_str_equal(source, item->planned[LQ_ORIGINAL]->name))) {
+            return source;
+        }
+    }
+    return NULL;
+}
+
+void lq_rename_check(const struct lq_migration_input *input,
+                     const struct lq_migration *migration,
+                     const struct lq_replaced *item, struct lq_diags *diags)
+{
+    const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
+    const char *const old_name = lq_old_queue(item)->name;
+    const char *const source =
+        dead_letter_source(input, migration, old_name, diags->arena);
+
+    if (source) {
+        (void)lq_error(diags, queue->place,
+                       "queue '%s' would still dead-letter to queue '%s' by "
+                       "name: make '%s' its dead-letter routing key",
+                       source, old_name, queue->name);
+    }
+    if (item->reverted ||
+        lq_live_queue(input->live, lq_name_join(diags->arena, queue->name,
+                                                LQ_TEMPORARY_SUFFIX))) {
+        (void)lq_error(diags, queue->place,
+                       "queue '%s' must be replaced before it takes the "
+                       "messages of queue '%s': migrate without '--rename' "
+                       "first",
+                       queue->name, old_name);
+    }
+    if (lq_live_queue(input->live, lq_name_join(diags->arena, old_name,
+                                                LQ_TEMPORARY_SUFFIX))) {
+        (void)lq_error(diags, queue->place,
+                       "a migration of queue '%s' is unfinished: migrate with "
+                       "the former file first",
+                       old_name);
+    }
 }

@@ -2,6 +2,7 @@
 #ifndef LQ_MIGRATE_RENAME_H
 #define LQ_MIGRATE_RENAME_H
 
+#include "migrate/plan.h"
 #include "vhosts/wanted.h"
 
 struct lq_rename {
@@ -21,5 +22,17 @@ bool lq_rename_applies(const struct lq_rename *pair,
 enum lq_status lq_renames_read(const char *text, const struct lq_vhost *vhosts,
                                struct lq_diags *diags,
                                struct lq_array *out) LQ_CHECK;
+
+/*
+ * Fills in `input->renames` with the `pairs` that apply to its plan, and the
+ * dead-letter queues of renamed entries. Warns of a pair that changes nothing.
+ */
+void lq_renames_find(const struct lq_array *pairs,
+                     struct lq_migration_input *input, struct lq_diags *diags);
+
+/* Adds an error for each obstacle that only a rename has. */
+void lq_rename_check(const struct lq_migration_input *input,
+                     const struct lq_migration *migration,
+                     const struct lq_replaced *item, struct lq_diags *diags);
 
 #endif

@@ -175,7 +175,7 @@ static void move_and_switch(const struct group *group, struct lq_replaced *item)
 
 static void drain_source(const struct group *group, struct lq_replaced *item)
 {
-    const uint64_t ttl = group->from == LQ_ORIGINAL
+    const uint64_t ttl = group->from == LQ_ORIGINAL || item->renames
                              ? item->former.ttl_millis
                              : item->limits[LQ_TEMPORARY].ttl_millis;
     struct lq_step step = step_of(item, group->from, LQ_STEP_DRAIN);
@@ -195,7 +195,14 @@ static void delete_source(const struct group *group, struct lq_replaced *item)
     if (group->from == LQ_ORIGINAL) {
         step.replacement = item->planned[LQ_ORIGINAL];
     }
-    lq_steps_add(group->steps, &step, group->arena);
+    if (item->renames) {
+        step.why = lq_format(group->arena, "it is renamed to '%s'",
+                             lq_shown(group->arena, step.partner));
+    }
+    /* the run may have failed because somebody still uses the old name */
+    if (!(item->renames && item->reverted)) {
+        lq_steps_add(group->steps, &step, group->arena);
+    }
 }
 
 static void empty_by_moving(const struct group *group)

@@ -5,7 +5,10 @@
 #include "migrate/step.h"
 #include "policy/settings.h"
 
-/* The queue with the planned name, or its temporary queue. */
+/*
+ * The queue with the planned name, or its temporary queue. A rename is the
+ * second half of a replacement, with the old queue as the temporary queue.
+ */
 enum lq_holder { LQ_ORIGINAL, LQ_TEMPORARY, LQ_HOLDER_COUNT };
 
 /* A binding that must always lead to one of the two. */
@@ -26,6 +29,7 @@ struct lq_replaced {
      * missing, and only its temporary queue is deleted.
      */
     const char *why;
+    bool renames;           /* LQ_TEMPORARY is the queue under its old name */
     bool reverted;          /* differs, but stays: a rollback */
     bool grows; /* its messages may, against a limit that drops the oldest */
     bool outgrows_old; /* once moved, its messages may not fit the old queue */
@@ -35,6 +39,21 @@ struct lq_replaced {
     struct lq_array routes; /* struct lq_inbound */
     uint64_t messages[LQ_HOLDER_COUNT]; /* after the steps so far */
 };
+
+/* The queue whose messages get other settings, or NULL if it is gone. */
+static inline const struct lq_live_queue *
+lq_old_queue(const struct lq_replaced *item)
+{
+    return item->why || item->renames
+               ? item->live[item->renames ? LQ_TEMPORARY : LQ_ORIGINAL]
+               : NULL;
+}
+
+/* Whether a step is about either queue of a rename. */
+static inline bool lq_step_renames(const struct lq_step *step)
+{
+    return step->replaced && step->replaced->renames;
+}
 
 /* Whether the temporary queue takes fewer messages than the old and the new. */
 static inline bool lq_has_lowest_length(const struct lq_replaced *item)

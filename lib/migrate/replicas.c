@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "migrate/private_copy.h"
+#include "migrate/replace.h"
 #include "migrate/temporary.h"
 #include "policy/settings.h"
 
@@ -121,10 +122,11 @@ bool lq_replicas_are_fewer(const struct lq_step *step,
     if (!step->queue || !step->partner) {
         return false;
     }
-    before =
-        lq_cluster_members(cluster, lq_is_temporary(step->name) ? step->partner
-                                                                : step->name)
-            .count;
+    before = lq_cluster_members(cluster, lq_is_temporary(step->name) ||
+                                                 lq_step_renames(step)
+                                             ? step->partner
+                                             : step->name)
+                 .count;
     facts = lq_facts_of_planned(step->queue, policies, arena);
     if (before < 2 || declares_quorum(step)) {
         const int64_t size =

@@ -107,20 +107,25 @@ static enum lq_status probe(struct lq_session *session,
 }
 
 /* Nothing proves a queue empty without the API, so temporary queues stay. */
-static enum lq_status plan_without_api(const struct lq_migration *migration,
+static enum lq_status plan_without_api(const struct lq_rollback *rollback,
                                        struct lq_session *session,
                                        struct lq_steps *out)
 {
+    const struct lq_migration *const migration = rollback->migration;
     struct lq_replaced *const *const items = migration->replaced.items;
     enum lq_status status = LQ_OK;
 
     lq_array_init(&out->items, sizeof(struct lq_step));
     for (size_t i = 0; i < migration->replaced.count && status == LQ_OK; ++i) {
         status = probe(session, items[i]);
-        if (status == LQ_OK && items[i]->live[LQ_TEMPORARY]) {
+        if (status == LQ_OK && items[i]->live[LQ_TEMPORARY] &&
+            (!items[i]->renames ||
+             lq_map_get(&rollback->renames,
+                        items[i]->planned[LQ_ORIGINAL]->name))) {
             lq_replace(&items[i], 1, session->diags->arena, out);
             status = lq_arena_status(session->diags->arena, LQ_OK);
-            out->items.count -= status == LQ_OK; /* the deletion */
+            /* the deletion */
+            out->items.count -= status == LQ_OK && !items[i]->renames;
         }
     }
     return status;
@@ -223,6 +228,7 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     struct lq_arena *const arena = session->diags->arena;
     const struct lq_migration_input input = {.plan = &rollback->migration->plan,
                                              .live = &session->live,
+                                             .renames = rollback->renames,
                                              .lacks_tag =
                                                  rollback->migration->lacks_tag,
                                              .rollback = true};
@@ -233,9 +239,9 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     enum lq_status status = lq_private_copy_reconsider(session);
 
     if (status == LQ_OK) {
-        status = session->surveyed ? lq_migration_plan(&input, arena, &back)
-                                   : plan_without_api(rollback->migration,
-                                                      session, &back.steps);
+        status = session->surveyed
+                     ? lq_migration_plan(&input, arena, &back)
+                     : plan_without_api(rollback, session, &back.steps);
     }
     *unchecked =
         status == LQ_OK && !session->surveyed && back.steps.items.count == 0;

@@ -11,6 +11,7 @@ struct lq_rollback {
     const struct lq_migration *migration;
     const char *lock_holder;           /* NULL: take no locks */
     const struct lq_queue *unverified; /* of the failed lq_execution */
+    struct lq_map renames; /* those that have begun, as in lq_migration_input */
     /* Results. */
     bool in_service; /* every queue is bound and has its messages */
     bool complete;   /* and no temporary queue is left */

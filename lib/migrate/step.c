@@ -1,6 +1,7 @@
 #include "migrate/step.h"
 
 #include "base/text.h"
+#include "migrate/replace.h"
 #include "migrate/temporary.h"
 
 void lq_steps_add(struct lq_steps *steps, const struct lq_step *step,
@@ -47,7 +48,8 @@ const char *lq_step_rollback(const struct lq_step *step)
     if (!step->partner) {
         return "the change stays";
     }
-    return about_target == lq_is_temporary(step->name) && !step->replacement
+    return about_target == lq_is_temporary(step->name) && !step->replacement &&
+                   !lq_step_renames(step)
                ? "the old queue gets its bindings and messages back"
                : "the new queue gets the bindings and messages";
 }

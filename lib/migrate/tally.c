@@ -85,6 +85,7 @@ static uint64_t most_displaced(const struct tally *tally)
     uint64_t kept = limits->messages;
 
     if (tally->holder == LQ_TEMPORARY || !limits->drops_head ||
+        (item->renames && tally->earlier > 0) ||
         (backlog->messages > limits->messages &&
          (!was_capped || item->former.messages > limits->messages)) ||
         (bytes_of(backlog, limits) > limits->bytes &&

@@ -54,7 +54,7 @@ static void begin(struct drain_wait *wait)
         wait->delay_millis =
             delay > wait->delay_millis ? delay : wait->delay_millis;
         messages += step->messages;
-        if (step->replacement && run->by_name > 0) {
+        if ((step->replacement || lq_step_renames(step)) && run->by_name > 0) {
             wait->watch_millis = BY_NAME_MILLIS;
         }
     }

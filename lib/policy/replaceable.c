@@ -399,6 +399,7 @@ dead_letter_source(struct lq_replace_query *query, const char *target)
 static bool is_group_declared(const struct replacement *it)
 {
     return lq_queue_is_grouped(it->planned) &&
+           lq_str_equal(it->planned->name, it->live->name) &&
            lq_live_queue(it->query->live, it->planned->locked);
 }
 
@@ -485,14 +486,15 @@ static void check_ignored_policy(struct replacement *it)
 
 /* A queue that is missing is taken to have been as planned. */
 static struct replacement replacement_of(struct lq_replace_query *query,
-                                         const struct lq_queue *planned)
+                                         const struct lq_queue *planned,
+                                         const char *old_name)
 {
     struct lq_arena *const arena = query->arena;
     struct lq_queue temporary = *planned;
     struct replacement it = {
         .query = query,
         .arena = arena,
-        .live = lq_live_queue(query->live, planned->name),
+        .live = lq_live_queue(query->live, old_name),
         .planned = planned,
         .temporary_name =
             lq_name_join(arena, planned->name, LQ_TEMPORARY_SUFFIX),
@@ -513,7 +515,7 @@ static struct replacement replacement_of(struct lq_replace_query *query,
 bool lq_temporary_needs_policy(struct lq_replace_query *query,
                                const struct lq_queue *planned)
 {
-    struct replacement it = replacement_of(query, planned);
+    struct replacement it = replacement_of(query, planned, planned->name);
 
     it.temporary.in_force.operator_policy = (struct lq_winner){.policy = NULL};
     it.before = it.after; /* what arrives may need the room of the new queue */
@@ -525,13 +527,20 @@ bool lq_temporary_needs_policy(struct lq_replace_query *query,
  * Releases have migrated a grouped queue despite what loses no message during
  * the run, so such an obstacle is only a warning there.
  */
-struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
-                                     const struct lq_queue *planned)
+struct lq_array lq_rename_obstacles(struct lq_replace_query *query,
+                                    const struct lq_queue *planned,
+                                    const char *old_name,
+                                    bool may_have_switched)
 {
-    struct replacement it = replacement_of(query, planned);
+    struct replacement it = replacement_of(query, planned, old_name);
     bool bound = false;
     bool expires = false;
 
+    if (!lq_str_equal(old_name, planned->name)) {
+        /* no temporary queue is needed, so no policy is in force for it */
+        it.temporary_name = may_have_switched ? planned->name : "";
+        it.temporary.in_force = (struct lq_in_force){0};
+    }
     if (!it.live || !check_kind(&it)) {
         return it.obstacles;
     }
@@ -545,7 +554,7 @@ struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
             "the moved messages",
             empty_and_apply);
     }
-    bound = check_bindings(&it, planned->name);
+    bound = check_bindings(&it, old_name);
     bound |= check_bindings(&it, it.temporary_name);
     expires = check_expires(&it);
     check_federation(&it);
@@ -556,4 +565,10 @@ struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
         check_by_name(&it, bound);
     }
     return it.obstacles;
+}
+
+struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
+                                     const struct lq_queue *planned)
+{
+    return lq_rename_obstacles(query, planned, planned->name, false);
 }

@@ -55,6 +55,15 @@ struct lq_array lq_replace_obstacles(struct lq_replace_query *query,
                                      const struct lq_queue *planned);
 
 /*
+ * The same for moving the live queue `old_name` to `planned`. With
+ * `may_have_switched`, the bindings of `planned` may have been the old queue's.
+ */
+struct lq_array lq_rename_obstacles(struct lq_replace_query *query,
+                                    const struct lq_queue *planned,
+                                    const char *old_name,
+                                    bool may_have_switched);
+
+/*
  * Whether the policy that matches the temporary queue of `planned` could drop
  * or keep out messages that the queue itself would have kept.
  */

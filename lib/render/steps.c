@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "explain/figure.h"
 #include "migrate/private_copy.h"
+#include "migrate/replace.h"
 #include "migrate/temporary.h"
 #include "model/names.h"
 #include "policy/own_policies.h"
@@ -47,7 +48,8 @@ static bool moves_amqp10(const struct lq_step *step)
 static bool restarts_expiration(const struct lq_step *step)
 {
     return step->kind == LQ_STEP_MOVE && step->messages > 0 &&
-           step->role == LQ_ROLE_MAIN && lq_is_temporary(step->name);
+           step->role == LQ_ROLE_MAIN &&
+           (lq_is_temporary(step->name) || lq_step_renames(step));
 }
 
 static bool loses_replicas(const struct lq_step *step)
@@ -68,7 +70,18 @@ static bool retries_again(const struct lq_step *step)
 
 static bool is_deleted(const struct lq_step *step)
 {
-    return step->kind == LQ_STEP_DELETE_QUEUE && !lq_is_temporary(step->name);
+    return step->kind == LQ_STEP_DELETE_QUEUE && !lq_is_temporary(step->name) &&
+           !lq_step_renames(step);
+}
+
+static bool is_renamed(const struct lq_step *step)
+{
+    return step->kind == LQ_STEP_DELETE_QUEUE && lq_step_renames(step);
+}
+
+static bool moves_to_bound_queue(const struct lq_step *step)
+{
+    return step->reorders && step->messages > 0 && lq_step_renames(step);
 }
 
 static bool is_bucket_unbound(const struct lq_step *step)
@@ -102,6 +115,15 @@ static const struct risk risks[] = {
      "stop publishers that use the default exchange; what they send to a "
      "queue by name is lost while the queue is deleted",
      NULL, false},
+    {"renamed", is_renamed,
+     "a renamed queue must have no consumers, what is sent to its old name is "
+     "lost from now on, and a message is duplicated if it arrives while both "
+     "queues are bound",
+     NULL, true},
+    {"renamed-already-bound", moves_to_bound_queue,
+     "the new queue is bound already, so the backlog goes behind newer "
+     "messages, and those that both queues got are delivered twice",
+     NULL, true},
     {"transfer-exchange", comes_back,
      "moved messages are delivered from an exchange '" LQ_ROAD_PREFIX
      "*', which "
@@ -321,6 +343,7 @@ static void write_steps(struct steps_printer *printer,
 struct replacement_summary {
     const struct lq_queue *queue; /* the first */
     const char *why;              /* NULL: an earlier run began */
+    const char *old_name;         /* NULL: not renamed */
     size_t queues;
     size_t bindings;
     uint64_t messages;
@@ -336,8 +359,11 @@ static void add_to_summary(struct replacement_summary *summary,
     summary->why = summary->why ? summary->why : step->difference;
     summary->queues += step->kind == LQ_STEP_DELETE_QUEUE && is_temporary;
     summary->bindings += step->kind == LQ_STEP_BIND && !is_temporary;
+    if (lq_step_renames(step)) {
+        summary->old_name = lq_old_queue(step->replaced)->name;
+    }
     /* the move back counts the messages of both queues */
-    if (step->kind == LQ_STEP_DRAIN || is_temporary) {
+    if (step->kind == LQ_STEP_DRAIN || is_temporary || summary->old_name) {
         summary->messages += step->messages;
     }
     if (step->messages > 0 && step->delay_millis > summary->delay_millis) {
@@ -358,8 +384,9 @@ static const char *messages_text(const struct replacement_summary *summary,
                ? lq_format(arena, "wait up to %s for the delay of %s",
                            lq_duration_about(summary->delay_millis).text,
                            messages)
-               : lq_format(arena, "move %s through a temporary queue",
-                           messages);
+               : lq_format(arena, "move %s%s", messages,
+                           summary->old_name ? ""
+                                             : " through a temporary queue");
 }
 
 static void write_summary(struct steps_printer *printer,
@@ -370,13 +397,17 @@ static void write_summary(struct steps_printer *printer,
     const char *const name =
         several ? summary->queue->group : summary->queue->name;
 
-    write_item(
-        printer, "~ ",
-        lq_format(arena, "%s %s '%s'",
-                  summary->why ? "replace" : "finish replacing",
-                  several ? lq_format(arena, "%zu buckets of", summary->queues)
-                          : "queue",
-                  lq_shown(arena, name)));
+    write_item(printer, "~ ",
+               summary->old_name
+                   ? lq_format(arena, "rename queue '%s' to '%s'",
+                               lq_shown(arena, summary->old_name),
+                               lq_shown(arena, name))
+                   : lq_format(arena, "%s %s '%s'",
+                               summary->why ? "replace" : "finish replacing",
+                               several ? lq_format(arena, "%zu buckets of",
+                                                   summary->queues)
+                                       : "queue",
+                               lq_shown(arena, name)));
     if (summary->why) {
         write_item(printer, "    ", summary->why);
     }

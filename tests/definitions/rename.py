@@ -1,0 +1,326 @@
+"""Renames of queues and entries, side by side. Prints TAP."""
+
+import json
+import signal
+
+import pika
+from migrate import (BIND, DELETE, UNBIND, bind_as_a_neighbour, binding, bindings_of, definitions,
+                     interrupt, policy, queue, run, send, steps_of, type_of)
+from migrate_counts import migrate_with, own_policies, restore, without_refusals
+
+import broker
+import states
+from fixture import entry
+
+RENAME = ("--rename", "jobs=work")
+MOMENTS = {"bind": (BIND, "work", "shop"),
+           "unbind": (UNBIND, "jobs", "shop", "jobs"),
+           "deletion": (DELETE, "jobs")}
+
+
+def renamed(*others, policies=(), **arguments):
+    """Return a file in which queue work has the binding that queue jobs had."""
+    return definitions(queue("work", **arguments), *others, policies=policies, bindings=[
+        binding("shop", "work", "jobs"),
+        *(binding("shop", item["name"], item["name"]) for item in others)])
+
+
+def begin(test, count, **arguments):
+    run(test, definitions(queue("jobs", **arguments)), "apply")
+    test.fill(range(count))
+
+
+def assert_renamed(test):
+    topology = test.vhost.topology()
+    assert "jobs" not in topology.queues and ("shop", "jobs", "work") in topology.bindings, topology
+
+
+def refused(test, document, *arguments):
+    """Check that migrate refuses and writes nothing, and return what it says."""
+    before = test.vhost.topology()
+    result = run(test, document, "migrate", *(arguments or RENAME), status=4)
+    assert test.vhost.topology() == before, result
+    return result.stderr
+
+
+def keeps_the_order_under_a_publisher(test, before, after):
+    begin(test, 300, queue_type=before)
+    new = renamed(queue_type=after)
+    with test.publishing(300, pause=0.02) as confirmed:
+        run(test, new, "migrate", *RENAME)
+    assert_renamed(test)
+    numbers = test.take("work")
+    assert numbers[:300] == list(range(300)) and set(numbers[300:]) == set(confirmed), numbers
+    assert type_of(test, "work") == after
+    run(test, new, "diff")
+    assert "'jobs' is not renamed" in run(test, new, "migrate", *RENAME).stderr
+
+
+def takes_reviewed_steps_and_keeps_every_binding(test):
+    begin(test, 3)
+    bind_as_a_neighbour(test)
+    test.vhost.channel.queue_bind("jobs", "shop", "dropped")
+    expected = sorted([*bindings_of(test), ("shop", "added", "{}")])
+    new = renamed()
+    new["bindings"].append(binding("shop", "work", "added"))
+    summary = run(test, new, "migrate", "-n", *RENAME, status=3).stdout
+    assert "~ rename queue 'jobs' to 'work'\n    move 3 messages" in summary, summary
+    saved = run(test, new, "migrate", "-n", "-o", "json", *RENAME, status=3).stdout
+    assert "renamed" in [risk["code"] for risk in json.loads(saved)["risks"]], saved
+    test.file.with_name("steps.json").write_text(saved)
+    run(test, new, "migrate", "--steps", "steps.json", *RENAME)
+    assert bindings_of(test, "work") == expected
+    test.vhost.reconnect()
+    send(test, 3, "theirs", level=3)
+    assert test.take("work") == [0, 1, 2, 3]
+
+
+def ends_the_double_routing_after_apply(test, consumed):
+    begin(test, 20)
+    run(test, renamed(), "apply")
+    test.fill(range(20, 25))
+    got, channel = [], test.vhost.connect()
+    if consumed:
+        channel.basic_consume("work", lambda *delivery: got.append(int(delivery[3])), auto_ack=True)
+    result = run(test, renamed(), "migrate", "-o", "json", *RENAME)
+    assert "bound already" in result.stderr and "another order" in result.stderr, result
+    assert json.loads(result.stdout)["doubled"] >= 5, result
+    assert_renamed(test)
+    if consumed:
+        broker.wait_until(lambda: channel.connection.process_data_events() or len(got) == 30,
+                          "the consumer has all messages")
+    assert (got or test.take("work")) == [*range(20, 25), *range(25)]
+
+
+def survives(test, name, moment):
+    begin(test, 20)
+    bind_as_a_neighbour(test)
+    expected = bindings_of(test)
+    interrupt(test, renamed(), signal.Signals[name], MOMENTS[moment], *RENAME)
+    test.fill([20])
+    if name != "SIGKILL":
+        assert (bindings_of(test, "work"), test.vhost.ready("work")) == (expected, 21)
+    run(test, renamed(), "migrate", *RENAME)
+    assert_renamed(test)
+    numbers = test.take("work")
+    assert bindings_of(test, "work") == expected
+    assert numbers in (list(range(21)), [*range(21), 20]), numbers
+
+
+def refuses_a_limit_that_is_too_low(test, arguments):
+    begin(test, 30)
+    assert "queue 'work' would hold" in refused(test, renamed(**arguments))
+    assert test.take() == list(range(30))
+
+
+def counts_what_the_new_queue_holds(test):
+    begin(test, 10)
+    run(test, renamed(max_length=25), "apply")
+    test.fill(range(10, 20))
+    assert "would hold 30 messages" in refused(test, renamed(max_length=25))
+
+
+def finds_what_a_limit_drops(test):
+    begin(test, 30)
+    without_refusals(test)
+    result = run(test, renamed(max_length=20), "migrate", *RENAME, status=5)
+    assert "queue 'work' lacks 10 of 30 messages" in result.stderr, result
+    assert test.take("work") == list(range(10, 30))
+    test.vhost.reconnect()
+    run(test, renamed(), "migrate")
+    restore(test, result)
+    assert test.take("work") == list(range(30))
+
+
+def refuses_consumers_that_hide_a_loss(test):
+    begin(test, 30)
+    run(test, renamed(max_length=40), "apply")
+    test.vhost.channel.basic_consume("work", print)
+    assert "stop its consumers" in refused(test, renamed(max_length=40))
+
+
+def refuses_consumers_of_the_old_queue(test):
+    begin(test, 0)
+    test.vhost.channel.basic_consume("jobs", print)
+    assert "queue 'jobs' has 1 consumer" in refused(test, renamed())
+
+
+def refuses_a_queue_that_cannot_be_read(test, reason, flags):
+    run(test, definitions(), "apply")
+    test.vhost.channel.queue_declare("jobs", **flags)
+    assert f"queue 'jobs' is {reason}" in refused(test, renamed())
+
+
+def needs_the_word_for_a_queue_without_a_binding(test):
+    run(test, definitions(queue("jobs"), bindings=[]), "apply")
+    run(test, renamed(), "apply")
+    test.fill(range(5), "")
+    assert "--publishers-stopped" in refused(test, renamed())
+    run(test, renamed(), "migrate", "--publishers-stopped", *RENAME)
+    assert test.take("work") == list(range(5))
+
+
+def keeps_the_old_queue_for_a_publisher_by_name(test):
+    begin(test, 0)
+    test.fill(range(5), "")
+    with test.publishing(5, pause=0.5, exchange="") as confirmed:
+        result = run(test, renamed(), "migrate", *RENAME, status=5)
+    assert "through the default exchange" in result.stderr, result
+    assert sorted(test.take("work") + test.take()) == [*range(5), *confirmed]
+
+
+def follows_dead_letters_by_name(test, by_policy):
+    def with_source(document, key):
+        route = {"dead_letter_exchange": "", "dead_letter_routing_key": key}
+        document["queues"] += (queue("in", **({} if by_policy else route)),)
+        document["bindings"].append(binding("shop", "in", "in"))
+        return {**document, "policies": [policy("in", "^in$", **route)] if by_policy else []}
+
+    run(test, with_source(definitions(queue("jobs")), "jobs"), "apply")
+    test.fill(range(3))
+    options = ("--policies", "--publishers-stopped", *RENAME)
+    assert "would still dead-letter" in refused(test, with_source(renamed(), "jobs"), *options)
+    run(test, with_source(renamed(), "work"), "migrate", *options)
+    test.vhost.reconnect()
+    test.vhost.channel.basic_publish("shop", "in", "3", pika.BasicProperties(expiration="0"))
+    broker.wait_until(lambda: test.vhost.ready("work") == 4, "the dead letter has arrived")
+
+
+def refuses_to_lose_a_policy_with_a_route(test):
+    def route(pattern):
+        return [policy("route", pattern, dead_letter_exchange="shop",
+                       dead_letter_routing_key="dead", message_ttl=20000)]
+
+    run(test, definitions(queue("jobs"), queue("dead"), policies=route("^jobs$")), "apply")
+    test.vhost.channel.basic_publish("shop", "jobs", "0", pika.BasicProperties(expiration="600000"))
+    said = refused(test, renamed(queue("dead"), policies=route("^jobs$")))
+    assert "would lose its dead-letter exchange" in said, said
+
+
+def moves_a_policy_to_the_new_name(test):
+    def route(pattern):
+        return [policy("route", pattern, dead_letter_exchange="shop",
+                       dead_letter_routing_key="dead")]
+
+    run(test, definitions(queue("jobs"), queue("dead"), policies=route("^jobs$")), "apply")
+    test.fill(range(5))
+    new = renamed(queue("dead"), policies=route("^work$"))
+    run(test, new, "migrate", "--policies", *RENAME)
+    run(test, new, "diff")
+    assert (test.take("work"), own_policies(test)) == (list(range(5)), [])
+
+
+def replaces_a_new_queue_that_differs_first(test):
+    begin(test, 3)
+    run(test, renamed(), "apply")
+    assert "migrate without '--rename' first" in refused(test, renamed(max_length=9))
+    run(test, renamed(max_length=9), "migrate")
+    run(test, renamed(max_length=9), "migrate", *RENAME)
+    assert test.take("work") == [0, 1, 2]
+
+
+def begins_no_rename_in_a_rollback(test):
+    run(test, definitions(queue("jobs"), queue("mail")), "apply")
+    test.fill(range(5))
+    interrupt(test, renamed(queue("mail", max_length=9)), signal.SIGTERM,
+              (UNBIND, "mail", "shop", "mail"), *RENAME)
+    test.assert_in_service()
+    assert "work" not in test.vhost.topology().queues and test.take() == list(range(5))
+
+
+def keeps_a_binding_that_appears_meanwhile(test):
+    begin(test, 3)
+    migrate_with(test, renamed(), MOMENTS["unbind"],
+                 lambda: test.vhost.channel.queue_bind("jobs", "amq.topic", "#"), *RENAME, status=5)
+    assert ("amq.topic", "#", "work") in test.vhost.topology().bindings
+    assert test.take("work") == [0, 1, 2]
+
+
+def lets_a_delay_queue_drain(test):
+    def document(name):
+        return definitions(
+            queue("jobs", dead_letter_exchange="shop", dead_letter_routing_key="wait"),
+            queue(name, dead_letter_exchange="shop", dead_letter_routing_key="jobs",
+                  message_ttl=8000),
+            bindings=[binding("shop", "jobs", "jobs"), binding("shop", name, "wait")])
+
+    run(test, document("wait"), "apply")
+    test.fill(range(3), key="wait")
+    kinds = [step["kind"] for step in steps_of(test, document("later"), "--rename", "wait=later")]
+    assert "drain" in kinds and "move" not in kinds, kinds
+    run(test, document("later"), "migrate", "--rename", "wait=later")
+    assert test.take() == [0, 1, 2] and "wait" not in test.vhost.topology().queues
+
+
+def renames_an_entry(test):
+    retry = {"retry_attempts": 1, "retry_backoff_millis": 15000, "max_retry_backoff_millis": 15000}
+    test.run(entry(**retry), "apply")
+    test.file.with_name("before.ini").write_text(entry(**retry))
+    test.fill(range(5))
+    test.fill([7, 8], "shop.dlx.v2")
+    test.fill([5], "shop.retry.v2", "jobs.retry.15000ms")
+    new = entry("work", routing_key="jobs", **retry)
+    test.run(new, "migrate", *RENAME)
+    assert_renamed(test)
+    test.vhost.reconnect()
+    broker.wait_until(lambda: test.vhost.ready("work") == 6, "the retry has returned")
+    test.run(new, "prune", "--against", "before.ini", "--expect", "1")
+    test.run(new, "diff")
+    assert (sorted(test.take("work")), test.take("work.dlq.v2")) == (list(range(6)), [7, 8])
+
+
+def turns_a_queue_into_an_entry(test):
+    test.vhost.channel.exchange_declare("shop", durable=True)
+    test.vhost.channel.queue_declare("a=b", durable=True)
+    test.vhost.channel.queue_bind("a=b", "shop", "jobs")
+    test.fill(range(5))
+    test.run(entry(), "migrate", "--rename", "a=b=jobs")
+    test.run(entry(), "diff")
+    assert test.take() == list(range(5)) and "a=b" not in test.vhost.topology().queues
+
+
+def reports_all_bad_pairs(test):
+    pairs = {"jobs": "OLD=NEW", "=work": "OLD=NEW", "jobs=none": "OLD=NEW",
+             "mail=work": "still has", "a=work": None, "b=work": "another", "a=mail": "another",
+             "c=x=mail": "more than one"}
+    result = run(test, renamed(queue("mail"), queue("x=mail")), "migrate",
+                 *(word for pair in pairs for word in ("--rename", pair)), status=2)
+    for pair, fault in pairs.items():
+        lines = [line for line in result.stderr.splitlines() if f"'--rename {pair}'" in line]
+        assert [fault in line for line in lines] == ([True] if fault else []), (pair, result)
+
+
+CASES = [
+    (keeps_the_order_under_a_publisher, "classic", "quorum"),
+    (keeps_the_order_under_a_publisher, "quorum", "classic"),
+    (takes_reviewed_steps_and_keeps_every_binding,),
+    *((ends_the_double_routing_after_apply, consumed) for consumed in (False, True)),
+    *((survives, "SIGKILL", moment) for moment in MOMENTS),
+    (survives, "SIGTERM", "bind"),
+    *((refuses_a_limit_that_is_too_low, arguments) for arguments in (
+        {"max_length": 20}, {"max_length": 20, "overflow": "reject-publish"},
+        {"max_length_bytes": 20})),
+    (counts_what_the_new_queue_holds,),
+    (finds_what_a_limit_drops,),
+    (refuses_consumers_that_hide_a_loss,),
+    (refuses_consumers_of_the_old_queue,),
+    (refuses_a_queue_that_cannot_be_read, "exclusive", {"exclusive": True}),
+    (refuses_a_queue_that_cannot_be_read, "auto-delete", {"durable": True, "auto_delete": True}),
+    (refuses_a_queue_that_cannot_be_read, "of type 'stream'",
+     {"durable": True, "arguments": {"x-queue-type": "stream"}}),
+    (needs_the_word_for_a_queue_without_a_binding,),
+    (keeps_the_old_queue_for_a_publisher_by_name,),
+    *((follows_dead_letters_by_name, by_policy) for by_policy in (False, True)),
+    (refuses_to_lose_a_policy_with_a_route,),
+    (moves_a_policy_to_the_new_name,),
+    (replaces_a_new_queue_that_differs_first,),
+    (begins_no_rename_in_a_rollback,),
+    (keeps_a_binding_that_appears_meanwhile,),
+    (lets_a_delay_queue_drain,),
+    (renames_an_entry,),
+    (turns_a_queue_into_an_entry,),
+    (reports_all_bad_pairs,),
+]
+
+if __name__ == "__main__":
+    raise SystemExit(states.main(CASES))
