@@ -199,6 +199,7 @@ static enum lq_status choose_again(void *data, const struct lq_message *message,
         }
     } while (lq_resume_is_gone(&job->resume, noted));
     --job->sought;
+    job->unseen -= lq_resume_is_open(&job->resume, noted);
     status = admit_again(job, message, noted, &admitted);
     if (status != LQ_OK || !admitted) {
         return lq_arena_status(&job->scratch, status);
@@ -402,8 +403,39 @@ static enum lq_status open_queue(struct lq_dlq_job *job)
     return status;
 }
 
+/*
+ * Reads the queue for a run that an earlier one left `open` messages. If such a
+ * message is not found, it stays `unseen` unless the whole queue was visible.
+ * After a restart of its broker, a quorum queue shows an earlier state for a
+ * moment, in which the consumer of the dead run may still hold messages.
+ */
+static enum lq_status read_remainder(struct lq_dlq_job *job, size_t open)
+{
+    const struct lq_holders signs = {.queue = &job->queue};
+    struct lq_queue_stats after = {.ready = 0};
+    bool held = false;
+    enum lq_status status =
+        lq_reading_find_holders(&job->session, &signs, &held);
+
+    job->unseen = open;
+    if (status == LQ_OK) {
+        status = lq_reading_collect(&job->browse);
+    }
+    if (status == LQ_OK) {
+        status = lq_queue_stats_read(&job->session, job->queue.name, &after);
+    }
+    held |=
+        job->browse.looked == 0 && after.consumers > job->queue.stats.consumers;
+    if (!held && (after.ready == 0 || job->browse.looked >= open)) {
+        job->unseen = 0;
+    }
+    return status;
+}
+
 static enum lq_status read_queue(struct lq_dlq_job *job)
 {
+    const size_t open = lq_resume_count(&job->resume, lq_resume_is_open);
+
     job->browse = (struct lq_browse){
         .session = &job->session,
         .queue = &job->queue,
@@ -420,7 +452,8 @@ static enum lq_status read_queue(struct lq_dlq_job *job)
         job->browse.first = job->sought < WINDOW ? job->sought : 0;
         job->browse.enough = job->sought == 0;
     }
-    return lq_reading_collect(&job->browse);
+    return open > 0 ? read_remainder(job, open)
+                    : lq_reading_collect(&job->browse);
 }
 
 /* After refusals that an option lifts, the other obstacles matter too. */
@@ -630,8 +663,8 @@ static enum lq_status act(struct lq_dlq_job *job)
     return status;
 }
 
-/* Accounts for the messages of a selection that are not in hand. */
-static void count_selection(struct lq_dlq_job *job)
+/* Accounts for the messages of a selection or journal that are not in hand. */
+static void count_missing(struct lq_dlq_job *job)
 {
     struct lq_dlq_result *const result = job->result;
     const size_t *const noted = job->noted.items;
@@ -645,9 +678,9 @@ static void count_selection(struct lq_dlq_job *job)
                       (job->targets ? job->targets->left.count : 0);
     if (result->missing > 0) {
         lq_warning(
-            job->session.diags, NULL, "%s of the selection not found in %s",
+            job->session.diags, NULL, "%s of the %s not found in %s",
             lq_counted(job->session.diags->arena, result->missing, "message"),
-            job->report->from);
+            job->selection ? "selection" : "journal", job->report->from);
     }
 }
 
@@ -664,8 +697,8 @@ static void summarize(struct lq_dlq_job *job)
             job->report->retry_millis = lq_targets_retry_millis(job->targets);
         }
     }
-    if (job->selection) {
-        count_selection(job);
+    if (lq_job_has_list(job) && job->verb != LQ_VERB_RESTORE) {
+        count_missing(job);
     }
     if (job->lookalikes > 0) {
         lq_warning(diags, NULL,
@@ -833,6 +866,16 @@ enum lq_status lq_dlq_job_run(struct lq_client *client, struct lq_dlq_job *job)
     }
     if (status == LQ_OK) {
         status = decide(job);
+    }
+    if (job->unseen > 0 && result->report.ending == LILYQ_DLQ_DONE) {
+        result->report.ending =
+            result->report.done > 0 ? LILYQ_DLQ_PARTLY : LILYQ_DLQ_REFUSED;
+        status = lq_session_refuse(
+            &job->session,
+            "%s of this run may still be in queue '%s', where another consumer "
+            "holds messages or the broker is recovering: repeat the command "
+            "when the queue has no consumer",
+            lq_counted(diags->arena, job->unseen, "message"), job->queue.name);
     }
     if (job->session.refused > 0 &&
         result->report.ending == LILYQ_DLQ_UNTOUCHED) {

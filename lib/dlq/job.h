@@ -45,6 +45,7 @@ struct lq_dlq_job {
     struct lq_source source;    /* of a restore; the caller opens it */
     struct lq_past selected;    /* the file `selection` */
     size_t sought;              /* messages of `resume` that may yet be found */
+    size_t unseen;              /* open messages of `resume` not read so far */
     struct lq_resume resume;    /* of a resumed run, or a selection */
     struct lq_array noted;      /* size_t: its letters that are still there */
     struct lq_queue_info queue; /* the dead-letter queue */

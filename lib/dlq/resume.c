@@ -165,6 +165,12 @@ bool lq_resume_is_gone(const struct lq_resume *resume, size_t letter)
             !lq_str_equal(resume->past.run.verb, "replay"));
 }
 
+bool lq_resume_is_open(const struct lq_resume *resume, size_t letter)
+{
+    return letter < resume->recorded && !lq_resume_is_moved(resume, letter) &&
+           !lq_resume_is_gone(resume, letter);
+}
+
 size_t lq_resume_count(const struct lq_resume *resume,
                        bool (*test)(const struct lq_resume *, size_t))
 {
@@ -207,6 +213,9 @@ enum lq_status lq_resume_await(const struct lq_resume *resume,
     const struct lq_run *const run = &resume->past.run;
     const size_t left =
         resume->recorded - lq_resume_count(resume, lq_resume_may_be_gone);
+    const size_t most =
+        resume->recorded - lq_resume_count(resume, lq_resume_is_gone);
+    const bool expects_some = left > 0 || queue->stats.consumers > 0;
     uint64_t until = lq_now_millis();
     struct lq_delivery delivery;
     enum lq_status status = LQ_OK;
@@ -218,18 +227,19 @@ enum lq_status lq_resume_await(const struct lq_resume *resume,
             resume->past.is_selection ? "selection" : "journal", run->vhost,
             session->connection.vhost);
     }
-    if (lq_str_equal(run->verb, "restore") ||
-        lq_resume_count(resume, lq_resume_is_gone) == resume->recorded) {
+    if (lq_str_equal(run->verb, "restore") || most == 0) {
         return LQ_OK;
     }
     if (queue->rules.type == LQ_QUORUM &&
-        (left > 0 || !lq_str_equal(run->verb, "discard"))) {
+        (expects_some || !lq_str_equal(run->verb, "discard"))) {
         until += RECOVERY_MILLIS;
     } else {
         until += left > 0 ? RETURN_MILLIS : GLANCE_MILLIS;
     }
     /* even what was moved, or was to be deleted, may still be there */
-    while (status == LQ_OK && queue->stats.ready < (left > 0 ? left : 1) &&
+    while (status == LQ_OK &&
+           (queue->stats.ready < (left > 0 ? left : 1) ||
+            (queue->stats.consumers > 0 && queue->stats.ready < most)) &&
            lq_now_millis() < until && !lq_session_is_cancelled(session)) {
         status = lq_consumer_next(session->consumer,
                                   lq_now_millis() + ASK_MILLIS, &delivery);

@@ -58,6 +58,9 @@ bool lq_resume_may_be_gone(const struct lq_resume *resume, size_t letter);
 /* Whether it surely has, so that a message with its digest is another one. */
 bool lq_resume_is_gone(const struct lq_resume *resume, size_t letter);
 
+/* Whether the journal lists the message, and no run has finished with it. */
+bool lq_resume_is_open(const struct lq_resume *resume, size_t letter);
+
 /* Counts the messages of the journal that pass a test, such as those above. */
 size_t lq_resume_count(const struct lq_resume *resume,
                        bool (*test)(const struct lq_resume *, size_t));
@@ -70,8 +73,9 @@ bool lq_resume_is_unaudited(const struct lq_resume *resume);
  * until its queue has the letters that this run left there, if it took any: a
  * broker puts back what a process held a moment after that has died, and a
  * quorum queue looks empty until it has recovered from the death of its broker,
- * for which it gets 15 s. LQ_OK; LQ_REFUSED, with an error, when it is another
- * virtual host or the queue still looks empty; otherwise as
+ * for which it gets 15 s. Until then, it may also count the consumer of the
+ * dead run, with the messages that this held. LQ_OK; LQ_REFUSED, with an error,
+ * when it is another virtual host or the queue still looks empty; otherwise as
  * lq_queue_stats_read().
  */
 enum lq_status lq_resume_await(const struct lq_resume *resume,
