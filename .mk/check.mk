@@ -73,7 +73,7 @@ SAN_MAKE = $(MAKE) BUILD=$(SAN) CC=clang SANITIZE='$(SAN_FLAGS)' CFLAGS='-O0 -g1
 # The program as it is installed works with brokers, with all vectors and with
 # large input; everything else runs with sanitizers.
 PLAIN_TESTS := $(PLAIN_SCRIPTS) $(OTHER_SCRIPTS) $(PLAIN_UNITS) $(BROKER_SCRIPTS)
-SAN_TESTS := $(filter-out $(PLAIN_SCRIPTS),$(CLI_SCRIPTS) $(HTTP_SCRIPTS)) \
+SAN_TESTS := $(filter-out $(PLAIN_SCRIPTS),$(CLI_SCRIPTS) $(HTTP_SCRIPTS)) tests/fuzz/seeds.t \
 	$(patsubst $(BUILD)/%,$(SAN)/%,$(filter-out $(PLAIN_UNITS),$(UNIT_BINARIES)))
 
 # The plain tests of `make check`, longest first. They take every command through
@@ -146,14 +146,15 @@ $(DRIVERS): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a
 	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ $(DEP_LIBS) -lm
 
 # A second make, because pkg-config must be installed before make asks it. A
-# warning of the compiler ends it.
+# warning of the compiler ends it. The benchmarks' programs are built so that they keep compiling.
 plain-build:
 	@tests/lib/localhost
 	.mk/packages $(TEST_PACKAGES)
-	$(MAKE) -j$(JOBS) STRICT=-Werror all $(DRIVERS) $(UNGUARDED) $(PLAIN_UNITS) $(BUILD)/fail_alloc.so
+	$(MAKE) -j$(JOBS) STRICT=-Werror all $(DRIVERS) $(UNGUARDED) $(PLAIN_UNITS) \
+		$(BUILD)/fail_alloc.so $(BENCH_PROGRAMS)
 
 san-build:
-	+$(SAN_MAKE) -j$(JOBS) STRICT=-Werror units
+	+$(SAN_MAKE) -j$(JOBS) STRICT=-Werror units fuzzers
 
 # $(call run_tests,BROKERS,PLAIN,SANITIZED). Scripts with a broker wait much of the
 # time, so the sanitized build and more programs than processors run beside them.

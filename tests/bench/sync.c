@@ -7,6 +7,12 @@
  */
 #include "broker/amqp/link.h"
 
+#if __has_include(<rabbitmq-c/tcp_socket.h>)
+#include <rabbitmq-c/tcp_socket.h>
+#else
+#include <amqp_tcp_socket.h>
+#endif
+
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -97,7 +97,8 @@ static void replay(const struct lq_message *message, struct lq_arena *arena)
     }
     lq_letter_read(&out, "orders", &made);
     expect(!made.malformed && made.replays >= 1 && made.attempt == 0 &&
-           !made.expires && lq_replay_is_of_run(&out, "run"));
+           made.properties.parts[LQ_EXPIRATION].length == 0 &&
+           lq_replay_is_of_run(&out, "run"));
     compare_headers(letter.properties.parts[LQ_HEADERS],
                     made.properties.parts[LQ_HEADERS]);
 }
