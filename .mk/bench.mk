@@ -8,11 +8,20 @@ BENCH_PROGRAMS := $(addprefix $(BUILD)/bench/,time_process phases sync take)
 LAST_RELEASE := cdc40787
 RELEASE_TREE := $(BUILD)/release-$(LAST_RELEASE)
 
-.PHONY: bench bench-instructions bench-plan bench-broker
+.PHONY: bench bench-build bench-instructions bench-plan bench-broker
 
-bench: bench-instructions ## run bench-instructions, bench-plan and bench-broker
-	$(MAKE) bench-plan
-	$(MAKE) bench-broker
+# The names are those of tests/bench/all.
+PLAN_BENCHMARKS := plan lint
+BROKER_BENCHMARKS := migrate mcp list definitions replay broker
+run_benchmarks = MAKE='$(MAKE)' BENCH_RUNS=$(BENCH_RUNS) BENCH_BROKER_RUNS=$(BENCH_BROKER_RUNS) \
+	tests/bench/all $(BUILD)
+
+bench: bench-build ## run all benchmarks, and list the figures that miss their limits
+	@$(run_benchmarks) instructions $(PLAN_BENCHMARKS) $(BROKER_BENCHMARKS)
+
+bench-build:
+	.mk/packages $(BENCH_BROKER_PACKAGES)
+	$(MAKE) -j$(JOBS) all $(BENCH_PROGRAMS) $(addprefix $(BUILD)/tests/broker/,carry letters)
 
 # A shallow clone or an archive has no earlier release to build.
 bench-instructions: ## count instructions of plan, lint and diff against the last release
@@ -32,19 +41,10 @@ $(RELEASE_TREE)/build/lilyq:
 bench-plan: ## measure planning: time, memory, the split in phases
 	.mk/packages $(BENCH_PACKAGES)
 	$(MAKE) -j$(JOBS) all $(BENCH_PROGRAMS)
-	tests/bench/run $(BUILD) $(BENCH_RUNS)
-	tests/bench/lint.py $(BUILD) $(BENCH_RUNS)
+	@$(run_benchmarks) $(PLAN_BENCHMARKS)
 
-bench-broker: ## measure the other commands, on BROKER_ROOT's RabbitMQ or Debian's
-	.mk/packages $(BENCH_BROKER_PACKAGES)
-	$(MAKE) -j$(JOBS) all $(BENCH_PROGRAMS) \
-		$(addprefix $(BUILD)/tests/broker/,carry letters)
-	tests/bench/on-broker $(BUILD) migrate
-	tests/bench/on-broker $(BUILD) mcp
-	tests/bench/list $(BUILD)
-	tests/bench/definitions $(BUILD) $(BENCH_BROKER_RUNS)
-	tests/bench/replay $(BUILD) 3
-	tests/bench/broker $(BUILD) $(BENCH_BROKER_RUNS)
+bench-broker: bench-build ## measure the other commands, on BROKER_ROOT's RabbitMQ or Debian's
+	@$(run_benchmarks) $(BROKER_BENCHMARKS)
 
 $(BENCH_PROGRAMS): $(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o \
 		$(BUILD)/liblilyq.a

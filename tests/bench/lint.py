@@ -86,8 +86,11 @@ def main(build, runs=11):
         seconds, memory = zip(*results)
         print(f"lint of {size} queues: {statistics.median(seconds):.3f} s, {max(memory):.0f} MiB")
     ratio = statistics.median(large[0] / small[0] for small, large in pairs)
-    print(f"ratio: {ratio:.1f} (limits: {MAX_RATIO}, and {MAX_MIB} MiB)")
-    return int(ratio > MAX_RATIO or any(large[1] >= MAX_MIB for _, large in pairs))
+    peak = max(large[1] for _, large in pairs)
+    missed = ratio > MAX_RATIO or peak >= MAX_MIB
+    print(f"ratio {ratio:.1f} and {peak:.0f} MiB  {'MISSED' if missed else 'met'}:",
+          f"at most {MAX_RATIO}, and under {MAX_MIB} MiB")
+    return int(missed)
 
 
 if __name__ == "__main__":
