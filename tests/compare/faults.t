@@ -49,6 +49,11 @@ EXACT=1 wrapped offline.t "$additions"
 exits 0 'unless they are meant'
 EXACT=1 wrapped offline.t "$additions; exit 1"
 like "$status $out" '^1 .*status was' 'which excuses nothing else'
+printf '[a reason]\ncommand = ^plan\nreplaced = - digraph\nby = [+] graph\n' >meant.ini
+ONLY='^plan -o dot' wrapped offline.t 'release | sed s/^digraph/graph/'
+exits 0 'a line may be replaced as it is meant'
+ONLY='^plan -o dot' wrapped offline.t 'release | sed /^digraph/d'
+like "$status $out" '^1 .*stdout - digraph' 'but not lost'
 
 ONLY=nothing wrapped offline.t release
 like "$status $out" '^1 Bail out' 'a filter that leaves nothing fails'

@@ -108,8 +108,12 @@ def differences(command, old, new):
         found += stdout_differences(old.stdout, new.stdout)
     if EXACT:
         found += changed_lines("stderr", old.stderr.split("\n"), new.stderr.split("\n"))
-    return [line for line in found
-            if not any(re.search(entry["lines"], line) for entry in meant if "lines" in entry)]
+    paired = {at + offset for at, (line, following) in enumerate(zip(found, found[1:]))
+              for entry in meant if "replaced" in entry and re.search(entry["replaced"], line)
+              and re.search(entry["by"], following) for offset in (0, 1)}
+    return [line for at, line in enumerate(found)
+            if at not in paired and not any(re.search(entry["lines"], line)
+                                            for entry in meant if "lines" in entry)]
 
 
 def play(scenario):
