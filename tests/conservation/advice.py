@@ -1,12 +1,10 @@
-"""Changes drawn definitions, and runs only the commands that lilyq prints. Prints TAP.
+"""Changes drawn definitions, and runs only the commands that lilyq prints.
 
 A scenario ends in sync, with the export that the broker's import of the new file gives,
 or in a refusal that edits.py or risks.py lists, with nothing changed. At an obstacle that
 risks.py lists, it may also end with status 5 and every queue in service. Every confirmed
 message must be in its queue, and the backlog in order. Only after status 5 may messages be
 missing: the run must give their number, and a command that restores them.
-
-Start this program through definitions.t.
 """
 
 import collections
@@ -15,12 +13,10 @@ import itertools
 import json
 import re
 import shlex
-import sys
 import tempfile
 import threading
 import time
 import traceback
-from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
 import pika
@@ -29,9 +25,9 @@ import broker
 import edits
 import faults
 from balancer import balanced
-from main import Verdict, comment, counts, parse_arguments, report, summarize
+from main import Verdict, counts
 from program import DONE, PARTLY, REFUSED, Lilyq
-from risks import REQUESTS, TEMPORARY, Scenario
+from risks import REQUESTS, TEMPORARY
 
 DRIFT, KILLED = 3, -9
 MAX_COMMANDS = 12
@@ -176,12 +172,14 @@ class Operator:
         if len(self.results) > 3 * MAX_COMMANDS:
             raise broker.SetupError("the advice goes round in a circle")
         before = export(self.lilyq.vhost)
-        if self.kills and arguments[0] in ("migrate", "prune"):
-            with faults.Relay(lambda _: self.lilyq.process.kill(), self.kills.pop()) as relay:
+        command = None if "--dry-run" in arguments else arguments[0]
+        if self.kills and command in ("migrate", "prune", "sync"):
+            with faults.Relay(lambda _: self.lilyq.process.kill(), self.kills.pop(),
+                              marker=REQUESTS.get(self.scenario.killed_at, b"")) as relay:
                 result = self.lilyq.run(*arguments, port=relay.port)
-        elif self.consumer and arguments[0] == "migrate":
+        elif self.consumer and command in ("migrate", "sync"):
             result = self.run_beside_consumer(arguments)
-        elif self.burst and arguments[0] == "migrate":
+        elif self.burst and command in ("migrate", "sync"):
             name = self.scenario.queue.encode()
             with faults.Relay(lambda _: list(map(self.traffic.publish, self.burst)), 1,
                               marker=REQUESTS["delete"] + bytes([0, 0, len(name)]) + name) as relay:
@@ -361,7 +359,7 @@ def play(operator):
             "in sync after a consumer" if operator.consumer != scenario.consumer else "in sync")
 
 
-def judge(scenario):
+def judge(scenario, operator_class):
     """Play a scenario and return its verdict."""
     with contextlib.ExitStack() as stack:
         upstream = broker.Vhost("upstream")
@@ -370,33 +368,10 @@ def judge(scenario):
         vhost = stack.enter_context(broker.Vhost("changed"))
         directory = stack.enter_context(tempfile.TemporaryDirectory())
         traffic = Traffic(scenario, vhost, upstream)
-        operator = Operator(scenario, Lilyq(vhost, directory), traffic)
+        operator = operator_class(scenario, Lilyq(vhost, directory), traffic)
         try:
             outcome = play(operator)
         except Exception:  # fails this scenario, and lets the others finish
             operator.problems.append(("harness", traceback.format_exc()))
     return Verdict(scenario, "failed" if operator.problems else outcome, operator.problems,
                    [*operator.results, f"{len(traffic.confirmed)} confirmed"])
-
-
-def main():
-    options = parse_arguments(jobs=10)
-    scenarios = [Scenario(seed, broker.version()) for seeds in options.seeds for seed in seeds]
-    if options.list:
-        print(*scenarios, sep="\n")
-        return 0
-    print(f"1..{len(scenarios)}", flush=True)
-    verdicts, by_risk = [], collections.defaultdict(collections.Counter)
-    with ThreadPoolExecutor(options.jobs) as pool:
-        for future in as_completed([pool.submit(judge, each) for each in scenarios]):
-            verdicts.append(verdict := future.result())
-            by_risk[verdict.scenario.risk][verdict.outcome] += 1
-            report(len(verdicts), verdict, options.verbose)
-    for risk, outcomes in sorted(by_risk.items()):
-        comment(f"{risk}: {counts(outcomes)}")
-    summarize(verdicts, outcomes=())
-    return int(any(verdict.problems for verdict in verdicts))
-
-
-if __name__ == "__main__":
-    sys.exit(main())

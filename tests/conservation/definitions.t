@@ -1,11 +1,13 @@
 #!/bin/bash
 #
-# A definitions file changes, and the commands that lilyq prints end the drift
-# without losing a confirmed message. Each seed is one scenario; see advice.py.
+# A definitions file changes, and the drift ends without the loss of a confirmed
+# message: once by the commands that lilyq prints (advice.py), and once by a
+# single sync (sync.py). Each seed is one scenario for each of these ways.
 #
 #     [NODES=3] tests/conservation/definitions.t [-l] [-v] [-j JOBS] [SEED | FIRST-LAST]...
 #
-# Without seeds it runs $SEEDS, or else one seed for each risk of risks.py.
+# Without seeds it runs $SEEDS, or else one seed for each risk of risks.py and a
+# few for sync. WAYS=advice or WAYS=sync plays only that way.
 # LILYQ names another program to test, and BROKER_ROOT another RabbitMQ.
 
 # shellcheck disable=SC2034 # for lib.sh and node.sh
@@ -17,6 +19,6 @@ node_plugins=rabbitmq_shovel,rabbitmq_federation node_settings='collect_statisti
 
 [[ -z ${cluster_size:-} ]] || export BROKER_NODES=$nodes
 export BROKER_PORT BROKER_API_PORT BROKER_USER BROKER_PASSWORD
-tap_done=true # advice.py prints the plan
-SEEDS=${SEEDS:-1-9 11} LILYQ=$lilyq BROKER_VERSION=$release \
-    /usr/bin/python3 -B "$root/tests/conservation/advice.py" "$@"
+tap_done=true # definitions_main.py prints the plan
+LILYQ=$lilyq BROKER_VERSION=$release \
+    /usr/bin/python3 -B "$root/tests/conservation/definitions_main.py" "$@"

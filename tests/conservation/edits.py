@@ -64,11 +64,13 @@ class Scenario:
             edit(self)
         # The AMQP request of each of the first runs at which lilyq is killed.
         self.kills = [rng.randint(1, 120) for _ in range(rng.choice([0, 0, 1, 2]))]
+        self.killed_at = "request"  # or a key of risks.REQUESTS: only such requests count
 
     def __str__(self):
         words = [edit.__name__.replace("_", " ") for edit in self.edits]
         words += ["another team's binding"] * self.has_neighbour
-        return f"seed {self.seed}: " + ", ".join(words + [f"kill at {n}" for n in self.kills])
+        words += [f"kill at {self.killed_at} {number}" for number in self.kills]
+        return f"seed {self.seed}: " + ", ".join(words)
 
     def named(self, part, name):
         """Return an object of the new file."""

@@ -12,7 +12,8 @@ from edits import BACKLOG, Route, binding, exchange, policy, queue
 TEMPORARY = ".lilyq-migrate"  # the suffix of a temporary queue
 HOUR, DAY = 3600000, 86400000  # milliseconds
 # A class and a method of AMQP, as they start a frame's payload.
-REQUESTS = {"delete": b"\0\x32\0\x28", "unbind": b"\0\x32\0\x32", "publish": b"\0\x3c\0\x28"}
+REQUESTS = {"delete": b"\0\x32\0\x28", "unbind": b"\0\x32\0\x32", "publish": b"\0\x3c\0\x28",
+            "bind": b"\0\x32\0\x14", "exchange deletion": b"\0\x28\0\x14"}
 
 
 class Scenario(edits.Scenario):
