@@ -52,17 +52,21 @@ static const struct option_row update_option = {
     .name = "update",
     .help = "with --whole-file, change vhosts, users, permissions and "
             "parameters that differ"};
-static const struct option_row passwords_option = {
+const struct option_row option_update_passwords = {
     .name = "update-passwords",
     .help = "with --whole-file, set the file's passwords where the broker has "
             "others"};
 
-static const struct option_row *const options[] = {
-    &format_option,     &option_input,
-    &option_env,        &option_only,
-    &option_policies,   &option_no_policies,
-    &option_whole_file, &update_option,
-    &passwords_option,  NULL};
+static const struct option_row *const options[] = {&format_option,
+                                                   &option_input,
+                                                   &option_env,
+                                                   &option_only,
+                                                   &option_policies,
+                                                   &option_no_policies,
+                                                   &option_whole_file,
+                                                   &update_option,
+                                                   &option_update_passwords,
+                                                   NULL};
 static const struct option_row *const apply_options[] = {
     &dry_run_option,    &no_preflight_option,   &max_in_flight_option,
     &pause_option,      &fail_option,           &confirm_option,
@@ -470,8 +474,8 @@ static bool is_consistent(const struct invocation *invocation)
         {&confirm_option, &no_confirm_option},
         {&option_whole_file, &no_preflight_option},
     };
-    static const struct option_row *const updates[] = {&update_option,
-                                                       &passwords_option, NULL};
+    static const struct option_row *const updates[] = {
+        &update_option, &option_update_passwords, NULL};
 
     return (option_text(invocation, &option_whole_file) ||
             options_absent(invocation, updates, "needs '--whole-file'")) &&
@@ -506,7 +510,7 @@ static enum exit_code run_command(struct invocation *invocation)
     if (!option_pass(invocation, &option_expect_dropped,
                      LILYQ_OPTION_EXPECT_DROPPED) ||
         !option_pass(invocation, &update_option, LILYQ_OPTION_UPDATE) ||
-        !option_pass(invocation, &passwords_option,
+        !option_pass(invocation, &option_update_passwords,
                      LILYQ_OPTION_UPDATE_PASSWORDS)) {
         return command_out_of_memory(invocation);
     }

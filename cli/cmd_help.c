@@ -188,7 +188,7 @@ static void print_overview(struct output *output, struct lq_arena *arena,
         "a RabbitMQ\n"
         "definitions file (definitions.json). Both take one cycle: plan, "
         "apply, diff,\n"
-        "migrate, prune.\n");
+        "sync.\n");
     print_commands(output, NULL, "\n");
     print_options(output, arena, NULL);
     output_text(output,

@@ -13,7 +13,7 @@ static const struct option_row confirm_option = {
 static const struct option_row no_confirm_option = {
     .name = "no-confirm",
     .help = "do not ask, even if [broker] confirm wants it"};
-static const struct option_row stopped_option = {
+const struct option_row option_publishers_stopped = {
     .name = "publishers-stopped",
     .help = "say that nothing is sent to the replaced queues by name, through "
             "the default exchange"};
@@ -24,12 +24,16 @@ const struct option_row option_rename = {
     .help = "move the bindings and messages of queue OLD to the file's queue "
             "NEW, and delete OLD; may be given several times"};
 
-static const struct option_row *const options[] = {
-    &option_only,          &option_rename,
-    &stopped_option,       &option_expect_dropped,
-    &steps_no_lock_option, &confirm_option,
-    &no_confirm_option,    &option_policies,
-    &option_no_policies,   NULL};
+static const struct option_row *const options[] = {&option_only,
+                                                   &option_rename,
+                                                   &option_publishers_stopped,
+                                                   &option_expect_dropped,
+                                                   &steps_no_lock_option,
+                                                   &confirm_option,
+                                                   &no_confirm_option,
+                                                   &option_policies,
+                                                   &option_no_policies,
+                                                   NULL};
 
 static bool ask(struct invocation *invocation,
                 const struct lilyq_steps_report *found)
@@ -78,8 +82,7 @@ static enum exit_code settle_confirmation(struct invocation *invocation,
     return EXIT_DONE;
 }
 
-static enum exit_code prepare(struct invocation *invocation,
-                              struct stepping *stepping)
+enum exit_code migrate_pass_options(struct invocation *invocation)
 {
     const struct lilyq_policy_options *policies = NULL;
     struct lilyq_policy_options given;
@@ -93,7 +96,7 @@ static enum exit_code prepare(struct invocation *invocation,
     if (status == LILYQ_OK) {
         status = lilyq_set_option_number(
             invocation->run, LILYQ_OPTION_PUBLISHERS_STOPPED,
-            option_text(invocation, &stopped_option) != NULL);
+            option_text(invocation, &option_publishers_stopped) != NULL);
     }
     if (status == LILYQ_OK) {
         status = lilyq_set_option_text(
@@ -108,8 +111,15 @@ static enum exit_code prepare(struct invocation *invocation,
     if (status == LILYQ_NOMEM) {
         return command_out_of_memory(invocation);
     }
-    return status == LILYQ_OK ? settle_confirmation(invocation, stepping)
-                              : EXIT_INVALID;
+    return status == LILYQ_OK ? EXIT_DONE : EXIT_INVALID;
+}
+
+static enum exit_code prepare(struct invocation *invocation,
+                              struct stepping *stepping)
+{
+    const enum exit_code code = migrate_pass_options(invocation);
+
+    return code == EXIT_DONE ? settle_confirmation(invocation, stepping) : code;
 }
 
 static enum exit_code run_command(struct invocation *invocation)

@@ -24,13 +24,13 @@ static const struct option_row max_steps_option = {
     .metavar = "COUNT",
     .help = "do nothing if there are more steps; unlike '--expect', this also "
             "counts bindings, exchanges, policies and records"};
-static const struct option_row against_option = {
+const struct option_row option_against = {
     .name = "against",
     .kind = OPTION_INPUT_FILE,
     .metavar = "FILE",
     .help = "delete only what this earlier file or plan had (by default, "
             "what entries of the plan no longer have)"};
-static const struct option_row move_letters_option = {
+const struct option_row option_move_letters = {
     .name = "move-letters",
     .help = "move the dead letters that topology v1 left to the current "
             "dead-letter queues"};
@@ -41,22 +41,22 @@ static const struct option_row only_option = {
     .metavar = "QUEUE",
     .help = "only what this entry left, or this object of definitions; it may "
             "be a former one, and be given several times"};
-static const struct option_row owns_vhost_option = {
+const struct option_row option_owns_vhost = {
     .name = "owns-vhost",
     .help = "no other topology shares the virtual host: delete all that the "
             "definitions lack"};
-static const struct option_row no_owns_vhost_option = {
+const struct option_row option_no_owns_vhost = {
     .name = "no-owns-vhost",
     .help = "allow other topologies, even if [broker] owns_vhost is set"};
 
 static const struct option_row *const options[] = {&expect_option,
                                                    &max_steps_option,
-                                                   &against_option,
+                                                   &option_against,
                                                    &only_option,
-                                                   &move_letters_option,
+                                                   &option_move_letters,
                                                    &steps_no_lock_option,
-                                                   &owns_vhost_option,
-                                                   &no_owns_vhost_option,
+                                                   &option_owns_vhost,
+                                                   &option_no_owns_vhost,
                                                    &option_no_policies,
                                                    &option_whole_file,
                                                    NULL};
@@ -135,14 +135,12 @@ static bool can_agree(const struct invocation *invocation)
 }
 
 /* Only definitions files can own a virtual host here. */
-static enum exit_code set_ownership(struct invocation *invocation,
-                                    struct stepping *stepping)
+enum exit_code prune_pass_options(struct invocation *invocation)
 {
-    static const struct option_row *const owning[] = {&owns_vhost_option, NULL};
-    bool owns = option_text(invocation, &owns_vhost_option) != NULL;
+    static const struct option_row *const owning[] = {&option_owns_vhost, NULL};
+    bool owns = option_text(invocation, &option_owns_vhost) != NULL;
     enum exit_code code = EXIT_DONE;
 
-    (void)stepping;
     if (lilyq_set_option_number(invocation->run, LILYQ_OPTION_PRUNE_ONLY, 1) !=
         LILYQ_OK) {
         return command_out_of_memory(invocation);
@@ -154,7 +152,7 @@ static enum exit_code set_ownership(struct invocation *invocation,
                    ? EXIT_DONE
                    : EXIT_INVALID;
     }
-    if (!owns && !option_text(invocation, &no_owns_vhost_option)) {
+    if (!owns && !option_text(invocation, &option_no_owns_vhost)) {
         code = input_answer(invocation, "owns_vhost", &owns);
     }
     return lilyq_set_option_number(invocation->run, LILYQ_OPTION_OWNS_VHOST,
@@ -163,27 +161,28 @@ static enum exit_code set_ownership(struct invocation *invocation,
                : command_out_of_memory(invocation);
 }
 
-static enum exit_code run_command(struct invocation *invocation)
+enum exit_code prune_run_prepared(struct invocation *invocation,
+                                  struct stepping stepping,
+                                  const struct option_row *only,
+                                  steps_prepare_fn *prepare)
 {
-    static const struct stepping prune = {"prune", "pruned", agree,
-                                          lilyq_prune};
-    static const struct option_pair owning = {&owns_vhost_option,
-                                              &no_owns_vhost_option};
+    static const struct option_pair owning = {&option_owns_vhost,
+                                              &option_no_owns_vhost};
     struct lilyq_steps_options wanted = {
         .no_lock = option_text(invocation, &steps_no_lock_option) != NULL,
-        .move_letters = option_text(invocation, &move_letters_option) != NULL};
+        .move_letters = option_text(invocation, &option_move_letters) != NULL};
     struct lilyq_earlier earlier = {NULL, NULL, 0};
     struct input_file file;
 
-    if (!option_pairs_agree(invocation, &owning, 1) || !can_agree(invocation)) {
+    if (!option_pairs_agree(invocation, &owning, 1)) {
         return EXIT_INVALID;
     }
-    if (!option_names(invocation, &only_option, &wanted.queues)) {
+    if (!option_names(invocation, only, &wanted.queues)) {
         return command_out_of_memory(invocation);
     }
-    if (option_text(invocation, &against_option)) {
+    if (option_text(invocation, &option_against)) {
         const enum exit_code code =
-            input_file(invocation, &against_option, &file);
+            input_file(invocation, &option_against, &file);
 
         if (code != EXIT_DONE) {
             return code;
@@ -191,7 +190,24 @@ static enum exit_code run_command(struct invocation *invocation)
         earlier = (struct lilyq_earlier){file.name, file.text, file.length};
         wanted.against = &earlier;
     }
-    return steps_run_prepared(invocation, prune, &wanted, set_ownership);
+    return steps_run_prepared(invocation, stepping, &wanted, prepare);
+}
+
+static enum exit_code prepare(struct invocation *invocation,
+                              struct stepping *stepping)
+{
+    (void)stepping;
+    return prune_pass_options(invocation);
+}
+
+static enum exit_code run_command(struct invocation *invocation)
+{
+    static const struct stepping prune = {"prune", "pruned", agree,
+                                          lilyq_prune};
+
+    return can_agree(invocation)
+               ? prune_run_prepared(invocation, prune, &only_option, prepare)
+               : EXIT_INVALID;
 }
 
 const struct command cmd_prune = {

@@ -60,7 +60,7 @@ struct command {
     enum exit_code (*run)(struct invocation *invocation); /* NULL for a group */
 };
 
-#define COMMAND_COUNT 26
+#define COMMAND_COUNT 27
 
 /* In the order of 'lilyq help'. */
 extern const struct command *const commands[COMMAND_COUNT];
@@ -113,6 +113,7 @@ extern const struct command cmd_apply;
 extern const struct command cmd_diff;
 extern const struct command cmd_migrate;
 extern const struct command cmd_prune;
+extern const struct command cmd_sync;
 extern const struct command cmd_rehearse;
 extern const struct command cmd_lint;
 extern const struct command cmd_explain;

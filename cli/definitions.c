@@ -41,7 +41,8 @@ static bool takes_definitions(const struct command *command)
 {
     return command == &cmd_plan || command == &cmd_apply ||
            command == &cmd_diff || command == &cmd_lint ||
-           command == &cmd_migrate || command == &cmd_prune;
+           command == &cmd_migrate || command == &cmd_prune ||
+           command == &cmd_sync;
 }
 
 size_t definitions_count(const struct invocation *invocation,
@@ -108,7 +109,7 @@ enum exit_code definitions_prepare(struct invocation *invocation)
         return command_refuse(
             invocation,
             "%s is a definitions file, but '%s' needs queue entries; "
-            "plan, apply, diff, lint, migrate and prune take it",
+            "plan, apply, diff, sync, lint, migrate and prune take it",
             file, invocation->command->name);
     }
     if (lilyq_error_count(run) == 0) {

@@ -26,7 +26,7 @@ static const struct option_row steps_option = {
     .name = "steps",
     .kind = OPTION_INPUT_FILE,
     .metavar = "FILE",
-    .help = "do nothing unless the steps are still those in this file, which a "
+    .help = "do nothing unless the steps are still in this file, which a "
             "dry run with '--output json' printed"};
 static const struct option_row drain_option = {
     .name = "drain-timeout",
@@ -59,9 +59,8 @@ static const char *share(struct lq_arena *arena,
                : lq_format(arena, "%zu of %s", report->done, all);
 }
 
-/* "host:5672 vhost '/'"; for a whole file, the management API */
-static const char *place(struct lq_arena *arena,
-                         const struct lilyq_steps_report *report)
+const char *steps_place(struct lq_arena *arena,
+                        const struct lilyq_steps_report *report)
 {
     return report->vhost ? lq_format(arena, "%s vhost '%s'", report->broker,
                                      report->vhost)
@@ -81,7 +80,7 @@ static const char *account(const struct invocation *invocation,
             : "";
 
     return lq_format(arena, "%s %s: %s in %s%s", stepping->done,
-                     place(arena, report), share(arena, report),
+                     steps_place(arena, report), share(arena, report),
                      words_time(arena, report->millis), moved);
 }
 
@@ -126,6 +125,7 @@ static void report_rest(const struct invocation *invocation,
 /* The state in which a run that stopped has left the queues. */
 static const char *aftermath(const struct invocation *invocation)
 {
+    const char *const command = invocation->command->name;
     const char *rollback = NULL;
 
     (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_ROLLBACK, &rollback);
@@ -137,15 +137,42 @@ static const char *aftermath(const struct invocation *invocation)
     if (lq_str_equal(rollback, "complete")) {
         return "the rest was rolled back, and every queue is in service";
     }
-    return lq_str_equal(rollback, "in-service")
-               ? "every queue is in service, but temporary queues are left: "
-                 "'lilyq migrate' resumes, and deletes them once they are empty"
-               : "the rollback failed too, so messages may be in queues named "
-                 "'*.lilyq-migrate': fix the cause, then resume with 'lilyq "
-                 "migrate'";
+    return lq_format(
+        invocation->arena,
+        lq_str_equal(rollback, "in-service")
+            ? "every queue is in service, but temporary queues are left: "
+              "'lilyq %s' resumes, and deletes them once they are empty"
+            : "the rollback failed too, so messages may be in queues named "
+              "'*.lilyq-migrate': fix the cause, then resume with 'lilyq "
+              "%s'",
+        command);
 }
 
-static enum exit_code conclude(const struct invocation *invocation,
+/* After the last comparison of sync, shows what still differs. */
+static enum exit_code report_drift(struct invocation *invocation)
+{
+    int64_t drift = -1;
+
+    (void)lilyq_get_info_number(invocation->run, LILYQ_INFO_DRIFT_COUNT,
+                                &drift);
+    if (drift <= 0) {
+        if (drift == 0) {
+            report_note(&invocation->reporter, "in sync%s",
+                        option_named(invocation, "only")
+                            ? ", in what '--only' chooses"
+                            : "");
+        }
+        return EXIT_DONE;
+    }
+    if (!output_findings(invocation)) {
+        return command_out_of_memory(invocation);
+    }
+    report_error(&invocation->reporter, "not in sync: %s that sync cannot end",
+                 lq_counted(invocation->arena, (size_t)drift, "difference"));
+    return EXIT_DRIFT;
+}
+
+static enum exit_code conclude(struct invocation *invocation,
                                const struct stepping *stepping,
                                const struct lilyq_steps_report *report)
 {
@@ -156,12 +183,13 @@ static enum exit_code conclude(const struct invocation *invocation,
     case LILYQ_STEPS_DRY:
     case LILYQ_STEPS_DONE:
         if (report->steps == 0) {
-            report_note(reporter, "nothing to %s on %s", stepping->verb,
-                        place(arena, report));
+            report_note(reporter, "nothing to %s on %s",
+                        stepping->act == lilyq_sync ? "do" : stepping->verb,
+                        steps_place(arena, report));
         } else if (report->ending == LILYQ_STEPS_DRY) {
             report_note(reporter, "would take %s on %s",
                         lq_counted(arena, report->steps, "step"),
-                        place(arena, report));
+                        steps_place(arena, report));
             if (stepping->act == lilyq_prune) {
                 report_note(reporter,
                             "to delete %s, use '--expect %zu --max-steps %zu'",
@@ -174,7 +202,7 @@ static enum exit_code conclude(const struct invocation *invocation,
         report_rest(invocation, report);
         return report->ending == LILYQ_STEPS_DRY && report->steps > 0
                    ? EXIT_DRIFT
-                   : EXIT_DONE;
+                   : report_drift(invocation);
     case LILYQ_STEPS_REFUSED:
         report_error(reporter, "nothing was changed");
         return EXIT_CONFLICT;
@@ -302,11 +330,10 @@ static enum exit_code act(struct invocation *invocation,
     return code == EXIT_DONE ? printed : code;
 }
 
-enum exit_code
-steps_run_prepared(struct invocation *invocation, struct stepping stepping,
-                   const struct lilyq_steps_options *options,
-                   enum exit_code (*prepare)(struct invocation *invocation,
-                                             struct stepping *stepping))
+enum exit_code steps_run_prepared(struct invocation *invocation,
+                                  struct stepping stepping,
+                                  const struct lilyq_steps_options *options,
+                                  steps_prepare_fn *prepare)
 {
     struct lilyq_steps_options wanted = *options;
     struct lilyq_earlier earlier = {NULL, NULL, 0};

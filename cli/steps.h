@@ -10,8 +10,14 @@ extern const struct option_row *const steps_options[];
 /* For the commands' own tables: it comes last there. */
 extern const struct option_row steps_no_lock_option;
 
-/* Of migrate and sync: LILYQ_OPTION_RENAMES. */
+/* Options of migrate, prune and apply that sync has too. */
 extern const struct option_row option_rename;
+extern const struct option_row option_publishers_stopped;
+extern const struct option_row option_against;
+extern const struct option_row option_owns_vhost;
+extern const struct option_row option_no_owns_vhost;
+extern const struct option_row option_move_letters;
+extern const struct option_row option_update_passwords;
 
 /* A command that takes steps. */
 struct stepping {
@@ -30,16 +36,32 @@ struct stepping {
                              struct lilyq_steps_report *out);
 };
 
+/* Settles what depends on the files, such as `agree`; reports what is wrong. */
+typedef enum exit_code steps_prepare_fn(struct invocation *invocation,
+                                        struct stepping *stepping);
+
 /*
  * Runs one, with the files that the invocation names. `options` have what is
- * the command's own; those of the table above come on top. `prepare` settles
- * what depends on the files, such as `agree`.
+ * the command's own; those of the table above come on top.
  */
-enum exit_code
-steps_run_prepared(struct invocation *invocation, struct stepping stepping,
-                   const struct lilyq_steps_options *options,
-                   enum exit_code (*prepare)(struct invocation *invocation,
-                                             struct stepping *stepping));
+enum exit_code steps_run_prepared(struct invocation *invocation,
+                                  struct stepping stepping,
+                                  const struct lilyq_steps_options *options,
+                                  steps_prepare_fn *prepare);
+
+/* cmd_prune.c: the same with prune's options, and `only` as its '--only'. */
+enum exit_code prune_run_prepared(struct invocation *invocation,
+                                  struct stepping stepping,
+                                  const struct option_row *only,
+                                  steps_prepare_fn *prepare);
+
+/* For a `prepare`: give the run the other options of migrate, and of prune. */
+enum exit_code migrate_pass_options(struct invocation *invocation);
+enum exit_code prune_pass_options(struct invocation *invocation);
+
+/* "host:5672 vhost '/'"; for a whole file, the management API. */
+const char *steps_place(struct lq_arena *arena,
+                        const struct lilyq_steps_report *report);
 
 /* Shows on stderr the steps that were found. */
 void steps_show(const struct invocation *invocation);

@@ -246,13 +246,22 @@ enum lilyq_info {
      * between its purpose, its name, further options, and those that agree.
      */
     LILYQ_INFO_COMMANDS,
-    /* text: what the last prune found to delete, as "3 bindings, 1 queue" */
+    /* text: what the last prune or sync found left over, as "3 bindings, 1
+       queue" */
     LILYQ_INFO_DELETIONS,
     /*
      * Text: a line for each deletion that it made, such as "deleted queue 'a'".
      * After a failure, a line may begin with "may have".
      */
     LILYQ_INFO_DELETED,
+    /* number: the objects that LILYQ_INFO_DELETIONS counts */
+    LILYQ_INFO_DELETION_COUNT,
+    /*
+     * Number: the missing, different, unexpected and shadowed findings that the
+     * last lilyq_sync() has left, and that lilyq_render_diff() then writes. Not
+     * known after a failure, or after a dry run that found steps.
+     */
+    LILYQ_INFO_DRIFT_COUNT,
 };
 
 /* A command of the program that ends drift. The run owns it. */
@@ -1444,6 +1453,20 @@ LILYQ_API enum lilyq_status
 lilyq_prune(struct lilyq *run, const struct lilyq_connection *connection,
             const struct lilyq_steps_options *options,
             const struct lilyq_hooks *hooks, struct lilyq_steps_report *out);
+
+/*
+ * Does what lilyq_migrate(), lilyq_apply() and lilyq_prune() would do, with the
+ * options and policies of lilyq_migrate() and lilyq_prune(), and compares
+ * again: see LILYQ_INFO_DRIFT_COUNT. It changes the policies and records of
+ * definitions files that differ; passwords need LILYQ_OPTION_UPDATE_PASSWORDS.
+ * If any part would be refused, nothing is written. `options->steps` may have
+ * more steps than are still needed. `options->queues` chooses for all parts.
+ * Returns as lilyq_migrate().
+ */
+LILYQ_API enum lilyq_status
+lilyq_sync(struct lilyq *run, const struct lilyq_connection *connection,
+           const struct lilyq_steps_options *options,
+           const struct lilyq_hooks *hooks, struct lilyq_steps_report *out);
 
 enum lilyq_steps_format {
     LILYQ_STEPS_TEXT,   /* neighbours that are alike share a line */

@@ -84,18 +84,14 @@ static enum lq_status render_definitions(const struct lq_topology *topology,
     return lq_definitions_render(topology, vhost, false, NULL, sink);
 }
 
-enum lilyq_status lilyq_apply(struct lilyq *run,
-                              const struct lilyq_connection *connection,
-                              const struct lilyq_apply_options *options,
-                              const struct lilyq_hooks *hooks,
-                              struct lilyq_report *out)
+struct lq_apply_request lq_session_apply_request(
+    const struct lilyq *run, const struct lilyq_connection *connection,
+    const struct lilyq_apply_options *options, const struct lilyq_hooks *hooks)
 {
-    static const struct lilyq_apply_options no_options;
-    const size_t first = run->diags.items.count;
-    const struct lq_apply_request request = {
+    return (struct lq_apply_request){
         .wanted = &run->wanted,
         .connection = connection,
-        .options = options ? options : &no_options,
+        .options = options,
         .hooks = hooks,
         .expect_dropped = lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED),
         .records = {.owns_vhosts =
@@ -104,6 +100,18 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
                     .update_passwords =
                         lq_option_number(run, LILYQ_OPTION_UPDATE_PASSWORDS)},
         .render_definitions = render_definitions};
+}
+
+enum lilyq_status lilyq_apply(struct lilyq *run,
+                              const struct lilyq_connection *connection,
+                              const struct lilyq_apply_options *options,
+                              const struct lilyq_hooks *hooks,
+                              struct lilyq_report *out)
+{
+    static const struct lilyq_apply_options no_options;
+    const size_t first = run->diags.items.count;
+    const struct lq_apply_request request = lq_session_apply_request(
+        run, connection, options ? options : &no_options, hooks);
     const enum lq_status status =
         lq_session_plan(run)
             ? lq_apply(&request, &run->diags, &run->report)

@@ -46,7 +46,8 @@ struct lilyq {
     struct lilyq_sink guarded;
     struct lq_dlq_results dlq;
     const struct lq_policy_wants *migrate_policies; /* NULL: none */
-    struct lq_steps_document steps; /* the same of migrate or prune */
+    struct lilyq_policy_options migrate_policy_options; /* the same, for sync */
+    struct lq_steps_document steps; /* of the last migrate, prune or sync */
     const char *imported;           /* what lilyq_import() wrote, or NULL */
     bool imports_part;              /* of the entries that there are */
     bool rehearsed;                 /* there is a rehearsal to render */
@@ -95,7 +96,13 @@ const struct lilyq_sink *lq_session_sink(struct lilyq *run,
 enum lq_status lq_session_vhost(const char *vhost, struct lq_diags *diags,
                                 const char **out) LQ_CHECK;
 
+struct lq_apply_request;
 struct lq_diff_request;
+
+/* apply.c: the request for an apply with the options of the run. */
+struct lq_apply_request lq_session_apply_request(
+    const struct lilyq *run, const struct lilyq_connection *connection,
+    const struct lilyq_apply_options *options, const struct lilyq_hooks *hooks);
 
 /* diff.c: compares the plan, which there must be, and keeps what it finds. */
 enum lq_status lq_session_diff(struct lilyq *run,

@@ -1,8 +1,7 @@
-/* The commands that take steps: migrate and prune. */
+/* The commands that take steps: migrate, prune and sync. */
 #include "api/session.h"
 
-#include "migrate/migrate.h"
-#include "prune/prune.h"
+#include "sync/sync.h"
 
 static enum lilyq_status publish(void *run, size_t first_unseen)
 {
@@ -36,6 +35,7 @@ static enum lilyq_status end(struct lilyq *run, const struct lq_steps_job *job,
     if (job->document.source) {
         run->steps = job->document;
     }
+    run->steps.compared = job->document.compared;
     run->steps.rollback = job->document.rollback;
     run->steps.deleted = job->document.deleted;
     run->steps.copies = job->document.copies;
@@ -59,9 +59,38 @@ lilyq_set_migrate_policies(struct lilyq *run,
         status = lq_policy_wants_read_v2(options, &run->diags, wants);
         wants->name =
             options->name ? lq_strdup(&run->arena, options->name) : NULL;
+        run->migrate_policy_options = *options;
+        run->migrate_policy_options.name = wants->name;
+        run->migrate_policy_options.broker_version = NULL; /* it is asked */
     }
     run->migrate_policies = status == LQ_OK ? wants : NULL;
     return lq_session_end(run, first, status);
+}
+
+static enum lq_status read_migrate_request(struct lilyq *run,
+                                           struct lq_migrate_request *out)
+{
+    *out = (struct lq_migrate_request){
+        .policies = run->migrate_policies,
+        .expect_dropped = lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED),
+        .publishers_stopped =
+            lq_option_number(run, LILYQ_OPTION_PUBLISHERS_STOPPED),
+        .announce = lq_steps_announce};
+    return lq_renames_read(lq_option_text(run, LILYQ_OPTION_RENAMES),
+                           &run->wanted.first, &run->diags, &out->renames);
+}
+
+/* Reads the earlier plan of the options, if they have one, into `against`. */
+static enum lq_status
+read_prune_request(struct lilyq *run, const struct lilyq_steps_options *options,
+                   struct lq_earlier *against, struct lq_prune_request *out)
+{
+    *out = (struct lq_prune_request){
+        .against = options->against ? against : NULL,
+        .only = options->queues,
+        .owns_vhost = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST)};
+    return options->against ? lq_session_earlier(run, options->against, against)
+                            : LQ_OK;
 }
 
 enum lilyq_status lilyq_migrate(struct lilyq *run,
@@ -70,20 +99,13 @@ enum lilyq_status lilyq_migrate(struct lilyq *run,
                                 const struct lilyq_hooks *hooks,
                                 struct lilyq_steps_report *out)
 {
-    struct lq_migrate_request request = {
-        .policies = run->migrate_policies,
-        .expect_dropped = lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED),
-        .publishers_stopped =
-            lq_option_number(run, LILYQ_OPTION_PUBLISHERS_STOPPED),
-        .announce = lq_steps_announce};
+    struct lq_migrate_request request;
     struct lq_steps_job job = {
         .connection = connection, .options = options, .hooks = hooks};
     enum lq_status status = begin(run, "migrate", &job);
 
     if (status == LQ_OK) {
-        status =
-            lq_renames_read(lq_option_text(run, LILYQ_OPTION_RENAMES),
-                            &run->wanted.first, &run->diags, &request.renames);
+        status = read_migrate_request(run, &request);
     }
     return end(run, &job, status == LQ_OK ? lq_migrate(&job, &request) : status,
                out);
@@ -97,20 +119,52 @@ enum lilyq_status lilyq_prune(struct lilyq *run,
 {
     struct lq_steps_job job = {
         .connection = connection, .options = options, .hooks = hooks};
-    struct lq_prune_request request = {
-        .owns_vhost = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST)};
+    struct lq_prune_request request;
     struct lq_earlier against;
     enum lq_status status = begin(run, "prune", &job);
 
-    if (lq_option_number(run, LILYQ_OPTION_PRUNE_ONLY)) {
-        request.only = job.options->queues;
+    if (status == LQ_OK) {
+        status = read_prune_request(run, job.options, &against, &request);
     }
-    if (status == LQ_OK && job.options->against) {
-        request.against = &against;
-        status = lq_session_earlier(run, job.options->against, &against);
+    if (!lq_option_number(run, LILYQ_OPTION_PRUNE_ONLY)) {
+        request.only = NULL;
     }
     return end(run, &job,
                status == LQ_OK ? lq_prune_run(&job, &request) : status, out);
+}
+
+enum lilyq_status lilyq_sync(struct lilyq *run,
+                             const struct lilyq_connection *connection,
+                             const struct lilyq_steps_options *options,
+                             const struct lilyq_hooks *hooks,
+                             struct lilyq_steps_report *out)
+{
+    const struct lilyq_source source = {
+        .connection = connection,
+        .policies =
+            run->migrate_policies ? &run->migrate_policy_options : NULL};
+    const struct lilyq_apply_options applied = {.policies = source.policies};
+    struct lq_sync_request request = {
+        .diff = {.source = &source,
+                 .hooks = hooks,
+                 .owns_vhost = lq_option_number(run, LILYQ_OPTION_OWNS_VHOST),
+                 .partial_input = run->imports_part},
+        .apply = lq_session_apply_request(run, connection, &applied, hooks)};
+    struct lq_steps_job job = {
+        .connection = connection, .options = options, .hooks = hooks};
+    struct lq_earlier against;
+    enum lq_status status = begin(run, "sync", &job);
+
+    if (status == LQ_OK) {
+        status = read_migrate_request(run, &request.migrate);
+        status = lq_worse(status, read_prune_request(run, job.options, &against,
+                                                     &request.prune));
+    }
+    if (status == LQ_OK) {
+        status = lq_sync(&job, &request, &run->drift);
+    }
+    run->compared = job.document.compared;
+    return end(run, &job, status, out);
 }
 
 static enum lq_status render(struct lilyq *run, enum lilyq_steps_format format,

@@ -41,6 +41,13 @@ struct apply_run {
     bool lacks_amqp;
 };
 
+bool lq_is_migrated(const struct lq_apply_request *request,
+                    const struct lq_vhost *vhost)
+{
+    return request->migrated &&
+           lq_map_get(request->migrated, vhost->name ? vhost->name : "");
+}
+
 /* Begins the report, with a part for each vhost of the whole file. */
 static enum lq_status begin(struct apply_run *run)
 {
@@ -237,7 +244,9 @@ static enum lq_status check_policies(struct apply_run *run,
     if (status == LQ_OK) {
         status = lq_policy_job_plan(&job->policies, plan, &job->live);
     }
-    return status == LQ_OK ? lq_policy_guard(&job->policies, NULL) : status;
+    return status == LQ_OK && !job->options.is_migrated
+               ? lq_policy_guard(&job->policies, NULL)
+               : status;
 }
 
 /* Reads a vhost, guards its policies, and compares it. Writes nothing. */
@@ -265,12 +274,15 @@ static enum lq_status check_vhost(struct apply_run *run,
         .fail_when_blocked = options->fail_when_blocked,
         .await_durable = true,
         .has_policies = has_policies,
+        .is_migrated = lq_is_migrated(run->request, job->vhost),
         .hooks = *client->hooks};
     job->topology.stages.broker = &client->amqp.broker;
-    job->policies = (struct lq_policy_job){.topology = job->vhost->entries,
-                                           .diags = run->diags,
-                                           .client = client,
-                                           .consent = run->consent};
+    job->policies =
+        (struct lq_policy_job){.topology = job->vhost->entries,
+                               .diags = run->diags,
+                               .client = client,
+                               .consent = run->consent,
+                               .updates = run->request->updates_policies};
     status = client->management
                  ? lq_survey_read(&run->survey, plan, &wants, &job->live)
                  : lq_lazy_connect(&client->amqp);
@@ -312,7 +324,7 @@ static enum lq_status check_vhost(struct apply_run *run,
             lq_policy_job_leave_pending(&job->policies);
         }
     }
-    if (client->management) {
+    if (client->management && !job->options.is_migrated) {
         lq_warn_unfinished(lq_v2_part(plan), &job->live, run->diags);
     }
     if (status != LQ_OK || options->mode == LILYQ_DRY_RUN) {
@@ -411,6 +423,9 @@ static enum lq_status write_vhost(struct apply_run *run,
     const bool declares = lq_job_has(&job->topology, LQ_NOT_DONE);
     enum lq_status status = LQ_OK;
 
+    if (job->options.is_migrated) {
+        return LQ_OK;
+    }
     if (declares && run->survey.records.wanted && !can_use_amqp(run)) {
         job->topology.stages.broker = &over_http.broker;
     } else if (declares && policies->policies) {
@@ -571,6 +586,10 @@ enum lq_status lq_apply(const struct lq_apply_request *request,
     }
     if (status == LQ_OK) {
         status = refuse_conflicts(&run);
+        if (request->review && (status == LQ_OK || mode == LILYQ_DRY_RUN)) {
+            status = lq_worse(status, request->review(request->reviewer, out,
+                                                      &run.survey.records));
+        }
     }
     if (status != LQ_OK || mode == LILYQ_DRY_RUN) {
         goto done;

@@ -15,7 +15,24 @@ struct lq_apply_request {
     const char *expect_dropped;      /* see lq_drop_consent_read() */
     struct lq_records_job records;   /* only its options */
     lq_definitions_fn *render_definitions;
+    /* The rest is for sync; apply alone leaves it zeroed. */
+    bool
+        updates_policies; /* of definitions, even without `options->policies` */
+    /*
+     * The set of the vhosts whose topology migrate deploys, by name or else "".
+     * It gets only the checks that migrate lacks, and no write.
+     */
+    const struct lq_map *migrated;
+    /* Sees the outcomes after the checks. Only LQ_OK lets the writes begin. */
+    enum lq_status (*review)(void *reviewer,
+                             const struct lq_apply_report *report,
+                             const struct lq_records_job *records);
+    void *reviewer;
 };
+
+/* Whether a request leaves the topology of a vhost to migrate. */
+bool lq_is_migrated(const struct lq_apply_request *request,
+                    const struct lq_vhost *vhost);
 
 /*
  * Gives the broker all that is wanted, unless something is in the way. Never

@@ -156,7 +156,8 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
     }
     for (size_t i = 0; i < first; ++i) {
         list[i] = plan->policies[i];
-        judge(job, i, lq_map_get(&index, list[i].name), live, wants != NULL);
+        judge(job, i, lq_map_get(&index, list[i].name), live,
+              wants || job->updates);
         check_name(job, i);
     }
     return lq_arena_status(arena, LQ_OK);

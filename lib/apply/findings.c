@@ -218,7 +218,9 @@ static void take_all(struct lq_job *job, const struct lq_diff *diff)
 
         /* apply leaves alone what is not planned, and what a policy does */
         if (kind == LILYQ_UNEXPECTED || kind == LILYQ_SHADOWED ||
-            kind == LILYQ_NOTE) {
+            kind == LILYQ_NOTE ||
+            (job->options->is_migrated &&
+             lq_finding_mender(finding) == LILYQ_MENDS_MIGRATE)) {
             continue;
         }
         object = find(&taking, finding);

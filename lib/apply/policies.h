@@ -26,6 +26,7 @@ struct lq_policy_job {
     struct lq_diags *diags;
     struct lq_client *client;
     struct lq_drop_consent consent;
+    bool updates; /* a policy of the files may change, even without `wants` */
     bool deletes; /* the policies are to go: only for apply/policy_guard.h */
     /* set by lq_policy_job_compare() */
     const struct lq_own_policies *policies;

@@ -70,6 +70,7 @@ struct lq_apply_options {
     /* If set, gets the lq_now_millis() at which they do, in place of a wait. */
     uint64_t *durable_at;
     bool has_policies; /* which every node must know before it gets a queue */
+    bool is_migrated;  /* what migrate replaces is no conflict */
     struct lilyq_hooks hooks;
 };
 

@@ -364,6 +364,7 @@ static enum lq_status run_stage(const struct lq_stage *stage)
         return stage->execution->rollback ? LQ_OK : lq_wait_until_empty(stage);
     case LQ_STEP_DELETE_QUEUE:
         return delete_queues(stage);
+    case LQ_STEP_SET_RECORD:
     case LQ_STEP_DELETE_RECORD:
         return LQ_INVALID;
     case LQ_STEP_DELETE_EXCHANGE:

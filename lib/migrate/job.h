@@ -1,4 +1,5 @@
-/* What migrate and prune have in common: they derive steps, and take them. */
+/* What migrate, prune and sync have in common: they derive steps, and take
+ * them. */
 #ifndef LQ_MIGRATE_JOB_H
 #define LQ_MIGRATE_JOB_H
 
@@ -10,18 +11,21 @@
 
 /* Steps, and what they are for. */
 struct lq_steps_document {
-    const char *command; /* "migrate" or "prune" */
+    const char *command; /* "migrate", "prune" or "sync" */
     const char *source;  /* where it was learnt what is live, printable */
     const char *vhost;
     const char *version; /* of the broker; NULL: not known */
     struct lq_steps steps;
-    bool lists_all; /* no steps share a line: prune of definitions */
+    bool lists_all; /* no steps share a line: sync, prune of definitions */
     struct lq_disk_needs disk;
     struct lilyq_steps_report report; /* what became of them */
     struct lq_array copies;           /* struct lq_queue_copy * */
     const char *rollback;             /* LILYQ_INFO_ROLLBACK */
-    const char *deletions;            /* LILYQ_INFO_DELETIONS */
-    struct lq_buffer deleted;         /* LILYQ_INFO_DELETED */
+    bool compared;            /* sync has compared the broker as it leaves it */
+    size_t drift;             /* then LILYQ_INFO_DRIFT_COUNT */
+    const char *deletions;    /* LILYQ_INFO_DELETIONS */
+    size_t deletion_count;    /* LILYQ_INFO_DELETION_COUNT */
+    struct lq_buffer deleted; /* LILYQ_INFO_DELETED */
 };
 
 struct lq_steps_job {
@@ -39,6 +43,11 @@ struct lq_steps_job {
     /* Lets the user's hooks see the problems from `first_unseen` on. */
     enum lilyq_status (*publish)(void *data, size_t first_unseen);
     void *data;
+    /* For a part of sync: judges the steps in place of `options->steps`. */
+    enum lq_status (*review)(void *reviewer, const struct lq_steps_job *part);
+    void *reviewer;
+    /* For its migrate: the vhost of `wanted` to work on, as it is chosen. */
+    const struct lq_vhost *vhost;
     struct lq_steps_document document; /* has `source` once there are steps */
     struct lq_session session;
     struct lq_private_copy copy; /* of the session */
@@ -47,13 +56,20 @@ struct lq_steps_job {
     uint64_t began;              /* lq_now_millis() */
 };
 
-/* Begins a job of "migrate" or "prune", which lq_steps_job_close() ends. */
+/* Begins a job of that command, which lq_steps_job_close() ends. */
 void lq_steps_job_init(struct lq_steps_job *job, const char *command);
 
 /* Connects, reads the virtual host, and proves that both URLs are one broker.
  */
 enum lq_status lq_steps_job_open(struct lq_steps_job *job,
                                  const struct lq_topology *plan) LQ_CHECK;
+
+/* The document as it is saved; "" when out of memory. */
+const char *lq_steps_job_json(const struct lq_steps_job *job);
+
+/* Compares the steps with those that the user has seen: see saved_steps.h. */
+enum lq_status lq_steps_job_compare(const struct lq_steps_job *job,
+                                    const struct lilyq_earlier *seen) LQ_CHECK;
 
 /*
  * Takes the `status` with which `document.steps` were derived, and compares

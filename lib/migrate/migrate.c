@@ -23,6 +23,7 @@
 struct migrate_job {
     struct lq_steps_job *job;
     const struct lq_migrate_request *request;
+    const struct lq_vhost *vhost;
     struct lq_migration_input input;
     struct lq_steps late_policies; /* of `input` */
     struct lq_live future;         /* what is live once the policies are set */
@@ -36,11 +37,12 @@ struct migrate_job {
 /* Finds the plan, and what the caller has chosen of it for this call alone. */
 static enum lq_status choose(struct migrate_job *own)
 {
-    const struct lq_vhost *const vhost = &own->job->wanted->first;
+    const struct lq_vhost *const vhost = own->vhost;
     const char *const *const names = own->job->options->queues;
     struct lq_diags *const diags = own->job->diags;
 
-    own->input.plan = vhost->all->entries ? vhost->plan : vhost->all;
+    own->input.plan =
+        vhost->all->entries || own->job->vhost ? vhost->plan : vhost->all;
     /* an empty list of entries is no error here */
     if (names && !*names && !vhost->all->entries) {
         own->input.plan = lq_part_of(vhost->all, names, diags->arena);
@@ -92,7 +94,8 @@ static enum lq_status compare_policies(struct migrate_job *own,
     enum lq_status status = LQ_OK;
 
     own->policies =
-        (struct lq_policy_job){.topology = job->wanted->first.entries,
+        (struct lq_policy_job){.topology = own->vhost->entries,
+                               .updates = own->request->updates_policies,
                                .diags = job->diags,
                                .client = job->session.client};
     status = lq_drop_consent_read(own->request->expect_dropped, job->diags,
@@ -129,7 +132,11 @@ static enum lq_status plan_policies(struct migrate_job *own)
     lq_array_init(&own->late_policies.items, sizeof(struct lq_step));
     for (size_t i = 0; i < order->count; ++i) {
         const struct lq_policy *const policy = order->writes[i]->wanted;
+        const char *const change =
+            own->policies.steps[policy - own->policies.policies->list].change;
         const struct lq_step step = {.kind = LQ_STEP_SET_POLICY,
+                                     .why = *change ? change : NULL,
+                                     .updates = *change != '\0',
                                      .name = policy->name,
                                      .policy = policy,
                                      .late = i >= order->early_count};
@@ -418,7 +425,7 @@ static enum lq_status update_policies(struct migrate_job *own)
                                         &wants, client->diags, &live);
 
     if (status == LQ_OK) {
-        status = compare_policies(own, own->job->wanted->first.entries, &live);
+        status = compare_policies(own, own->vhost->entries, &live);
     }
     return status == LQ_OK ? lq_policy_job_set(&own->policies) : status;
 }
@@ -519,6 +526,7 @@ enum lq_status lq_migrate(struct lq_steps_job *job,
     struct migrate_job own = {
         .job = job,
         .request = request,
+        .vhost = job->vhost ? job->vhost : &job->wanted->first,
         .input = {.live = &job->session.live,
                   .no_lock = job->options->no_lock,
                   .publishers_stopped = request->publishers_stopped}};

@@ -10,6 +10,7 @@ struct lq_migrate_request {
     const struct lq_policy_wants *policies; /* lilyq's own; NULL: none */
     const char *expect_dropped;             /* see lq_drop_consent_read() */
     bool publishers_stopped;
+    bool updates_policies; /* of definitions, even without `policies` */
     /* Of lq_renames_read(); those that apply to the plan are carried out. */
     struct lq_array renames;
     /* Tells the user of the risks, just before the first step. */

@@ -21,7 +21,9 @@ static const char *first_difference(const json_t *a, json_t *b)
          at = json_object_iter_next(b, at)) {
         const char *const key = json_object_iter_key(at);
 
+        /* steps that earlier releases saved lack the member "exchange" */
         if (!is_remark(key) &&
+            (!lq_str_equal(key, "exchange") || json_object_get(a, key)) &&
             !json_equal(json_object_get(a, key), json_object_iter_value(at))) {
             return key;
         }
@@ -94,16 +96,33 @@ static bool bring_forward(json_t *steps, size_t first, json_t *step)
     return false;
 }
 
+/* The first step from `first` on that has the text of `step`, or NULL. */
+static json_t *find_namesake(const json_t *steps, size_t first,
+                             const json_t *step)
+{
+    json_t *found = NULL;
+
+    while ((found = json_array_get(steps, first++)) &&
+           !json_equal(json_object_get(found, "text"),
+                       json_object_get(step, "text"))) {
+    }
+    return found;
+}
+
 /* The order may differ, since it depends on how long the queues are. */
 static enum lq_status compare(struct lq_json_check *check, json_t *saved,
-                              const json_t *present)
+                              const json_t *present, bool allows_fewer)
 {
-    for (size_t i = 0;
-         i < json_array_size(saved) || i < json_array_size(present); ++i) {
+    for (size_t i = 0; i < json_array_size(present) ||
+                       (!allows_fewer && i < json_array_size(saved));
+         ++i) {
         json_t *const now = json_array_get(present, i);
 
         if (!bring_forward(saved, i, now)) {
-            return refuse(check, i + 1, json_array_get(saved, i), now);
+            return refuse(check, i + 1,
+                          allows_fewer ? find_namesake(saved, i, now)
+                                       : json_array_get(saved, i),
+                          now);
         }
     }
     return LQ_OK;
@@ -138,6 +157,9 @@ enum lq_status lq_steps_match(const char *current,
     }
     steps =
         (json_t *)lq_check_typed(&check, check.document, "steps", JSON_ARRAY);
-    return steps ? compare(&check, steps, json_object_get(present, "steps"))
-                 : lq_check_status(&check);
+    return steps
+               ? compare(&check, steps, json_object_get(present, "steps"),
+                         lq_str_equal(lq_json_get_text(present, "command", ""),
+                                      "sync"))
+               : lq_check_status(&check);
 }

@@ -6,9 +6,9 @@
 
 /*
  * Compares two documents of lq_steps_json_render(), ignoring message counts and
- * remarks. LQ_OK; LQ_REFUSED, with an error that names the first step to
- * differ; LQ_INVALID if `earlier` is no such document of the same command;
- * LQ_NOMEM.
+ * remarks. `current` of sync may have fewer steps. LQ_OK; LQ_REFUSED, with an
+ * error that names the first step to differ; LQ_INVALID if `earlier` is no such
+ * document of the same command; LQ_NOMEM.
  */
 enum lq_status lq_steps_match(const char *current,
                               const struct lq_json_source *earlier,

@@ -32,8 +32,9 @@ const char *lq_step_precondition(const struct lq_step *step)
         [LQ_STEP_DELETE_EXCHANGE] = "the exchange has no new binding",
         [LQ_STEP_SET_POLICY] = "no other policy conflicts",
         [LQ_STEP_DELETE_POLICY] = "the policies that remain remove no message",
-        [LQ_STEP_DELETE_RECORD] =
-            "no message and no login of the run needs it"};
+        [LQ_STEP_DELETE_RECORD] = "no message and no login of the run needs it",
+        [LQ_STEP_SET_RECORD] =
+            "the broker accepts it, and it drops no message"};
 
     return step->kind == LQ_STEP_UNBIND && !step->partner
                ? "the plan does not have the binding"
@@ -67,7 +68,8 @@ const char *lq_step_code(enum lq_step_kind kind)
         [LQ_STEP_DELETE_EXCHANGE] = "delete-exchange",
         [LQ_STEP_SET_POLICY] = "set-policy",
         [LQ_STEP_DELETE_POLICY] = "delete-policy",
-        [LQ_STEP_DELETE_RECORD] = "delete-record"};
+        [LQ_STEP_DELETE_RECORD] = "delete-record",
+        [LQ_STEP_SET_RECORD] = "set-record"};
 
     return codes[kind];
 }
@@ -86,7 +88,10 @@ const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena)
     const bool binds = step->kind == LQ_STEP_BIND;
 
     if (step->record) {
-        return lq_format(arena, "delete the record (%s)", step->name);
+        return lq_format(arena, "%s the record (%s)%s",
+                         step->kind == LQ_STEP_SET_RECORD ? "set" : "delete",
+                         step->name,
+                         step->sets_password ? " and its password" : "");
     }
     if (starts[step->kind]) {
         return lq_format(arena, "%s '%s'", starts[step->kind], name);

@@ -24,10 +24,11 @@ enum lq_step_kind {
     LQ_STEP_DELETE_EXCHANGE, /* only when nothing is bound to or from it */
     LQ_STEP_SET_POLICY,
     LQ_STEP_DELETE_POLICY,
-    LQ_STEP_DELETE_RECORD /* of a whole file; prune takes it by itself */
+    LQ_STEP_DELETE_RECORD, /* of a whole file; prune takes it by itself */
+    LQ_STEP_SET_RECORD     /* the same of apply, which sync lists */
 };
 
-#define LQ_STEP_KIND_COUNT (LQ_STEP_DELETE_RECORD + 1)
+#define LQ_STEP_KIND_COUNT (LQ_STEP_SET_RECORD + 1)
 
 struct lq_policy;
 struct lq_record;
@@ -40,7 +41,7 @@ struct lq_step {
     const struct lq_exchange *exchange; /* to be declared, else NULL */
     const struct lq_queue *queue;       /* the same */
     const struct lq_binding *binding;   /* to be bound or unbound, else NULL */
-    const struct lq_record *record;     /* to be deleted; `name` is its label */
+    const struct lq_record *record; /* to set or delete; `name` is its label */
     const char *vhost; /* of a topology's step in a whole file; else NULL */
     const struct lq_logical *logical;   /* whose it is; NULL: no entry's */
     /* The planned queue that a migration declares, binds or replaces; or NULL.
@@ -63,6 +64,9 @@ struct lq_step {
     bool reorders;       /* a move to a queue that may hold newer messages */
     bool amqp10;         /* a move of messages that may be AMQP 1.0's */
     bool fewer_replicas; /* declares a queue on fewer nodes than its former */
+    bool updates;        /* sets a policy or record that exists */
+    bool sets_password;  /* of a record that has another password */
+    bool prunes;         /* it is in the part of sync that prune does */
     bool late;           /* sets a policy that has waited for its routes */
     /* the temporary queue of a replaced queue, or the reverse; else NULL */
     const char *partner;

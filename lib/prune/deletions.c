@@ -26,6 +26,7 @@ void lq_deletions_count(struct lq_steps_document *document,
             const char *const part =
                 lq_counted(arena, counts[kind], nouns[kind]);
 
+            document->deletion_count += counts[kind];
             text = text ? lq_format(arena, "%s, %s", text, part) : part;
         }
     }

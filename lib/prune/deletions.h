@@ -4,7 +4,8 @@
 
 #include "migrate/job.h"
 
-/* Sets `deletions` and `report.queues` of a document from its steps. */
+/* Sets `deletions`, their count and `report.queues` of a document from its
+ * steps. */
 void lq_deletions_count(struct lq_steps_document *document,
                         struct lq_arena *arena);
 

@@ -17,6 +17,8 @@ struct lq_prune_case {
     /* Names of the entries to prune, of either plan, ending with NULL; NULL:
        all. With definitions also of objects, and `plan` is their part. */
     const char *const *only;
+    /* For a dry run: steps that come first, and change `live`; or NULL. */
+    const struct lq_steps *earlier_steps;
     bool owns_vhost;    /* with definitions: what they lack is nobody else's */
     bool quiet;         /* no warnings about bindings that stay */
     bool moves_letters; /* of v1, to the present dead-letter queues */

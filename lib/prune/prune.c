@@ -277,6 +277,7 @@ enum lq_status lq_prune_run(struct lq_steps_job *job,
                   .before = request->against ? request->against->plan : NULL,
                   .only = request->only,
                   .owns_vhost = request->owns_vhost,
+                  .earlier_steps = request->earlier_steps,
                   /* The dry run that found these steps has warned already. */
                   .quiet = job->options->steps && !job->options->dry_run,
                   .moves_letters = job->options->move_letters},

@@ -9,6 +9,7 @@ struct lq_prune_request {
     const struct lq_earlier *against; /* that of the options, read; or NULL */
     const char *const *only;          /* as in struct lq_prune_case */
     bool owns_vhost;
+    const struct lq_steps *earlier_steps; /* as in struct lq_prune_case */
 };
 
 /*

@@ -6,6 +6,7 @@
 #include "live/status.h"
 #include "migrate/replicas.h"
 #include "prune/deletions.h"
+#include "prune/deployed.h"
 #include "prune/links.h"
 #include "prune/unwanted.h"
 #include "transfer/depth.h"
@@ -156,6 +157,9 @@ enum lq_status lq_prune_vhost_plan(struct lq_steps_job *job,
     enum lq_status status =
         lq_live_ask_shovels(session->management, &session->live);
 
+    if (status == LQ_OK && about->earlier_steps) {
+        status = lq_live_take_steps(&session->live, about->earlier_steps);
+    }
     if (status == LQ_OK && about->plan->entries) {
         status = count_unwanted(job, about);
     }

@@ -377,6 +377,7 @@ static enum lq_status decide(const struct record_check *check, size_t index)
             lq_record_label(&record, check->arena), match.templated);
     }
     step->body = record.fields = match.fields;
+    step->replaces_password = actual && new_password;
     step->phase = phase_of(&record, actual);
     step->outcome = (struct lq_outcome){.result = LQ_PENDING, .text = change};
     if (record.kind == LQ_RECORD_VHOST && actual) {

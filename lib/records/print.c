@@ -111,15 +111,22 @@ json_t *lq_records_document(const struct lq_records *records,
     return arena->failed ? NULL : document;
 }
 
+json_t *lq_record_members(const struct lq_record *record,
+                          struct lq_arena *arena)
+{
+    json_t *const members = lq_json_keep(json_object(), arena);
+
+    copy_members(members, record, lq_record_kinds[record->kind].members, arena);
+    return members;
+}
+
 void lq_records_list(const struct lq_records *records, struct lq_arena *arena,
                      struct lq_writer *writer)
 {
     for (size_t i = 0; i < records->items.count; ++i) {
         const struct lq_record *const record = lq_record_at(records, i);
-        json_t *const members = lq_json_keep(json_object(), arena);
+        json_t *const members = lq_record_members(record, arena);
 
-        copy_members(members, record, lq_record_kinds[record->kind].members,
-                     arena);
         lq_write_texts(writer, lq_record_label(record, arena),
                        json_object_size(members) > 0 ? "  " : "",
                        json_object_size(members) > 0

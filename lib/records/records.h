@@ -124,6 +124,7 @@ enum lq_record_phase {
 struct lq_record_step {
     const struct lq_record *actual; /* NULL: it is missing */
     json_t *body;                   /* to be written; NULL: nothing is */
+    bool replaces_password;         /* that `actual` has */
     enum lq_record_phase phase;
     struct lq_outcome outcome; /* LQ_PENDING until `body` is sent */
 };
@@ -218,6 +219,10 @@ const char *lq_record_label(const struct lq_record *record,
  */
 json_t *lq_records_document(const struct lq_records *records,
                             struct lq_arena *arena);
+
+/* The members of a record beside its key, without secrets. */
+json_t *lq_record_members(const struct lq_record *record,
+                          struct lq_arena *arena);
 
 /* Writes a line for each record, for a plan. */
 void lq_records_list(const struct lq_records *records, struct lq_arena *arena,

@@ -145,6 +145,11 @@ static const struct risk risks[] = {
 
 #define COLUMNS 80
 
+/* For estimates: replacing an empty queue of each type, and moving messages. */
+#define CLASSIC_MILLIS 4000
+#define QUORUM_MILLIS 11000
+#define MOVED_PER_SECOND 5000
+
 #define RISK_COUNT (sizeof(risks) / sizeof(risks[0]))
 
 /* How many names a line says before it only counts. */
@@ -193,14 +198,14 @@ static const char *risk_text(const struct risk *risk,
     const struct lq_steps *const steps = &about->steps;
     struct names names = {.arena = arena};
 
-    if (risk->command && !lq_str_equal(risk->command, about->command)) {
-        return NULL;
-    }
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
         size_t length = strlen(step->name);
 
-        if (risk->holds(step)) {
+        if (risk->holds(step) &&
+            (!risk->command ||
+             lq_str_equal(risk->command,
+                          step->prunes ? "prune" : about->command))) {
             (void)lq_name_ends(step->name, LQ_TEMPORARY_SUFFIX, &length);
             add_name(&names, step->name, length);
         }
@@ -308,6 +313,15 @@ static void write_item(struct steps_printer *printer, const char *label,
     lq_write_prose(&printer->writer, text, strlen(label), COLUMNS);
 }
 
+/* What precedes a step that has no number. */
+static const char *sign_of(const struct lq_step *step)
+{
+    if (step->updates) {
+        return "~ ";
+    }
+    return step->prunes || step->kind == LQ_STEP_DELETE_POLICY ? "- " : "+ ";
+}
+
 /* `steps` are those of the document, or some of them without their numbers. */
 static void write_steps(struct steps_printer *printer,
                         const struct lq_steps *steps)
@@ -329,7 +343,7 @@ static void write_steps(struct steps_printer *printer,
         write_item(
             printer,
             steps == &printer->about->steps ? lq_format(arena, "%7s  ", numbers)
-                                            : "+ ",
+                                            : sign_of(step),
             count > 1
                 ? together_text(step, count, arena)
                 : lq_format(
@@ -342,6 +356,7 @@ static void write_steps(struct steps_printer *printer,
 /* What the steps do with a replaced queue, or with the buckets of an entry. */
 struct replacement_summary {
     const struct lq_queue *queue; /* the first */
+    const char *vhost;            /* of a whole file; else NULL */
     const char *why;              /* NULL: an earlier run began */
     const char *old_name;         /* NULL: not renamed */
     size_t queues;
@@ -356,6 +371,7 @@ static void add_to_summary(struct replacement_summary *summary,
     const bool is_temporary = lq_is_temporary(step->name);
 
     summary->queue = summary->queue ? summary->queue : step->planned;
+    summary->vhost = step->vhost;
     summary->why = summary->why ? summary->why : step->difference;
     summary->queues += step->kind == LQ_STEP_DELETE_QUEUE && is_temporary;
     summary->bindings += step->kind == LQ_STEP_BIND && !is_temporary;
@@ -396,18 +412,22 @@ static void write_summary(struct steps_printer *printer,
     const bool several = summary->queues > 1;
     const char *const name =
         several ? summary->queue->group : summary->queue->name;
+    const char *const action =
+        summary->old_name
+            ? lq_format(arena, "rename queue '%s' to '%s'",
+                        lq_shown(arena, summary->old_name),
+                        lq_shown(arena, name))
+            : lq_format(
+                  arena, "%s %s '%s'",
+                  summary->why ? "replace" : "finish replacing",
+                  several ? lq_format(arena, "%zu buckets of", summary->queues)
+                          : "queue",
+                  lq_shown(arena, name));
 
     write_item(printer, "~ ",
-               summary->old_name
-                   ? lq_format(arena, "rename queue '%s' to '%s'",
-                               lq_shown(arena, summary->old_name),
-                               lq_shown(arena, name))
-                   : lq_format(arena, "%s %s '%s'",
-                               summary->why ? "replace" : "finish replacing",
-                               several ? lq_format(arena, "%zu buckets of",
-                                                   summary->queues)
-                                       : "queue",
-                               lq_shown(arena, name)));
+               summary->vhost ? lq_format(arena, "%s in vhost '%s'", action,
+                                          lq_shown(arena, summary->vhost))
+                              : action);
     if (summary->why) {
         write_item(printer, "    ", summary->why);
     }
@@ -420,18 +440,19 @@ static void write_summary(struct steps_printer *printer,
                              : ""));
 }
 
-/* A few lines for each replaced queue, after the steps that replace none. */
+/* A few lines for each replaced queue; other steps first, but those of prune.
+ */
 static void write_summaries(struct steps_printer *printer)
 {
     struct lq_arena *const arena = printer->arena;
     const size_t total = printer->about->steps.items.count;
     struct replacement_summary *const summaries =
         lq_alloc_array(arena, total, sizeof(*summaries));
-    struct lq_steps others;
+    struct lq_steps others = {.items.item_size = sizeof(struct lq_step)};
+    struct lq_steps pruning = others;
     struct lq_map index;
 
     lq_map_init(&index, arena);
-    lq_array_init(&others.items, sizeof(struct lq_step));
     for (size_t i = 0; i < total && !arena->failed; ++i) {
         const struct lq_step *const step =
             lq_step_at(&printer->about->steps, i);
@@ -441,20 +462,55 @@ static void write_summaries(struct steps_printer *printer)
                       &index,
                       step->role == LQ_ROLE_RETRY
                           ? lq_format(arena, "buckets %s", step->planned->group)
-                          : lq_format(arena, "queue %s", step->planned->name),
+                          : lq_format(arena, "queue %s\n%s",
+                                      step->planned->name,
+                                      step->vhost ? step->vhost : ""),
                       &summaries[index.count])
                 : NULL;
 
         if (summary) {
             add_to_summary(summary, step);
         } else {
-            lq_steps_add(&others, step, arena);
+            lq_steps_add(step->prunes ? &pruning : &others, step, arena);
         }
     }
     write_steps(printer, &others);
     for (size_t i = 0; i < index.count; ++i) {
         write_summary(printer, &summaries[i]);
     }
+    write_steps(printer, &pruning);
+}
+
+/*
+ * "200 messages move; this takes about 7 s". The rates are rounded down from
+ * those in lilyq-performance(7).
+ */
+static const char *duration_text(const struct lq_steps *steps,
+                                 struct lq_arena *arena)
+{
+    uint64_t messages = 0;
+    uint64_t pauses = 0;
+
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+        const uint64_t pause =
+            step->type == LQ_QUORUM ? QUORUM_MILLIS : CLASSIC_MILLIS;
+
+        /* the move back counts the messages of both queues */
+        if (step->kind == LQ_STEP_MOVE && !lq_is_temporary(step->to)) {
+            messages += step->messages;
+        }
+        if (step->kind == LQ_STEP_DELETE_QUEUE && pause > pauses) {
+            pauses = pause;
+        }
+    }
+    return lq_format(
+        arena, "\nThis moves %s, and takes about %s.\n",
+        messages > 0 ? lq_counted(arena, messages, "message") : "no messages",
+        lq_duration_about((1 + (lq_steps_least_millis(steps) + pauses) / 1000 +
+                           messages / MOVED_PER_SECOND) *
+                          1000)
+            .text);
 }
 
 static enum lq_status write_text(struct steps_printer printer, bool summary,
@@ -480,6 +536,10 @@ static enum lq_status write_text(struct steps_printer printer, bool summary,
             heading = "";
         }
     }
+    if (lq_str_equal(printer.about->command, "sync")) {
+        lq_write_text(&printer.writer,
+                      duration_text(&printer.about->steps, printer.arena));
+    }
     lq_writer_fail(&printer.writer, lq_arena_status(printer.arena, LQ_OK));
     return lq_writer_end(&printer.writer);
 }
@@ -498,7 +558,7 @@ enum lq_status lq_steps_summary_render(const struct lq_steps_document *about,
                                        const struct lilyq_sink *sink)
 {
     return write_text((struct steps_printer){.arena = arena, .about = about},
-                      lq_str_equal(about->command, "migrate"), sink);
+                      !lq_str_equal(about->command, "prune"), sink);
 }
 
 /* Names of live resources may have bytes that JSON does not. */
@@ -538,6 +598,10 @@ static void write_step(struct lq_json *json, const struct lq_step *step,
         lq_json_value(json, "record",
                       json_incref(lq_record_json(step->record, arena)));
     }
+    if (step->kind == LQ_STEP_SET_RECORD) {
+        lq_json_value(json, "members",
+                      json_incref(lq_record_members(step->record, arena)));
+    }
     if (step->why) {
         lq_json_text(json, "why", step->why);
     }
@@ -548,6 +612,16 @@ static void write_step(struct lq_json *json, const struct lq_step *step,
         lq_json_bool(json, "auto_delete", step->queue->auto_delete);
         write_arguments(json, step->queue->arguments,
                         step->queue->argument_count);
+    }
+    if (step->exchange) {
+        lq_json_object_begin(json, "exchange");
+        lq_json_text(json, "type", lq_exchange_type(step->exchange));
+        lq_json_bool(json, "durable", !step->exchange->transient);
+        lq_json_bool(json, "auto_delete", step->exchange->auto_delete);
+        lq_json_bool(json, "internal", step->exchange->internal);
+        write_arguments(json, step->exchange->arguments,
+                        step->exchange->argument_count);
+        lq_json_object_end(json);
     }
     if (binding) {
         write_name(json, "source", binding->source, arena);
@@ -649,6 +723,9 @@ enum lq_status lq_steps_json_render(const struct lq_steps_document *about,
     write_name(&json, "vhost", about->vhost, arena);
     lq_json_text_or_null(&json, "broker_version", about->version);
     write_report(&json, &about->report);
+    if (about->compared) {
+        lq_json_count(&json, "drift", about->drift);
+    }
     if (about->rollback) {
         lq_json_text(&json, "rollback", about->rollback);
     }

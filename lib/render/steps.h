@@ -1,4 +1,4 @@
-/* The steps of `migrate` and `prune`, for people and for programs. */
+/* The steps of `migrate`, `prune` and `sync`, for people and for programs. */
 #ifndef LQ_RENDER_STEPS_H
 #define LQ_RENDER_STEPS_H
 

@@ -30,7 +30,8 @@ rooms=(
     'render: records rehearse migrate dlq transfer letter apply lint explain compare graph policy live broker plan model json base'
     'diff: render prune migrate apply lint vhosts transfer compare graph policy live broker model json base'
     'export: render rehearse migrate apply records compare policy live broker model json base'
-    'api: diff export prune vhosts records definitions import render rehearse migrate dlq transfer letter apply lint explain compare graph policy live broker plan config model json base'
+    'sync: diff prune migrate apply vhosts records compare broker base'
+    'api: sync diff export prune vhosts records definitions import render rehearse migrate dlq transfer letter apply lint explain compare graph policy live broker plan config model json base'
 )
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"

@@ -93,7 +93,7 @@ is "$out" 'orders.created
 
 # The options that --help lists, as "-o --output FORMAT".
 help_options() {
-    grep -oE '^ +(-[a-zA-Z], )?--[a-z-]+( [A-Z]+)?' | sed 's/^ *//; s/,//' |
+    grep -oE '^ +(-[a-zA-Z], )?--[a-z-]+( [A-Z=]+)?' | sed 's/^ *//; s/,//' |
         sort
 }
 # The same from mdoc.

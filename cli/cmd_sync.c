@@ -1,0 +1,147 @@
+#include "acting.h"
+#include "connection.h"
+#include "definitions.h"
+#include "output.h"
+#include "policy.h"
+#include "steps.h"
+#include "watch.h"
+
+#include "base/text.h"
+
+static const struct option_row yes_option = {
+    .name = "yes", .letter = 'y', .help = "take the steps without asking"};
+static const struct option_row max_deletions_option = {
+    .name = "max-deletions",
+    .kind = OPTION_TEXT,
+    .metavar = "COUNT",
+    .help = "do nothing if more queues, exchanges, bindings, policies and "
+            "records are left over to delete"};
+static const struct option_row only_option = {
+    .name = "only",
+    .kind = OPTION_QUEUES,
+    .metavar = "QUEUE",
+    .help = "only this entry, or this queue, exchange or policy of a "
+            "definitions file; it may be a former one, and be given several "
+            "times"};
+
+static const struct option_row *const options[] = {&yes_option,
+                                                   &max_deletions_option,
+                                                   &only_option,
+                                                   &option_against,
+                                                   &option_owns_vhost,
+                                                   &option_no_owns_vhost,
+                                                   &option_whole_file,
+                                                   &option_rename,
+                                                   &option_publishers_stopped,
+                                                   &option_update_passwords,
+                                                   &option_expect_dropped,
+                                                   &option_policies,
+                                                   &option_no_policies,
+                                                   &option_move_letters,
+                                                   &steps_no_lock_option,
+                                                   NULL};
+
+static bool agree(struct invocation *invocation,
+                  const struct lilyq_steps_report *found)
+{
+    const struct reporter *const reporter = &invocation->reporter;
+    size_t most = SIZE_MAX;
+
+    (void)acting_count(invocation, &max_deletions_option, 0, &most);
+    if (!steps_reviewed(invocation) &&
+        !(reporter->quiet && option_text(invocation, &yes_option))) {
+        steps_show(invocation);
+    }
+    if (definitions_count(invocation, LILYQ_INFO_DELETION_COUNT) > most) {
+        report_error(reporter,
+                     "found %s to delete, more than '--max-deletions %zu'; "
+                     "nothing was changed",
+                     steps_deletions(invocation), most);
+        return false;
+    }
+    if (steps_reviewed(invocation) || option_text(invocation, &yes_option)) {
+        return true;
+    }
+    report_paragraph(reporter, "This changes %s.",
+                     steps_place(invocation->arena, found));
+    if (interrupt_or_yes("sync")) {
+        return true;
+    }
+    report_error(reporter, "cancelled; nothing was changed");
+    return false;
+}
+
+static enum exit_code prepare(struct invocation *invocation,
+                              struct stepping *stepping)
+{
+    enum exit_code code = migrate_pass_options(invocation);
+
+    if (code == EXIT_DONE) {
+        code = prune_pass_options(invocation);
+    }
+    if (code == EXIT_DONE && !option_pass(invocation, &option_update_passwords,
+                                          LILYQ_OPTION_UPDATE_PASSWORDS)) {
+        return command_out_of_memory(invocation);
+    }
+    /* the library compares saved steps by itself */
+    if (!steps_reviewed(invocation) ||
+        option_text(invocation, &max_deletions_option)) {
+        stepping->agree = agree;
+    }
+    return code;
+}
+
+static enum exit_code run_command(struct invocation *invocation)
+{
+    static const struct stepping sync = {"sync", "synced", NULL, lilyq_sync};
+    static const struct option_row *const of_records[] = {
+        &option_update_passwords, NULL};
+    size_t most = 0;
+
+    if (!acting_count(invocation, &max_deletions_option, 0, &most) ||
+        !(option_text(invocation, &option_whole_file) ||
+          options_absent(invocation, of_records, "needs '--whole-file'"))) {
+        return EXIT_INVALID;
+    }
+    if (!option_text(invocation, &yes_option) && !steps_reviewed(invocation) &&
+        !steps_dry(invocation) && !report_can_ask(&invocation->reporter)) {
+        return command_refuse(
+            invocation,
+            "nobody can confirm without a terminal: save 'lilyq sync --dry-run "
+            "-o json', review the file, and pass it with '--steps'; or use "
+            "'--yes'");
+    }
+    return prune_run_prepared(invocation, sync, &only_option, prepare);
+}
+
+const struct command cmd_sync = {
+    .name = "sync",
+    .synopsis = "[FILE...]",
+    .summary = "make the broker match the file, after one review",
+    .about =
+        "Lists everything that it will create, change, replace and delete, and "
+        "asks once. It then does what 'lilyq migrate', 'lilyq apply' and "
+        "'lilyq "
+        "prune' would do, and compares again: exit 0 means in sync. A replaced "
+        "queue keeps its messages; stop its consumers first. If any part would "
+        "be refused, nothing is written.\n"
+        "\n"
+        "It deletes only what 'lilyq prune' would with the same options: an "
+        "entry or object that left the file stays, unless --against names the "
+        "earlier file or --owns-vhost claims the virtual host.\n"
+        "\n"
+        "Without a terminal it needs --yes, or --steps with what '--dry-run -o "
+        "json' printed; it then takes no step that is not in that file. After "
+        "a failure or a kill, run it again.\n"
+        "\n"
+        "It needs the management API: --management-url, or [broker] "
+        "management_url in the file.",
+    .examples = "  lilyq sync definitions.json\n"
+                "  lilyq sync --dry-run -o json > steps.json\n"
+                "  lilyq sync --steps steps.json\n",
+    .common = {"dry-run", "yes", "against", "management-url"},
+    .operands = OPERAND_FILES,
+    .options = {steps_options, options, from_vhost_options, policy_name_options,
+                policy_dlq_options, connection_options},
+    .run = run_command,
+};

@@ -1,0 +1,20 @@
+/* What a virtual host will hold after a deploy, to plan a prune beforehand. */
+#ifndef LQ_PRUNE_DEPLOYED_H
+#define LQ_PRUNE_DEPLOYED_H
+
+#include "live/live.h"
+#include "migrate/step.h"
+
+/*
+ * `live` once all of `declared` is there. Those queues keep their messages, and
+ * an unknown count becomes 0. LQ_OK or LQ_NOMEM.
+ */
+enum lq_status lq_live_deployed(const struct lq_topology *declared,
+                                const struct lq_live *live,
+                                struct lq_live *out) LQ_CHECK;
+
+/* Changes `live` as the steps for its vhost will. LQ_OK or LQ_NOMEM. */
+enum lq_status lq_live_take_steps(struct lq_live *live,
+                                  const struct lq_steps *steps) LQ_CHECK;
+
+#endif
