@@ -1,6 +1,7 @@
 #include "compare/compare.h"
 
 #include "compare/defined.h"
+#include "compare/unfinished.h"
 #include "compare/weights.h"
 #include "model/names.h"
 #include "policy/pcre.h"
@@ -138,6 +139,7 @@ enum lq_status lq_diff_complete(const struct lq_topology *plan,
         lq_diff_mark_reweighted(plan, live, arena, diff);
         lq_diff_default_type(plan, live, arena, diff);
     }
+    lq_diff_unfinished(plan, live, arena, diff);
     lq_diff_notes(plan, live, arena, diff);
     return lq_diff_order(plan, arena, diff);
 }

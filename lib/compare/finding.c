@@ -318,6 +318,10 @@ static const struct finding_row rows[] = {
     [LQ_EXCHANGE_OF_V1] = {"exchange-of-v1", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
                            V1_LEFT PRUNE},
     [LQ_QUEUE_OF_V1] = {"queue-of-v1", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE, NULL},
+    [LQ_EXCHANGE_UNFINISHED] =
+        {"exchange-unfinished", LILYQ_DIFFERENT, LQ_REMEDY_LEAVE,
+         "it may lack bindings, other teams' too: unless "
+         "'lilyq migrate' is still running, run it again"},
     [LQ_QUEUE_STAND_IN] = {"queue-stand-in", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
                            "unless 'lilyq migrate' is still running, run it "
                            "again to resume the migration"},
@@ -561,6 +565,7 @@ unsigned lq_finding_mender(const struct lq_finding *finding)
         [LQ_QUEUE_ARGUMENT_EXTRA] = LILYQ_MENDS_MIGRATE,
         [LQ_QUEUE_PROPERTY_CHANGED] = LILYQ_MENDS_MIGRATE,
         [LQ_QUEUE_ARGUMENT_CHANGED] = LILYQ_MENDS_MIGRATE,
+        [LQ_EXCHANGE_UNFINISHED] = LILYQ_MENDS_MIGRATE,
         [LQ_QUEUE_STAND_IN] = LILYQ_MENDS_MIGRATE,
         [LQ_EXCHANGE_ORPHANED] = LILYQ_MENDS_PRUNE,
         [LQ_QUEUE_ORPHANED] = LILYQ_MENDS_PRUNE,

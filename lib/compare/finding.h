@@ -62,6 +62,7 @@ enum lq_finding_code {
     LQ_BINDING_OF_GONE_ENTRY,
     LQ_EXCHANGE_OF_V1,
     LQ_QUEUE_OF_V1,
+    LQ_EXCHANGE_UNFINISHED, /* it has a backup: lq_diff_unfinished() */
     LQ_QUEUE_STAND_IN,      /* for a planned one that is being replaced */
     LQ_MAIN_KEY_SHARED,     /* a binding that gets messages of a main queue */
     LQ_RETRY_SHARED,        /* one that may get what waits for a retry */

@@ -50,11 +50,50 @@ const struct lq_exchange *lq_managed_exchange(const struct lq_topology *plan,
     return NULL;
 }
 
-/* Warns of the temporary queues of `planned` queues, or else of the others. */
+/* The exchange whose backup is the one at an index of `live`; or NULL. */
+static const char *original_exchange(const struct lq_live *live, size_t index)
+{
+    const struct lq_live_exchange *const *const all = live->exchanges.items;
+    const struct lq_live_argument *const original =
+        lq_live_argument(&all[index]->arguments, LQ_BACKUP_ARGUMENT);
+
+    return original ? original->text : NULL;
+}
+
+void lq_diff_unfinished(const struct lq_topology *plan,
+                        const struct lq_live *live, struct lq_arena *arena,
+                        struct lq_diff *diff)
+{
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        const char *const name = original_exchange(live, i);
+        const struct lq_exchange *const planned =
+            name ? lq_managed_exchange(plan, name) : NULL;
+
+        if (planned) {
+            lq_differ_add(&(struct lq_differ){live, arena, diff,
+                                              lq_about_exchange(planned)},
+                          LQ_EXCHANGE_UNFINISHED);
+        }
+    }
+}
+
+/* Warns of the temporary queues of `planned` queues, or else of the others. So
+ * of backup exchanges, except that `planned` means all of them. */
 static void warn_temporaries(const struct lq_topology *plan,
                              const struct lq_live *live, bool planned,
                              struct lq_diags *diags)
 {
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        const char *const name = original_exchange(live, i);
+
+        if (name && (planned || !lq_managed_exchange(plan, name))) {
+            lq_warning(diags, NULL,
+                       "the replacement of exchange '%s' is unfinished, so it "
+                       "may lack bindings; unless 'lilyq migrate' is still "
+                       "running, run it with the file that has the exchange",
+                       name);
+        }
+    }
     for (size_t i = 0; i < live->queues.count; ++i) {
         const char *const name = lq_live_queue_at(live, i)->name;
         const char *const queue = lq_original_name(name, diags->arena);

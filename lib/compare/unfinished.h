@@ -1,9 +1,10 @@
-/* Recognizes the temporary queues that a migration has left, and warns. */
+/* Recognizes the temporary queues and backup exchanges that a migration left.
+ */
 #ifndef LQ_COMPARE_UNFINISHED_H
 #define LQ_COMPARE_UNFINISHED_H
 
 #include "broker/broker.h"
-#include "live/live.h"
+#include "compare/finding.h"
 
 /* The queue of that name that a plan manages, or NULL. Takes linear time. */
 const struct lq_queue *lq_managed_queue(const struct lq_topology *plan,
@@ -16,11 +17,19 @@ const struct lq_exchange *lq_managed_exchange(const struct lq_topology *plan,
 /* Warns that the temporary queue of `queue` exists. */
 void lq_warn_temporary(const char *queue, struct lq_diags *diags);
 
-/* Warns of each temporary queue in `live` whose queue the plan manages. */
+/* Adds a finding for each exchange of the plan that has a backup. */
+void lq_diff_unfinished(const struct lq_topology *plan,
+                        const struct lq_live *live, struct lq_arena *arena,
+                        struct lq_diff *diff);
+
+/*
+ * Warns of each temporary queue in `live` whose queue the plan manages, and of
+ * every backup exchange.
+ */
 void lq_warn_unfinished(const struct lq_topology *plan,
                         const struct lq_live *live, struct lq_diags *diags);
 
-/* Warns of each other temporary queue, which may be another team's. */
+/* Warns of both kinds for what the plan lacks, which may be another team's. */
 void lq_warn_unplanned_temporaries(const struct lq_topology *plan,
                                    const struct lq_live *live,
                                    struct lq_diags *diags);

@@ -117,6 +117,38 @@ enum lq_status lq_live_add_binding(struct lq_live *live,
     return add(live, &live->bindings, item);
 }
 
+bool lq_binding_has_exchange(const struct lq_live_binding *binding,
+                             const char *exchange)
+{
+    return lq_str_equal(binding->source, exchange) ||
+           (binding->to_exchange &&
+            lq_str_equal(binding->destination, exchange));
+}
+
+void lq_live_remove_exchange(struct lq_live *live, const char *name)
+{
+    struct lq_live_exchange *const *const exchanges = live->exchanges.items;
+    struct lq_live_binding *const *const bindings = live->bindings.items;
+    const struct lq_live former = *live;
+
+    live->exchanges = live->bindings =
+        (struct lq_array){.item_size = sizeof(void *)};
+    live->exchange_index = live->binding_index = live->source_index =
+        (struct lq_map){.arena = live->arena};
+    for (size_t i = 0; i < former.exchanges.count; ++i) {
+        if (!lq_str_equal(exchanges[i]->name, name)) {
+            lq_arena_note(live->arena,
+                          lq_live_add_exchange(live, exchanges[i]));
+        }
+    }
+    for (size_t i = 0; i < former.bindings.count; ++i) {
+        bindings[i]->next = NULL;
+        if (!lq_binding_has_exchange(bindings[i], name)) {
+            lq_arena_note(live->arena, lq_live_add_binding(live, bindings[i]));
+        }
+    }
+}
+
 bool lq_live_is_source(const struct lq_live *live, const char *exchange)
 {
     return lq_map_get(&live->source_index, exchange) != NULL;

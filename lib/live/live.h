@@ -225,6 +225,16 @@ struct lq_live_queue *lq_live_queue(const struct lq_live *live,
 const struct lq_live_binding *lq_live_bindings_to(const struct lq_live *live,
                                                   const char *queue);
 
+/* Whether an exchange is either end of a binding. */
+bool lq_binding_has_exchange(const struct lq_live_binding *binding,
+                             const char *exchange);
+
+/*
+ * Removes an exchange with its bindings, in linear time. That changes `next` of
+ * the other bindings, so copies of `live` are void. Its arena notes a failure.
+ */
+void lq_live_remove_exchange(struct lq_live *live, const char *name);
+
 /* Whether something is bound to the exchange of this name. */
 bool lq_live_is_source(const struct lq_live *live, const char *exchange);
 

@@ -6,6 +6,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define SHOWN_VOID "undefined"
+
 /* Separates the parts of an id. No UTF-8 text contains it. */
 #define SEPARATOR "\xff"
 
@@ -152,6 +154,41 @@ struct lq_binding *lq_planned_binding_of(const struct lq_live_binding *binding,
     return planned;
 }
 
+/* Whether JSON has a number, or more than one key, outside its strings. */
+static bool has_number_or_keys(const char *json)
+{
+    bool quoted = false;
+    size_t keys = 0;
+
+    for (; *json && keys < 2 && (quoted || !strchr("0123456789", *json));
+         ++json) {
+        keys += !quoted && *json == ':';
+        quoted ^= *json == '"';
+        json += *json == '\\';
+    }
+    return *json != '\0';
+}
+
+bool lq_arguments_are_exact(const struct lq_live_arguments *arguments,
+                            bool compares_types)
+{
+    bool exact = arguments->known;
+
+    for (size_t i = 0; i < arguments->count; ++i) {
+        const struct lq_live_argument *const value = &arguments->items[i];
+
+        exact &= !strstr(value->text, "Not UTF-8, base64 is: ") &&
+                 (value->type == LQ_LIVE_STRING
+                      ? !lq_str_equal(value->text, SHOWN_VOID)
+                      : !strstr(value->text, "\"" SHOWN_VOID "\""));
+        exact &=
+            !compares_types ||
+            (value->type != LQ_LIVE_LIST && value->type != LQ_LIVE_TABLE) ||
+            !has_number_or_keys(value->text);
+    }
+    return exact;
+}
+
 struct lq_live_policy *lq_live_policy_of(const struct lq_policy *policy,
                                          struct lq_arena *arena)
 {
@@ -258,8 +295,8 @@ static enum lq_live_flag flag_of(bool value)
     return value ? LQ_LIVE_YES : LQ_LIVE_NO;
 }
 
-static void add_exchange(struct lq_live *live,
-                         const struct lq_exchange *exchange)
+void lq_live_add_planned_exchange(struct lq_live *live,
+                                  const struct lq_exchange *exchange)
 {
     struct lq_live_exchange *const item = lq_alloc(live->arena, sizeof(*item));
 
@@ -324,7 +361,7 @@ enum lq_status lq_live_of(const struct lq_topology *plan,
     /* first, so that they keep their types where the plan refers to them */
     lq_arena_note(arena, lq_live_add_reserved(out));
     for (size_t i = 0; i < plan->exchange_count; ++i) {
-        add_exchange(out, &plan->exchanges[i]);
+        lq_live_add_planned_exchange(out, &plan->exchanges[i]);
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
         add_queue(out, &plan->queues[i]);

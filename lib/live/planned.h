@@ -31,6 +31,19 @@ bool lq_planned_set_type(struct lq_queue *queue, const char *type,
 struct lq_binding *lq_planned_binding_of(const struct lq_live_binding *binding,
                                          struct lq_arena *arena);
 
+/*
+ * Whether a binding that is made from these arguments matches what the broker's
+ * does. The API shows a void value, and bytes that are no UTF-8, as other
+ * texts. It hides the widths of integers and the order of keys, which a headers
+ * exchange (`compares_types`) compares within a list or a table.
+ */
+bool lq_arguments_are_exact(const struct lq_live_arguments *arguments,
+                            bool compares_types);
+
+/* Adds a planned exchange that `live` lacks; its arena notes a failure. */
+void lq_live_add_planned_exchange(struct lq_live *live,
+                                  const struct lq_exchange *exchange);
+
 /* A planned policy as a broker reports it; NULL when out of memory. */
 struct lq_live_policy *lq_live_policy_of(const struct lq_policy *policy,
                                          struct lq_arena *arena);

@@ -48,18 +48,9 @@ static void check_findings(const struct checker *checker,
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
 
-        if (finding->code == LQ_EXCHANGE_PROPERTY_DIFFERENT ||
-            finding->code == LQ_EXCHANGE_ARGUMENT_DIFFERENT) {
-            (void)lq_error(
-                checker->diags, finding->place, "exchange '%s': %s; %s",
-                finding->name,
-                lq_finding_difference(finding, checker->diags->arena),
-                lq_exchange_advice(checker->about->plan,
-                                   &checker->migration->present, finding,
-                                   checker->diags->arena));
-        } else if ((finding->code == LQ_EXTERNAL_EXCHANGE_MISSING ||
-                    finding->code == LQ_EXTERNAL_QUEUE_MISSING) &&
-                   is_bound(checker->about->plan, finding)) {
+        if ((finding->code == LQ_EXTERNAL_EXCHANGE_MISSING ||
+             finding->code == LQ_EXTERNAL_QUEUE_MISSING) &&
+            is_bound(checker->about->plan, finding)) {
             (void)lq_error(
                 checker->diags, finding->place,
                 "%s '%s' is bound, but neither the file nor the broker "
@@ -324,6 +315,7 @@ void lq_migration_check(const struct lq_migration_input *about,
     if (about->live->shovels_denied) {
         lq_warning(diags, NULL,
                    "the management API does not show shovels to this user: "
-                   "a shovel that names a queue to replace loses messages");
+                   "a shovel that names a queue or exchange to replace loses "
+                   "messages");
     }
 }

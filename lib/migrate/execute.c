@@ -5,6 +5,7 @@
 #include "broker/url.h"
 #include "migrate/demand.h"
 #include "migrate/exchange.h"
+#include "migrate/exchange_change.h"
 #include "migrate/leader.h"
 #include "migrate/preflight.h"
 #include "migrate/stage.h"
@@ -289,7 +290,10 @@ static enum lq_status delete_queues(const struct lq_stage *stage)
 
 static enum lq_status delete_exchanges(const struct lq_stage *stage)
 {
-    const enum lq_status status = lq_guard_bindings(stage);
+    const enum lq_status status =
+        stage->steps->change
+            ? lq_exchange_guard(stage->execution->session, stage->steps)
+            : lq_guard_bindings(stage);
 
     return status == LQ_OK ? send_requests(stage) : status;
 }
@@ -379,7 +383,7 @@ static bool joins(const struct lq_execution *execution,
 {
     if (step->kind != first->kind || step->late != first->late ||
         is_for_migration(step) != is_for_migration(first) ||
-        step->kind == LQ_STEP_MOVE) {
+        step->change != first->change || step->kind == LQ_STEP_MOVE) {
         return false;
     }
     /* a dead-letter target is bound before its source */
@@ -450,7 +454,7 @@ static bool is_in_service(const struct lq_execution *execution)
         const enum lq_step_kind kind = lq_step_at(execution->steps, i)->kind;
 
         if (kind != LQ_STEP_DRAIN && kind != LQ_STEP_DELETE_QUEUE &&
-            kind != LQ_STEP_DELETE_POLICY) {
+            kind != LQ_STEP_DELETE_EXCHANGE && kind != LQ_STEP_DELETE_POLICY) {
             return false;
         }
     }

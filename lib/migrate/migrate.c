@@ -8,6 +8,7 @@
 #include "live/source.h"
 #include "live/status.h"
 #include "migrate/check.h"
+#include "migrate/exchange_change.h"
 #include "migrate/leader.h"
 #include "migrate/preflight.h"
 #include "migrate/replicas.h"
@@ -25,6 +26,7 @@ struct migrate_job {
     const struct lq_migrate_request *request;
     const struct lq_vhost *vhost;
     struct lq_migration_input input;
+    struct lq_exchange_changes exchanges;
     struct lq_steps late_policies; /* of `input` */
     struct lq_live future;         /* what is live once the policies are set */
     struct lq_policies in_force;   /* there */
@@ -388,6 +390,9 @@ static enum lq_status prepare(struct migrate_job *own)
          ++i) {
         status = lq_session_lock(session, locks[i], holder);
     }
+    if (status == LQ_OK) {
+        status = lq_exchanges_prepare(&own->exchanges, holder);
+    }
     /* a node that has lost its peers notices at this first write */
     if (status == LQ_OK && migration->replaced.count > 0) {
         status = lq_members_require(
@@ -439,6 +444,7 @@ static enum lq_status find_undone(const struct migrate_job *own,
                                              .live = &session->live,
                                              .renames = own->input.renames};
     struct lq_migration rest = {.needed_queues = 0};
+    struct lq_steps exchanges = {.items.item_size = sizeof(struct lq_step)};
     enum lq_status status = lq_session_survey(session);
 
     if (status == LQ_OK) {
@@ -446,9 +452,11 @@ static enum lq_status find_undone(const struct migrate_job *own,
             lq_live_ask_types(session->management, input.plan, &session->live);
     }
     if (status == LQ_OK) {
+        lq_exchanges_plan_rest(&own->exchanges, &session->live, false,
+                               &exchanges);
         status = lq_migration_plan(&input, session->diags->arena, &rest);
     }
-    *out = NULL;
+    *out = exchanges.items.items;
     for (size_t i = 0; i < rest.steps.items.count && !*out; ++i) {
         const struct lq_step *const step = lq_step_at(&rest.steps, i);
 
@@ -460,7 +468,7 @@ static enum lq_status find_undone(const struct migrate_job *own,
     return status;
 }
 
-/* Refuses unless the broker shows the replaced queues as they are planned. */
+/* Refuses unless the broker shows what was replaced as it is planned. */
 static enum lq_status read_result(const struct migrate_job *own)
 {
     struct lq_session *const session = &own->job->session;
@@ -489,6 +497,7 @@ static void roll_back(struct migrate_job *own,
     struct lq_steps_document *const document = &own->job->document;
     struct lq_rollback rollback = {.failed = &own->job->session,
                                    .migration = &own->migration,
+                                   .exchanges = &own->exchanges,
                                    .unverified = execution->unverified,
                                    .lock_holder =
                                        lq_steps_job_holder(own->job)};
@@ -527,12 +536,14 @@ enum lq_status lq_migrate(struct lq_steps_job *job,
         .job = job,
         .request = request,
         .vhost = job->vhost ? job->vhost : &job->wanted->first,
+        .exchanges = {.session = &job->session, .input = &own.input},
         .input = {.live = &job->session.live,
                   .no_lock = job->options->no_lock,
                   .publishers_stopped = request->publishers_stopped}};
     struct lq_execution execution = {.flows = &own.flows};
     enum lq_status status = choose(&own);
     bool take = false;
+    bool replaces = false;
 
     /* Read the broker, plan the steps, and check that they are safe. */
     if (status == LQ_OK) {
@@ -540,6 +551,9 @@ enum lq_status lq_migrate(struct lq_steps_job *job,
     }
     if (status == LQ_OK) {
         status = read_limits(&own);
+    }
+    if (status == LQ_OK) {
+        status = lq_exchanges_plan(&own.exchanges, &job->document.steps);
     }
     if (status == LQ_OK) {
         status = plan_policies(&own);
@@ -567,15 +581,15 @@ enum lq_status lq_migrate(struct lq_steps_job *job,
     execution.policies = own.policies.policies ? &own.policies : NULL;
     lq_steps_job_publish(job);
     status = lq_steps_job_execute(job, &execution);
-    if (own.migration.replaced.count > 0 && status == LQ_OK) {
+    replaces = own.migration.replaced.count + own.exchanges.items.count > 0;
+    if (replaces && status == LQ_OK) {
         status = read_result(&own);
     }
     /* Finish, or put the queues back in service. */
     if (own.migration.replaced.count > 0 && status == LQ_OK &&
         request->policies && lq_has_v2_part(own.input.plan)) {
         status = update_policies(&own);
-    } else if (own.migration.replaced.count > 0 && status != LQ_OK &&
-               status != LQ_NOMEM) {
+    } else if (replaces && status != LQ_OK && status != LQ_NOMEM) {
         roll_back(&own, &execution);
         /* LQ_INVALID would say that nothing was changed */
         status = status == LQ_INVALID ? LQ_REFUSED : status;

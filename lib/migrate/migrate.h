@@ -19,7 +19,8 @@ struct lq_migrate_request {
 };
 
 /*
- * Replaces the queues that differ from the plan, and keeps their messages.
+ * Replaces the exchanges and queues that differ from the plan, and keeps their
+ * bindings and messages.
  * Fills in the job's `document`, and returns as lilyq_migrate().
  */
 enum lq_status lq_migrate(struct lq_steps_job *job,

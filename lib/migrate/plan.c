@@ -13,8 +13,6 @@
 
 #include <string.h>
 
-#define SHOWN_VOID "undefined"
-
 /* A planned binding, in the list of those to its queue. */
 struct binding_state {
     const struct lq_binding *binding;
@@ -187,46 +185,6 @@ static struct lq_inbound *route_of(struct planner *planner,
                : NULL;
 }
 
-/* Whether JSON has a number, or more than one key, outside its strings. */
-static bool has_number_or_keys(const char *json)
-{
-    bool quoted = false;
-    size_t keys = 0;
-
-    for (; *json && keys < 2 && (quoted || !strchr("0123456789", *json));
-         ++json) {
-        keys += !quoted && *json == ':';
-        quoted ^= *json == '"';
-        json += *json == '\\';
-    }
-    return *json != '\0';
-}
-
-/*
- * The API shows a void value, and bytes that are no UTF-8, as other texts. It
- * hides the widths of integers and the order of keys, which a headers exchange
- * compares within a list or a table.
- */
-static bool is_exact(const struct lq_live_arguments *arguments,
-                     bool compares_types)
-{
-    bool exact = arguments->known;
-
-    for (size_t i = 0; i < arguments->count; ++i) {
-        const struct lq_live_argument *const value = &arguments->items[i];
-
-        exact &= !strstr(value->text, "Not UTF-8, base64 is: ") &&
-                 (value->type == LQ_LIVE_STRING
-                      ? !lq_str_equal(value->text, SHOWN_VOID)
-                      : !strstr(value->text, "\"" SHOWN_VOID "\""));
-        exact &=
-            !compares_types ||
-            (value->type != LQ_LIVE_LIST && value->type != LQ_LIVE_TABLE) ||
-            !has_number_or_keys(value->text);
-    }
-    return exact;
-}
-
 /* Every binding of a holder that is deleted becomes a route. */
 static void find_routes(struct planner *planner, struct lq_replaced *item,
                         enum lq_holder holder)
@@ -252,9 +210,10 @@ static void find_routes(struct planner *planner, struct lq_replaced *item,
             route->bound[holder] = true;
         }
         if (is_deleted && (holder == LQ_ORIGINAL || item->renames) &&
-            !is_exact(&at->arguments,
-                      item->routes.count > known && source &&
-                          lq_str_equal_or_null(source->type, "headers"))) {
+            !lq_arguments_are_exact(
+                &at->arguments,
+                item->routes.count > known && source &&
+                    lq_str_equal_or_null(source->type, "headers"))) {
             lq_array_add(&planner->out->others, &at, planner->arena);
         }
     }

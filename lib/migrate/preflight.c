@@ -156,6 +156,38 @@ static enum lq_status run_probes(struct lq_session *session,
                                                                : status;
 }
 
+enum lq_status lq_preflight_exchanges(struct lq_session *session,
+                                      const struct lq_steps *steps)
+{
+    /* the real key is for topic permissions; no binding has this argument */
+    static const struct lq_argument unused = {.key = UNUSED_KEY,
+                                              .type = LQ_BOOL};
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_binding *const bindings =
+        lq_alloc_array(arena, steps->items.count, sizeof(*bindings));
+    struct lq_array requests = {.item_size = sizeof(struct lq_request)};
+
+    for (size_t i = 0; bindings && i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        if (step->binding) {
+            bindings[i] = *step->binding;
+            bindings[i].arguments = &unused;
+            bindings[i].argument_count = 1;
+            lq_array_add(&requests,
+                         &(struct lq_request){LQ_UNBIND_QUEUE,
+                                              {.binding = &bindings[i]}},
+                         arena);
+        } else if (step->exchange && can_probe(session, step->name)) {
+            lq_array_add(&requests,
+                         &(struct lq_request){LQ_COMPARE_EXCHANGE,
+                                              {.exchange = step->exchange}},
+                         arena);
+        }
+    }
+    return run_probes(session, &requests);
+}
+
 /* The broker checks the permission before it finds that a queue is missing. */
 static enum lq_status check_readable(struct lq_session *session,
                                      const struct lq_replaced *item)

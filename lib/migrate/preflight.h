@@ -16,6 +16,10 @@ enum lq_status
 lq_preflight_broker(struct lq_session *session,
                     const struct lq_migration *migration) LQ_CHECK;
 
+/* Checks the permissions for steps that declare exchanges and bind. */
+enum lq_status lq_preflight_exchanges(struct lq_session *session,
+                                      const struct lq_steps *steps) LQ_CHECK;
+
 /* Updates the backlogs, and checks for consumers and unacknowledged messages.
  */
 enum lq_status lq_preflight_count(struct lq_session *session,

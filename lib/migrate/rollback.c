@@ -234,10 +234,15 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
                                              .rollback = true};
     struct lq_migration back = {.policy_of.arena = arena};
     enum lq_status verified = LQ_OK;
+    struct lq_steps steps = {.items.item_size = sizeof(struct lq_step)};
     struct lq_execution execution = {
-        .session = session, .steps = &back.steps, .rollback = true};
+        .session = session, .steps = &steps, .rollback = true};
     enum lq_status status = lq_private_copy_reconsider(session);
 
+    if (session->surveyed) {
+        lq_exchanges_plan_rest(rollback->exchanges, &session->live, true,
+                               &steps);
+    }
     if (status == LQ_OK) {
         status = session->surveyed
                      ? lq_migration_plan(&input, arena, &back)
@@ -264,9 +269,12 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     if (status == LQ_OK) {
         verified =
             lq_worse(verified, leave_out_outgrown(rollback, session, &back));
+        lq_steps_add_all(&steps, &back.steps, arena);
         status = lq_worse(lq_execute(&execution), verified);
     }
-    rollback->in_service = execution.in_service && verified == LQ_OK;
+    rollback->in_service =
+        execution.in_service && verified == LQ_OK &&
+        (session->surveyed || lq_exchanges_are_bound(rollback->exchanges));
     rollback->moved += execution.moved;
     rollback->duplicates += execution.duplicates;
     return status;

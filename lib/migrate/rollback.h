@@ -2,6 +2,7 @@
 #ifndef LQ_MIGRATE_ROLLBACK_H
 #define LQ_MIGRATE_ROLLBACK_H
 
+#include "migrate/exchange_change.h"
 #include "migrate/plan.h"
 #include "transfer/session.h"
 
@@ -9,11 +10,12 @@ struct lq_rollback {
     /* Set by the caller, who zeroes the rest. */
     struct lq_session *failed; /* the migration's; the rollback closes it */
     const struct lq_migration *migration;
+    const struct lq_exchange_changes *exchanges;
     const char *lock_holder;           /* NULL: take no locks */
     const struct lq_queue *unverified; /* of the failed lq_execution */
     struct lq_map renames; /* those that have begun, as in lq_migration_input */
     /* Results. */
-    bool in_service; /* every queue is bound and has its messages */
+    bool in_service; /* all is bound, and each queue has its messages */
     bool complete;   /* and no temporary queue is left */
     uint64_t moved;
     uint64_t duplicates;

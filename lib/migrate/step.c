@@ -46,6 +46,9 @@ const char *lq_step_rollback(const struct lq_step *step)
     const bool about_target =
         step->kind == LQ_STEP_DECLARE_QUEUE || step->kind == LQ_STEP_BIND;
 
+    if (step->change) {
+        return "the old or the new exchange gets the bindings";
+    }
     if (!step->partner) {
         return "the change stays";
     }

@@ -21,7 +21,7 @@ enum lq_step_kind {
     LQ_STEP_MOVE,         /* its messages to another queue, until it is empty */
     LQ_STEP_DRAIN,        /* waits until a bucket's own TTL has emptied it */
     LQ_STEP_DELETE_QUEUE, /* only when it is empty and has no consumers */
-    LQ_STEP_DELETE_EXCHANGE, /* only when nothing is bound to or from it */
+    LQ_STEP_DELETE_EXCHANGE, /* only when no binding is lost with it */
     LQ_STEP_SET_POLICY,
     LQ_STEP_DELETE_POLICY,
     LQ_STEP_DELETE_RECORD, /* of a whole file; prune takes it by itself */
@@ -30,6 +30,7 @@ enum lq_step_kind {
 
 #define LQ_STEP_KIND_COUNT (LQ_STEP_SET_RECORD + 1)
 
+struct lq_exchange_change;
 struct lq_policy;
 struct lq_record;
 struct lq_replaced;
@@ -73,6 +74,7 @@ struct lq_step {
     const struct lq_queue *replacement; /* of a deleted queue, or NULL */
     const struct lq_policy *policy;     /* to be set, else NULL */
     const struct lq_replaced *replaced; /* with a `partner`; else NULL */
+    struct lq_exchange_change *change;  /* that it is part of, or NULL */
     uint64_t delay_millis; /* of a bucket that drains */
 };
 

@@ -237,6 +237,7 @@ static const char *const outcomes[LQ_FINDING_CODE_COUNT] = {
     [LQ_BINDING_OF_GONE_ENTRY] = "belongs to no entry",
     [LQ_EXCHANGE_OF_V1] = "left by topology v1",
     [LQ_QUEUE_OF_V1] = "left by topology v1",
+    [LQ_EXCHANGE_UNFINISHED] = "its replacement is unfinished",
     [LQ_QUEUE_STAND_IN] = "temporary queue of an unfinished migration",
     [LQ_BINDING_DUPLICATE] = "duplicates the planned binding",
     [LQ_QUEUE_LEADERLESS] = "has no leader",

@@ -1,0 +1,80 @@
+/*
+ * Replaces the exchanges that differ from the plan. Deleting an exchange
+ * deletes its bindings, and those of other teams are in no file. So each is
+ * first copied to a backup exchange, from which any later run restores it.
+ *
+ * The backup is internal and has the former type, so it routes nothing that the
+ * exchange did not. Its bindings also keep an auto-delete source alive.
+ */
+#ifndef LQ_MIGRATE_EXCHANGE_CHANGE_H
+#define LQ_MIGRATE_EXCHANGE_CHANGE_H
+
+#include "migrate/plan.h"
+#include "transfer/depth.h"
+
+/* An exchange that is replaced, or whose replacement an earlier run began. */
+struct lq_exchange_change {
+    const struct lq_exchange *planned;
+    const char *backup_name;
+    const char *why; /* what differs, printable; NULL: it is not deleted */
+    const char *former_type; /* with `why` */
+    struct lq_array
+        sources;         /* struct lq_depth: queues that dead-letter to it */
+    bool lacks_bindings; /* it may, as far as the run has come */
+};
+
+struct lq_exchange_changes {
+    /* Set by the caller, who zeroes the rest. */
+    struct lq_session *session;
+    const struct lq_migration_input *input;
+    struct lq_array items; /* struct lq_exchange_change * */
+};
+
+/*
+ * Finds the changes and appends their steps, which must be the first of the
+ * run. The session's `live` becomes what these steps leave. Each reason to
+ * refuse is an error; the status is one of transfer/session.h.
+ */
+enum lq_status lq_exchanges_plan(struct lq_exchange_changes *changes,
+                                 struct lq_steps *out) LQ_CHECK;
+
+/*
+ * Appends the steps that a later reading of the broker still needs, and changes
+ * `live` likewise. For a `rollback`, they delete no exchange but the backups:
+ * an old or a new exchange gets its bindings.
+ */
+void lq_exchanges_plan_rest(const struct lq_exchange_changes *changes,
+                            struct lq_live *live, bool rollback,
+                            struct lq_steps *out);
+
+/* Whether the steps that were taken have left each exchange its bindings. */
+bool lq_exchanges_are_bound(const struct lq_exchange_changes *changes);
+
+/*
+ * Locks each exchange unless `holder` is NULL, and has the broker accept its
+ * new declaration under another name.
+ */
+enum lq_status lq_exchanges_prepare(const struct lq_exchange_changes *changes,
+                                    const char *holder) LQ_CHECK;
+
+/*
+ * Reads the broker just before a step deletes an exchange or its backup, and
+ * refuses unless the other of the two has all its bindings.
+ */
+enum lq_status lq_exchange_guard(struct lq_session *session,
+                                 const struct lq_step *step) LQ_CHECK;
+
+/*
+ * exchange_check.c: adds an error for each reason not to delete the exchange,
+ * and sets `sources`. The session's `live` has all its bindings.
+ */
+enum lq_status lq_exchange_check(const struct lq_exchange_changes *changes,
+                                 struct lq_exchange_change *change,
+                                 const struct lq_policies *policies) LQ_CHECK;
+
+/* exchange_check.c: refuses each of the `sources` that was last read as busy.
+ */
+void lq_exchange_check_sources(struct lq_session *session,
+                               const struct lq_exchange_change *change);
+
+#endif
