@@ -206,6 +206,8 @@ enum lq_status lq_exchanges_plan(struct lq_exchange_changes *changes,
 {
     const struct lq_topology *const plan = changes->input->plan;
     const struct lq_live *const live = &changes->session->live;
+    const struct lq_diags *const diags = changes->session->diags;
+    const size_t errors = diags->error_count;
     struct lq_policies policies;
     enum lq_status status = lq_policies_init(
         &policies, live, lq_pcre_matcher(live->arena), live->arena);
@@ -218,7 +220,8 @@ enum lq_status lq_exchanges_plan(struct lq_exchange_changes *changes,
         }
     }
     status = lq_arena_status(live->arena, status);
-    return status == LQ_OK && changes->items.count > 0
+    return status == LQ_OK && changes->items.count > 0 &&
+                   diags->error_count == errors
                ? lq_preflight_exchanges(changes->session, out)
                : status;
 }
@@ -247,8 +250,7 @@ bool lq_exchanges_are_bound(const struct lq_exchange_changes *changes)
     return bound;
 }
 
-enum lq_status lq_exchanges_prepare(const struct lq_exchange_changes *changes,
-                                    const char *holder)
+enum lq_status lq_exchanges_try(const struct lq_exchange_changes *changes)
 {
     struct lq_exchange_change *const *const items = changes->items.items;
     struct lq_session *const session = changes->session;
@@ -260,13 +262,8 @@ enum lq_status lq_exchanges_prepare(const struct lq_exchange_changes *changes,
                                             {.exchange = &probe}};
         const struct lq_request requests[] = {
             deletion, {LQ_DECLARE_EXCHANGE, {.exchange = &probe}}, deletion};
-        enum lq_status status =
-            holder ? lq_session_lock(session, items[i]->backup_name, holder)
-                   : LQ_OK;
+        enum lq_status status = LQ_OK;
 
-        if (status != LQ_OK) {
-            return status;
-        }
         probe.name = lq_transfer_exchange_name(items[i]->backup_name,
                                                session->diags->arena);
         status = lq_demand(session, &(struct lq_demand){.requests = requests,

@@ -50,12 +50,9 @@ void lq_exchanges_plan_rest(const struct lq_exchange_changes *changes,
 /* Whether the steps that were taken have left each exchange its bindings. */
 bool lq_exchanges_are_bound(const struct lq_exchange_changes *changes);
 
-/*
- * Locks each exchange unless `holder` is NULL, and has the broker accept its
- * new declaration under another name.
- */
-enum lq_status lq_exchanges_prepare(const struct lq_exchange_changes *changes,
-                                    const char *holder) LQ_CHECK;
+/* Has the broker accept each new declaration, under another name. */
+enum lq_status
+lq_exchanges_try(const struct lq_exchange_changes *changes) LQ_CHECK;
 
 /*
  * Reads the broker just before a step deletes an exchange or its backup, and

@@ -290,6 +290,8 @@ static enum lq_status plan_queues(struct migrate_job *own)
 {
     struct lq_steps_job *const job = own->job;
     struct lq_arena *const arena = job->diags->arena;
+    struct lq_exchange_change *const *const changes =
+        own->exchanges.items.items;
     enum lq_status status = lq_policies_init(&own->in_force, &own->future,
                                              lq_pcre_matcher(arena), arena);
 
@@ -319,6 +321,9 @@ static enum lq_status plan_queues(struct migrate_job *own)
                 &step, &own->cluster, &own->migration.future, arena);
         }
         lq_steps_add(&job->document.steps, &step, arena);
+    }
+    for (size_t i = 0; i < own->exchanges.items.count; ++i) {
+        lq_array_add(&own->migration.locks, &changes[i]->backup_name, arena);
     }
     job->document.report.extras = count_extras(&own->migration.extras);
     return lq_arena_status(arena, status);
@@ -391,7 +396,7 @@ static enum lq_status prepare(struct migrate_job *own)
         status = lq_session_lock(session, locks[i], holder);
     }
     if (status == LQ_OK) {
-        status = lq_exchanges_prepare(&own->exchanges, holder);
+        status = lq_exchanges_try(&own->exchanges);
     }
     /* a node that has lost its peers notices at this first write */
     if (status == LQ_OK && migration->replaced.count > 0) {

@@ -103,7 +103,6 @@ for reason in "'log' is of type 'stream'" "'session' is auto-delete" \
 done
 like "$err" "'log' is of type[^:]*:[^:]*deleting it also deletes[^:]*:[^:]*'amq.topic'" \
     "advice to delete a queue names others' bindings"
-like "$err" "exchange 'out': type is.*also deletes[^:]*:[^:]*'outbox'" 'and so does the refusal of an exchange'
 is "$(grep -o 'has no safe way' <<<"$err" | wc -l)" 2 'for federation and shovels there is no recipe'
 
 mapfile -t patterns < <(grep -o "with the pattern '[^']*" <<<"$err" | cut -d "'" -f 2)
@@ -159,6 +158,46 @@ like "$err" 'ignores a policy with (ha-mode, )?queue-mode' 'with the cause'
 has "$err" "'ranked' loses the priorities" 'and so are priorities'
 has "$err" "the TTL of 5 messages in queue 'later' starts again" 'and a TTL that starts again'
 kept 5 ring fewer smaller sooner later ranked
+
+# Exchanges that get messages without a publisher, or that a plugin routes.
+new_vhost
+queues outbox= wait='"x-dead-letter-exchange": "delayed"'
+write '.exchanges += (["fed", "behind", "front", "shovelled", "delayed", "upstream", "ring", "hashed"]
+    | map({name: ., type: "direct"})) + [{name: "hash", type: "x-consistent-hash"}]
+    | .bindings += ([["front", "behind"], ["hash", "hashed"]]
+    | map({source: .[0], destination: .[1], destination_type: "exchange", routing_key: "1"}))'
+mv d.json base.json
+apply base.json "${managed[@]}"
+api PUT "policies/$vhost/f" '{"pattern": "^(fed|front)$", "definition": {"federation-upstream-set": "all"}}'
+uri=amqp://$BROKER_USER:$BROKER_PASSWORD@127.0.0.1:$BROKER_PORT/$vhost
+api PUT "parameters/shovel/$vhost/direct" "{\"value\": {\"src-uri\": \"$uri\",
+    \"src-queue\": \"outbox\", \"dest-uri\": \"$uri\", \"dest-exchange\": \"shovelled\"}}"
+shovel delay outbox wait
+api PUT "parameters/federation-upstream/$elsewhere/u" "{\"value\": {\"uri\": \"$uri\"}}"
+api PUT "policies/$elsewhere/f" '{"pattern": "^upstream$", "definition": {"federation-upstream": "u"}}'
+api PUT "exchanges/$elsewhere/upstream" '{"type": "direct", "durable": true}'
+api PUT "queues/$elsewhere/far" '{"durable": true}'
+api POST "bindings/$elsewhere/e/upstream/q/far" '{"routing_key": "far"}'
+is_linked() {
+    [[ $(api GET "exchanges/$vhost/upstream/bindings/source") == *x-bound-from* ]]
+}
+wait_until 'the link has bound the upstream exchange' is_linked
+write '(.exchanges[] | select(.name | IN("in", "front") | not)).type = "fanout"
+    | (.exchanges[] | select(.name == "ring")).type = "x-consistent-hash"'
+before=$(contents)
+migrate d.json --publishers-stopped
+exits 4 'exchanges that stopping the publishers does not make safe are refused'
+is "$(contents)" "$before" 'and nothing is written'
+for reason in "'fed': [^:]*it is federated" "'ring': [^:]*type of a plugin" \
+    "'hash': [^:]*type of a plugin" "'hashed' cannot be replaced: [^:]*: its source has the type" \
+    "'behind' cannot be replaced: the messages of federated exchange 'front'" \
+    "'shovelled' cannot be replaced: the messages of shovel 'direct'" \
+    "'delayed' cannot be replaced: the messages of shovel 'delay'" \
+    "'upstream' cannot be replaced: the binding .* it belongs to a federation link"; do
+    like "$err" "$reason" "one run says: $reason"
+done
+api DELETE "policies/$elsewhere/f"
+api DELETE "parameters/shovel/$elsewhere/delay"
 
 # An exchange that the broker's import has left without auto_delete.
 new_vhost

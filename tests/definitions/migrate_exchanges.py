@@ -1,0 +1,347 @@
+"""Replacements of exchanges, side by side. Prints TAP."""
+
+import contextlib
+import hashlib
+import json
+import signal
+import struct
+
+from migrate import BIND, binding, interrupt, policy, queue, run, send, type_of
+from migrate_counts import migrate_with
+
+import broker
+import states
+from fixture import Relay, entry
+
+STOPPED = "--publishers-stopped"
+BACKUP = "lilyq.migrate.bindings." + hashlib.sha256(b"shop").hexdigest()[:16]
+DECLARE, DELETE, BIND_EXCHANGE = (struct.pack(">HHH", 40, method, 0) for method in (10, 20, 30))
+MOMENTS = {"first copy": (BIND, "jobs", BACKUP),
+           "copy of a source": (BIND_EXCHANGE, BACKUP, "front"),
+           "deletion": (DELETE, "shop"),
+           "first restored": (BIND, "jobs", "shop"),
+           "source restored": (BIND_EXCHANGE, "shop", "front"),
+           "deletion of the backup": (DELETE, BACKUP)}
+
+
+def exchange(name, kind="direct", **more):
+    return {"name": name, "type": kind, "durable": True, "auto_delete": False, "internal": False,
+            "arguments": {}, **more}
+
+
+def shop(kind="direct", name="shop", **more):
+    return {"exchanges": [exchange(name, kind, **more)], "queues": [queue("jobs")],
+            "bindings": [binding(name, "jobs", "jobs")]}
+
+
+def plus(document, **lists):
+    return {**document, **{key: [*document.get(key, []), *more] for key, more in lists.items()}}
+
+
+def exchanges_of(test):
+    """Return the declarations of the exchanges but for the broker's and transfer exchanges."""
+    found = broker.api("GET", f"exchanges/{test.vhost.name}?disable_stats=true")
+    return {item["name"]: {key: item[key] for key in exchange("")} for item in found
+            if item["name"] == BACKUP or not item["name"].startswith(("amq.", "lilyq."))}
+
+
+def bindings_of(test):
+    found = broker.api("GET", f"bindings/{test.vhost.name}")
+    return sorted(json.dumps([item[key] for key in binding("", "")]) for item in found
+                  if item["source"] and not item["source"].startswith("lilyq."))
+
+
+def state_of(test):
+    return exchanges_of(test), bindings_of(test)
+
+
+def deploy(test, document):
+    """Apply a file, and bind a neighbour's queue and auto-delete exchanges at both ends."""
+    channel = test.vhost.channel
+    run(test, document, "apply")
+    channel.queue_declare("theirs", durable=True)
+    channel.queue_bind("theirs", "shop", "their.*", {"x-match": "any", "level": 3})
+    channel.exchange_declare("front", "headers", durable=True, auto_delete=True)
+    channel.exchange_bind("shop", "front", "", {"x-match": "all", "site": "north"})
+    channel.exchange_declare("audit", "fanout", durable=True, auto_delete=True)
+    channel.exchange_bind("audit", "shop", "audit", {"note": "text"})
+    channel.exchange_bind("shop", "shop", "loop")
+    return state_of(test)
+
+
+def assert_replaced(test, before, document):
+    planned = {item["name"]: item for item in document["exchanges"]}
+    assert state_of(test) == ({**before[0], **planned}, before[1]), (state_of(test), before)
+
+
+def refused(test, document, *arguments, text):
+    before = state_of(test)
+    result = run(test, document, "migrate", *arguments, status=4)
+    assert text in " ".join(result.stderr.split()) and state_of(test) == before, result
+    return result
+
+
+def replaces(test, former, wanted):
+    before = deploy(test, shop(**former))
+    new = shop(**wanted)
+    test.fill(range(3), "", "jobs")
+    test.file.with_name("steps.json").write_text(
+        run(test, new, "migrate", STOPPED, "-n", "-o", "json", status=3).stdout)
+    assert state_of(test) == before
+    run(test, new, "migrate", STOPPED, "--steps", "steps.json")
+    assert_replaced(test, before, new)
+    run(test, new, "diff", "--fail-on", "missing,different")
+    send(test, 3, "front", "jobs", site="north")
+    assert test.take() == [0, 1, 2, 3]
+
+
+def needs_the_flag(test):
+    deploy(test, shop())
+    result = refused(test, shop("topic"), text=STOPPED)
+    assert "or 'front'" in result.stderr, result
+    assert "will match other messages" in result.stderr, result
+    assert "to 'theirs'" in result.stderr and "to 'audit'" not in result.stderr, result
+
+
+def leaves_an_extra_argument_without_the_flag(test):
+    before = deploy(test, shop(arguments={"x-note": 1}))
+    run(test, shop(), "migrate")
+    assert state_of(test) == before
+
+
+def holds_to_the_reviewed_type(test):
+    deploy(test, shop())
+    test.file.with_name("steps.json").write_text(
+        run(test, shop("topic"), "migrate", STOPPED, "-n", "-o", "json", status=3).stdout)
+    refused(test, shop("fanout"), STOPPED, "--steps", "steps.json", text='type was "topic"')
+
+
+def resumes_after_a_kill(test, moment):
+    before = deploy(test, shop(auto_delete=True))
+    new = shop("topic", auto_delete=True, arguments={"alternate-exchange": "audit"})
+    interrupt(test, new, signal.SIGKILL, MOMENTS[moment], STOPPED)
+    if moment == "deletion":
+        broker.wait_until(lambda: "shop" not in exchanges_of(test), "the exchange is deleted")
+        run(test, new, "migrate", "-n", status=3)
+        assert "shop" not in exchanges_of(test)
+    run(test, new, "migrate", *([STOPPED] if "copy" in moment else []))
+    assert_replaced(test, before, new)
+
+
+def is_named_and_kept_while_unfinished(test):
+    before = deploy(test, shop())
+    interrupt(test, shop("topic"), signal.SIGKILL, MOMENTS["deletion"], STOPPED)
+    broker.wait_until(lambda: "shop" not in exchanges_of(test), "the exchange is deleted")
+    assert "exchange 'shop' is unfinished" in run(test, shop(), "apply").stderr
+    assert "exchange-unfinished" in run(test, shop(), "diff", "-o", "json", status=3).stdout
+    other = {"queues": [queue("jobs")]}
+    assert "exchange 'shop' is unfinished" in run(test, other, "diff").stderr
+    assert "lilyq.migrate" not in test.lilyq.require("export").stdout
+    run(test, plus(shop(), queues=[queue("theirs")], exchanges=[
+        before[0]["front"], before[0]["audit"]]), "prune", "--owns-vhost", "--expect", "0")
+    # the neighbour's own migration keeps the copy of its binding
+    run(test, {"queues": [queue("theirs", max_length=9)]}, "migrate")
+    run(test, shop(), "migrate")
+    assert state_of(test) == before
+
+
+def is_back_in_service_after_a_failure(test, moment, kind):
+    before = deploy(test, shop())
+    request = MOMENTS[moment]
+    with Relay("PORT") as proxy:
+        proxy.break_at.append(
+            request[0] + b"".join(bytes([len(name)]) + name.encode() for name in request[1:]))
+        result = run(test, shop("topic"), "migrate", STOPPED, "-o", "json", status=5,
+                     port=proxy.port)
+    assert json.loads(result.stdout)["rollback"] == "complete", result
+    assert_replaced(test, before, shop(kind))
+
+
+def keeps_a_binding_that_appears_meanwhile(test):
+    deploy(test, shop())
+    result = migrate_with(test, shop("topic"), MOMENTS["first copy"],
+                          lambda: test.vhost.channel.queue_bind("theirs", "shop", "late"),
+                          STOPPED, status=5)
+    assert "with key 'late'" in result.stderr and BACKUP not in exchanges_of(test), result
+    before = state_of(test)
+    assert any('"late"' in item for item in before[1])
+    run(test, shop("topic"), "migrate", STOPPED)
+    assert_replaced(test, before, shop("topic"))
+
+
+def replaces_exchanges_that_are_bound_together_and_their_queue(test):
+    def document(kind, queue_type):
+        return {"exchanges": [exchange("shop", kind), exchange("in", kind, auto_delete=True)],
+                "queues": [queue("jobs", queue_type=queue_type)],
+                "bindings": [binding("shop", "jobs", "jobs"),
+                             binding("in", "shop", "jobs", "exchange")]}
+
+    before = deploy(test, document("direct", "classic"))
+    test.fill(range(5), "in")
+    run(test, document("topic", "quorum"), "migrate", STOPPED)
+    assert_replaced(test, before, document("topic", "quorum"))
+    test.vhost.reconnect()
+    test.fill([5], "in")
+    assert (type_of(test), test.take()) == ("quorum", list(range(6)))
+
+
+def replaces_only_what_is_chosen(test):
+    name = "n" * 255
+
+    def document(kind):
+        return plus(shop(kind, name), exchanges=[exchange("other", kind)], queues=[queue("mail")],
+                    bindings=[binding("other", "mail"), binding(name, "mail", "mail")])
+
+    run(test, document("direct"), "apply")
+    before = state_of(test)
+    run(test, document("topic"), "migrate", STOPPED, "--only", "jobs")
+    assert_replaced(test, before, shop("topic", name))
+
+
+def replaces_the_exchange_of_entries(test):
+    plan = entry(retry_attempts=1) + entry("mail")
+    test.vhost.channel.exchange_declare("shop", "topic", durable=True)
+    test.vhost.channel.queue_declare("theirs", durable=True)
+    test.vhost.channel.queue_bind("theirs", "shop", "theirs")
+    assert STOPPED in test.run(plan, "migrate", status=4).stderr
+    test.run(plan, "migrate", STOPPED, "--only", "jobs")
+    test.run(plan, "apply")
+    test.run(plan, "diff")
+    test.fill([0], key="theirs")
+    assert test.take("theirs") == [0]
+
+
+def waits_for_dead_letters(test, route):
+    more = {"argument": {"queues": [queue("wait", dead_letter_exchange="shop")]},
+            "quorum": {"queues": [queue("wait", dead_letter_exchange="shop", queue_type="quorum")]},
+            "policy": {"queues": [queue("wait")],
+                       "policies": [policy("p", "^wait$", dead_letter_exchange="shop")]},
+            "exchanges": {"queues": [queue("wait", dead_letter_exchange="a")],
+                          "exchanges": [exchange("a", "fanout"),
+                                        exchange("b", arguments={"alternate-exchange": "shop"})],
+                          "bindings": [binding("a", "b", kind="exchange")]},
+            "queue": {"queues": [queue("next", dead_letter_exchange="shop"), queue(
+                "wait", dead_letter_exchange="", dead_letter_routing_key="next")]}}[route]
+    new = plus(shop("topic"), **more)
+    run(test, plus(shop(), **more), "apply")
+    test.fill([0], "", "wait")
+    test.fill([1])
+    refused(test, new, STOPPED, text="queue 'wait', which has 1 message")
+    test.vhost.channel.queue_purge("wait")
+    consumer = test.vhost.connect()
+    consumer.basic_consume("wait", print)
+    refused(test, new, STOPPED, text="queue 'wait', which has 1 consumer")
+    broker.disconnect(consumer)
+    run(test, new, "migrate", STOPPED)
+    assert exchanges_of(test)["shop"]["type"] == "topic"
+
+
+def ignores_dead_letters_that_go_elsewhere(test):
+    more = {"queues": [queue("wait", dead_letter_exchange="a", dead_letter_routing_key="away")],
+            "exchanges": [exchange("a")], "bindings": [binding("a", "shop", "jobs", "exchange")]}
+    run(test, plus(shop(), **more), "apply")
+    test.fill([0], "", "wait")
+    run(test, plus(shop("topic"), **more), "migrate", STOPPED)
+
+
+def stops_for_a_dead_letter_source_that_fills_meanwhile(test):
+    more = {"queues": [queue("wait", dead_letter_exchange="shop")]}
+    before = deploy(test, plus(shop(), **more))
+    result = migrate_with(test, plus(shop("topic"), **more), MOMENTS["first copy"],
+                          lambda: test.fill([0], "", "wait"), STOPPED, status=5)
+    assert "dead letters of queue 'wait'" in result.stderr and state_of(test) == before, result
+
+
+def refuses_a_binding(test, kind, text):
+    run(test, shop(), "apply")
+    test.vhost.channel.queue_declare("theirs", durable=True, exclusive=kind == "exclusive")
+    test.vhost.channel.queue_bind("theirs", "shop", "k", {
+        "invalid": {"x-match": "some"}, "void": {"present": None}}.get(kind))
+    refused(test, shop("headers"), STOPPED, text=text)
+
+
+@contextlib.contextmanager
+def user_with(test, **limits):
+    """Yield the options that log in as a user who is no administrator."""
+    user = "user-" + test.vhost.name
+    broker.api("PUT", f"users/{user}",
+               {"password": broker.setting("PASSWORD"), "tags": "management"})
+    broker.api("PUT", f"permissions/{test.vhost.name}/{user}",
+               {**dict.fromkeys(("configure", "write", "read"), ".*"), **limits})
+    try:
+        yield ("--url", f"amqp://{user}@{broker.HOST}:{broker.setting('PORT')}/{test.vhost.name}",
+               "--management-url", f"http://{broker.HOST}:{broker.setting('API_PORT')}")
+    finally:
+        broker.api("DELETE", f"users/{user}")
+
+
+def needs_permission(test, kind, name):
+    before = deploy(test, shop())
+    with user_with(test, **{kind: f"^(?!{name}$)"}) as login:
+        refused(test, shop("topic"), STOPPED, "-n", *login, text=f"{name[-16:]}' in vhost")
+    with user_with(test) as login:
+        run(test, shop("topic"), "migrate", STOPPED, *login)
+    assert_replaced(test, before, shop("topic"))
+
+
+def needs_topic_permission(test):
+    deploy(test, shop("topic"))
+    with user_with(test) as login:
+        broker.api("PUT", f"topic-permissions/{test.vhost.name}/user-{test.vhost.name}",
+                   {"exchange": "shop", "write": "", "read": "^(jobs|audit|loop)$"})
+        refused(test, shop("topic", internal=True), STOPPED, *login, text="their.*")
+
+
+def loses_no_topic_permission(test):
+    path = f"topic-permissions/{test.vhost.name}/{broker.setting('USER')}"
+    run(test, shop(), "apply")
+    broker.api("PUT", path, {"exchange": "shop", "write": "^a$", "read": "^a$"})
+    refused(test, shop("topic"), STOPPED, text="the topic permission of user")
+    run(test, shop("fanout"), "migrate", STOPPED,
+                          status=4 if broker.version() >= (4, 3) else 0)
+    assert len(broker.api("GET", path)) == 1
+
+
+def tries_the_declaration_first(test):
+    deploy(test, shop())
+    with user_with(test, write="^(?!elsewhere$)") as login:
+        refused(test, shop(arguments={"alternate-exchange": "elsewhere"}), STOPPED, *login,
+                text="does not accept exchange 'shop'")
+
+
+CASES = [
+    *((replaces, former, wanted) for former, wanted in (
+        ({}, {"kind": "topic"}),
+        ({"kind": "headers"}, {"kind": "fanout"}),
+        ({}, {"internal": True}),
+        ({"auto_delete": True}, {}),
+        ({"durable": False}, {"auto_delete": True}),
+        ({}, {"arguments": {"alternate-exchange": "audit"}}),
+        ({"arguments": {"x-note": 1}}, {}))),
+    (needs_the_flag,),
+    (leaves_an_extra_argument_without_the_flag,),
+    (holds_to_the_reviewed_type,),
+    *((resumes_after_a_kill, moment) for moment in MOMENTS),
+    (is_named_and_kept_while_unfinished,),
+    (is_back_in_service_after_a_failure, "deletion", "direct"),
+    (is_back_in_service_after_a_failure, "first restored", "topic"),
+    (keeps_a_binding_that_appears_meanwhile,),
+    (replaces_exchanges_that_are_bound_together_and_their_queue,),
+    (replaces_only_what_is_chosen,),
+    (replaces_the_exchange_of_entries,),
+    *((waits_for_dead_letters, route)
+      for route in ("argument", "quorum", "policy", "exchanges", "queue")),
+    (ignores_dead_letters_that_go_elsewhere,),
+    (stops_for_a_dead_letter_source_that_fills_meanwhile,),
+    (refuses_a_binding, "exclusive", "the queue is exclusive"),
+    (refuses_a_binding, "invalid", "'x-match' must be"),
+    (refuses_a_binding, "void", "does not report its arguments exactly"),
+    *((needs_permission, *denied) for denied in (
+        ("write", "theirs"), ("read", "front"), ("configure", "shop"), ("configure", BACKUP))),
+    (needs_topic_permission,),
+    (loses_no_topic_permission,),
+    (tries_the_declaration_first,),
+]
+
+if __name__ == "__main__":
+    raise SystemExit(states.main(CASES))
