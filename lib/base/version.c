@@ -85,10 +85,6 @@ bool lq_broker_does(struct lq_version version, enum lq_behaviour behaviour)
 {
     const struct lq_version_range range = ranges[behaviour];
 
-    /* A series such as "4.0" is not taken to have a bug that a patch fixed. */
-    if (version.patch == LATEST_PATCH && range.before.patch > 0) {
-        return false;
-    }
     return version.known && rank(version) >= rank(range.since) &&
            (!range.before.known || rank(version) < rank(range.before));
 }

@@ -45,7 +45,7 @@ done
 for input in "$root"/tests/data/plan/*/input.ini; do
     folder=${input%/*}
     for format in json rabbitmqctl; do
-        run "$lilyq" policies -o "$format" --broker-version 4.0 \
+        run "$lilyq" policies -o "$format" --broker-version 4.2 \
             --dlq-retention 7d "$input"
         exits 0 "${folder##*/} has policies as $format"
         file=policies.json

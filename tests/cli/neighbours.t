@@ -13,7 +13,7 @@ entry() {
 
 # holds FILE...: the broker holds these files, with their policies.
 holds() {
-    "$lilyq" plan -q -o definitions --policies --broker-version 4.0 "$@" |
+    "$lilyq" plan -q -o definitions --policies --broker-version 4.2 "$@" |
         jq '.rabbit_version = "4.2.5" | .parameters = []' >broker.json
 }
 

@@ -30,8 +30,8 @@ is "$err" "lilyq: no entry is named 'order.paid'; did you mean 'orders.paid'?
 lilyq: no entry is named 'nonesuch'" 'and says what was meant'
 
 # Policies are for all entries, so that setting them again changes nothing.
-"$lilyq" plan -q -o definitions --policies --broker-version 4.0 >all.json
-run "$lilyq" plan -o definitions --policies --broker-version 4.0 --only orders.paid
+"$lilyq" plan -q -o definitions --policies --broker-version 4.2 >all.json
+run "$lilyq" plan -o definitions --policies --broker-version 4.2 --only orders.paid
 is "$(jq -c .policies "$out_file")" "$(jq -c .policies all.json)" \
     'policies are those of the whole plan'
 is "$(jq -c '[.queues[].name]' "$out_file")" '["orders.paid","orders.paid.dlq.v2"]' \

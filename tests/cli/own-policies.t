@@ -27,7 +27,7 @@ exchange_name = orders
 routing_key = b
 INI
 options=(--priority 3 --dlq-retention 7d --policy-name shop)
-"$lilyq" plan -q -o definitions --policies --broker-version 4.0 "${options[@]}" \
+"$lilyq" plan -q -o definitions --policies --broker-version 4.2 "${options[@]}" \
     lilyq.ini | jq '{rabbit_version: "4.2.5", parameters: []} + .' >all.json
 
 # changed FILTER [ARGUMENT...]: compares with the definitions after this change,
