@@ -14,6 +14,10 @@ zshdir = $(datadir)/zsh/$(if $(and $(filter /usr,$(PREFIX)),$(wildcard \
 	/etc/debian_version)),vendor-completions,site-functions)
 
 MANUALS := $(wildcard man/*.[1357])
+# NAME:PAGE for the commands that man/PAGE.1 describes among others
+MANUAL_LINKS := $(patsubst %,lilyq-%:lilyq,completion help init keys) \
+	$(patsubst %,lilyq-dlq-%:lilyq-dlq,export list show verify) \
+	$(patsubst %,lilyq-dlq-%:lilyq-dlq-replay,discard restore)
 COMPLETIONS := $(addprefix $(BUILD)/completion/,bash zsh fish)
 INPUT_SCHEMA := $(BUILD)/lilyq-input.schema.json
 SCHEMAS := $(wildcard man/schema/*.schema.json) $(INPUT_SCHEMA)
@@ -32,6 +36,8 @@ INSTALLED = \
 	644:$(BUILD)/completion/fish:$(fishdir)/lilyq.fish \
 	$(foreach page,$(MANUALS),644:$(page):$(mandir)/man$(subst .,,$(suffix \
 		$(page)))/$(notdir $(page))) \
+	$(foreach link,$(MANUAL_LINKS),link:$(lastword $(subst :, ,$(link))).1:$(strip \
+		$(mandir)/man1/$(firstword $(subst :, ,$(link))).1)) \
 	$(foreach schema,$(SCHEMAS),644:$(schema):$(datadir)/lilyq/$(notdir \
 		$(schema)))
 
@@ -66,7 +72,7 @@ libdir=$(libdir)
 includedir=$(includedir)
 
 Name: lilyq
-Description: plans and declares the v2 retry topology of RabbitMQ
+Description: keeps a RabbitMQ topology as a file describes it
 Version: $(VERSION)
 Requires.private: $(filter-out libcurl,$(DEPS))
 Libs: -L$${libdir} -llilyq

@@ -45,6 +45,14 @@ PATH=$tmp/bin:$PATH
 make_at install DESTDIR="$tmp/stage" PREFIX=/usr
 exits 0 'installs below DESTDIR'
 not_ok 'where the loader looks for no libraries' test -e loader
+mapfile -t command_pages < <(sed -n 's/^const struct command cmd_\([a-z_]*\) = {$/lilyq-\1.1/p' \
+    "$root"/cli/cmd_*.c | tr _ -)
+for page in "${command_pages[@]}"; do
+    command=${page%.1}
+    command=${command##*-}
+    ok "$page describes its command" grep -qE "^\.(Nm lilyq-|Nm lilyq Cm .*|Ss lilyq .*)$command\b" \
+        "stage/usr/share/man/man1/$page"
+done
 zsh=site-functions
 [[ ! -e /etc/debian_version ]] || zsh=vendor-completions
 is "$(files stage/usr)" "./bin/lilyq
@@ -76,7 +84,8 @@ is "$(files stage/usr)" "./bin/lilyq
 ./share/lilyq/lilyq-rehearsal.schema.json
 ./share/lilyq/lilyq-steps.schema.json
 ./share/lilyq/lilyq-terraform.schema.json
-$(cd "$root/man" && printf '%s\n' *.[1357] | sed -E 's,.*(.)$,./share/man/man\1/&,' | sort)
+$(cd "$root/man" && printf '%s\n' *.[1357] "${command_pages[@]}" |
+    sed -E 's,.*(.)$,./share/man/man\1/&,' | sort -u)
 ./share/zsh/$zsh/_lilyq" 'installs these files and no other'
 run stage/usr/bin/lilyq --version
 exits 0 'the installed program runs'
