@@ -34,6 +34,13 @@ else
     skip 'the pages are clean mdoc' 'mandoc is not installed'
 fi
 
+# Valid mdoc that loses a word: "An" and "No" are macros at the start of an item or a
+# cell, and every word behind `Fl` gets a dash.
+is "$(grep -nE '(^\.It| Ta) (A[dnt]|Do|In|No|So) [a-z]' "${pages[@]}")" '' \
+    'no item begins with an English word that is a macro'
+is "$(grep -nE '(^\.| )Fl [a-zA-Z-]+ [a-z0-9]' "${pages[@]}")" '' \
+    "no option's value is printed as an option"
+
 version=$(sed -n 's/^#define LILYQ_VERSION "\(.*\)"/\1/p' "$header")
 for page in "${pages[@]##*/}"; do
     is "$(sed -n 's/^\.Os //p' "$man/$page")" "lilyq $version" \
