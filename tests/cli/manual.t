@@ -36,7 +36,7 @@ fi
 
 # Valid mdoc that loses a word: "An" and "No" are macros at the start of an item or a
 # cell, and every word behind `Fl` gets a dash.
-is "$(grep -nE '(^\.It| Ta) (A[dnt]|Do|In|No|So) [a-z]' "${pages[@]}")" '' \
+is "$(grep -nE '(^\.(It|S[hs])| Ta) (A[dnt]|Do|In|No|So) [a-z]' "${pages[@]}")" '' \
     'no item begins with an English word that is a macro'
 is "$(grep -nE '(^\.| )Fl [a-zA-Z-]+ [a-z0-9]' "${pages[@]}")" '' \
     "no option's value is printed as an option"
