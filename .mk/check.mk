@@ -39,7 +39,7 @@ PLAIN_UNITS := $(BUILD)/tests/unit/explain/test_simulation
 PLAIN_SCRIPTS := $(addprefix tests/,cli/vectors.t cli/large-input.t cli/schema.t \
 	cli/usage.t cli/explain.t cli/drawing.t http/secrets.t)
 BROKER_SCRIPTS := $(wildcard tests/broker/*.t tests/dlq/*.t tests/migrate/*.t tests/rehearse/*.t)
-BROKER_SCRIPTS += $(wildcard tests/definitions/*.t tests/mcp/*.t tests/release/*.t)
+BROKER_SCRIPTS += $(wildcard tests/definitions/*.t tests/mcp/*.t tests/release/*.t tests/sync/*.t)
 # It starts a broker of its own, whose timers it changes.
 CONSERVATION_SCRIPT := tests/conservation/conservation.t
 # It raises alarms, so it does too.
@@ -112,7 +112,7 @@ VERSION_SCRIPTS_3_13 := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq
 # towards a byte limit.
 VERSION_SCRIPTS_NEWEST := $(patsubst %,tests/%.t,conservation/records definitions/oracle \
 	definitions/oracle-whole definitions/export definitions/prune-whole \
-	definitions/migrate definitions/migrate-counts definitions/migrate-bytes)
+	definitions/migrate definitions/migrate-counts definitions/migrate-bytes sync/sync)
 
 .PHONY: check check-brokers check-conservation check-debian13 check-faults check-frameworks \
 	check-hazards check-more check-san check-slow check-valgrind check-versions coverage \

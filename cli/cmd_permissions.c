@@ -75,18 +75,19 @@ const struct command cmd_permissions = {
     .name = "permissions",
     .synopsis = "[FILE...]",
     .summary = "print the least permissions that each role needs",
-    .about = "Prints the regular expressions that give a user of the broker "
-             "just the permissions to declare, publish to, consume from or "
-             "operate what 'lilyq plan' prints. It needs no broker.\n"
-             "\n"
-             "  deployer   declares the topology, as 'lilyq apply' does\n"
-             "  publisher  publishes to the main exchanges\n"
-             "  consumer   declares the topology, consumes, republishes what "
-             "failed\n"
-             "  operator   reads dead letters, and replays, discards and "
-             "restores them\n"
-             "  viewer     only counts and reads them\n"
-             "  migrator   runs 'lilyq migrate' and 'lilyq prune'",
+    .about =
+        "Prints the regular expressions that give a user of the broker "
+        "just the permissions to declare, publish to, consume from or "
+        "operate what 'lilyq plan' prints. It needs no broker.\n"
+        "\n"
+        "  deployer   declares the topology, as 'lilyq apply' does\n"
+        "  publisher  publishes to the main exchanges\n"
+        "  consumer   declares the topology, consumes, republishes what "
+        "failed\n"
+        "  operator   reads dead letters, and replays, discards and "
+        "restores them\n"
+        "  viewer     only counts and reads them\n"
+        "  migrator   runs 'lilyq migrate', 'lilyq prune' and 'lilyq sync'",
     .examples =
         "  lilyq permissions -o rabbitmqctl --role deployer --user ci\n",
     .common = {"output", "role", "user", "vhost"},

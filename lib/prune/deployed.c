@@ -149,3 +149,29 @@ enum lq_status lq_live_take_steps(struct lq_live *live,
     }
     return arena->failed ? LQ_NOMEM : lq_live_deployed(&declared, &rest, live);
 }
+
+struct lq_records lq_records_after_steps(const struct lq_records *live,
+                                         const struct lq_steps *steps,
+                                         struct lq_arena *arena)
+{
+    struct lq_records after = {.items.item_size = sizeof(struct lq_record *),
+                               .by_id.arena = arena,
+                               .shown = live->shown};
+
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_record *const record = lq_step_at(steps, i)->record;
+
+        if (record) {
+            (void)lq_map_keep(&after.by_id, record->id, record);
+            lq_array_add(&after.items, &record, arena);
+        }
+    }
+    for (size_t i = 0; i < live->items.count; ++i) {
+        const struct lq_record *const record = lq_record_at(live, i);
+
+        if (lq_map_keep(&after.by_id, record->id, record) == record) {
+            lq_array_add(&after.items, &record, arena);
+        }
+    }
+    return after;
+}

@@ -1,9 +1,10 @@
-/* What a virtual host will hold after a deploy, to plan a prune beforehand. */
+/* What a broker will hold after a deploy, to plan a prune beforehand. */
 #ifndef LQ_PRUNE_DEPLOYED_H
 #define LQ_PRUNE_DEPLOYED_H
 
 #include "live/live.h"
 #include "migrate/step.h"
+#include "records/records.h"
 
 /*
  * `live` once all of `declared` is there. Those queues keep their messages, and
@@ -16,5 +17,10 @@ enum lq_status lq_live_deployed(const struct lq_topology *declared,
 /* Changes `live` as the steps for its vhost will. LQ_OK or LQ_NOMEM. */
 enum lq_status lq_live_take_steps(struct lq_live *live,
                                   const struct lq_steps *steps) LQ_CHECK;
+
+/* A broker's records after the steps, with the records that they set first. */
+struct lq_records lq_records_after_steps(const struct lq_records *live,
+                                         const struct lq_steps *steps,
+                                         struct lq_arena *arena);
 
 #endif

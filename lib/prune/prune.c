@@ -3,18 +3,20 @@
 #include "base/text.h"
 #include "live/planned.h"
 #include "prune/deletions.h"
+#include "prune/deployed.h"
 #include "prune/links.h"
 #include "prune/vhost.h"
 #include "records/remove.h"
 #include "vhosts/choose.h"
 #include "vhosts/survey.h"
 
-/* What a run has planned. The last three are for a whole file. */
+/* What a run has planned. The last four are for a whole file. */
 struct prune_run {
     struct lq_steps_job *job; /* lists the steps of `records`, then `vhosts` */
     const struct lq_prune_request *request;
     struct lq_prune_case about; /* of the vhost that is being planned */
     struct lq_survey survey;
+    struct lq_records deployed; /* of the survey, after `earlier_steps` */
     struct lq_steps records;
     struct lq_array vhosts; /* struct lq_steps_job: those with steps */
 };
@@ -217,6 +219,11 @@ static enum lq_status plan_whole_file(struct prune_run *run)
     live->vhost = run->survey.home;
     live->source = lq_client_api_address(run->survey.client);
     job->document.report.broker = live->source;
+    if (run->about.earlier_steps) {
+        run->deployed = lq_records_after_steps(
+            &run->survey.live, run->about.earlier_steps, job->diags->arena);
+        run->survey.records.live = &run->deployed;
+    }
     status = plan_records(run);
     lq_steps_add_all(&job->document.steps, &run->records, job->diags->arena);
     for (const struct lq_vhost *at = &job->wanted->first; at && status == LQ_OK;

@@ -440,7 +440,19 @@ static void write_summary(struct steps_printer *printer,
                              : ""));
 }
 
-/* A few lines for each replaced queue; other steps first, but those of prune.
+/*
+ * Whether a step sets a policy that only a migration needs, or deletes a policy
+ * of `set`, to which it adds. migrate warns if such a policy stays.
+ */
+static bool is_migration_detail(const struct lq_step *step, struct lq_map *set)
+{
+    if (step->policy && lq_name_is_migration_policy(step->name)) {
+        return lq_map_keep(set, step->name, set);
+    }
+    return step->kind == LQ_STEP_DELETE_POLICY && lq_map_get(set, step->name);
+}
+
+/* A few lines for each replaced queue; the steps of prune come last.
  */
 static void write_summaries(struct steps_printer *printer)
 {
@@ -450,9 +462,9 @@ static void write_summaries(struct steps_printer *printer)
         lq_alloc_array(arena, total, sizeof(*summaries));
     struct lq_steps others = {.items.item_size = sizeof(struct lq_step)};
     struct lq_steps pruning = others;
-    struct lq_map index;
+    struct lq_map index = {.arena = arena};
+    struct lq_map set = index;
 
-    lq_map_init(&index, arena);
     for (size_t i = 0; i < total && !arena->failed; ++i) {
         const struct lq_step *const step =
             lq_step_at(&printer->about->steps, i);
@@ -470,7 +482,7 @@ static void write_summaries(struct steps_printer *printer)
 
         if (summary) {
             add_to_summary(summary, step);
-        } else {
+        } else if (!is_migration_detail(step, &set)) {
             lq_steps_add(step->prunes ? &pruning : &others, step, arena);
         }
     }
