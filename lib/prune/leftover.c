@@ -5,6 +5,7 @@
 #include "model/own.h"
 #include "policy/pcre.h"
 #include "prune/feed.h"
+#include "prune/renamed.h"
 
 static void add_leftover(struct lq_leftovers *left, struct lq_map *index,
                          struct lq_leftover item)
@@ -433,8 +434,8 @@ enum lq_status lq_leftovers_find(struct lq_leftovers *left)
     if (left->found) {
         diff = *left->found;
     } else if (left->about->before) {
-        status = lq_change(left->about->before, left->about->plan, left->arena,
-                           &diff);
+        status = lq_change_with_renames(left->about, left->about->plan,
+                                        left->arena, &diff);
     } else {
         status = lq_diff_unexpected(left->about->plan, left->live, left->arena,
                                     &diff);

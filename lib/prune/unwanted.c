@@ -14,6 +14,7 @@
 #include "live/system.h"
 #include "policy/pcre.h"
 #include "prune/feed.h"
+#include "prune/renamed.h"
 #include "records/records.h"
 
 #include <stdlib.h>
@@ -672,7 +673,7 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
     const struct lq_topology *const whole = lq_whole(about->plan);
     struct lq_diff all;
     const enum lq_status status =
-        about->before ? lq_change(about->before, whole, arena, &all)
+        about->before ? lq_change_with_renames(about, whole, arena, &all)
                       : lq_diff_all(whole, about->live, NULL, arena, &all);
 
     *files = (struct lq_diff){.counts = {0}};

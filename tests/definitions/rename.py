@@ -75,6 +75,17 @@ def takes_reviewed_steps_and_keeps_every_binding(test):
     assert test.take("work") == [0, 1, 2, 3]
 
 
+def leaves_a_dropped_binding_to_prune(test):
+    old = definitions(queue("jobs"))
+    old["bindings"].append(binding("shop", "jobs", "dropped"))
+    run(test, old, "apply")
+    test.file.with_name("old.json").write_text(json.dumps(old))
+    test.vhost.channel.queue_bind("jobs", "shop", "theirs")
+    run(test, renamed(), "migrate", *RENAME)
+    run(test, renamed(), "prune", "--against", "old.json", "--expect", "0")
+    assert [key for _, key, _ in bindings_of(test, "work")] == ["jobs", "theirs"]
+
+
 def ends_the_double_routing_after_apply(test, consumed):
     begin(test, 20)
     run(test, renamed(), "apply")
@@ -105,6 +116,21 @@ def survives(test, name, moment):
     numbers = test.take("work")
     assert bindings_of(test, "work") == expected
     assert numbers in (list(range(21)), [*range(21), 20]), numbers
+
+
+def resumes_in_the_middle_of_the_backlog(test):
+    """The run is killed when it publishes the body of message 700."""
+    begin(test, 0)
+    channel = test.vhost.channel.connection.channel()
+    for number in range(1500):
+        channel.basic_publish("shop", "jobs", str(number))
+    broker.wait_until(lambda: test.vhost.ready("jobs") == 1500, "all have arrived")
+    interrupt(test, renamed(), signal.SIGKILL, (b"\0\0\0", "700"), *RENAME)
+    result = run(test, renamed(), "migrate", "-o", "json", *RENAME)
+    assert_renamed(test)
+    numbers = test.take("work")
+    assert list(dict.fromkeys(numbers)) == list(range(1500)), numbers
+    assert len(numbers) - 1500 <= json.loads(result.stdout)["doubled"], result
 
 
 def refuses_a_limit_that_is_too_low(test, arguments):
@@ -252,14 +278,14 @@ def lets_a_delay_queue_drain(test):
     assert test.take() == [0, 1, 2] and "wait" not in test.vhost.topology().queues
 
 
-def renames_an_entry(test):
+def renames_an_entry(test, key):
     retry = {"retry_attempts": 1, "retry_backoff_millis": 15000, "max_retry_backoff_millis": 15000}
     test.run(entry(**retry), "apply")
     test.file.with_name("before.ini").write_text(entry(**retry))
     test.fill(range(5))
     test.fill([7, 8], "shop.dlx.v2")
     test.fill([5], "shop.retry.v2", "jobs.retry.15000ms")
-    new = entry("work", routing_key="jobs", **retry)
+    new = entry("work", routing_key=key, **retry)
     test.run(new, "migrate", *RENAME)
     assert_renamed(test)
     test.vhost.reconnect()
@@ -317,7 +343,9 @@ CASES = [
     (begins_no_rename_in_a_rollback,),
     (keeps_a_binding_that_appears_meanwhile,),
     (lets_a_delay_queue_drain,),
-    (renames_an_entry,),
+    *((renames_an_entry, key) for key in ("jobs", "work")),
+    (leaves_a_dropped_binding_to_prune,),
+    (resumes_in_the_middle_of_the_backlog,),
     (turns_a_queue_into_an_entry,),
     (reports_all_bad_pairs,),
 ]

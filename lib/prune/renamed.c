@@ -1,0 +1,56 @@
+#include "prune/renamed.h"
+
+#include "compare/compare.h"
+#include "live/planned.h"
+
+/* Identifies a binding to a queue, whichever queue that is. */
+static const char *route_id(struct lq_binding binding, struct lq_arena *arena)
+{
+    binding.destination = "";
+    return lq_planned_binding_id(&binding, arena);
+}
+
+enum lq_status lq_change_with_renames(const struct lq_prune_case *about,
+                                      const struct lq_topology *plan,
+                                      struct lq_arena *arena,
+                                      struct lq_diff *out)
+{
+    struct lq_topology before = *about->before;
+    struct lq_array bindings = {.item_size = sizeof(struct lq_binding)};
+    struct lq_map earlier_queues = {.arena = arena};
+    struct lq_map gone = {.arena = arena}; /* bindings, by route_id() */
+
+    for (size_t i = 0; i < before.queue_count; ++i) {
+        (void)lq_map_keep(&earlier_queues, before.queues[i].name, &before);
+    }
+    for (size_t i = 0; i < before.binding_count; ++i) {
+        const struct lq_binding *const at = &before.bindings[i];
+
+        lq_array_add(&bindings, at, arena);
+        if (!at->to_exchange && !lq_live_queue(about->live, at->destination)) {
+            (void)lq_map_keep(&gone, route_id(*at, arena), at);
+        }
+    }
+    for (size_t i = 0; gone.count > 0 && i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+
+        for (const struct lq_live_binding *at =
+                 lq_live_bindings_to(about->live, queue->name);
+             at && !lq_map_get(&earlier_queues, queue->name); at = at->next) {
+            const struct lq_binding *const live =
+                lq_planned_binding_of(at, arena);
+            const struct lq_binding *const former =
+                live ? lq_map_get(&gone, route_id(*live, arena)) : NULL;
+            struct lq_binding *const moved =
+                former ? lq_array_add(&bindings, former, arena) : NULL;
+
+            if (moved) {
+                moved->destination = queue->name;
+                moved->group = queue->group;
+            }
+        }
+    }
+    before.bindings = bindings.items;
+    before.binding_count = bindings.count;
+    return lq_change(&before, plan, arena, out);
+}
