@@ -106,6 +106,11 @@ like "$err" "'log' is of type[^:]*:[^:]*deleting it also deletes[^:]*:[^:]*'amq.
 is "$(grep -o 'has no safe way' <<<"$err" | wc -l)" 2 'for federation and shovels there is no recipe'
 
 mapfile -t patterns < <(grep -o "with the pattern '[^']*" <<<"$err" | cut -d "'" -f 2)
+write '(.queues[].name, .bindings[].destination) |= sub("^(?<name>federated|shovelled)$"; "new.\(.name)")'
+migrate d.json --rename federated=new.federated --rename shovelled=new.shovelled
+exits 4 'they are not renamed either'
+like "$err" "'federated' is federated by.*'shovelled' is the destination of" 'for the same reasons'
+
 set_policy operator-policies unused "${patterns[0]}" '"expires": 1000'
 for gone in queues/"$vhost"/{log,session,idle,passing} "exchanges/$vhost/out" \
     "policies/$vhost/upstream" "parameters/shovel/$elsewhere/feed" \

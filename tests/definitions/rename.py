@@ -10,7 +10,7 @@ from migrate_counts import migrate_with, own_policies, restore, without_refusals
 
 import broker
 import states
-from fixture import entry
+from fixture import Relay, entry
 
 RENAME = ("--rename", "jobs=work")
 MOMENTS = {"bind": (BIND, "work", "shop"),
@@ -262,6 +262,27 @@ def keeps_a_binding_that_appears_meanwhile(test):
     assert test.take("work") == [0, 1, 2]
 
 
+def goes_on_without_the_management_api(test):
+    begin(test, 5)
+    with Relay("API_PORT") as link:
+        migrate_with(test, renamed(), MOMENTS["bind"], link.cut.set, *RENAME,
+                     "--management-url", f"http://{broker.HOST}:{link.port}", status=5)
+    test.fill([5])
+    assert (test.take("work"), test.take()) == (list(range(6)), [])
+
+
+def keeps_the_old_queue_for_a_consumer_that_returns(test):
+    begin(test, 5)
+    channel = test.vhost.connect()
+    result = migrate_with(test, renamed(), MOMENTS["unbind"],
+                          lambda: channel.basic_consume("jobs", print), *RENAME, status=5)
+    assert "repeat the command" in result.stderr, result
+    broker.disconnect(channel)
+    run(test, renamed(), "migrate", *RENAME)
+    assert_renamed(test)
+    assert test.take("work") == list(range(5))
+
+
 def lets_a_delay_queue_drain(test):
     def document(name):
         return definitions(
@@ -342,6 +363,8 @@ CASES = [
     (replaces_a_new_queue_that_differs_first,),
     (begins_no_rename_in_a_rollback,),
     (keeps_a_binding_that_appears_meanwhile,),
+    (goes_on_without_the_management_api,),
+    (keeps_the_old_queue_for_a_consumer_that_returns,),
     (lets_a_delay_queue_drain,),
     *((renames_an_entry, key) for key in ("jobs", "work")),
     (leaves_a_dropped_binding_to_prune,),
