@@ -103,8 +103,8 @@ def finds_that_empty_tables_outgrow_a_byte_limit(test, killed):
     fill_without_headers(test, 10)
     without_refusals(test)
     if killed:
-        interrupt(test, capped(1000, max_length=99), signal.SIGKILL, MOMENTS[killed])
-    result = run(test, capped(1000, max_length=99), "migrate", status=5)
+        interrupt(test, capped(1000, delivery_limit=-1), signal.SIGKILL, MOMENTS[killed])
+    result = run(test, capped(1000, delivery_limit=-1), "migrate", status=5)
     assert "queue 'jobs' lacks 1 of 10 messages" in result.stderr, result
     test.assert_in_service()
     assert test.take() == list(range(1, 10))
@@ -145,7 +145,7 @@ def migrates_a_full_queue_under_a_publisher_of_growing_messages(test):
     publisher.start()
     try:
         broker.wait_until(lambda: test.vhost.ready("jobs") > 8, "the queue is full")
-        run(test, capped(5000, max_length=999), "migrate")
+        run(test, capped(5000, delivery_limit=-1), "migrate")
     finally:
         stopping.set()
     publisher.join(broker.PATIENCE)
