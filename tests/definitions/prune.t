@@ -69,7 +69,7 @@ api DELETE "queues/$vhost/retired/contents"
 on_broker prune base.json --against before.json --expect 1
 is "$status $(names queues), $(names exchanges), $(names policies)" \
     '0 neighbour work work.dlq, dead in shop, all' 'what the former file had goes'
-like "$err" "deleted queue 'retired'.*deleted policy 'retired'" 'and is named'
+like "$err" "deleted policy 'retired'.*deleted queue 'retired'" 'and is named'
 on_broker prune base.json --owns-vhost --expect 1
 is "$status $(contents | jq -c 'del(.. | .vhost?)')" "0 $(jq -c 'del(.. | .vhost?)' <<<"$wanted")" \
     "and with '--owns-vhost' all else"
