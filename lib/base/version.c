@@ -84,9 +84,12 @@ static uint64_t rank(struct lq_version version)
 bool lq_broker_does(struct lq_version version, enum lq_behaviour behaviour)
 {
     const struct lq_version_range range = ranges[behaviour];
+    struct lq_version first = version;
 
+    /* A series such as "4.0" has each bug and limit of any of its releases. */
+    first.patch = version.patch == LATEST_PATCH ? 0 : version.patch;
     return version.known && rank(version) >= rank(range.since) &&
-           (!range.before.known || rank(version) < rank(range.before));
+           (!range.before.known || rank(first) < rank(range.before));
 }
 
 bool lq_broker_may(struct lq_version version, enum lq_behaviour behaviour)

@@ -27,7 +27,7 @@ exchange_name = orders
 routing_key = b
 INI
 options=(--priority 3 --dlq-retention 7d --policy-name shop)
-"$lilyq" plan -q -o definitions --policies --broker-version 4.2 "${options[@]}" \
+"$lilyq" plan -q -o definitions --policies --broker-version 4.0 "${options[@]}" \
     lilyq.ini | jq '{rabbit_version: "4.2.5", parameters: []} + .' >all.json
 
 # changed FILTER [ARGUMENT...]: compares with the definitions after this change,
@@ -52,7 +52,7 @@ valid() {
 # --- diff --policies ------------------------------------------------------------------
 
 changed .
-exits 0 'policies that exist as planned are in sync'
+exits 0 'policies that exist as planned are in sync, also if made for 4.0'
 is "$err" "lilyq: in sync: changed.json vhost '/' holds what is planned" \
     'by the summary'
 run "$lilyq" diff --definitions changed.json

@@ -99,11 +99,11 @@ limits() {
     run "$lilyq" policies --broker-version "$@"
     jq -c '[.policies[] | select(.name == "lilyq-dlq").definition]' "$out_file"
 }
-for version in 4.1 4.1.4 4.2.5 4.3.6 5.1; do
+for version in 4.1.4 4.2 4.2.5 4.3.6 5.1; do
     is "$(limits "$version")" '[{"delivery-limit":-1}]' \
         "$version: a DLQ has no delivery limit"
 done
-for version in 4 4.0 4.0.5 4.1.3; do
+for version in 4 4.0 4.0.5 4.1 4.1.3; do
     is "$(limits "$version")" '[{"delivery-limit":65535}]' "$version: -1 would grow the log"
 done
 for version in 3 3.10 3.10.8 3.13.7-rc.1; do

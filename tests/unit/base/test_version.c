@@ -57,6 +57,19 @@ static void compares_major_then_minor(void **state)
                                LQ_DOES_NEGATIVE_LIMIT_GROWS_LOG));
 }
 
+static void gives_a_series_the_faults_of_all_its_releases(void **state)
+{
+    const enum lq_behaviour bug = LQ_DOES_NEGATIVE_LIMIT_GROWS_LOG;
+
+    (void)state;
+    assert_false(lq_broker_does(lq_version_of("3.13"), bug));
+    assert_true(lq_broker_does(lq_version_of("4.0"), bug));
+    assert_true(lq_broker_does(lq_version_of("4.1"), bug));
+    assert_false(lq_broker_does(lq_version_of("4.2"), bug));
+    assert_true(
+        lq_broker_does(lq_version_of("4.3"), LQ_DOES_LIMITS_BINDING_KEYS));
+}
+
 static void takes_nothing_for_granted_of_an_unknown_one(void **state)
 {
     const struct lq_version unknown = {0};
@@ -72,6 +85,7 @@ int main(void)
         cmocka_unit_test(reads_versions_as_brokers_have_them),
         cmocka_unit_test(rejects_everything_else),
         cmocka_unit_test(compares_major_then_minor),
+        cmocka_unit_test(gives_a_series_the_faults_of_all_its_releases),
         cmocka_unit_test(takes_nothing_for_granted_of_an_unknown_one),
     };
 
