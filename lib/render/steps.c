@@ -20,6 +20,12 @@ struct risk {
     const char *text;                          /* to precede the queues */
     const char *command;                       /* that has it; NULL: both */
     bool announced; /* by a run that nobody has reviewed, too */
+    /*
+     * What a summary says once for all queues, if `brief_holds` for any step.
+     * Without `brief_holds`, a summary has `text` and the queues.
+     */
+    const char *brief;
+    bool (*brief_holds)(const struct lq_step *step);
 };
 
 /* The last move of a queue that is replaced. */
@@ -89,58 +95,79 @@ static bool is_bucket_unbound(const struct lq_step *step)
     return step->kind == LQ_STEP_UNBIND && step->role == LQ_ROLE_RETRY;
 }
 
+/* Only a queue that is bound gets a message along with its temporary queue. */
+static bool switches_bindings(const struct lq_step *step)
+{
+    return step->is_fed || retries_again(step);
+}
+
+static bool moves_backlog(const struct lq_step *step)
+{
+    return step->kind == LQ_STEP_MOVE && step->messages > 0;
+}
+
 static const struct risk risks[] = {
     {"consumers", replaces_main,
-     "there must be no consumers until everything is done", NULL, false},
+     "there must be no consumers until everything is done", .announced = false},
     {"former-consumers", is_bucket_unbound,
      "consumers with the former configuration stop at their next retry, so "
      "restart them first",
-     "prune", false},
+     .command = "prune"},
     {"declarations", replaces,
      "applications that declare a queue themselves need the new arguments, "
      "or fail with 406 PRECONDITION_FAILED",
-     NULL, true},
+     .announced = true,
+     .brief = "clients that declare the old arguments fail with 406 "
+              "PRECONDITION_FAILED",
+     .brief_holds = replaces},
     {"messages-doubled", comes_back,
      "a message is duplicated if it arrives while both a queue and its "
      "temporary queue are bound",
-     NULL, false},
+     .brief = "a message is duplicated if it arrives while the bindings are "
+              "switched",
+     .brief_holds = switches_bindings},
     {"retries-doubled", retries_again,
      "a retry is duplicated if it arrives while both a bucket and its "
      "temporary queue are bound",
-     NULL, false},
+     .brief = NULL /* part of the risk above */, .brief_holds = retries_again},
     {"expiration-restarts", restarts_expiration,
      "the TTL of a moved message that has its own expiration starts again",
-     NULL, false},
+     .announced = false},
     {"direct-publish-lost", is_deleted,
      "stop publishers that use the default exchange; what they send to a "
      "queue by name is lost while the queue is deleted",
-     NULL, false},
+     .brief = "stop publishers that use the default exchange; their messages "
+              "may be lost",
+     .brief_holds = is_deleted},
     {"renamed", is_renamed,
      "a renamed queue must have no consumers, what is sent to its old name is "
      "lost from now on, and a message is duplicated if it arrives while both "
      "queues are bound",
-     NULL, true},
+     .announced = true},
     {"renamed-already-bound", moves_to_bound_queue,
      "the new queue is bound already, so the backlog goes behind newer "
      "messages, and those that both queues got are delivered twice",
-     NULL, true},
+     .announced = true},
     {"transfer-exchange", comes_back,
      "moved messages are delivered from an exchange '" LQ_ROAD_PREFIX
      "*', which "
      "stays; consumers that publish to it need the write permission",
-     NULL, false},
+     .brief = "moved messages are delivered from an exchange '" LQ_ROAD_PREFIX
+              "*', which stays; consumers that publish to it need the write "
+              "permission",
+     .brief_holds = moves_backlog},
     {"fewer-replicas", loses_replicas,
      "the new queue is replicated to fewer nodes than the one it replaces; a "
      "quorum queue starts with 3 members by default, and a classic queue has "
      "only the mirrors of an ha-mode policy",
-     NULL, true},
+     .announced = true},
     {"temporary-fewer-replicas", waits_on_fewer_nodes,
      "messages wait in a temporary queue '*" LQ_TEMPORARY_SUFFIX
      "' that is replicated to fewer nodes than their own",
-     NULL, true},
+     .announced = true},
     {"amqp-1.0-fields", moves_amqp10,
-     "messages that were published over AMQP 1.0 change; " LQ_AMQP10_LOSS, NULL,
-     true},
+     "messages that were published over AMQP 1.0 change; " LQ_AMQP10_LOSS,
+     .announced = true},
 };
 
 #define COLUMNS 80
@@ -213,6 +240,22 @@ static const char *risk_text(const struct risk *risk,
     return names.count ? lq_format(arena, "%s: %s", risk->text,
                                    names_text(&names, "queue"))
                        : NULL;
+}
+
+/* The same for a summary, which has listed the queues already. */
+static const char *brief_text(const struct risk *risk,
+                              const struct lq_steps_document *about,
+                              struct lq_arena *arena)
+{
+    if (!risk->brief_holds) {
+        return risk_text(risk, about, arena);
+    }
+    for (size_t i = 0; i < about->steps.items.count; ++i) {
+        if (risk->brief_holds(lq_step_at(&about->steps, i))) {
+            return risk->brief;
+        }
+    }
+    return NULL;
 }
 
 void lq_steps_announce(const struct lq_steps_document *about,
@@ -539,7 +582,8 @@ static enum lq_status write_text(struct steps_printer printer, bool summary,
     /* the disk space comes last */
     for (size_t i = 0; i <= RISK_COUNT; ++i) {
         const char *const text =
-            i < RISK_COUNT ? risk_text(&risks[i], printer.about, printer.arena)
+            i < RISK_COUNT ? (summary ? brief_text : risk_text)(
+                                 &risks[i], printer.about, printer.arena)
                            : lq_disk_text(&printer.about->disk, printer.arena);
 
         if (text) {

@@ -35,7 +35,7 @@ static void derive(struct fixture *fixture, const struct lq_entry *entries,
     assert_int_equal(lq_migration_plan(&about, &fixture->arena, out), LQ_OK);
 }
 
-enum form { TEXT, WHOLE, JSON };
+enum form { TEXT, WHOLE, SUMMARY, JSON };
 
 static const char *render(struct fixture *fixture,
                           const struct lq_migration *migration, enum form form)
@@ -51,8 +51,9 @@ static const char *render(struct fixture *fixture,
 
     lq_buffer_init(&buffer, arena);
     assert_int_equal(
-        form == JSON
-            ? lq_steps_json_render(&document, arena, &sink)
+        form == JSON ? lq_steps_json_render(&document, arena, &sink)
+        : form == SUMMARY
+            ? lq_steps_summary_render(&document, arena, &sink)
             : lq_steps_text_render(&document, form == WHOLE, arena, &sink),
         LQ_OK);
     return lq_buffer_text(&buffer);
@@ -178,6 +179,33 @@ static void joins_neighbours_that_are_alike(void **state)
                            "empty (3 messages, at least 8 s)\n"));
 }
 
+static void sums_up_each_risk_that_applies_once(void **state)
+{
+    struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
+    struct lq_migration migration;
+    struct lq_step *steps = NULL;
+
+    entries[0].retry_attempts = entries[1].retry_attempts = 4;
+    entries[1].queue_type = LQ_QUORUM;
+    derive(*state, entries, &migration);
+    assert_non_null(strstr(render(*state, &migration, SUMMARY),
+                           "! moved messages are delivered from"));
+    steps = migration.steps.items.items;
+    for (size_t i = 0; i < migration.steps.items.count; ++i) {
+        steps[i].messages = 0;
+    }
+    assert_string_equal(
+        strstr(render(*state, &migration, SUMMARY), "What to know"),
+        "What to know\n"
+        "  ! there must be no consumers until everything is done: queue 'q'\n"
+        "  ! clients that declare the old arguments fail with 406 "
+        "PRECONDITION_FAILED\n"
+        "  ! a message is duplicated if it arrives while the bindings are "
+        "switched\n"
+        "  ! stop publishers that use the default exchange; their messages may "
+        "be lost\n");
+}
+
 static void gives_programs_every_detail(void **state)
 {
     static const char *const lines[] = {
@@ -296,6 +324,7 @@ int main(void)
         TEST(numbers_the_steps_and_tells_what_to_know),
         TEST(tells_what_a_quorum_queue_may_lose),
         TEST(joins_neighbours_that_are_alike),
+        TEST(sums_up_each_risk_that_applies_once),
         TEST(gives_programs_every_detail),
         TEST(accepts_saved_steps_while_they_fit),
         TEST(says_which_saved_step_no_longer_fits),
