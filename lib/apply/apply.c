@@ -316,6 +316,9 @@ static enum lq_status check_vhost(struct apply_run *run,
     }
     status = lq_worse(lq_job_check(&job->topology),
                       job->policies.conflict ? LQ_REFUSED : LQ_OK);
+    if (status == LQ_OK && !records && job->policies.order.count > 0) {
+        status = lq_policy_require_tag(&job->policies);
+    }
     if (has_policies) {
         report->policies = job->policies.policies;
         report->policy_outcomes = job->policies.outcomes;

@@ -421,6 +421,20 @@ static enum lq_status count_queues(struct risk_count *count,
     return status == LQ_OK ? read_statistics(count) : status;
 }
 
+enum lq_status lq_policy_require_tag(const struct lq_policy_job *job)
+{
+    const char *lack = NULL;
+    const enum lq_status status =
+        lq_management_find_tag(job->client->management, "policymaker", &lack);
+
+    if (status != LQ_OK || !lack || !*lack) {
+        return status;
+    }
+    (void)lq_error(job->diags, NULL, "cannot %s policies; %s",
+                   job->deletes ? "delete" : "set", lack);
+    return LQ_REFUSED;
+}
+
 enum lq_status lq_policy_guard(struct lq_policy_job *job,
                                struct lq_session *session)
 {

@@ -11,6 +11,13 @@
 #include "transfer/session.h"
 
 /*
+ * For a job that has policies to set or delete: LQ_REFUSED, with an error that
+ * gives the remedy, if the API says that its user lacks the tag policymaker.
+ * Otherwise as lq_management_get().
+ */
+enum lq_status lq_policy_require_tag(const struct lq_policy_job *job) LQ_CHECK;
+
+/*
  * Counts the messages at the job's `risks`, and makes a conflict of each policy
  * that would remove some, or may, unless the job's `consent` covers them all.
  * Warns of a restarted link whose backlog cannot be counted. Without `session`,

@@ -71,19 +71,14 @@ static enum lq_status read_limits(struct migrate_job *own)
 /* Finds out whether the user may outrank the policies that there will be. */
 static enum lq_status read_tags(struct migrate_job *own)
 {
-    struct lq_arena *const arena = own->job->diags->arena;
-    json_t *user = NULL;
+    const char *lack = "";
     const enum lq_status status =
         own->future.policies.count > 0
-            ? lq_management_json(own->job->session.management, "whoami",
-                                 LQ_JSON_IF_OK, &user)
+            ? lq_management_find_tag(own->job->session.management,
+                                     "policymaker", &lack)
             : LQ_OK;
-    json_t *const tags = json_object_get(user, "tags");
-    const char *const text =
-        tags ? lq_json_print(json_incref(tags), JSON_ENCODE_ANY, arena) : "";
 
-    own->input.lacks_tag =
-        !strstr(text, "policymaker") && !strstr(text, "administrator");
+    own->input.lacks_tag = lack != NULL;
     return status;
 }
 
@@ -127,6 +122,9 @@ static enum lq_status plan_policies(struct migrate_job *own)
     status = compare_policies(own, plan, live);
     if (status == LQ_OK) {
         status = lq_policy_job_plan(&own->policies, plan, live);
+    }
+    if (status == LQ_OK && order->count > 0) {
+        status = lq_policy_require_tag(&own->policies);
     }
     if (status != LQ_OK) {
         return status;

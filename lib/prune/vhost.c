@@ -115,7 +115,10 @@ enum lq_status lq_prune_guard_policies(struct lq_session *session,
     if (lq_arena_status(arena, status) != LQ_OK) {
         return LQ_NOMEM;
     }
-    status = lq_policy_guard(&guard, session->control ? session : NULL);
+    status = list.count > 0 ? lq_policy_require_tag(&guard) : LQ_OK;
+    if (status == LQ_OK) {
+        status = lq_policy_guard(&guard, session->control ? session : NULL);
+    }
     return status == LQ_OK && guard.conflict ? LQ_REFUSED : status;
 }
 

@@ -175,22 +175,45 @@ has "$err" 'nothing to do' 'and both stay'
 # Who may not set them.
 new_vhost
 new_user deployer '.*' '.*' '.*'
-for tags in management policymaker; do
-    api PUT "users/$user" "{\"password\":\"$user_password\",\"tags\":\"$tags\"}" ||
-        bail_out "no tag $tags"
-    LILYQ_PASSWORD=$user_password apply_to "$user_url" --policies \
-        --management-url "$management" "$input"
-    if [[ $tags == management ]]; then
-        exits 1 'a user without the tag may not'
-        has "$err" 'access is refused: User not authorised to access object (401); the user needs the tag policymaker' \
-            'which is told'
-        is "$(api GET "policies/$vhost" | jq length),$(api GET \
-            "queues/$vhost" | jq length)" 0,0 'and nothing is written'
-    else
-        exits 0 'a policymaker may'
-        isnt "$(api GET "policies/$vhost" | jq length)" 0 'and they are there'
-    fi
+api PUT "users/$user" "{\"password\":\"$user_password\",\"tags\":\"team,shop\"}" ||
+    bail_out 'no tags'
+
+as_deployer() {
+    LILYQ_PASSWORD=$user_password run "$lilyq" "$@" --url "$user_url" --management-url "$management"
+}
+
+# Runs the command that ends the last error, and prints the user's tags.
+follow_remedy() {
+    # shellcheck disable=SC2317 # the remedy calls it
+    rabbitmqctl() { node_ctl "$@"; }
+    eval "$(grep -o 'rabbitmqctl set_user_tags.*' <<<"$err")" >&2
+    api GET "users/$user" | jq -r '.tags | sort | join(" ")'
+}
+
+as_deployer apply --policies "$input"
+like "$status $err" '^1 .*Not management user .401.; the user needs the tag management' \
+    'a user without a tag is told so'
+is "$(follow_remedy)" 'management shop team' 'and the remedy keeps the other tags'
+as_deployer migrate --policies --dry-run "$input"
+like "$status $err" '^4 .*cannot set policies; the user needs the tag policymaker' \
+    'a dry run of migrate promises no policy'
+for option in --dry-run --no-confirm; do
+    as_deployer apply --policies "$option" "$input"
+    like "$status $err" '^1 .*cannot set policies; the user needs the tag policymaker' \
+        "nor does apply $option"
 done
+is "$(api GET "policies/$vhost" | jq length),$(api GET "queues/$vhost" | jq length)" 0,0 \
+    'and nothing is written'
+api PUT "policies/$vhost/old" '{"pattern": "^none$", "definition": {"max-length": 1}}'
+echo '{"exchanges": [{"name": "kept", "type": "topic"}]}' >kept.json
+as_deployer apply kept.json
+exits 0 'a file without policies needs no such tag'
+as_deployer prune --dry-run --owns-vhost kept.json
+like "$status $err" '^4 .*cannot delete policies' 'but deleting a policy does'
+is "$(follow_remedy)" 'management policymaker shop team' 'this remedy keeps the other tags too'
+as_deployer apply --policies "$input"
+exits 0 'a policymaker may set policies'
+isnt "$(api GET "policies/$vhost" | jq length)" 1 'and they are there'
 
 # --- large ----------------------------------------------------------------------------
 

@@ -69,6 +69,14 @@ CURLcode lq_management_prepare(struct lq_management *management,
 enum lq_status lq_management_describe(const struct lq_management *management,
                                       struct lq_response *out) LQ_CHECK;
 
+/*
+ * tags.c: says that the user needs a tag, with a command that adds it and keeps
+ * the `others`: shell words, each after a space. NULL: the command looks them
+ * up.
+ */
+const char *lq_management_tag_advice(const struct lq_management *management,
+                                     const char *tag, const char *others);
+
 /* setup.c: sets up an easy handle for all requests. */
 enum lq_status lq_management_set_up(struct lq_management *management) LQ_CHECK;
 

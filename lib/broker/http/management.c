@@ -739,6 +739,11 @@ static enum lq_status refused(struct lq_management *management,
             "the broker's management.path_prefix, if it has one",
             status);
     }
+    if (strstr(reason, "Not management user")) {
+        return lq_management_fail(
+            management, LQ_REFUSED, "access is refused: %s (%d); %s", reason,
+            status, lq_management_tag_advice(management, "management", NULL));
+    }
     return lq_management_fail(management, status >= 500 ? LQ_LOST : LQ_REFUSED,
                               "%s%s%s (%d)%s", status_words(status, reason),
                               *reason ? ": " : "", reason, status,

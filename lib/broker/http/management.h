@@ -232,6 +232,15 @@ enum lq_status lq_management_json(struct lq_management *management,
                                   const char *path, enum lq_json_need need,
                                   json_t **out) LQ_CHECK;
 
+/*
+ * Asks whether the user has a tag, or is an administrator; then `*lack` is
+ * NULL. Otherwise it says how to add the tag, or is "" if the API names no
+ * tags. Returns as lq_management_get().
+ */
+enum lq_status lq_management_find_tag(struct lq_management *management,
+                                      const char *tag,
+                                      const char **lack) LQ_CHECK;
+
 /* Whether the response says that this user may not do that. */
 bool lq_management_denies(const struct lq_response *response);
 

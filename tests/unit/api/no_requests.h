@@ -18,6 +18,12 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
     return LQ_OK;
 }
 
+enum lq_status lq_policy_require_tag(const struct lq_policy_job *job)
+{
+    (void)job;
+    return LQ_OK;
+}
+
 enum lq_status lq_live_ask_types(struct lq_management *management,
                                  const struct lq_topology *plan,
                                  struct lq_live *live)
