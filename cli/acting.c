@@ -203,7 +203,7 @@ static void put(const struct prompt *question,
 static enum lilyq_consent ask(void *data, const struct lilyq_intent *intent)
 {
     struct prompt *const question = data;
-    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    struct pollfd input = {.fd = fileno(report_keyboard()), .events = POLLIN};
     char line[32] = "";
     uint64_t number = 0;
 

@@ -146,10 +146,12 @@ static void print_command(struct output *output, struct lq_arena *arena,
         print_paragraphs(output, arena, command->about);
     }
     if (!is_short && option_applies(command, &option_input)) {
-        print_paragraphs(output, arena,
-                         "\nFILE is lilyq.ini, or else lily.toml, unless "
-                         "named; '-' is standard input. Several files, or a "
-                         "directory, make one topology.");
+        print_paragraphs(
+            output, arena,
+            "\nFILE is lilyq.ini, or else lily.toml, unless "
+            "named; without both, commands that take definitions "
+            "read definitions.json. '-' is standard input. Several files, or a "
+            "directory, make one topology.");
     }
     if (command->operands == OPERAND_VERB) {
         print_commands(output, command, "\n");

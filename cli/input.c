@@ -225,8 +225,7 @@ static enum exit_code close_problems(const struct invocation *invocation,
                : EXIT_FAILED;
 }
 
-/* Standard input can be read only once. */
-static bool stdin_is_named_once(const struct invocation *invocation)
+size_t input_stdin_count(const struct invocation *invocation)
 {
     const struct options *const options = &invocation->options;
     size_t times = 0;
@@ -238,11 +237,7 @@ static bool stdin_is_named_once(const struct invocation *invocation)
     for (size_t i = 0; i < options->operand_count; ++i) {
         times += is_stdin(options->operands[i]);
     }
-    if (times > 1) {
-        command_refuse(invocation,
-                       "'-', standard input, can be named only once");
-    }
-    return times < 2;
+    return times;
 }
 
 /* A file that cannot be reached counts, so that reading it names the cause. */
@@ -361,14 +356,43 @@ static bool has_other_subject(void)
     return found;
 }
 
-void input_default_to_definitions(struct invocation *invocation)
+/* Puts definitions.json, and lilyq.ini if it is here, in place of operands. */
+static void name_definitions(struct options *given)
 {
     static char own[] = DEFAULT_FILE;
     static char definitions[] = DEFINITIONS_FILE;
     static char *files[] = {definitions, own};
+
+    given->operands = files;
+    given->operand_count = exists(own) ? 2 : 1;
+}
+
+/*
+ * Whether definitions.json can stand in for entry files. It cannot if an option
+ * such as '--against' names it: a file never differs from itself.
+ */
+static bool can_take_definitions(const struct invocation *invocation)
+{
+    const struct options *const given = &invocation->options;
+    struct stat usual;
+    struct stat named;
+    bool can = !invocation->reporter.agent &&
+               option_applies(invocation->command, from_vhost_options[0]) &&
+               stat(DEFINITIONS_FILE, &usual) == 0;
+
+    for (size_t i = 0; can && i < given->count; ++i) {
+        can = given->values[i].row->kind != OPTION_INPUT_FILE ||
+              stat(given->values[i].text, &named) != 0 ||
+              named.st_ino != usual.st_ino;
+    }
+    return can;
+}
+
+void input_default_to_definitions(struct invocation *invocation)
+{
     struct options *const given = &invocation->options;
 
-    if (given->operand_count > 0 || !has_definitions(definitions)) {
+    if (given->operand_count > 0 || !has_definitions(DEFINITIONS_FILE)) {
         return;
     }
     if (has_other_subject()) {
@@ -378,8 +402,7 @@ void input_default_to_definitions(struct invocation *invocation)
     }
     report_note(&invocation->reporter,
                 "no entries here: checking " DEFINITIONS_FILE);
-    given->operands = files;
-    given->operand_count = exists(own) ? 2 : 1;
+    name_definitions(given);
 }
 
 enum exit_code input_conclude(struct invocation *invocation,
@@ -398,19 +421,26 @@ enum exit_code input_conclude(struct invocation *invocation,
     return status == LILYQ_OK ? EXIT_DONE : EXIT_INVALID;
 }
 
-enum exit_code input_set_environment(struct invocation *invocation)
+/* What '--env' or else the variable names; NULL: there is no environment. */
+static const char *environment_name(const struct invocation *invocation)
 {
     const char *name = option_text(invocation, &option_env);
-    const char *source = "--env";
 
     if (!name && option_applies(invocation->command, &option_env)) {
         name = getenv(ENVIRONMENT_VARIABLE);
-        source = ENVIRONMENT_VARIABLE;
     }
-    return name && *name
-               ? input_conclude(invocation, lilyq_set_environment(
-                                                invocation->run, name, source))
-               : EXIT_DONE;
+    return name && *name ? name : NULL;
+}
+
+enum exit_code input_set_environment(struct invocation *invocation)
+{
+    const char *const name = environment_name(invocation);
+    const char *const source =
+        option_text(invocation, &option_env) ? "--env" : ENVIRONMENT_VARIABLE;
+
+    return name ? input_conclude(invocation, lilyq_set_environment(
+                                                 invocation->run, name, source))
+                : EXIT_DONE;
 }
 
 enum exit_code input_setting(struct invocation *invocation, const char *key,
@@ -452,6 +482,25 @@ void input_tell_left_out(const struct invocation *invocation, const char *done)
     }
 }
 
+/*
+ * Definitions have no [broker:NAME]. If they are all the input, an environment
+ * comes from the lilyq.ini beside `file`.
+ */
+static void add_environments(const struct invocation *invocation,
+                             const char *file, struct loading *loading)
+{
+    const char *const slash = strrchr(file, '/');
+    const char *const beside =
+        lq_format(invocation->arena, "%.*s" DEFAULT_FILE,
+                  slash ? (int)(slash + 1 - file) : 0, file);
+    const char *others = NULL;
+
+    (void)lilyq_get_info_text(invocation->run, LILYQ_INFO_ENTRY_FILES, &others);
+    if (loading->status == LILYQ_OK && !*others && exists(beside)) {
+        load_file(invocation->run, beside, LILYQ_INPUT_BROKERS, loading);
+    }
+}
+
 /* Loads the files that are named, or the default one, even if some are wrong.
  */
 static struct loading load_all(const struct invocation *invocation,
@@ -485,6 +534,8 @@ static struct loading load_all(const struct invocation *invocation,
     }
     if (files == defaults) {
         add_framework_file(invocation, needs_entries, &loading);
+    } else if (environment_name(invocation)) {
+        add_environments(invocation, files[0], &loading);
     }
     return loading;
 }
@@ -541,7 +592,10 @@ static enum exit_code report_plan(struct invocation *invocation)
 
     lilyq_count_planned(invocation->run, &planned);
     if (planned.logical_queues == 0 && !definitions_file(invocation)) {
-        report_warning(&invocation->reporter, "the input has no queue entry");
+        report_warning(&invocation->reporter, "the input has no queue entry%s",
+                       can_take_definitions(invocation)
+                           ? "; to use " DEFINITIONS_FILE ", name it"
+                           : "");
     }
     report_detail(&invocation->reporter, "planned %s: %s, %s, %s",
                   lq_counted(arena, planned.logical_queues, "entry"),
@@ -574,8 +628,9 @@ static enum exit_code load_and_plan(struct invocation *invocation,
     struct loading loading;
     enum exit_code code = EXIT_DONE;
 
-    if (!stdin_is_named_once(invocation)) {
-        return EXIT_INVALID;
+    if (input_stdin_count(invocation) > 1) {
+        return command_refuse(invocation,
+                              "'-', standard input, can be named only once");
     }
     invocation->run = new_run();
     if (!invocation->run || !option_names(invocation, &option_only, &only)) {
@@ -587,8 +642,11 @@ static enum exit_code load_and_plan(struct invocation *invocation,
         invocation->saved_plan = *given->operands++;
         --given->operand_count;
     }
-    if (given->operand_count == 0 && !has_framework_file() &&
-        access(DEFAULT_FILE, F_OK) != 0 && errno == ENOENT) {
+    if (!input_is_given(invocation) && !has_framework_file() &&
+        can_take_definitions(invocation)) {
+        name_definitions(given);
+    } else if (given->operand_count == 0 && !has_framework_file() &&
+               access(DEFAULT_FILE, F_OK) != 0 && errno == ENOENT) {
         return command_refuse(
             invocation, "no " DEFAULT_FILE " here: %s",
             invocation->saved_plan

@@ -27,9 +27,10 @@ extern const struct option_row option_dlq;
 #define STDIN_NAME "<stdin>"
 
 /*
- * Loads the invocation's files, or lilyq.ini if it names none, into its run and
- * plans them, and chooses the entries that '--only' names. Shows all problems
- * and warnings, and if it fails, a closing line.
+ * Loads the invocation's files, or else lilyq.ini, lily.toml or
+ * definitions.json, into its run and plans them, and chooses the entries that
+ * '--only' names. Shows all problems and warnings, and if it fails, a closing
+ * line.
  */
 enum exit_code input_plan(struct invocation *invocation);
 
@@ -42,6 +43,9 @@ enum exit_code input_optional(struct invocation *invocation);
  */
 enum exit_code input_check_compared(const struct invocation *invocation,
                                     const struct lilyq_drift *drift);
+
+/* How often operands and options name standard input as a file. */
+size_t input_stdin_count(const struct invocation *invocation);
 
 /* Whether a file is named, or the default file exists. */
 bool input_is_given(const struct invocation *invocation);

@@ -1,6 +1,7 @@
 #include "command.h"
 
 #include "failure.h"
+#include "input.h"
 #include "output.h"
 
 #include <fcntl.h>
@@ -40,6 +41,9 @@ static enum exit_code run_command(struct invocation *invocation)
                         : command->operands == OPERAND_SHELL ? 1
                                                              : SIZE_MAX;
 
+    if (input_stdin_count(invocation) > 0) {
+        report_open_keyboard();
+    }
     return invocation->options.operand_count > most
                ? command_refuse(
                      invocation,

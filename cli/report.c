@@ -46,9 +46,25 @@ void report_init(struct reporter *reporter, enum colour_choice choice)
     reporter->output_columns = columns_of(STDOUT_FILENO);
 }
 
+static FILE *keyboard; /* NULL: standard input */
+
+void report_open_keyboard(void)
+{
+    /* a job in the background would be stopped by its first read */
+    if (!keyboard && !isatty(STDIN_FILENO) &&
+        tcgetpgrp(STDERR_FILENO) == getpgrp()) {
+        keyboard = fopen("/dev/tty", "r");
+    }
+}
+
+FILE *report_keyboard(void)
+{
+    return keyboard ? keyboard : stdin;
+}
+
 bool report_can_ask(const struct reporter *reporter)
 {
-    return reporter->terminal && isatty(STDIN_FILENO);
+    return reporter->terminal && isatty(fileno(report_keyboard()));
 }
 
 /*
@@ -59,12 +75,18 @@ static void print_wrapped(const struct reporter *reporter, size_t taken,
                           const char *indent, const char *text)
 {
     const size_t columns = strchr(text, '\n') ? 0 : reporter->columns;
+    /* half a command would run too, so a command keeps a line to itself */
+    const char *const command = strstr(text, ": rabbitmqctl ");
 
-    while (columns > 0) {
-        const size_t length =
+    while (columns > 0 && (!command || text <= command)) {
+        size_t length =
             lq_line_length(text, columns > taken ? columns - taken : 0);
-        const char *const next = text + length + strspn(text + length, " ");
+        const char *next = NULL;
 
+        if (command && text + length > command) {
+            length = (size_t)(command + 1 - text);
+        }
+        next = text + length + strspn(text + length, " ");
         if (!*next) {
             break;
         }

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 /* The program's exit codes; lilyq(1) explains them. */
 enum exit_code {
@@ -45,6 +46,15 @@ struct reporter {
  * and the environment (NO_COLOR, TERM). The caller sets quiet and verbose.
  */
 void report_init(struct reporter *reporter, enum colour_choice choice);
+
+/*
+ * For a run whose standard input is a file: takes answers from the controlling
+ * terminal, if that is standard error and the run is in its foreground.
+ */
+void report_open_keyboard(void);
+
+/* Where answers are read from: that terminal, or standard input. */
+FILE *report_keyboard(void);
 
 /* Whether somebody at a terminal can read a question and answer it. */
 bool report_can_ask(const struct reporter *reporter);

@@ -123,7 +123,7 @@ static const int signals[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP};
 /* Reads what is typed in a line; -1: a signal came first. */
 static ssize_t read_typed(char *bytes, size_t size)
 {
-    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    struct pollfd input = {.fd = fileno(report_keyboard()), .events = POLLIN};
 
     while (poll(&input, 1, SLICE_MILLIS) != 1) {
         sigset_t pending;
@@ -135,7 +135,7 @@ static ssize_t read_typed(char *bytes, size_t size)
             }
         }
     }
-    return read(STDIN_FILENO, bytes, size);
+    return read(input.fd, bytes, size);
 }
 
 /*
@@ -148,6 +148,7 @@ static ssize_t read_hidden(const char *question, char *bytes, size_t size)
     struct termios hidden;
     sigset_t held;
     sigset_t before;
+    const int keyboard = fileno(report_keyboard());
     ssize_t length = 0;
 
     (void)sigemptyset(&held);
@@ -155,14 +156,14 @@ static ssize_t read_hidden(const char *question, char *bytes, size_t size)
         (void)sigaddset(&held, signals[i]);
     }
     (void)sigprocmask(SIG_BLOCK, &held, &before);
-    if (tcgetattr(STDIN_FILENO, &shown) == 0) {
+    if (tcgetattr(keyboard, &shown) == 0) {
         hidden = shown;
         hidden.c_lflag &= ~(tcflag_t)ECHO;
-        (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden);
+        (void)tcsetattr(keyboard, TCSAFLUSH, &hidden);
         (void)fputs(question, stderr);
         (void)fflush(stderr);
         length = read_typed(bytes, size);
-        (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &shown);
+        (void)tcsetattr(keyboard, TCSAFLUSH, &shown);
         (void)fputc('\n', stderr);
     }
     (void)sigprocmask(SIG_SETMASK, &before, NULL);
@@ -174,7 +175,7 @@ const char *secret_ask(struct lq_arena *arena, const char *question)
     char typed[TYPED_MAX_BYTES] = {0};
     ssize_t length = -1;
 
-    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
+    if (!isatty(fileno(report_keyboard())) || !isatty(STDERR_FILENO)) {
         return NULL;
     }
     while (length < 0) { /* again after a signal that only stopped it */

@@ -201,7 +201,7 @@ bool interrupt_came(void)
 
 bool typed_line(char *line, int size)
 {
-    if (fgets(line, size, stdin)) {
+    if (fgets(line, size, report_keyboard())) {
         line[strcspn(line, "\n")] = '\0';
         return true;
     }
@@ -212,7 +212,7 @@ bool typed_line(char *line, int size)
 
 bool interrupt_or_line(char *line, int size)
 {
-    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    struct pollfd input = {.fd = fileno(report_keyboard()), .events = POLLIN};
 
     while (!interrupt_came()) {
         if (poll(&input, 1, ASK_MILLIS) > 0) {

@@ -42,7 +42,8 @@ enum lilyq_input {
     LILYQ_INPUT_AUTO, /* ".json", ".toml" or Lily's headers, else INI */
     LILYQ_INPUT_INI,
     LILYQ_INPUT_JSON,
-    LILYQ_INPUT_TOML /* needs lilyq_set_toml_parser() */
+    LILYQ_INPUT_TOML,   /* needs lilyq_set_toml_parser() */
+    LILYQ_INPUT_BROKERS /* INI, of which only [broker] sections count */
 };
 
 enum lilyq_format {

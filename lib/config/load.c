@@ -219,10 +219,21 @@ enum lq_status lq_load_text(struct lq_config *config,
         }
         return lq_arena_status(diags->arena, LQ_OK);
     }
-    config->entry_files.arena = diags->arena;
-    lq_buffer_add(&config->entry_files, document->name);
-    lq_buffer_add(&config->entry_files, "\n");
-    load_entries(config, file, &decoded, diags);
+    if (decoded.input == LILYQ_INPUT_BROKERS) {
+        struct lq_config all;
+
+        lq_config_init(&all);
+        all.broker = config->broker;
+        all.environment_count = config->environment_count;
+        load_entries(&all, file, &decoded, diags);
+        config->broker = all.broker;
+        config->environment_count = all.environment_count;
+    } else {
+        config->entry_files.arena = diags->arena;
+        lq_buffer_add(&config->entry_files, document->name);
+        lq_buffer_add(&config->entry_files, "\n");
+        load_entries(config, file, &decoded, diags);
+    }
     for (struct lq_broker_settings *broker = &config->broker; broker;
          broker = broker->next) {
         if (broker->place.file == file) {

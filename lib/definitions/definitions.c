@@ -185,13 +185,15 @@ static bool choose_vhost(const struct lq_definitions_input *input,
     if (!*out && others.count > 0) {
         lq_error(diags, &place,
                  "has several vhosts, %s: choose one with '--vhost', or give "
-                 "apply or diff '--whole-file'",
+                 "apply, diff, prune or sync '--whole-file'",
                  others.text);
         return false;
     }
     if (objects->first && others.count > 0) {
-        lq_warning(diags, &place, "only vhost '%s' is covered; skipped: %s",
-                   *out, others.text);
+        lq_warning(
+            diags, &place,
+            "only vhost '%s' is covered without '--whole-file'; skipped: %s",
+            *out, others.text);
     } else if (!objects->first && !input->earlier && !objects->incomplete) {
         report_nothing(&place, *out, &others, input->skip_policies, diags);
     }

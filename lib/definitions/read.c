@@ -366,7 +366,8 @@ static void warn_unmanaged(const struct file_reader *reader)
         }
     }
     if (names.length > 0 && !reader->objects->records) {
-        lq_warning(reader->diags, &place, "not managed by lilyq: %s",
+        lq_warning(reader->diags, &place,
+                   "not managed without '--whole-file': %s",
                    lq_buffer_text(&names));
     }
 }

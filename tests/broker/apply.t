@@ -79,6 +79,24 @@ has "$shown" 'This would only bind again what AMQP does not show on ' 'which is 
 answer '' --management-url "http://127.0.0.1:$BROKER_API_PORT"
 is "$status" 0 'otherwise nobody is asked when there is nothing to do'
 
+# at_terminal LINE: runs a shell line at a terminal, where somebody types yes
+at_terminal() {
+    status=0
+    shown=$(set -o pipefail; echo yes | L=$lilyq U=$url SHELL=$BASH \
+        timeout "$patience" script -qec "$1" /dev/null) || status=$?
+}
+
+new_vhost
+# shellcheck disable=SC2016 # the shell at the terminal expands them
+{
+    at_terminal '"$L" apply --url "$U" --confirm lilyq.ini </dev/null'
+    is "$status" 2 'a script that withholds its terminal is not asked'
+    at_terminal 'set -m; cat lilyq.ini | "$L" apply --url "$U" --confirm - & wait $!'
+    is "$status" 2 'nor is a job in the background'
+    at_terminal 'cat lilyq.ini | "$L" apply --url "$U" --confirm -'
+    like "$status $shown" '^0 .*type yes.*created 5 exchanges' 'a piped file is confirmed at the terminal'
+}
+
 new_vhost
 "$lilyq" plan lilyq.ini >plan.json
 printf '[broker]\nconfirm = yes\n' | cat - lilyq.ini >asking.ini

@@ -25,7 +25,7 @@ queue a
 queue b (external)
 policy p (all): ^a' 'the tree has every object'
 is "$err" "d.json:6: warning: queue 'b' is bound, but not defined: it must exist on the broker
-d.json: warning: not managed by lilyq: users" 'a loose end and users are warnings'
+d.json: warning: not managed without '--whole-file': users" 'a loose end and users are warnings'
 has "$("$lilyq" plan -q -o dot d.json 2>&1)" '"exchange in" -> "queue a" [label="a.#"' 'dot draws it'
 has "$("$lilyq" plan -q -o mermaid d.json 2>&1)" 'q0 -.->|"rejected"| x1' 'mermaid draws it'
 
@@ -114,5 +114,31 @@ like "$status $err" "^2 .*also defined at entries.ini:[0-9]+, with another 'type
 run "$lilyq" alerts entries.ini d.json
 is "$status $err" "2 lilyq: d.json is a definitions file, but 'alerts' needs queue entries;\
  plan, apply, diff, lint, migrate and prune take it" 'other commands refuse in one line'
+
+mkdir bare
+cp d.json bare/definitions.json
+cd bare || bail_out 'no folder'
+run "$lilyq" plan -o tree
+like "$status $out" '^0 exchange in' 'without entry files, definitions.json is the input'
+for command in apply diff migrate 'prune --dry-run'; do
+    read -ra words <<<"$command"
+    run "$lilyq" "${words[@]}" --url "amqp://$closed" --management-url "http://$closed"
+    like "$status $err" '^1 definitions.json:' "$command reads it"
+done
+run "$lilyq" diff --against ./definitions.json
+like "$status $err" '^2 .*name a file' 'but it is not compared with itself'
+run "$lilyq" alerts
+like "$status $err" '^2 .*no lilyq.ini here' 'and is no input for a command that needs entries'
+printf '[broker]\nconfirm = yes\n[broker:live]\nurl = amqp://%s/shop\n' "$closed" >lilyq.ini
+run "$lilyq" plan
+has "$err" 'no queue entry; to use definitions.json, name it' 'beside lilyq.ini, it is pointed out'
+sed '/^\[broker\]/,$d' ../entries.ini >>lilyq.ini
+cd .. || bail_out 'no folder'
+run "$lilyq" apply --env live --dry-run --no-policies bare/definitions.json
+like "$status $err" "^1 .*$closed vhost 'shop'" "'--env' finds lilyq.ini beside a definitions file"
+LILYQ_ENV=live run "$lilyq" apply bare/definitions.json
+like "$status $err" '^2 .*nobody can confirm' 'with what [broker] says for all environments'
+run "$lilyq" diff --env live --against d.json bare/definitions.json
+is "$status $out" '0 ' 'but without its entries'
 
 done_testing

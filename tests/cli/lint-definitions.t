@@ -50,7 +50,7 @@ is "$status $(grep -cE '^warned.json:[2-6]: warning' <<<"$err")" '0 5' 'plan war
 finds '3 LQ065:2 LQ065:3 LQ065:4 LQ065:5 LQ065:6' 'each is a finding' \
     --fail-on warning warned.json
 unlike "$err" 'json:[0-9]' 'and not a warning as well'
-has "$err" 'not managed by lilyq: users' 'what is about no line stays one'
+has "$err" "not managed without '--whole-file': users" 'what is about no line stays one'
 finds '3 LQ063:3 LQ065:2 LQ065:4 LQ065:5 LQ065:6' 'what a version refuses is told once' \
     --broker-version 4.2 warned.json
 finds 0 'both can be accepted' --broker-version 4.2 --ignore LQ065 --ignore LQ063:b warned.json
