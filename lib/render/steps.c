@@ -98,7 +98,7 @@ static bool is_bucket_unbound(const struct lq_step *step)
 /* Only a queue that is bound gets a message along with its temporary queue. */
 static bool switches_bindings(const struct lq_step *step)
 {
-    return step->is_fed || retries_again(step);
+    return (step->is_fed && !lq_step_renames(step)) || retries_again(step);
 }
 
 static bool moves_backlog(const struct lq_step *step)
