@@ -112,7 +112,8 @@ VERSION_SCRIPTS_3_13 := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq
 # towards a byte limit.
 VERSION_SCRIPTS_NEWEST := $(patsubst %,tests/%.t,conservation/records definitions/oracle \
 	definitions/oracle-whole definitions/export definitions/prune-whole \
-	definitions/migrate definitions/migrate-counts definitions/migrate-bytes sync/sync definitions/rename)
+	definitions/migrate definitions/migrate-counts definitions/migrate-bytes sync/sync definitions/rename \
+	definitions/migrate-exchanges)
 
 .PHONY: check check-brokers check-conservation check-debian13 check-faults check-frameworks \
 	check-hazards check-more check-san check-slow check-valgrind check-versions coverage \

@@ -15,8 +15,8 @@ static const struct option_row no_confirm_option = {
     .help = "do not ask, even if [broker] confirm wants it"};
 const struct option_row option_publishers_stopped = {
     .name = "publishers-stopped",
-    .help = "say that nothing is sent to the replaced queues by name, through "
-            "the default exchange"};
+    .help = "say that nothing is published to the replaced exchanges, nor by "
+            "name to the replaced queues"};
 const struct option_row option_rename = {
     .name = "rename",
     .kind = OPTION_LINES,
@@ -151,7 +151,8 @@ const struct command cmd_migrate = {
         "consumers, and publishers that use the default exchange; other "
         "publishers can continue. Buckets and delay queues empty themselves. "
         "A cluster needs all its nodes up. Messages that were published over "
-        "AMQP 1.0 lose some fields.\n"
+        "AMQP 1.0 lose some fields. With --publishers-stopped it also replaces "
+        "exchanges that differ, and keeps their bindings.\n"
         "\n"
         "Everything is checked first. --dry-run prints the changes and their "
         "risks, with -v every step, and exits with 3 if there are any. A run "

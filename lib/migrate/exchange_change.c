@@ -52,10 +52,10 @@ static struct lq_array missing_bindings(const struct lq_live *live,
     return missing;
 }
 
-/* Adds the bindings of exchange `from` to exchange `to` in `live`. */
-static void copy_bindings(struct lq_exchange_change *change,
-                          struct lq_live *live, const char *from,
-                          const char *to, struct lq_steps *out)
+/* Adds the bindings of exchange `from` to exchange `to`; returns how many. */
+static size_t copy_bindings(struct lq_exchange_change *change,
+                            struct lq_live *live, const char *from,
+                            const char *to, struct lq_steps *out)
 {
     const struct lq_array missing = missing_bindings(live, from, to);
     struct lq_live_binding *const items = missing.items;
@@ -70,6 +70,7 @@ static void copy_bindings(struct lq_exchange_change *change,
                                        .change = change},
                      live->arena);
     }
+    return missing.count;
 }
 
 static void declare_exchange(struct lq_exchange_change *change,
@@ -129,14 +130,14 @@ static void add_steps(struct lq_exchange_change *change, bool deletes,
         declare_exchange(change, live, &backup->exchange, why, out);
     }
     if (deletes) {
-        copy_bindings(change, live, name, backup_name, out);
+        (void)copy_bindings(change, live, name, backup_name, out);
         delete_exchange(change, live, name, change->why, out);
     }
     if (!lq_live_exchange(live, name)) {
         declare_exchange(change, live, change->planned, NULL, out);
     }
     if (lq_live_exchange(live, backup_name)) {
-        copy_bindings(change, live, backup_name, name, out);
+        change->restored = copy_bindings(change, live, backup_name, name, out);
         delete_exchange(change, live, backup_name, why, out);
     }
 }

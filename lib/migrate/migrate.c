@@ -523,6 +523,12 @@ static void roll_back(struct migrate_job *own,
         }
     }
     lq_roll_back(&rollback);
+    if (!lq_exchanges_are_bound(&own->exchanges)) {
+        (void)lq_error(own->job->diags, NULL,
+                       "a replaced exchange may be missing or lack bindings: "
+                       "keep its publishers stopped until the next run has "
+                       "restored them");
+    }
     document->report.moved += rollback.moved;
     document->report.doubled += rollback.duplicates;
     document->rollback = rollback.complete     ? "complete"

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "explain/figure.h"
+#include "migrate/exchange_change.h"
 #include "migrate/private_copy.h"
 #include "migrate/replace.h"
 #include "migrate/temporary.h"
@@ -448,6 +449,20 @@ static const char *messages_text(const struct replacement_summary *summary,
                                              : " through a temporary queue");
 }
 
+/* `vhost` and `why` may be NULL. */
+static void write_summary_title(struct steps_printer *printer,
+                                const char *action, const char *vhost,
+                                const char *why)
+{
+    write_item(printer, "~ ",
+               vhost ? lq_format(printer->arena, "%s in vhost '%s'", action,
+                                 lq_shown(printer->arena, vhost))
+                     : action);
+    if (why) {
+        write_item(printer, "    ", why);
+    }
+}
+
 static void write_summary(struct steps_printer *printer,
                           const struct replacement_summary *summary)
 {
@@ -467,13 +482,7 @@ static void write_summary(struct steps_printer *printer,
                           : "queue",
                   lq_shown(arena, name));
 
-    write_item(printer, "~ ",
-               summary->vhost ? lq_format(arena, "%s in vhost '%s'", action,
-                                          lq_shown(arena, summary->vhost))
-                              : action);
-    if (summary->why) {
-        write_item(printer, "    ", summary->why);
-    }
+    write_summary_title(printer, action, summary->vhost, summary->why);
     write_item(printer, "    ",
                lq_format(arena, "%s%s", messages_text(summary, arena),
                          summary->bindings > 0
@@ -481,6 +490,23 @@ static void write_summary(struct steps_printer *printer,
                                          lq_counted(arena, summary->bindings,
                                                     "binding"))
                              : ""));
+}
+
+/* `step` is the last of those that replace an exchange. */
+static void write_exchange_summary(struct steps_printer *printer,
+                                   const struct lq_step *step)
+{
+    const struct lq_exchange_change *const change = step->change;
+    struct lq_arena *const arena = printer->arena;
+
+    write_summary_title(printer,
+                        lq_format(arena, "%s exchange '%s'",
+                                  change->why ? "replace" : "finish replacing",
+                                  lq_shown(arena, change->planned->name)),
+                        step->vhost, change->why);
+    write_item(printer, "    ",
+               lq_format(arena, "restore %s",
+                         lq_counted(arena, change->restored, "binding")));
 }
 
 /*
@@ -525,7 +551,10 @@ static void write_summaries(struct steps_printer *printer)
 
         if (summary) {
             add_to_summary(summary, step);
-        } else if (!is_migration_detail(step, &set)) {
+        } else if (step->change && step->kind == LQ_STEP_DELETE_EXCHANGE &&
+                   lq_str_equal(step->name, step->change->backup_name)) {
+            write_exchange_summary(printer, step);
+        } else if (!step->change && !is_migration_detail(step, &set)) {
             lq_steps_add(step->prunes ? &pruning : &others, step, arena);
         }
     }

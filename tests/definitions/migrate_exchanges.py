@@ -97,7 +97,10 @@ def replaces(test, former, wanted):
 
 def needs_the_flag(test):
     deploy(test, shop())
-    result = refused(test, shop("topic"), text=STOPPED)
+    refused(test, shop("topic"), text=STOPPED)
+    result = refused(test, shop("topic"), "-n", text=STOPPED)
+    assert " ".join(result.stdout.split()).startswith(
+        "~ replace exchange 'shop' type is 'direct' there, plan says 'topic' restore 5 bindings")
     assert "or 'front'" in result.stderr, result
     assert "will match other messages" in result.stderr, result
     assert "to 'theirs'" in result.stderr and "to 'audit'" not in result.stderr, result
@@ -167,6 +170,39 @@ def keeps_a_binding_that_appears_meanwhile(test):
     assert any('"late"' in item for item in before[1])
     run(test, shop("topic"), "migrate", STOPPED)
     assert_replaced(test, before, shop("topic"))
+
+
+def reads_the_result(test):
+    run(test, shop(), "apply")
+    result = migrate_with(test, shop("topic"), MOMENTS["deletion of the backup"],
+                          lambda: test.vhost.channel.exchange_delete("shop"), STOPPED, status=5)
+    assert "still to do: declare exchange 'shop'" in result.stderr, result
+
+
+def says_that_a_failed_rollback_leaves_it_unbound(test):
+    before = deploy(test, shop())
+    with Relay("PORT") as proxy:
+        proxy.break_at.extend([BIND + b"\x04jobs\x04shop"] * 9)
+        result = run(test, shop("topic"), "migrate", STOPPED, status=5, port=proxy.port)
+    assert "keep its publishers stopped" in " ".join(result.stderr.split()), result
+    run(test, shop("topic"), "migrate")
+    assert_replaced(test, before, shop("topic"))
+
+
+def syncs(test):
+    def document(kind, key):
+        return {**shop(kind), "bindings": [binding("shop", "jobs", key)]}
+
+    run(test, document("direct", "jobs"), "apply")
+    test.vhost.channel.queue_declare("theirs", durable=True)
+    test.vhost.channel.queue_bind("theirs", "shop", "theirs")
+    new = document("topic", "jobs.#")
+    assert STOPPED in run(test, new, "sync", "--yes", status=4).stderr
+    interrupt(test, new, signal.SIGKILL, MOMENTS["deletion"], STOPPED)
+    run(test, new, "sync", "--yes")
+    run(test, document("direct", "work"), "sync", "--yes", STOPPED)
+    assert test.vhost.topology().bindings == {("shop", "work", "jobs"),
+                                              ("shop", "theirs", "theirs")}
 
 
 def replaces_exchanges_that_are_bound_together_and_their_queue(test):
@@ -327,6 +363,9 @@ CASES = [
     (is_back_in_service_after_a_failure, "first restored", "topic"),
     (keeps_a_binding_that_appears_meanwhile,),
     (replaces_exchanges_that_are_bound_together_and_their_queue,),
+    (reads_the_result,),
+    (says_that_a_failed_rollback_leaves_it_unbound,),
+    (syncs,),
     (replaces_only_what_is_chosen,),
     (replaces_the_exchange_of_entries,),
     *((waits_for_dead_letters, route)

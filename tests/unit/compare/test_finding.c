@@ -55,6 +55,7 @@ static const char *const code_names[CODE_COUNT] = {
     "binding-of-gone-entry",
     "exchange-of-v1",
     "queue-of-v1",
+    "exchange-unfinished",
     "queue-stand-in",
     "main-key-shared",
     "retry-shared",

@@ -109,20 +109,6 @@ static void refuses_a_federated_queue(void **state)
     assert_int_equal(check(&scene), LQ_REFUSED);
 }
 
-static void refuses_to_replace_an_exchange(void **state)
-{
-    struct scene scene;
-
-    open_scene(&scene, *state);
-    mirrored_exchange(&scene.live, 0)->type = "topic";
-    assert_refused(
-        &scene, "lilyq.ini:1: exchange 'orders': type is 'topic' there, plan "
-                "says 'direct'; an exchange cannot be changed in place, and "
-                "deleting it loses its bindings and the messages sent to it "
-                "meanwhile: plan another exchange_name; deleting it would put "
-                "at risk the dead letters of queue 'q.retry.v2.1000ms'");
-}
-
 static void refuses_quorum_buckets_on_a_broker_without_their_ttl(void **state)
 {
     struct scene scene;
@@ -344,7 +330,6 @@ int main(void)
         TEST(lets_a_migration_begin),
         TEST(warns_of_the_default_delivery_limit),
         TEST(refuses_a_federated_queue),
-        TEST(refuses_to_replace_an_exchange),
         TEST(refuses_quorum_buckets_on_a_broker_without_their_ttl),
         TEST(refuses_queues_that_cannot_be_emptied),
         TEST(refuses_more_than_the_plan_has_room_for),

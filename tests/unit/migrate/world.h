@@ -204,6 +204,7 @@ static inline void world_do(struct world *world, const struct lq_step *step)
         return;
     case LQ_STEP_SET_POLICY:
     case LQ_STEP_DELETE_POLICY:
+    case LQ_STEP_SET_RECORD:
     case LQ_STEP_DELETE_RECORD:
         return;
     case LQ_STEP_DELETE_EXCHANGE:
