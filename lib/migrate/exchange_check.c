@@ -13,7 +13,7 @@
 
 #include <string.h>
 
-struct checker {
+struct exchange_checker {
     struct lq_session *session;
     struct lq_exchange_change *change;
     const char *name; /* of the exchange */
@@ -24,7 +24,7 @@ struct checker {
 };
 
 /* The reason is a clause, which need not be printable. */
-static void refuse(const struct checker *checker, const char *reason)
+static void refuse(const struct exchange_checker *checker, const char *reason)
 {
     (void)lq_session_refuse(checker->session,
                             "exchange '%s' cannot be replaced: %s",
@@ -32,7 +32,7 @@ static void refuse(const struct checker *checker, const char *reason)
 }
 
 /* Why a binding cannot be made again, as a clause; or NULL. */
-static const char *binding_obstacle(const struct checker *checker,
+static const char *binding_obstacle(const struct exchange_checker *checker,
                                     const struct lq_live_binding *binding)
 {
     const struct lq_live *const live = &checker->session->live;
@@ -69,7 +69,7 @@ static const char *binding_obstacle(const struct checker *checker,
 }
 
 /* Whether a binding of the exchange matches other messages afterwards. */
-static bool matches_differently(const struct checker *checker,
+static bool matches_differently(const struct exchange_checker *checker,
                                 const struct lq_live_binding *binding)
 {
     static const char by_key[] = "direct, topic";
@@ -82,7 +82,7 @@ static bool matches_differently(const struct checker *checker,
             strpbrk(binding->routing_key, "*#"));
 }
 
-static void check_bindings(const struct checker *checker,
+static void check_bindings(const struct exchange_checker *checker,
                            const struct lq_topology *plan)
 {
     const struct lq_live *const live = &checker->session->live;
@@ -122,8 +122,8 @@ static void check_bindings(const struct checker *checker,
  * Whether what is sent to an exchange may pass the replaced exchange or, with
  * `or_source`, reach a queue that dead-letters to it. `key` NULL: any key.
  */
-static bool reaches(const struct checker *checker, const char *exchange,
-                    const char *key, bool or_source)
+static bool reaches(const struct exchange_checker *checker,
+                    const char *exchange, const char *key, bool or_source)
 {
     struct lq_router *const router = checker->graph.router;
     const struct lq_routing routing =
@@ -140,7 +140,7 @@ static bool reaches(const struct checker *checker, const char *exchange,
     return found;
 }
 
-static void add_source(struct checker *checker, const char *queue)
+static void add_source(struct exchange_checker *checker, const char *queue)
 {
     const struct lq_depth depth = lq_depth_of(queue);
 
@@ -151,7 +151,7 @@ static void add_source(struct checker *checker, const char *queue)
 }
 
 /* Lists the queues that dead-letter to the exchange, or to such a queue. */
-static void find_sources(struct checker *checker)
+static void find_sources(struct exchange_checker *checker)
 {
     const struct lq_queue_graph *const graph = &checker->graph;
     struct lq_array *const sources = &checker->change->sources;
@@ -176,7 +176,7 @@ static void find_sources(struct checker *checker)
     }
 }
 
-static void check_shovels(const struct checker *checker)
+static void check_shovels(const struct exchange_checker *checker)
 {
     const struct lq_array *const shovels = &checker->session->live.shovels;
     const struct lq_live_shovel *const ends = shovels->items;
@@ -199,8 +199,8 @@ static void check_shovels(const struct checker *checker)
 
 /* Names the exchanges whose messages can reach it, and refuses federated ones.
  */
-static void check_publishers(const struct checker *checker, bool stopped,
-                             const struct lq_policies *policies)
+static void check_publishers(const struct exchange_checker *checker,
+                             bool stopped, const struct lq_policies *policies)
 {
     const struct lq_live *const live = policies->live;
     const struct lq_live_exchange *const *const all = live->exchanges.items;
@@ -246,7 +246,8 @@ static void check_publishers(const struct checker *checker, bool stopped,
  * Some brokers delete topic permissions with their exchange. The others apply
  * them to bindings only once it is a topic exchange, which no probe shows.
  */
-static enum lq_status check_topic_permissions(const struct checker *checker)
+static enum lq_status
+check_topic_permissions(const struct exchange_checker *checker)
 {
     struct lq_session *const session = checker->session;
     const bool are_deleted = lq_broker_may(
@@ -314,12 +315,13 @@ enum lq_status lq_exchange_check(const struct lq_exchange_changes *changes,
 {
     struct lq_session *const session = changes->session;
     struct lq_arena *const arena = session->diags->arena;
-    struct checker checker = {.session = session,
-                              .change = change,
-                              .name = change->planned->name,
-                              .type = lq_exchange_type(change->planned),
-                              .arena = arena,
-                              .sources.arena = arena};
+    struct exchange_checker checker = {.session = session,
+                                       .change = change,
+                                       .name = change->planned->name,
+                                       .type =
+                                           lq_exchange_type(change->planned),
+                                       .arena = arena,
+                                       .sources.arena = arena};
     enum lq_status status = lq_queue_graph_build(
         &session->live, policies->matcher, arena, &checker.graph);
 
