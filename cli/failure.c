@@ -42,9 +42,7 @@ void failure_print(struct invocation *invocation, enum exit_code code)
         !first) {
         return;
     }
-    lq_json_begin(&json, &invocation->sink);
-    lq_json_text(&json, "format", "lilyq-dlq-error");
-    lq_json_count(&json, "format_version", 1);
+    lq_json_begin_format(&json, &invocation->sink, "lilyq-dlq-error");
     lq_json_bool(&json, "refused", code == EXIT_CONFLICT);
     write_errors(&json, invocation->run);
     lq_arena_note(invocation->arena, lq_json_end(&json));

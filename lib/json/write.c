@@ -44,6 +44,14 @@ void lq_json_begin(struct lq_json *json, const struct lilyq_sink *sink)
     json->indented = false;
 }
 
+void lq_json_begin_format(struct lq_json *json, const struct lilyq_sink *sink,
+                          const char *format)
+{
+    lq_json_begin(json, sink);
+    lq_json_text(json, "format", format);
+    lq_json_count(json, "format_version", 1);
+}
+
 enum lq_status lq_json_end(struct lq_json *json)
 {
     json_decref(json->root);

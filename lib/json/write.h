@@ -41,6 +41,10 @@ struct lq_json {
 
 void lq_json_begin(struct lq_json *json, const struct lilyq_sink *sink);
 
+/* The same with the members "format" and "format_version", which is 1. */
+void lq_json_begin_format(struct lq_json *json, const struct lilyq_sink *sink,
+                          const char *format);
+
 /* Ends the document: LQ_OK, LQ_IO (the sink refused) or LQ_NOMEM. */
 enum lq_status lq_json_end(struct lq_json *json) LQ_CHECK;
 

@@ -453,9 +453,7 @@ enum lq_status lq_apply_json_render(const struct lq_topology *topology,
         .arena = arena, .topology = topology, .report = report};
     struct lq_json *const json = &document.json;
 
-    lq_json_begin(json, sink);
-    lq_json_text(json, "format", "lilyq-apply");
-    lq_json_count(json, "format_version", 1);
+    lq_json_begin_format(json, sink, "lilyq-apply");
     lq_json_text(json, "ending", endings[report->ending]);
     lq_json_text_or_null(json, "cause", causes[report->cause]);
     lq_json_text_or_null(json, "broker", report->broker);

@@ -211,9 +211,7 @@ enum lq_status lq_diff_json_render(const struct lq_diff_document *about,
     struct lq_json *const json = &document.json;
     bool drift = false;
 
-    lq_json_begin(json, sink);
-    lq_json_text(json, "format", "lilyq-diff");
-    lq_json_count(json, "format_version", 1);
+    lq_json_begin_format(json, sink, "lilyq-diff");
     lq_json_text(json, "topology_version", "v2");
     write_source(&document, about);
     lq_json_bool(json, "policies", about->has_policies);

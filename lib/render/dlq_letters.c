@@ -404,9 +404,7 @@ void lq_letters_json_begin(struct lq_json *json, const char *format,
 {
     const struct lq_look *const look = letters->look;
 
-    lq_json_begin(json, sink);
-    lq_json_text(json, "format", format);
-    lq_json_count(json, "format_version", 1);
+    lq_json_begin_format(json, sink, format);
     lq_json_text(json, "source", look->session.address);
     lq_json_text(json, "vhost", look->session.connection.vhost);
     lq_json_text(json, "queue", look->logical->entry->name);

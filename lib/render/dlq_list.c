@@ -360,9 +360,7 @@ static enum lq_status write_json(const struct lq_stock_list *list,
 {
     struct lq_json json;
 
-    lq_json_begin(&json, sink);
-    lq_json_text(&json, "format", "lilyq-dlq-list");
-    lq_json_count(&json, "format_version", 1);
+    lq_json_begin_format(&json, sink, "lilyq-dlq-list");
     lq_json_text(&json, "source", list->source);
     lq_json_text(&json, "vhost", list->vhost);
     lq_json_lines_begin(&json, "queues");

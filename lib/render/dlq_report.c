@@ -153,9 +153,7 @@ enum lq_status lq_dlq_report_render(const struct lq_dlq_result *result,
     const struct lq_targets *const targets = result->targets;
     struct lq_json json;
 
-    lq_json_begin(&json, sink);
-    lq_json_text(&json, "format", "lilyq-dlq-report");
-    lq_json_integer(&json, "format_version", 1);
+    lq_json_begin_format(&json, sink, "lilyq-dlq-report");
     lq_json_text(&json, "verb", report->verb);
     lq_json_text(&json, "run", report->run);
     lq_json_text_or_null(&json, "broker", report->broker);

@@ -46,9 +46,7 @@ enum lq_status lq_verdict_render(const struct lq_verdict *verdict,
     if (format == LILYQ_DLQ_VERIFY_TEXT) {
         return write_text(verdict, sink);
     }
-    lq_json_begin(&json, sink);
-    lq_json_text(&json, "format", "lilyq-dlq-verify");
-    lq_json_integer(&json, "format_version", 1);
+    lq_json_begin_format(&json, sink, "lilyq-dlq-verify");
     lq_json_text(&json, "file", verdict->audit.file);
     lq_json_count(&json, "lines", verdict->audit.lines);
     lq_json_text_or_null(&json, "last_hash", verdict->audit.last_hash);

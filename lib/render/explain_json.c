@@ -367,9 +367,7 @@ enum lq_status lq_explain_json_render(const struct lq_explanation *explanation,
     const struct lq_life *const life = &explanation->life;
     struct lq_json json;
 
-    lq_json_begin(&json, sink);
-    lq_json_text(&json, "format", "lilyq-explain");
-    lq_json_count(&json, "format_version", 1);
+    lq_json_begin_format(&json, sink, "lilyq-explain");
     lq_json_text(&json, "topology_version", "v2");
     write_queue(&json, life->logical->entry);
     lq_json_text_or_null(&json, "event_id", life->event_id);

@@ -53,9 +53,7 @@ enum lq_status lq_lint_json_render(const struct lq_lint_report *report,
 {
     struct lq_json json;
 
-    lq_json_begin(&json, sink);
-    lq_json_text(&json, "format", "lilyq-lint");
-    lq_json_count(&json, "format_version", 1);
+    lq_json_begin_format(&json, sink, "lilyq-lint");
     write_version(&json, "broker_version", report->version);
     lq_json_object_begin(&json, "summary");
     lq_json_count(&json, "errors", report->counts[LILYQ_SEVERITY_ERROR]);

@@ -30,9 +30,7 @@ enum lq_status lq_permissions_json_render(const struct lq_accounts *accounts,
 {
     struct lq_json json;
 
-    lq_json_begin(&json, sink);
-    lq_json_text(&json, "format", "lilyq-permissions");
-    lq_json_count(&json, "format_version", 1);
+    lq_json_begin_format(&json, sink, "lilyq-permissions");
     lq_json_text(&json, "topology_version", "v2");
     lq_json_lines_begin(&json, "permissions");
     for (size_t i = 0; i < accounts->count; ++i) {

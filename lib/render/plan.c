@@ -302,9 +302,7 @@ enum lq_status lq_whole_plan_json_render(const struct lq_topology *topology,
 {
     struct lq_json json;
 
-    lq_json_begin(&json, sink);
-    lq_json_text(&json, "format", "lilyq-plan");
-    lq_json_count(&json, "format_version", 1);
+    lq_json_begin_format(&json, sink, "lilyq-plan");
     lq_json_text(&json, "topology_version", "v2");
     write_summary(&json, topology);
     lq_json_lines_begin(&json, "logical_queues");

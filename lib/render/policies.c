@@ -107,9 +107,7 @@ enum lq_status lq_policies_json_render(const struct lq_policy_set *set,
 {
     struct lq_json json;
 
-    lq_json_begin(&json, sink);
-    lq_json_text(&json, "format", "lilyq-policies");
-    lq_json_count(&json, "format_version", 1);
+    lq_json_begin_format(&json, sink, "lilyq-policies");
     lq_json_text(&json, "topology_version", "v2");
     lq_json_policies(&json, set);
     if (set->is_native) {

@@ -130,9 +130,7 @@ enum lq_status lq_rehearsal_json_render(const struct lq_rehearsal *about,
 {
     struct lq_json json;
 
-    lq_json_begin(&json, sink);
-    lq_json_text(&json, "format", "lilyq-rehearsal");
-    lq_json_count(&json, "format_version", 1);
+    lq_json_begin_format(&json, sink, "lilyq-rehearsal");
     lq_json_text(&json, "broker", about->broker);
     lq_json_text_or_null(&json, "broker_version", about->version);
     lq_json_text(&json, "policies_from", about->scenery.live->source);

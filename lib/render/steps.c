@@ -800,9 +800,7 @@ enum lq_status lq_steps_json_render(const struct lq_steps_document *about,
     const struct lq_steps *const steps = &about->steps;
     struct lq_json json;
 
-    lq_json_begin(&json, sink);
-    lq_json_text(&json, "format", "lilyq-steps");
-    lq_json_count(&json, "format_version", 1);
+    lq_json_begin_format(&json, sink, "lilyq-steps");
     lq_json_text(&json, "command", about->command);
     lq_json_text(&json, "source", about->source);
     write_name(&json, "vhost", about->vhost, arena);
