@@ -326,6 +326,24 @@ def turns_a_queue_into_an_entry(test):
     assert test.take() == list(range(5)) and "a=b" not in test.vhost.topology().queues
 
 
+def turns_an_entry_into_a_queue(test):
+    test.run(entry(), "apply")
+    test.fill(range(5))
+    run(test, {**renamed(), "exchanges": [{"name": "shop", "type": "direct"}]}, "migrate", *RENAME)
+    assert_renamed(test)
+    assert test.take("work") == list(range(5))
+
+
+def syncs_a_renamed_entry_with_another_key(test):
+    test.run(entry(retry_attempts=1), "apply")
+    test.file.with_name("before.ini").write_text(entry(retry_attempts=1))
+    test.fill(range(5))
+    test.run(entry("work", retry_attempts=1), "sync", "--yes", "--against", "before.ini", *RENAME)
+    topology = test.vhost.topology()
+    assert "jobs" not in str((topology.queues, topology.bindings)), topology
+    assert test.take("work") == list(range(5))
+
+
 def reports_all_bad_pairs(test):
     pairs = {"jobs": "OLD=NEW", "=work": "OLD=NEW", "jobs=none": "OLD=NEW",
              "mail=work": "still has", "a=work": None, "b=work": "another", "a=mail": "another",
@@ -370,6 +388,8 @@ CASES = [
     (leaves_a_dropped_binding_to_prune,),
     (resumes_in_the_middle_of_the_backlog,),
     (turns_a_queue_into_an_entry,),
+    (turns_an_entry_into_a_queue,),
+    (syncs_a_renamed_entry_with_another_key,),
     (reports_all_bad_pairs,),
 ]
 
