@@ -81,17 +81,6 @@ enum lq_status lq_renames_read(const char *text, const struct lq_vhost *vhosts,
     return lq_arena_status(arena, status);
 }
 
-static bool has_old_name(const struct lq_array *pairs, const char *queue)
-{
-    const struct lq_rename *const items = pairs->items;
-    bool found = false;
-
-    for (size_t i = 0; i < pairs->count; ++i) {
-        found |= lq_str_equal(items[i].old_name, queue);
-    }
-    return found;
-}
-
 /* Whether the broker has the old queue of a pair that applies. */
 static bool add_rename(struct lq_migration_input *input,
                        const struct lq_rename *pair)
@@ -106,9 +95,11 @@ void lq_renames_find(const struct lq_array *pairs,
 {
     struct lq_arena *const arena = diags->arena;
     const struct lq_rename *const items = pairs->items;
+    struct lq_map old_names = {.arena = arena};
 
     lq_map_init(&input->renames, arena);
     for (size_t i = 0; i < pairs->count; ++i) {
+        (void)lq_map_keep(&old_names, items[i].old_name, items);
         if (!add_rename(input, &items[i]) &&
             lq_rename_applies(&items[i], lq_whole(input->plan))) {
             lq_warning(diags, NULL, "queue '%s' is not renamed: %s",
@@ -125,7 +116,7 @@ void lq_renames_find(const struct lq_array *pairs,
                          LQ_DEAD_LETTER_QUEUE_SUFFIX)};
 
         if (lq_rename_applies(&items[i], input->plan) &&
-            !has_old_name(pairs, dead_letters.old_name)) {
+            !lq_map_get(&old_names, dead_letters.old_name)) {
             (void)add_rename(input, &dead_letters);
         }
     }
