@@ -19,6 +19,10 @@ static const char empty_and_apply[] =
     "stop its publishers, let its consumers empty it, delete it and run "
     "'lilyq apply'";
 
+static const char retain_by_policy[] =
+    "keep the old arguments and set the retention in the stream's policy, "
+    "whose max-age and max-length-bytes override them";
+
 /* One queue while it is judged. */
 struct replacement {
     struct lq_replace_query *query;
@@ -41,7 +45,8 @@ static void add_obstacle(struct replacement *it, enum lq_obstacle_kind kind,
         &(struct lq_obstacle){
             .kind = kind,
             .refuses = refuses,
-            .deletes = kind <= LQ_OBSTACLE_TYPE || advice == empty_and_apply,
+            .deletes = advice == empty_and_apply ||
+                       (kind <= LQ_OBSTACLE_TYPE && advice != retain_by_policy),
             .reason = lq_shown(it->arena, reason),
             .advice = advice ? lq_shown(it->arena, advice) : NULL},
         it->arena);
@@ -78,7 +83,9 @@ static bool check_kind(struct replacement *it)
                lq_format(it->arena,
                          "is of type '%s', which reading does not empty",
                          it->live->type),
-               "delete it once nobody needs it");
+               lq_str_equal_or_null(type, it->live->type)
+                   ? retain_by_policy
+                   : "delete it once nobody needs it");
     } else if (!is_movable_type(type)) {
         refuse(it, LQ_OBSTACLE_TYPE,
                lq_format(it->arena,
