@@ -55,7 +55,8 @@ void lq_shell_inner(struct lq_writer *writer, const char *text)
 
 void lq_shell_word(struct lq_writer *writer, const char *word)
 {
-    if (*word && !word[strspn(word, PLAIN)]) {
+    /* zsh expands a word that begins with '=' */
+    if (*word && *word != '=' && !word[strspn(word, PLAIN "=")]) {
         lq_write_text(writer, word);
         return;
     }
