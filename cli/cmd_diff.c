@@ -7,10 +7,7 @@
 #include "remedy.h"
 #include "watch.h"
 
-#include "base/buffer.h"
 #include "base/text.h"
-
-#include <string.h>
 
 static const char *const formats[] = {
     [LILYQ_DIFF_TEXT] = "text",
@@ -179,90 +176,6 @@ static void summarize(const struct invocation *invocation,
     }
 }
 
-/* The commands that mend findings, and what they do. */
-struct mending {
-    unsigned bits; /* enum lilyq_mender */
-    const char *command;
-    const char *what;
-};
-
-/*
- * The name that an option of this command has in another one to which it also
- * matters, or NULL.
- */
-static const char *name_there(const struct command *command,
-                              const struct option_row *row)
-{
-    if (row == &against_option && lq_str_equal(command->name, "prune")) {
-        return row->name;
-    }
-    return row != &option_quiet && row != &option_verbose &&
-                   row != &option_color && row != &option_no_color &&
-                   option_applies(command, row)
-               ? row->name
-               : NULL;
-}
-
-/* "lilyq migrate --vhost shop orders.ini": with the options of this one */
-static const char *command_line(const struct invocation *invocation,
-                                const struct command *command,
-                                const struct lilyq_drift *drift)
-{
-    const struct options *const given = &invocation->options;
-    struct lq_buffer buffer;
-
-    lq_buffer_init(&buffer, invocation->arena);
-    lq_buffer_add(&buffer, "lilyq ");
-    lq_buffer_add(&buffer, command->name);
-    for (size_t i = 0; i < given->count; ++i) {
-        const struct option_value *const value = &given->values[i];
-
-        if (name_there(command, value->row)) {
-            remedy_add_option(&buffer, value);
-        }
-    }
-    if (drift->kind == LILYQ_SOURCE_AMQP &&
-        !lq_str_equal(command->name, "apply")) {
-        lq_buffer_add(&buffer, " --management-url URL"); /* none is known */
-    }
-    for (size_t i = 0; i < given->operand_count; ++i) {
-        remedy_add_word(&buffer, given->operands[i]);
-    }
-    return lq_shown(invocation->arena, lq_buffer_text(&buffer));
-}
-
-/* Says which commands do something about what was found. */
-static void tell_commands(const struct invocation *invocation,
-                          const struct lilyq_drift *drift)
-{
-    static const struct mending mendings[] = {
-        {LILYQ_MENDS_MIGRATE, "migrate", "to migrate the queues"},
-        {LILYQ_MENDS_APPLY, "apply", "to declare what is missing"},
-        {LILYQ_MENDS_POLICIES, "apply",
-         "to set the policies and declare what is missing"},
-        {LILYQ_MENDS_PRUNE, "prune", "to delete what former plans left"},
-    };
-    unsigned menders = drift->menders;
-
-    if (definitions_file(invocation)) {
-        remedy_report_commands(invocation, drift->kind == LILYQ_SOURCE_AMQP);
-        return;
-    }
-    if (menders & (LILYQ_MENDS_POLICIES | LILYQ_MENDS_MIGRATE)) {
-        menders &= ~(unsigned)LILYQ_MENDS_APPLY;
-    }
-    for (size_t i = 0; i < sizeof(mendings) / sizeof(mendings[0]); ++i) {
-        const struct mending *const mending = &mendings[i];
-
-        for (size_t j = 0; j < COMMAND_COUNT && menders & mending->bits; ++j) {
-            if (lq_str_equal(commands[j]->name, mending->command)) {
-                report_note(&invocation->reporter, "%s: %s", mending->what,
-                            command_line(invocation, commands[j], drift));
-            }
-        }
-    }
-}
-
 /* Prints the summary; returns the exit code. */
 static enum exit_code conclude(const struct invocation *invocation,
                                const struct lilyq_drift *drift)
@@ -275,7 +188,7 @@ static enum exit_code conclude(const struct invocation *invocation,
     if (!fails(drift, chosen ? chosen : differences)) {
         return EXIT_DONE;
     }
-    tell_commands(invocation, drift);
+    remedy_report_commands(invocation, drift->kind == LILYQ_SOURCE_AMQP);
     return EXIT_DRIFT;
 }
 

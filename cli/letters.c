@@ -220,15 +220,14 @@ bool letters_have_target(struct invocation *invocation, const char *queue)
     if (is_work_queue(invocation, queue)) {
         return false;
     }
-    report_error(
-        &invocation->reporter,
-        "there is no entry file here, so '%s' needs '--dlq' to change a "
-        "queue:\n  %s",
-        invocation->command->name,
-        remedy_command(invocation,
-                       lq_format(invocation->arena, "--dlq %s",
-                                 lq_shell_quoted(invocation->arena, queue)),
-                       ""));
+    remedy_suggest(invocation,
+                   lq_format(invocation->arena,
+                             "there is no entry file here, so '%s' needs "
+                             "'--dlq' to change a queue",
+                             invocation->command->name),
+                   lq_format(invocation->arena, "--dlq %s",
+                             lq_shell_quoted(invocation->arena, queue)),
+                   "");
     return false;
 }
 

@@ -1,18 +1,59 @@
 #include "remedy.h"
 
+#include "base/buffer.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "connection.h"
 #include "definitions.h"
 #include "input.h"
 
-#include <inttypes.h>
 #include <string.h>
+#include <sys/stat.h>
 
-void remedy_add_word(struct lq_buffer *line, const char *word)
+/* A command line while it is written. */
+struct line {
+    struct lq_buffer text;
+    bool lacks_password; /* that the user gave in a URL or through a pipe */
+    bool lacks_input;    /* it names a file in place of a pipe */
+};
+
+static void add_word(struct line *line, const char *word)
 {
-    lq_buffer_add(line, " ");
-    lq_buffer_add(line, lq_shell_quoted(line->arena, word));
+    lq_buffer_add(&line->text, " ");
+    lq_buffer_add(&line->text, lq_shell_quoted(line->text.arena, word));
+}
+
+static struct line begin(const struct invocation *invocation,
+                         const char *command)
+{
+    struct line line = {.text.arena = invocation->arena};
+
+    lq_buffer_add(&line.text,
+                  lq_format(invocation->arena, "lilyq %s", command));
+    return line;
+}
+
+/* Whether another command cannot read the same input from this path. */
+static bool is_piped(const char *path)
+{
+    struct stat info;
+
+    return lq_str_equal(path, "-") || lq_str_equal(path, "/dev/stdin") ||
+           lq_has_prefix(path, "/dev/fd/") ||
+           (stat(path, &info) == 0 && S_ISFIFO(info.st_mode));
+}
+
+/*
+ * Names a file "piped-ROLE" in place of a pipe. Until that file exists, the
+ * command fails, rather than wait for input or take none for an empty file.
+ */
+static void add_input(struct line *line, const char *path, const char *role)
+{
+    const bool piped = is_piped(path);
+
+    line->lacks_input |= piped;
+    add_word(line,
+             piped ? lq_format(line->text.arena, "piped-%s", role) : path);
 }
 
 /* The last '@' of the first `length` bytes, or NULL. */
@@ -45,62 +86,82 @@ static const char *without_passwords(struct lq_arena *arena, const char *text)
     return lq_buffer_text(&buffer);
 }
 
-void remedy_add_option(struct lq_buffer *line, const struct option_value *value)
+/* Appends an option, once for each value, without the passwords of URLs. */
+static void add_option(struct line *line, const struct option_value *value)
 {
-    struct lq_arena *const arena = line->arena;
-    const enum option_kind kind = value->row->kind;
-    const bool has_lines = kind == OPTION_QUEUES || kind == OPTION_LINES;
+    struct lq_arena *const arena = line->text.arena;
+    const struct option_row *const row = value->row;
+    const bool has_lines =
+        row->kind == OPTION_QUEUES || row->kind == OPTION_LINES;
     const char *text = value->text;
 
+    if (lq_str_equal(row->name, "password-file") && is_piped(text)) {
+        line->lacks_password = true;
+        return;
+    }
     do {
         const size_t length = strcspn(text, has_lines ? "\n" : "");
+        const char *const word =
+            without_passwords(arena, lq_strndup(arena, text, length));
 
-        remedy_add_word(line, lq_format(arena, "--%s", value->row->name));
-        if (kind != OPTION_FLAG) {
-            remedy_add_word(line, without_passwords(
-                                      arena, lq_strndup(arena, text, length)));
+        add_word(line, lq_format(arena, "--%s", row->name));
+        if (row->kind == OPTION_INPUT_FILE) {
+            add_input(line, word, row->name);
+        } else if (row->kind != OPTION_FLAG) {
+            add_word(line, word);
         }
+        line->lacks_password |= strlen(word) < length;
         text += length + (text[length] != '\0');
     } while (*text);
 }
 
-static void add_operands(struct lq_buffer *line, const char *first,
-                         const struct options *given)
+/*
+ * Appends `first`, unless it is "", and the user's files. Returns the line
+ * after `purpose` and what the line needs, `apart` from them by a line break,
+ * which also keeps a terminal's width from wrapping it.
+ */
+static const char *finish(struct line *line, const struct options *given,
+                          const char *first, const char *purpose, bool apart)
 {
+    struct lq_arena *const arena = line->text.arena;
     bool has_dash = *first == '-';
 
     for (size_t i = 0; i < given->operand_count; ++i) {
         has_dash |= given->operands[i][0] == '-' && given->operands[i][1];
     }
-    lq_buffer_add(line, has_dash ? " --" : "");
+    lq_buffer_add(&line->text, has_dash ? " --" : "");
     if (*first) {
-        remedy_add_word(line, first);
+        add_word(line, first);
     }
     for (size_t i = 0; i < given->operand_count; ++i) {
-        remedy_add_word(line, given->operands[i]);
+        add_input(line, given->operands[i], lq_format(arena, "file%zu", i + 1));
     }
+    return lq_format(
+        arena, "%s%s%s:%s%s", purpose,
+        line->lacks_password ? " (with the password in LILYQ_PASSWORD)" : "",
+        line->lacks_input ? " (a pipe cannot be read again, so first save its "
+                            "input in the 'piped-' file that this names)"
+                          : "",
+        apart ? "\n  " : " ", lq_buffer_text(&line->text));
 }
 
-const char *remedy_command(const struct invocation *invocation,
-                           const char *added, const char *queue)
+void remedy_suggest(const struct invocation *invocation, const char *purpose,
+                    const char *added, const char *queue)
 {
     struct lq_arena *const arena = invocation->arena;
     const struct options *const given = &invocation->options;
     const char *const words = lq_format(arena, " %s ", added);
-    struct lq_buffer line;
+    struct line line = begin(invocation, invocation->command->name);
 
-    lq_buffer_init(&line, arena);
-    lq_buffer_add(&line,
-                  lq_format(arena, "lilyq %s", invocation->command->name));
     for (size_t i = 0; i < given->count; ++i) {
         if (!strstr(words,
                     lq_format(arena, " --%s ", given->values[i].row->name))) {
-            remedy_add_option(&line, &given->values[i]);
+            add_option(&line, &given->values[i]);
         }
     }
-    lq_buffer_add(&line, lq_format(arena, " %s", added));
-    add_operands(&line, queue, given);
-    return lq_buffer_text(&line);
+    lq_buffer_add(&line.text, lq_format(arena, " %s", added));
+    report_error(&invocation->reporter, "%s",
+                 finish(&line, given, queue, purpose, true));
 }
 
 static bool selects_broker(const struct option_row *row)
@@ -113,42 +174,29 @@ static bool selects_broker(const struct option_row *row)
     return row == &option_env || row == &option_input;
 }
 
-static const char *restore_command(const struct invocation *invocation,
-                                   const char *file, const char *queue)
+static void suggest_restore(const struct invocation *invocation,
+                            const char *file, const char *queue)
 {
     const struct options *const given = &invocation->options;
-    struct lq_buffer line;
-    int64_t count = 0;
+    struct line line = begin(
+        invocation,
+        lq_format(invocation->arena, "dlq restore --expect %zu",
+                  definitions_count(invocation, LILYQ_INFO_RESCUE_COUNT)));
 
-    (void)lilyq_get_info_number(invocation->run, LILYQ_INFO_RESCUE_COUNT,
-                                &count);
-    lq_buffer_init(&line, invocation->arena);
-    lq_buffer_add(&line,
-                  lq_format(invocation->arena,
-                            "lilyq dlq restore --expect %" PRId64, count));
     for (size_t i = 0; i < given->count; ++i) {
         if (selects_broker(given->values[i].row)) {
-            remedy_add_option(&line, &given->values[i]);
+            add_option(&line, &given->values[i]);
         }
     }
     if (*queue && input_is_given(invocation)) {
-        remedy_add_word(&line, "--queue");
-        remedy_add_word(&line, queue);
+        add_word(&line, "--queue");
+        add_word(&line, queue);
     }
-    add_operands(&line, file, given);
-    return lq_buffer_text(&line);
-}
-
-static const char *password_note(const struct invocation *invocation)
-{
-    for (size_t i = 0; i < invocation->options.count; ++i) {
-        const char *const text = invocation->options.values[i].text;
-
-        if (!lq_str_equal(text, without_passwords(invocation->arena, text))) {
-            return " (with the password in LILYQ_PASSWORD)";
-        }
-    }
-    return "";
+    report_error(&invocation->reporter, "%s",
+                 finish(&line, given, file,
+                        "to restore the messages, as a user who may publish to "
+                        "the queue",
+                        true));
 }
 
 static const char *info_text(const struct invocation *invocation,
@@ -160,31 +208,6 @@ static const char *info_text(const struct invocation *invocation,
     return text;
 }
 
-/* Whether an option of diff or apply matters to the command that they advise.
- */
-static bool is_passed_on(const struct command *command,
-                         const struct option_row *row)
-{
-    static const char *const of_prune[] = {"against", "owns-vhost",
-                                           "no-owns-vhost"};
-
-    for (size_t i = 0; i < sizeof(of_prune) / sizeof(of_prune[0]); ++i) {
-        if (lq_str_equal(row->name, of_prune[i])) {
-            return command == &cmd_prune;
-        }
-    }
-    return row != &option_quiet && row != &option_verbose &&
-           row != &option_color && row != &option_no_color &&
-           (option_applies(command, row) || row == &option_only);
-}
-
-static void add_words(struct lq_buffer *line, const char *const *words)
-{
-    for (; words && *words; ++words) {
-        remedy_add_word(line, *words);
-    }
-}
-
 static bool has_option(const char *const *words, const struct option_row *row)
 {
     while (*words && !(lq_has_prefix(*words, "--") &&
@@ -194,59 +217,87 @@ static bool has_option(const char *const *words, const struct option_row *row)
     return *words != NULL;
 }
 
+/* Whether an option of diff or apply matters to a command that they advise. */
+static bool is_passed_on(const struct invocation *invocation,
+                         const struct option_value *given,
+                         const struct lilyq_command *advised)
+{
+    const struct option_row *const row = given->row;
+    const struct command *command = &cmd_sync;
+
+    for (size_t i = 0; i < COMMAND_COUNT; ++i) {
+        command = lq_str_equal(commands[i]->name, advised->name) ? commands[i]
+                                                                 : command;
+    }
+    if (has_option(advised->arguments,
+                   row == &option_whole_file ? &option_vhost : row)) {
+        return false;
+    }
+    /* a sync that deletes nothing can do without a pipe that it cannot read */
+    if (lq_str_equal(row->name, "against")) {
+        return command == &cmd_prune ||
+               (command == &cmd_sync &&
+                !(is_piped(given->text) &&
+                  lq_str_equal(advised->agreement[2], "0")));
+    }
+    if (strstr(row->name, "owns-vhost")) {
+        return option_find(command, row->name) && definitions_file(invocation);
+    }
+    return row != &option_quiet && row != &option_verbose &&
+           row != &option_color && row != &option_no_color &&
+           (option_applies(command, row) || row == &option_only);
+}
+
+static void add_words(struct line *line, const char *const *words)
+{
+    for (; words && *words; ++words) {
+        add_word(line, *words);
+    }
+}
+
 void remedy_report_commands(const struct invocation *invocation, bool lacks_api)
 {
+    const struct reporter *const reporter = &invocation->reporter;
     const struct options *const given = &invocation->options;
+    const bool can_ask = report_can_ask(reporter);
     const struct lilyq_command *advised = NULL;
 
     for (size_t at = 0; (advised = lilyq_command_at(invocation->run, at));
          ++at) {
-        const struct command *command = &cmd_apply;
-        struct lq_buffer line;
+        struct line line = begin(invocation, advised->name);
 
-        for (size_t i = 0; i < COMMAND_COUNT; ++i) {
-            command = lq_str_equal(commands[i]->name, advised->name)
-                          ? commands[i]
-                          : command;
+        /* the sync after it does the same, and shows what it deletes */
+        if (can_ask && lq_str_equal(advised->name, "prune")) {
+            continue;
         }
-        lq_buffer_init(&line, invocation->arena);
         for (size_t i = 0; i < given->count; ++i) {
-            const struct option_row *const row = given->values[i].row;
-
-            if (is_passed_on(command, row) &&
-                !has_option(advised->arguments,
-                            row == &option_whole_file ? &option_vhost : row)) {
-                remedy_add_option(&line, &given->values[i]);
+            if (is_passed_on(invocation, &given->values[i], advised)) {
+                add_option(&line, &given->values[i]);
             }
         }
         add_words(&line, advised->arguments);
-        if (!report_can_ask(&invocation->reporter)) {
-            add_words(&line, advised->agreement);
+        add_words(&line, can_ask ? NULL : advised->agreement);
+        if (lacks_api && !lq_str_equal(advised->name, "apply")) {
+            lq_buffer_add(&line.text, " --management-url URL");
         }
-        if (lacks_api && command != &cmd_apply) {
-            lq_buffer_add(&line, " --management-url URL");
-        }
-        add_operands(&line, "", given);
-        report_note(&invocation->reporter, "%s%s: lilyq %s%s", advised->purpose,
-                    password_note(invocation), command->name,
-                    lq_buffer_text(&line));
+        report_note(
+            reporter, "%s",
+            finish(&line, given, "", advised->purpose, reporter->terminal));
     }
 }
 
 void remedy_report_duplicates(const struct invocation *invocation)
 {
-    int64_t count = 0;
+    const size_t count =
+        definitions_count(invocation, LILYQ_INFO_DUPLICATE_COUNT);
 
-    (void)lilyq_get_info_number(invocation->run, LILYQ_INFO_DUPLICATE_COUNT,
-                                &count);
     if (count > 0 && invocation->reporter.quiet) {
         report_error(&invocation->reporter,
                      "copying may have duplicated up to %s",
-                     lq_counted(invocation->arena, (size_t)count, "message"));
+                     lq_counted(invocation->arena, count, "message"));
     }
 }
 
-/* The line break in each message keeps a terminal's width from wrapping it. */
 void remedy_report(const struct invocation *invocation, const char *queue)
 {
     const struct reporter *const reporter = &invocation->reporter;
@@ -262,15 +313,9 @@ void remedy_report(const struct invocation *invocation, const char *queue)
                      policy);
     }
     if (file) {
-        report_error(
-            reporter,
-            "to restore the messages, as a user who may publish to the "
-            "queue%s:\n  %s",
-            password_note(invocation),
-            restore_command(invocation, file, operand));
+        suggest_restore(invocation, file, operand);
     } else if (added) {
-        report_error(reporter, "to accept the above and go ahead%s:\n  %s",
-                     password_note(invocation),
-                     remedy_command(invocation, added, operand));
+        remedy_suggest(invocation, "to accept the above and go ahead", added,
+                       operand);
     }
 }

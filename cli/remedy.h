@@ -1,23 +1,19 @@
-/* Commands that a message suggests, ready to paste into a POSIX shell. */
+/*
+ * Commands that a message suggests, ready to paste into a POSIX shell. They
+ * have no password, and read no pipe; the message says what they need instead.
+ */
 #ifndef CLI_REMEDY_H
 #define CLI_REMEDY_H
 
-#include "base/buffer.h"
 #include "command.h"
 
-/* Appends a blank and a word, quoted if need be. */
-void remedy_add_word(struct lq_buffer *line, const char *word);
-
-/* Appends an option, once for each value, without the passwords of URLs. */
-void remedy_add_option(struct lq_buffer *line,
-                       const struct option_value *value);
-
 /*
- * Returns the user's command with `added`, words of a shell that replace
- * options of the same names. `queue` is the operand before its files, or "".
+ * Prints `purpose`, and the user's command with `added`, words of a shell that
+ * replace options of the same names. `queue` is the operand before its files,
+ * or "".
  */
-const char *remedy_command(const struct invocation *invocation,
-                           const char *added, const char *queue);
+void remedy_suggest(const struct invocation *invocation, const char *purpose,
+                    const char *added, const char *queue);
 
 /*
  * Prints what to run after a dlq command was refused, or after the broker
@@ -27,8 +23,8 @@ const char *remedy_command(const struct invocation *invocation,
 void remedy_report(const struct invocation *invocation, const char *queue);
 
 /*
- * Prints the commands that end what a diff or apply of definitions has found,
- * with its files and the options that matter. `lacks_api`: no URL is known.
+ * Prints the commands that end what a diff or apply has found, with its files
+ * and the options that matter. `lacks_api`: no URL is known.
  */
 void remedy_report_commands(const struct invocation *invocation,
                             bool lacks_api);

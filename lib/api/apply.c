@@ -66,13 +66,11 @@ static void summarise(struct lilyq *run, bool updates_policies,
         count_up(part->policy_outcomes,
                  part->policies ? part->policies->count : 0, &out->policies);
         if (part->in_conflict) {
-            lq_advise_apply(
-                &(struct lq_advice){.vhost = vhost,
-                                    .live = part->in_conflict,
-                                    .whole_file = report->records != NULL,
-                                    .arena = &run->arena,
-                                    .commands = &run->commands},
-                updates_policies);
+            lq_advise_apply(&(struct lq_advice){.vhost = vhost,
+                                                .live = part->in_conflict,
+                                                .arena = &run->arena,
+                                                .commands = &run->commands},
+                            report->records != NULL, updates_policies);
         }
     }
 }

@@ -37,7 +37,8 @@ enum lq_status lq_session_diff(struct lilyq *run,
                                struct lilyq_drift *out)
 {
     const enum lq_status status =
-        lq_find_drift(request, &run->diags, &run->drift, &run->commands);
+        lq_find_drift(request, &run->diags, &run->drift,
+                      request->live ? NULL : &run->commands);
 
     run->compared = status == LQ_OK;
     if (run->compared) {

@@ -177,11 +177,10 @@ static const char *advise_on_orphan(const struct lq_finding *finding)
     "messages still take this route, as apply never unbinds: add the binding " \
     "to the file, or delete it with 'lilyq prune'"
 #define UPDATE "update with 'lilyq apply --policies'"
-#define NO_REPLACEMENT                                                         \
-    "an exchange cannot be changed in place, and deleting it loses its "       \
-    "bindings and the messages sent to it meanwhile: "
-#define FIXED_EXCHANGE                                                         \
-    NO_REPLACEMENT "change the file to match, or use a new name"
+#define REPLACE_EXCHANGE                                                       \
+    "an exchange cannot be changed in place: change the file to match, or "    \
+    "stop its publishers and replace it with 'lilyq migrate "                  \
+    "--publishers-stopped', which keeps its bindings"
 #define BOUND                                                                  \
     "a binding needs it: add it to the file, or have its owner declare it"
 #define UNPLANNED                                                              \
@@ -201,8 +200,6 @@ static const char *advise_on_orphan(const struct lq_finding *finding)
 
 /* For objects of a definitions file, where it differs from that for entries. */
 static const char *const defined_advice[LQ_FINDING_CODE_COUNT] = {
-    [LQ_EXCHANGE_PROPERTY_DIFFERENT] = FIXED_EXCHANGE,
-    [LQ_EXCHANGE_ARGUMENT_DIFFERENT] = FIXED_EXCHANGE,
     [LQ_EXTERNAL_EXCHANGE_MISSING] = BOUND,
     [LQ_EXTERNAL_QUEUE_MISSING] = BOUND,
     [LQ_QUEUE_NEAR_BOUND] =
@@ -233,12 +230,10 @@ static const struct finding_row rows[] = {
          "ask the owner to bind the external queue"},
     [LQ_EXCHANGE_PROPERTY_DIFFERENT] = {"exchange-property-different",
                                         LILYQ_DIFFERENT, LQ_REMEDY_NONE,
-                                        NO_REPLACEMENT
-                                        "plan another exchange_name"},
+                                        REPLACE_EXCHANGE},
     [LQ_EXCHANGE_ARGUMENT_DIFFERENT] = {"exchange-argument-different",
                                         LILYQ_DIFFERENT, LQ_REMEDY_NONE,
-                                        NO_REPLACEMENT
-                                        "plan another exchange_name"},
+                                        REPLACE_EXCHANGE},
     [LQ_QUEUE_PROPERTY_DIFFERENT] = {"queue-property-different",
                                      LILYQ_DIFFERENT, LQ_REMEDY_NONE,
                                      DIFFERENT},
@@ -412,10 +407,10 @@ static const struct finding_row rows[] = {
          "buckets in the policy until they are pruned"},
     [LQ_EXCHANGE_PROPERTY_CHANGED] = {"exchange-property-changed",
                                       LILYQ_DIFFERENT, LQ_REMEDY_NONE,
-                                      FIXED_EXCHANGE},
+                                      REPLACE_EXCHANGE},
     [LQ_EXCHANGE_ARGUMENT_CHANGED] = {"exchange-argument-changed",
                                       LILYQ_DIFFERENT, LQ_REMEDY_NONE,
-                                      FIXED_EXCHANGE},
+                                      REPLACE_EXCHANGE},
     [LQ_BINDING_EXTRA] = {"binding-extra", LILYQ_UNEXPECTED, LQ_REMEDY_LEAVE,
                           UNBIND},
     [LQ_POLICY_MISSING] = {"policy-missing", LILYQ_MISSING, LQ_REMEDY_APPLY,
@@ -560,6 +555,11 @@ enum lq_remedy lq_finding_remedy(enum lq_finding_code code)
 unsigned lq_finding_mender(const struct lq_finding *finding)
 {
     static const unsigned char others[LQ_FINDING_CODE_COUNT] = {
+        [LQ_EXCHANGE_PROPERTY_DIFFERENT] = LILYQ_MENDS_MIGRATE,
+        [LQ_EXCHANGE_ARGUMENT_DIFFERENT] = LILYQ_MENDS_MIGRATE,
+        [LQ_EXCHANGE_ARGUMENT_EXTRA] = LILYQ_MENDS_MIGRATE,
+        [LQ_EXCHANGE_PROPERTY_CHANGED] = LILYQ_MENDS_MIGRATE,
+        [LQ_EXCHANGE_ARGUMENT_CHANGED] = LILYQ_MENDS_MIGRATE,
         [LQ_QUEUE_PROPERTY_DIFFERENT] = LILYQ_MENDS_MIGRATE,
         [LQ_QUEUE_ARGUMENT_DIFFERENT] = LILYQ_MENDS_MIGRATE,
         [LQ_QUEUE_ARGUMENT_EXTRA] = LILYQ_MENDS_MIGRATE,

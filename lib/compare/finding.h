@@ -167,9 +167,11 @@ struct lq_finding {
     bool reweights; /* a consistent-hash exchange has, or is to have, another
                        binding to the same destination */
     /* These three are set by lq_diff_advise(). */
-    bool irreplaceable; /* migrate would refuse the queue */
+    bool irreplaceable; /* migrate would refuse the object */
     bool by_name;       /* it would unless the publishers have stopped */
     const char *advice; /* NULL: that of the code */
+    /* What is left to say, or "", if the advised command ends it; else NULL. */
+    const char *remark;
     const struct lq_place *place; /* of what is planned, or NULL */
     const char *vhost;            /* in a diff of several; else NULL */
 };

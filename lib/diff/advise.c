@@ -5,54 +5,35 @@
 #include "compare/advice.h"
 #include "compare/compare.h"
 #include "compare/defined.h"
-#include "graph/part.h"
+#include "diff/renames.h"
 #include "live/planned.h"
+#include "migrate/rename.h"
 #include "policy/replaceable.h"
-#include "policy/transition.h"
+#include "prune/deployed.h"
 #include "prune/unwanted.h"
+#include "vhosts/choose.h"
 
+/* The command for one virtual host, or for a whole file, while it is found. */
 struct adviser {
     const struct lq_advice *advice;
     struct lq_arena *arena;
-    const struct lq_topology *plan;
-    const struct lq_diff *diff;
-    const char *vhost; /* that a command has to name, or NULL */
-    unsigned menders;  /* enum lilyq_mender */
-    bool by_name;      /* a queue to migrate gets its messages by name */
-    bool unbound;      /* a binding is missing */
-    bool blocked;      /* a conflict that no command ends */
+    struct lq_diff *diff;
+    const char *vhost;       /* that the command has to name, or NULL */
+    struct lq_array renames; /* struct lq_rename */
+    struct lq_map left_out;  /* set of names: what is busy, or in conflict */
+    const char *const *only; /* the names that are not; NULL: everything */
+    struct lq_steps steps;   /* of prune */
+    struct lq_work work;
 };
 
-/* Names for '--only'. */
-struct name_list {
-    struct lq_array items; /* const char *, up to a NULL once it is complete */
-    struct lq_map index;
-};
-
-static struct name_list no_names(struct lq_arena *arena)
-{
-    struct name_list list;
-
-    lq_array_init(&list.items, sizeof(const char *));
-    lq_map_init(&list.index, arena);
-    return list;
-}
-
-static void add_name(struct name_list *list, const char *name)
-{
-    if (!name || !lq_map_get(&list->index, name)) {
-        lq_array_add(&list->items, &name, list->index.arena);
-    }
-    if (name) {
-        (void)lq_map_keep(&list->index, name, list);
-    }
-}
-
+/* Whether a finding is a conflict that no command ends. */
 static bool blocks(const struct lq_finding *finding)
 {
-    /* two files do not tell whether the broker has it */
+    /* two files do not tell whether the broker has an external object, and
+       an exchange can stay as it is with a further argument */
     if (finding->code == LQ_EXTERNAL_EXCHANGE_WANTED ||
-        finding->code == LQ_EXTERNAL_QUEUE_WANTED) {
+        finding->code == LQ_EXTERNAL_QUEUE_WANTED ||
+        finding->code == LQ_EXCHANGE_ARGUMENT_EXTRA) {
         return false;
     }
     return finding->irreplaceable ||
@@ -62,216 +43,272 @@ static bool blocks(const struct lq_finding *finding)
             !lq_finding_mender(finding));
 }
 
+/* The name by which '--only' chooses the object of a finding. */
+static const char *chosen_as(const struct lq_finding *finding,
+                             struct lq_arena *arena)
+{
+    return finding->logical ? finding->logical->entry->name
+                            : lq_finding_planned_name(finding, arena);
+}
+
+/* Whether apply or migrate ends a finding, once the conflicts are left out. */
+static bool is_deployed(const struct adviser *it,
+                        const struct lq_finding *finding)
+{
+    return (lq_finding_mender(finding) & ~(unsigned)LILYQ_MENDS_PRUNE) &&
+           !lq_map_get(&it->left_out, chosen_as(finding, it->arena));
+}
+
 static struct adviser begin(const struct lq_advice *advice,
-                            const struct lq_diff *diff)
+                            struct lq_diff *diff)
 {
     struct adviser it = {.advice = advice,
                          .arena = advice->arena,
-                         .plan = advice->vhost->plan,
                          .diff = diff,
-                         .vhost = advice->vhost->name};
+                         .vhost = advice->vhost->name,
+                         .left_out.arena = advice->arena};
 
     for (size_t i = 0; i < diff->findings.count; ++i) {
-        const struct lq_finding *const finding = lq_diff_at(diff, i);
+        const struct lq_finding *const at = lq_diff_at(diff, i);
 
-        it.blocked |= blocks(finding);
-        it.unbound |=
-            finding->binding && lq_finding_kind(finding->code) == LILYQ_MISSING;
-        if (!blocks(finding)) {
-            it.menders |= lq_finding_mender(finding);
-            it.by_name |= finding->by_name;
+        if (blocks(at)) {
+            (void)lq_map_keep(&it.left_out, chosen_as(at, it.arena), at);
+        }
+    }
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(diff, i);
+
+        if (is_deployed(&it, at)) {
+            it.work.menders |= lq_finding_mender(at);
+            it.work.by_name |= at->by_name;
         }
     }
     return it;
 }
 
-/* Whether '--only' with these names leaves out every such conflict. */
-static bool avoids_conflicts(const struct adviser *it, const char *const *names)
+/*
+ * Limits the command to what is not left out, and returns that part of the
+ * plan. NULL if nothing remains, or if the part needs what is in conflict.
+ */
+static const struct lq_topology *narrow(struct adviser *it)
 {
-    struct lq_topology_part part;
+    const struct lq_topology *const all = it->advice->vhost->all;
+    struct lq_array names = {.item_size = sizeof(const char *)};
+    struct lq_map listed = {.arena = it->arena};
+    const struct lq_topology *part = NULL;
 
-    if (lq_part_find(lq_whole(it->plan), names, it->arena, &part) != LQ_OK) {
-        return false;
-    }
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(it->diff, i);
-        const struct lq_map *const set =
-            at->resource == LQ_EXCHANGE || at->to_exchange ? &part.exchanges
-                                                           : &part.queues;
+        const char *const name = chosen_as(at, it->arena);
+
+        /* the policies and leftovers of entries have no name of their own */
+        if (lq_finding_mender(at) &&
+            (at->logical || lq_finding_is_outside_v2(at)) &&
+            !lq_map_get(&it->left_out, name) &&
+            lq_map_keep(&listed, name, at) == at) {
+            lq_array_add(&names, &name, it->arena);
+        }
+    }
+    if (names.count > 0 && lq_array_push(&names, it->arena)) {
+        it->only = names.items;
+        part = lq_part_of(all, it->only, it->arena);
+    }
+    for (size_t i = 0; part && i < it->diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(it->diff, i);
 
         if (blocks(at) &&
             (at->resource == LQ_POLICY ||
-             lq_map_get(set, lq_finding_planned_name(at, it->arena)))) {
-            return false;
+             lq_topology_has(part, lq_finding_planned_name(at, it->arena)))) {
+            return NULL;
         }
     }
-    return true;
+    return part;
 }
 
 /* Appends an option, and its value unless that is NULL. */
 static void add_option(struct lq_array *arguments, const char *option,
                        const char *value, struct lq_arena *arena)
 {
+    arguments->item_size = sizeof(option);
     lq_array_add(arguments, &option, arena);
     if (value) {
         lq_array_add(arguments, &value, arena);
     }
 }
 
-/* Adds a command with the `flags` that are not NULL. `only` may be NULL. */
-static void add_command(const struct adviser *it, struct lilyq_command command,
-                        const char *const flags[3], const char *const *only)
+/* Adds a command with the options for the work. Only one that deletes agrees.
+ */
+static void add_command(const struct adviser *it, const char *name,
+                        const char *purpose, struct lq_array agreement)
 {
-    struct lq_array arguments;
+    const struct lq_rename *const renames = it->renames.items;
+    struct lq_arena *const arena = it->arena;
+    struct lq_array arguments = {0};
 
-    lq_array_init(&arguments, sizeof(const char *));
-    for (size_t i = 0; flags && i < 3; ++i) {
-        if (flags[i]) {
-            add_option(&arguments, flags[i], NULL, it->arena);
-        }
+    if (it->work.by_name) {
+        add_option(&arguments, LQ_PUBLISHERS_STOPPED, NULL, arena);
+    }
+    /* sync changes the policies of definitions without being told */
+    if ((it->work.menders & LILYQ_MENDS_POLICIES) && agreement.count == 0) {
+        add_option(&arguments, "--policies", NULL, arena);
+    }
+    if (it->work.passwords) {
+        add_option(&arguments, "--update-passwords", NULL, arena);
+    }
+    for (size_t i = 0; i < it->renames.count; ++i) {
+        add_option(
+            &arguments, "--rename",
+            lq_format(arena, "%s=%s", renames[i].old_name, renames[i].new_name),
+            arena);
     }
     if (it->vhost) {
-        add_option(&arguments, "--vhost", it->vhost, it->arena);
+        add_option(&arguments, "--vhost", it->vhost, arena);
     }
-    for (; only && *only; ++only) {
-        add_option(&arguments, "--only", *only, it->arena);
+    for (const char *const *only = it->only; only && *only; ++only) {
+        add_option(&arguments, "--only", *only, arena);
     }
-    lq_array_push(&arguments, it->arena);
-    command.arguments = arguments.items;
-    lq_array_add(it->advice->commands, &command, it->arena);
+    add_option(&arguments, NULL, NULL, arena);
+    if (agreement.count > 0) {
+        add_option(&agreement, NULL, NULL, arena);
+    }
+    lq_array_add(
+        it->advice->commands,
+        &(struct lilyq_command){
+            lq_format(arena, "%s%s%s%s", purpose,
+                      it->work.passwords ? ", passwords too" : "",
+                      it->renames.count ? ", taking new queues for renamed ones"
+                                        : "",
+                      it->work.by_name
+                          ? ", once the publishers of what is replaced have "
+                            "stopped"
+                          : ""),
+            name, arguments.items, agreement.items},
+        arena);
 }
 
-/* Migrate, which declares what is missing too, or else apply; false: neither.
+/* Adds the migrate or apply that does the work, but deletes no leftover. */
+static void add_deploy(const struct adviser *it)
+{
+    const unsigned menders = it->work.menders;
+    const struct lq_array none = {0};
+
+    if ((menders & LILYQ_MENDS_MIGRATE) || (menders && it->renames.count > 0)) {
+        add_command(it, "migrate", "to replace what differs", none);
+    } else if (menders) {
+        add_command(it, "apply",
+                    menders & LILYQ_MENDS_POLICIES
+                        ? "to set the policies and declare what is missing"
+                        : "to declare what is missing",
+                    none);
+    }
+}
+
+/*
+ * Adds the sync that does the work, if there is any. Mere leftovers get a prune
+ * before it, which agrees to no other change.
  */
-static bool advise_deploy(const struct adviser *it)
+static void add_sync(const struct adviser *it)
 {
-    const bool policies = it->menders & LILYQ_MENDS_POLICIES;
-    struct lilyq_command command = {
-        .purpose = policies ? "to set the policies and declare what is missing"
-                            : "to declare what is missing",
-        .name = "apply"};
-    const char *flags[3] = {NULL, policies ? "--policies" : NULL};
-    struct name_list names = no_names(it->arena);
+    const struct lq_work *const work = &it->work;
+    struct lq_arena *const arena = it->arena;
+    struct lq_array agreement = {0};
 
-    for (size_t i = 0; it->blocked && i < it->diff->findings.count; ++i) {
-        const struct lq_finding *const at = lq_diff_at(it->diff, i);
-
-        if (!blocks(at) &&
-            (lq_finding_mender(at) & ~(unsigned)LILYQ_MENDS_PRUNE)) {
-            add_name(&names, lq_finding_planned_name(at, it->arena));
-        }
+    if (!work->menders && work->steps == 0) {
+        return;
     }
-    add_name(&names, NULL);
-    if (!(it->menders & ~(unsigned)LILYQ_MENDS_PRUNE) || it->arena->failed ||
-        (it->blocked && !avoids_conflicts(it, names.items.items))) {
-        return false;
+    if (!work->menders) {
+        add_option(&agreement, "--expect",
+                   lq_format(arena, "%zu", work->queues), arena);
+        add_option(&agreement, "--max-steps",
+                   lq_format(arena, "%zu", work->steps), arena);
+        add_command(it, "prune", "to delete what is left over", agreement);
+        agreement = (struct lq_array){0};
     }
-    if (it->menders & LILYQ_MENDS_MIGRATE) {
-        command.purpose =
-            it->by_name
-                ? "to migrate the queues, once nobody publishes to them by name"
-                : "to migrate the queues";
-        command.name = "migrate";
-        flags[0] = it->by_name ? LQ_PUBLISHERS_STOPPED : NULL;
-    }
-    add_command(it, command, flags, names.items.items);
-    return true;
+    add_option(&agreement, "--yes", NULL, arena);
+    add_option(&agreement, "--max-deletions",
+               lq_format(arena, "%zu", work->deletions), arena);
+    add_command(it, "sync",
+                it->only ? "to sync the part that nothing blocks"
+                         : "to bring the broker in sync",
+                agreement);
 }
 
-/* What the broker holds once the plan is deployed. Unknown counts become 0. */
-static enum lq_status find_deployed(const struct adviser *it,
-                                    const struct lq_live *live,
-                                    struct lq_live *out)
+/* Leaves out the queues and policies whose deletion could lose messages. */
+static bool find_busy(struct adviser *it, const struct lq_live *live)
 {
-    const struct lq_topology *const plan = it->plan;
-
-    if (lq_live_of(plan, it->arena, out) != LQ_OK) {
-        return LQ_NOMEM;
-    }
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        const char *const name = plan->queues[i].name;
-        const struct lq_live_queue *const now = lq_live_queue(live, name);
-        struct lq_live_queue *const then = lq_live_queue(out, name);
-
-        then->counted = true;
-        then->messages = now ? now->messages : 0;
-    }
-    lq_live_add_missing(out, live);
-    out->version = live->version;
-    out->shovels = live->shovels;
-    out->shovels_by_queue = live->shovels_by_queue;
-    out->operator_policies = live->operator_policies;
-    out->policies = lq_live_with_policies(live, plan->policies,
-                                          plan->policy_count, it->arena)
-                        .policies;
-    return lq_arena_status(it->arena, LQ_OK);
-}
-
-/* The queues and policies that prune would refuse to delete for messages. */
-static struct name_list find_busy(const struct adviser *it,
-                                  const struct lq_live *live,
-                                  const struct lq_steps *steps)
-{
-    struct name_list busy = no_names(it->arena);
     struct lq_array deleted;
     struct lq_array risks;
+    bool found = false;
 
-    lq_arena_note(it->arena, lq_unwanted_risks(steps, false, live, it->arena,
-                                               &deleted, &risks));
+    lq_arena_note(it->arena, lq_unwanted_risks(&it->steps, false, live,
+                                               it->arena, &deleted, &risks));
     for (size_t i = 0; i < risks.count; ++i) {
         const struct lq_policy_risk *const risk =
             (const struct lq_policy_risk *)risks.items + i;
 
         if (risk->parts &&
             risk->parts->queue->messages > (risk->in_bytes ? 0 : risk->most)) {
-            add_name(&busy, risk->policy->name);
+            found = lq_map_keep(&it->left_out, risk->policy->name, it);
         }
     }
-    for (size_t i = 0; i < steps->items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(steps, i);
+    for (size_t i = 0; i < it->steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&it->steps, i);
         const struct lq_live_queue *const queue =
-            step->kind == LQ_STEP_DELETE_QUEUE && step->role != LQ_ROLE_RETRY
+            step->kind == LQ_STEP_DELETE_QUEUE && !step->logical
                 ? lq_live_queue(live, step->name)
                 : NULL;
 
         if (queue && (queue->messages > 0 || queue->consumers > 0)) {
-            add_name(&busy, step->name);
+            found = lq_map_keep(&it->left_out, step->name, it);
         }
     }
-    return busy;
+    return found;
 }
 
 /*
- * Limits a prune to the objects that are not busy, and derives its steps again.
- * False if that would still be refused.
+ * Derives prune's steps for the broker as it is once `plan` is deployed. False
+ * if prune would refuse them.
  */
-static bool narrow(const struct adviser *it, const struct name_list *busy,
-                   struct lq_prune_case *about, struct lq_steps *steps)
+static bool plan_prune(struct adviser *it, const struct lq_topology *plan,
+                       const struct lq_live *live)
 {
-    struct name_list names = no_names(it->arena);
-    struct lq_topology *const part = lq_alloc(it->arena, sizeof(*part));
+    const struct lq_rename *const renames = it->renames.items;
+    struct lq_live deployed = {.arena = it->arena};
+    const struct lq_prune_case about = {.plan = plan,
+                                        .live = &deployed,
+                                        .before = it->advice->before,
+                                        .only = it->only,
+                                        .owns_vhost = it->advice->owns_vhost,
+                                        .predicts = true};
     struct lq_diags unheard;
+    enum lq_status status = lq_live_deployed(plan, live, &deployed);
 
-    for (size_t i = 0; i < steps->items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(steps, i);
+    lq_diags_init(&unheard, it->arena);
+    /* first, the steps of migrate that leave fewer queues */
+    lq_array_init(&it->steps.items, sizeof(struct lq_step));
+    for (size_t i = 0; i < it->renames.count; ++i) {
+        lq_steps_add(&it->steps,
+                     &(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
+                                       .name = renames[i].old_name},
+                     it->arena);
+    }
+    for (size_t i = 0; i < it->diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(it->diff, i);
 
-        if (!lq_map_get(&busy->index, step->name)) {
-            add_name(&names,
-                     step->logical ? step->logical->entry->name : step->name);
+        if (at->code == LQ_QUEUE_STAND_IN) {
+            lq_steps_add(&it->steps,
+                         &(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
+                                           .name = at->name},
+                         it->arena);
         }
     }
-    add_name(&names, NULL);
-    if (it->arena->failed || names.items.count == 1 ||
-        !avoids_conflicts(it, names.items.items)) {
-        return false;
+    if (status == LQ_OK) {
+        status = lq_live_take_steps(&deployed, &it->steps);
     }
-    /* the names alone choose every step that counts here */
-    *part = (struct lq_topology){.entries = it->plan->entries,
-                                 .whole = lq_whole(it->plan)};
-    about->plan = part;
-    about->only = names.items.items;
-    lq_diags_init(&unheard, it->arena);
-    return lq_prune(about, &unheard, steps) != LQ_NOMEM;
+    if (status == LQ_OK) {
+        status = lq_prune(&about, &unheard, &it->steps);
+    }
+    return status != LQ_NOMEM && !find_busy(it, &deployed) && status == LQ_OK;
 }
 
 /* Tells apart the objects that steps of one kind delete. */
@@ -283,96 +320,94 @@ static const char *deletion_id(enum lq_step_kind kind, const char *name,
                      binding ? lq_planned_binding_id(binding, arena) : name);
 }
 
-/* Says which objects of definitions prune will not delete now. */
-static void advise_on_kept(const struct adviser *it,
-                           const struct name_list *busy,
-                           const struct lq_steps *steps)
+/* Why an object that definitions left over is not deleted now. */
+static const char *advice_on_kept(const struct adviser *it,
+                                  const struct lq_finding *finding)
 {
+    const bool is_busy = lq_map_get(&it->left_out, finding->name);
+
+    if (is_busy && finding->resource == LQ_POLICY) {
+        return "without the policy, a queue may drop messages: add it to the "
+               "file, or let them be consumed and compare again";
+    }
+    return is_busy && finding->resource == LQ_QUEUE
+               ? "the queue has messages or consumers: add it to the file; or "
+                 "stop its publishers, let its consumers empty it, stop them, "
+                 "and compare again"
+               : "it is not safe to delete now, and 'lilyq prune --dry-run' "
+                 "says why: add it to the file, or remove that cause";
+}
+
+/* The `remark` of a finding that the command ends. */
+static const char *remark_on(const struct lq_finding *finding)
+{
+    const unsigned mender = lq_finding_mender(finding);
+
+    if (mender == LILYQ_MENDS_MIGRATE && finding->field && !finding->policy) {
+        return finding->resource == LQ_QUEUE
+                   ? "a queue cannot be changed in place, so it is replaced, "
+                     "and keeps its messages: stop its consumers first"
+                   : "an exchange cannot be changed in place, so it is "
+                     "replaced, and keeps its bindings: stop its publishers "
+                     "first";
+    }
+    if (lq_is_unwanted(finding)) {
+        return "add to the file what is to stay; the rest is deleted, a queue "
+               "only if it is empty";
+    }
+    if (finding->code == LQ_BINDING_LEFT) {
+        return "messages with this routing key reach the queue until it is "
+               "unbound";
+    }
+    if (mender != LILYQ_MENDS_PRUNE || finding->binding) {
+        return "";
+    }
+    return finding->role == LQ_ROLE_RETRY
+               ? "messages in a bucket still return when their delay is over; "
+                 "sync once no consumer of the old plan runs"
+               : "first stop the publishers and consumers of the old plan; a "
+                 "queue is deleted only if it is empty";
+}
+
+/* Counts the steps, and tells each finding whether the command ends it. */
+static void account(struct adviser *it)
+{
+    const struct lq_rename *const renames = it->renames.items;
     struct lq_finding *const findings = it->diff->findings.items;
-    struct name_list deleted = no_names(it->arena);
+    struct lq_map deleted = {.arena = it->arena}; /* set of deletion ids */
+    struct lq_map renamed = deleted;              /* set of old names */
 
-    for (size_t i = 0; i < steps->items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(steps, i);
+    it->work.steps = it->steps.items.count;
+    for (size_t i = 0; i < it->steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&it->steps, i);
 
-        add_name(&deleted,
-                 deletion_id(step->kind, step->name, step->binding, it->arena));
+        it->work.queues += step->kind == LQ_STEP_DELETE_QUEUE;
+        it->work.deletions +=
+            step->kind != LQ_STEP_DRAIN && step->kind != LQ_STEP_MOVE;
+        (void)lq_map_keep(
+            &deleted,
+            deletion_id(step->kind, step->name, step->binding, it->arena), it);
+    }
+    for (size_t i = 0; i < it->renames.count; ++i) {
+        (void)lq_map_keep(&renamed, renames[i].old_name, it);
     }
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
         struct lq_finding *const at = &findings[i];
-        const bool is_busy = lq_map_get(&busy->index, at->name);
 
-        if (!lq_is_unwanted(at)) {
+        if (at->advice) {
             continue;
         }
-        if (!lq_map_get(&deleted.index,
-                        deletion_id(lq_deletion_of(at->resource), at->name,
-                                    at->binding, it->arena))) {
-            at->advice =
-                "it is not safe to delete now, and 'lilyq prune --dry-run' "
-                "says why: add it to the file, or remove that cause";
-        } else if (is_busy && at->resource == LQ_POLICY) {
-            at->advice =
-                "without the policy, a queue may drop messages: add it "
-                "to the file, or let them be consumed and compare again";
-        } else if (is_busy && at->resource == LQ_QUEUE) {
-            at->advice =
-                "the queue has messages or consumers: add it to the file; "
-                "or stop its publishers, let its consumers empty it, stop "
-                "them, and compare again";
+        if (lq_map_get(&renamed, at->name)) {
+            at->remark = "";
+        } else if (is_deployed(it, at) ||
+                   lq_map_get(&deleted,
+                              deletion_id(lq_deletion_of(at->resource),
+                                          at->name, at->binding, it->arena))) {
+            at->remark = remark_on(at);
+        } else if (lq_is_unwanted(at)) {
+            at->advice = advice_on_kept(it, at);
         }
     }
-}
-
-/* Adds a prune that agrees to so many queues and steps. */
-static void add_prune(const struct adviser *it, size_t queues, size_t steps,
-                      const char *const *only)
-{
-    const char **const agreement =
-        lq_alloc_array(it->arena, 5, sizeof(*agreement));
-
-    if (agreement) {
-        agreement[0] = "--expect";
-        agreement[1] = lq_format(it->arena, "%zu", queues);
-        agreement[2] = "--max-steps";
-        agreement[3] = lq_format(it->arena, "%zu", steps);
-        add_command(
-            it,
-            (struct lilyq_command){.purpose = "to delete what is left over",
-                                   .name = "prune",
-                                   .agreement = agreement},
-            NULL, only);
-    }
-}
-
-/* Derives prune's steps for the broker as the other commands will leave it. */
-static void advise_prune(const struct adviser *it, const struct lq_live *live)
-{
-    struct lq_live deployed;
-    struct lq_prune_case about = {.plan = it->plan,
-                                  .live = &deployed,
-                                  .before = it->advice->before,
-                                  .owns_vhost = it->advice->owns_vhost};
-    struct lq_diags unheard; /* it knows no counts, so it refuses */
-    struct lq_steps steps;
-    struct name_list busy;
-    size_t queues = 0;
-
-    lq_diags_init(&unheard, it->arena);
-    if (find_deployed(it, live, &deployed) != LQ_OK ||
-        lq_prune(&about, &unheard, &steps) == LQ_NOMEM) {
-        return;
-    }
-    busy = find_busy(it, &deployed, &steps);
-    advise_on_kept(it, &busy, &steps);
-    if (((busy.items.count > 0 || it->blocked) &&
-         !narrow(it, &busy, &about, &steps)) ||
-        steps.items.count == 0) {
-        return;
-    }
-    for (size_t i = 0; i < steps.items.count; ++i) {
-        queues += lq_step_at(&steps, i)->kind == LQ_STEP_DELETE_QUEUE;
-    }
-    add_prune(it, queues, steps.items.count, about.only);
 }
 
 bool lq_advice_has_prune(const struct lq_diff *diff, bool owns_vhost)
@@ -389,14 +424,40 @@ bool lq_advice_has_prune(const struct lq_diff *diff, bool owns_vhost)
     return false;
 }
 
-void lq_advise_diff(const struct lq_advice *advice, struct lq_diff *diff)
+/*
+ * Chooses what the command covers: everything, or else what nothing blocks.
+ * False if prune would refuse even that; it then has no steps.
+ */
+static bool choose_part(struct adviser *it, const struct lq_live *live)
+{
+    const bool has_conflict = it->left_out.count > 0;
+    const bool prunes = it->diff->counts[LILYQ_UNEXPECTED] > 0;
+    const struct lq_topology *part = NULL;
+
+    if ((!prunes || plan_prune(it, it->advice->vhost->plan, live)) &&
+        !has_conflict) {
+        return true;
+    }
+    part = narrow(it);
+    if (part && (!prunes || plan_prune(it, part, live))) {
+        return true;
+    }
+    it->steps.items.count = 0;
+    it->only = has_conflict ? it->only : NULL;
+    it->work.menders = has_conflict && !part ? 0 : it->work.menders;
+    return false;
+}
+
+void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
 {
     const struct lq_topology *const plan = advice->vhost->plan;
     const struct lq_live *live = advice->live;
+    struct lq_work *const total = &advice->total;
     struct lq_live assumed;
     struct adviser it;
+    bool syncs = false;
 
-    if (diff->findings.count == 0 || (!live && !plan->entries)) {
+    if (drift->diff.findings.count == 0) {
         return;
     }
     if (!live) {
@@ -406,86 +467,87 @@ void lq_advise_diff(const struct lq_advice *advice, struct lq_diff *diff)
             return;
         }
     }
-    lq_diff_advise(plan, live, advice->arena, diff);
+    lq_diff_advise(plan, live, advice->arena, &drift->diff);
     /* no command takes a vhost for which the files have nothing */
-    if (!plan->entries || (advice->vhost->name && lq_topology_is_empty(plan))) {
+    if (!advice->commands ||
+        (advice->vhost->name && lq_topology_is_empty(plan))) {
         return;
     }
-    it = begin(advice, diff);
+    it = begin(advice, &drift->diff);
     /* an export or an earlier file may be all that names the vhost */
-    if (!it.vhost && !plan->vhost && !lq_str_equal_or_null(live->vhost, "/")) {
+    if (!it.vhost && plan->entries && !plan->vhost &&
+        !lq_str_equal_or_null(live->vhost, "/")) {
         it.vhost = live->vhost;
     }
-    /* the one apply of a whole file comes last, so its prune has to wait */
-    if (advice->whole_file && !(it.menders & LILYQ_MENDS_MIGRATE) &&
-        it.menders != LILYQ_MENDS_PRUNE) {
+    it.renames = lq_suggest_renames(drift, live, it.arena);
+    syncs = choose_part(&it, live);
+    account(&it);
+    total->menders |= it.work.menders;
+    total->by_name |= it.work.by_name;
+    total->steps += it.work.steps;
+    total->deletions += it.work.deletions;
+    total->queues += it.work.queues;
+    /* for a whole file, a rename would also apply to other vhosts */
+    advice->is_split |= !syncs || it.only || it.renames.count > 0;
+    if (advice->is_missing) {
         return;
     }
-    /* a binding that stays missing may be the successor of what is left over */
-    if ((advise_deploy(&it) || !it.unbound) &&
-        (it.menders & LILYQ_MENDS_PRUNE)) {
-        advise_prune(&it, live);
+    /* apply is the only command that can do without the management API */
+    if (syncs && (drift->kind != LILYQ_SOURCE_AMQP ||
+                  (it.work.menders & LILYQ_MENDS_MIGRATE))) {
+        add_sync(&it);
+    } else {
+        add_deploy(&it);
     }
 }
 
-void lq_advise_whole_file(const struct lq_advice *advice,
-                          const struct lq_diff_document *drift)
+void lq_advise_whole_file(struct lq_advice *advice,
+                          struct lq_diff_document *drift)
 {
     const struct lq_record_finding *const records = drift->records.items;
-    struct adviser it = begin(advice, &drift->diff);
-    const char *flags[3] = {NULL};
-    /* the steps of a topology that is not pruned yet would differ */
-    const bool prunes = !it.blocked && !(it.menders & LILYQ_MENDS_PRUNE);
-    size_t left = 0;
+    struct adviser it = {
+        .advice = advice, .arena = advice->arena, .work = advice->total};
 
-    it.vhost = NULL;
-    it.menders &= LILYQ_MENDS_APPLY | LILYQ_MENDS_POLICIES;
+    if (advice->is_split || !advice->commands) {
+        return;
+    }
     for (size_t i = 0; i < drift->records.count; ++i) {
-        const bool password =
-            lq_str_equal_or_null(records[i].field, "password");
+        const struct lq_record_finding *const at = &records[i];
+        const bool is_deleted =
+            at->kind == LILYQ_UNEXPECTED && at->record->kind != LQ_RECORD_VHOST;
 
-        it.menders |= records[i].kind == LILYQ_MISSING ? LILYQ_MENDS_APPLY : 0U;
-        left += records[i].kind == LILYQ_UNEXPECTED &&
-                records[i].record->kind != LQ_RECORD_VHOST;
-        if (records[i].kind == LILYQ_DIFFERENT) {
-            flags[password] = password ? "--update-passwords" : "--update";
-        }
+        it.work.menders |= at->kind <= LILYQ_DIFFERENT ? LILYQ_MENDS_APPLY : 0U;
+        it.work.passwords |= at->kind == LILYQ_DIFFERENT &&
+                             lq_str_equal_or_null(at->field, "password");
+        it.work.steps += is_deleted;
+        it.work.deletions += is_deleted;
     }
-    flags[2] = it.menders & LILYQ_MENDS_POLICIES ? "--policies" : NULL;
-    if (!it.blocked && !flags[0] && !flags[1]) {
-        advise_deploy(&it);
-    } else if (!it.blocked) {
-        add_command(&it,
-                    (struct lilyq_command){
-                        .purpose = flags[1]
-                                       ? "to set what differs, passwords too"
-                                       : "to set what differs",
-                        .name = "apply"},
-                    flags, NULL);
-    }
-    if (prunes && left > 0) {
-        add_prune(&it, 0, left, NULL);
-    }
+    advice->commands->count = 0;
+    add_sync(&it);
+    drift->syncs_records = true;
 }
 
-void lq_advise_apply(const struct lq_advice *advice, bool updates_policies)
+void lq_advise_apply(struct lq_advice *advice, bool whole_file,
+                     bool updates_policies)
 {
     const struct lq_topology *const plan = advice->vhost->plan;
     const struct lq_live *const live = advice->live;
     struct lq_diff diff;
     struct adviser it;
 
-    if (!plan->entries || lq_diff(plan, live, advice->arena, &diff) != LQ_OK) {
+    if (lq_diff(plan, live, advice->arena, &diff) != LQ_OK) {
         return;
     }
     lq_diff_defined_policies(plan, live, advice->arena, &diff);
     lq_diff_advise(plan, live, advice->arena, &diff);
     it = begin(advice, &diff);
+    if (it.left_out.count > 0 && !narrow(&it)) {
+        return;
+    }
     /* any other command would be the one that was just refused */
-    if ((it.menders & LILYQ_MENDS_MIGRATE) ||
-        (!advice->whole_file &&
-         (it.blocked ||
-          ((it.menders & LILYQ_MENDS_POLICIES) && !updates_policies)))) {
-        advise_deploy(&it);
+    if ((it.work.menders & LILYQ_MENDS_MIGRATE) ||
+        (!whole_file && (it.only || ((it.work.menders & LILYQ_MENDS_POLICIES) &&
+                                     !updates_policies)))) {
+        add_deploy(&it);
     }
 }

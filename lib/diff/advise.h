@@ -1,33 +1,53 @@
-/* Finds the commands that end the drift of definitions, and will not refuse. */
+/* Finds the command that ends the drift, and that will not refuse. */
 #ifndef LQ_DIFF_ADVISE_H
 #define LQ_DIFF_ADVISE_H
 
 #include "render/diff.h"
 #include "vhosts/wanted.h"
 
-/* What the advice about one virtual host depends on, and where it goes. */
+/* What a command has to do, in one virtual host or in several. */
+struct lq_work {
+    unsigned menders; /* enum lilyq_mender, without LILYQ_MENDS_PRUNE */
+    bool by_name;     /* the publishers of what is replaced must stop */
+    bool passwords;   /* it changes some */
+    size_t steps;     /* of prune */
+    size_t deletions; /* the steps that delete or unbind */
+    size_t queues;    /* the steps that delete a queue */
+};
+
+/* What the advice depends on, and where it goes. */
 struct lq_advice {
+    /* These four change with each virtual host. */
     const struct lq_vhost *vhost;
     const struct lq_live *live;       /* NULL: only AMQP, or `before` */
     const struct lq_topology *before; /* an earlier plan, or NULL */
+    bool is_missing;                  /* the broker lacks the virtual host */
     bool owns_vhost;
-    bool whole_file;
     struct lq_arena *arena;    /* notes a lack of memory */
     struct lq_array *commands; /* struct lilyq_command, in the order to run */
+    /* Private and zero at first. */
+    struct lq_work total;
+    bool is_split; /* a virtual host needs a command of its own */
 };
 
 /* Whether the advice may have a prune, which depends on counts and shovels. */
 bool lq_advice_has_prune(const struct lq_diff *diff, bool owns_vhost);
 
-/* Completes the advice of the findings, and with definitions adds commands. */
-void lq_advise_diff(const struct lq_advice *advice, struct lq_diff *diff);
+/* Completes the advice of one virtual host's findings, and adds its command. */
+void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift);
 
-/* After the diff of a whole file, adds the apply and the prune for all of it.
+/*
+ * After all virtual hosts of a whole file, replaces their commands by one for
+ * the file, with its records, unless that would be refused.
  */
-void lq_advise_whole_file(const struct lq_advice *advice,
-                          const struct lq_diff_document *drift);
+void lq_advise_whole_file(struct lq_advice *advice,
+                          struct lq_diff_document *drift);
 
-/* Adds a command after an apply, with or without policies, had conflicts. */
-void lq_advise_apply(const struct lq_advice *advice, bool updates_policies);
+/*
+ * Adds a command that deletes nothing after an apply, with or without policies,
+ * had conflicts. `whole_file`: that apply covered every virtual host.
+ */
+void lq_advise_apply(struct lq_advice *advice, bool whole_file,
+                     bool updates_policies);
 
 #endif

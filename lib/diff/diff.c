@@ -461,7 +461,6 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
     struct lq_survey survey = {
         .records = {.diags = diags, .owns_vhosts = request->owns_vhost}};
     struct lq_advice advice = {.owns_vhost = request->owns_vhost,
-                               .whole_file = wanted->records != NULL,
                                .arena = diags->arena,
                                .commands = commands};
     enum lq_status status = lq_arena_status(diags->arena, LQ_OK);
@@ -489,7 +488,8 @@ enum lq_status lq_find_drift(const struct lq_diff_request *request,
             advice.vhost = job.vhost;
             advice.live = job.live.arena ? &job.live : NULL;
             advice.before = pair->before;
-            lq_advise_diff(&advice, &job.drift.diff);
+            advice.is_missing = !lq_survey_has_vhost(&survey);
+            lq_advise_diff(&advice, &job.drift);
         }
         if (pair->now.name) {
             join(&job, out);

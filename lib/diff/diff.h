@@ -18,8 +18,9 @@ struct lq_diff_request {
 
 /*
  * Compares all that is wanted with the source, and appends the commands that
- * end the drift, as struct lilyq_command. Changes nothing on a broker. LQ_OK,
- * also with drift; LQ_INVALID, LQ_IO, LQ_REFUSED, LQ_LOST or LQ_NOMEM.
+ * end the drift, as struct lilyq_command, unless `commands` is NULL. Changes
+ * nothing on a broker. LQ_OK, also with drift; LQ_INVALID, LQ_IO, LQ_REFUSED,
+ * LQ_LOST or LQ_NOMEM.
  */
 enum lq_status lq_find_drift(const struct lq_diff_request *request,
                              struct lq_diags *diags,

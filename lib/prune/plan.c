@@ -171,7 +171,8 @@ static const char *advise(const struct pruner *pruner,
     }
     switch (leaver->step.role) {
     case LQ_ROLE_MAIN:
-        return "let its consumers empty the queue";
+        return "let its consumers empty the queue, or move them to its "
+               "successor with 'lilyq sync --rename OLD=NEW'";
     case LQ_ROLE_RETRY:
         return "they expire into the main queue; let its consumers empty both "
                "queues";
@@ -202,7 +203,7 @@ static void check_queue(const struct pruner *pruner,
     if (source) {
         refuse_dead_letter_target(pruner, name, source);
     }
-    if (!live->counted) {
+    if (!live->counted && !pruner->about->predicts) {
         (void)lq_error(pruner->diags, NULL,
                        "the management API does not say what queue '%s' holds",
                        name);

@@ -22,6 +22,7 @@ struct lq_prune_case {
     bool owns_vhost;    /* with definitions: what they lack is nobody else's */
     bool quiet;         /* no warnings about bindings that stay */
     bool moves_letters; /* of v1, to the present dead-letter queues */
+    bool predicts;      /* for advice: a queue without a count is no error */
 };
 
 /*

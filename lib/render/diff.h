@@ -17,6 +17,7 @@ struct lq_diff_document {
     bool has_policies;       /* lilyq's own policies are part of it */
     bool lacks_policies;     /* they are not, which may matter */
     bool since_review;       /* LILYQ_OPTION_SINCE_REVIEW */
+    bool syncs_records;      /* the advised command covers them */
     enum lilyq_source_kind kind;
     const char *source;  /* an address or a file, printable */
     const char *vhost;   /* of the source; NULL: it has none */

@@ -16,6 +16,7 @@ struct diff_printer {
     struct lq_arena *arena;
     const struct lq_diff_document *about;
     const struct lilyq_diff_style *style;
+    bool advises; /* the heading of the advice is written */
 };
 
 /* Up to this many findings that are alike have a line each. */
@@ -94,7 +95,36 @@ static void lines_add(struct lines *lines, const char *key,
     line->last = finding;
 }
 
-/* Writes each advice once: "2 queues, 1 binding: declare with ..." */
+static void write_heading(struct diff_printer *printer, const char *name)
+{
+    const bool colour = printer->style->colour;
+
+    lq_write_texts(&printer->writer, colour ? LQ_BOLD : "", name,
+                   colour ? LQ_PLAIN : "", "\n", NULL);
+}
+
+/* Writes an item under "What to do", which begins with the first. */
+static void write_to_do(struct diff_printer *printer, enum lilyq_finding kind,
+                        const char *text)
+{
+    if (!printer->advises) {
+        write_heading(printer, "What to do");
+        printer->advises = true;
+    }
+    write_item(printer, kind, text);
+}
+
+/* The advice of a finding, without what the advised command takes care of. */
+static const char *advice_of(const struct diff_printer *printer,
+                             const struct lq_finding *finding)
+{
+    return finding->remark && printer->style->fail_on &
+                                  1U << lq_finding_kind(finding->code)
+               ? finding->remark
+               : lq_finding_advice(finding);
+}
+
+/* Writes each advice once: "2 queues, 1 binding: ask the owner ..." */
 static void write_advice(struct diff_printer *printer)
 {
     const struct lq_diff *const diff = &printer->about->diff;
@@ -103,12 +133,16 @@ static void write_advice(struct diff_printer *printer)
 
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
+        const char *const advice = advice_of(printer, at);
 
-        lines_add(&lines,
-                  lq_name_join(arena,
-                               lq_finding_kind_name(lq_finding_kind(at->code)),
-                               lq_finding_advice(at)),
-                  at);
+        if (*advice) {
+            lines_add(
+                &lines,
+                lq_name_join(arena,
+                             lq_finding_kind_name(lq_finding_kind(at->code)),
+                             advice),
+                at);
+        }
     }
     for (size_t i = 0; i < lines.list.count; ++i) {
         const struct line *const line = ((struct line **)lines.list.items)[i];
@@ -121,9 +155,9 @@ static void write_advice(struct diff_printer *printer)
                                             lq_resource_word(kind)));
             }
         }
-        write_item(printer, lq_finding_kind(line->last->code),
-                   lq_format(arena, "%s%s%s", text, *text ? ": " : "",
-                             lq_finding_advice(line->last)));
+        write_to_do(printer, lq_finding_kind(line->last->code),
+                    lq_format(arena, "%s%s%s", text, *text ? ": " : "",
+                              advice_of(printer, line->last)));
     }
 }
 
@@ -132,12 +166,14 @@ static const char *likeness(const struct lq_finding *finding,
                             struct lq_arena *arena)
 {
     const char *const detail = lq_finding_detail(finding, arena);
+    const enum lilyq_finding kind = lq_finding_kind(finding->code);
 
-    /* nothing else would tell which temporary queues, or which objects of a
-       definitions file, are meant */
+    /* only an entry's name tells which objects are meant, and the user must
+       know each one that no command takes care of */
     if (finding->code == LQ_QUEUE_STAND_IN ||
-        (lq_finding_is_outside_v2(finding) &&
-         lq_finding_kind(finding->code) != LILYQ_UNVERIFIED)) {
+        (kind < LILYQ_SHADOWED &&
+         (!lq_finding_mender(finding) || lq_finding_is_of_gone(finding))) ||
+        (kind != LILYQ_UNVERIFIED && lq_finding_is_outside_v2(finding))) {
         return lq_format(arena, "%s %s", lq_finding_subject(finding, arena),
                          detail);
     }
@@ -185,14 +221,6 @@ static void write_alone(struct diff_printer *printer,
                   finding->resource == LQ_VHOST
                       ? ""
                       : lq_finding_subject(finding, printer->arena));
-}
-
-static void write_heading(struct diff_printer *printer, const char *name)
-{
-    const bool colour = printer->style->colour;
-
-    lq_write_texts(&printer->writer, colour ? LQ_BOLD : "", name,
-                   colour ? LQ_PLAIN : "", "\n", NULL);
 }
 
 /* Writes the lines of at least so many findings under a heading, if any. */
@@ -335,16 +363,25 @@ static void write_records(struct diff_printer *printer, bool advises)
 {
     const struct lq_array *const list = &printer->about->records;
     const struct lq_record_finding *const findings = list->items;
+    const unsigned synced =
+        printer->about->syncs_records ? printer->style->fail_on : 0;
     bool told[LILYQ_FINDING_COUNT] = {false};
 
     for (size_t i = 0; i < list->count; ++i) {
         const struct lq_record_finding *const at = &findings[i];
+        const bool is_synced =
+            at->kind < LILYQ_SHADOWED && (synced & 1U << at->kind);
 
-        if (!advises || !told[at->kind]) {
-            write_item(printer, at->kind,
-                       advises ? lq_format(printer->arena, "records: %s",
-                                           lq_record_advice(at))
-                               : at->text);
+        if (!advises) {
+            write_item(printer, at->kind, at->text);
+        } else if (!told[at->kind] && !is_synced) {
+            write_to_do(
+                printer, at->kind,
+                lq_format(printer->arena, "records: %s", lq_record_advice(at)));
+        } else if (!told[at->kind] && at->kind == LILYQ_UNEXPECTED) {
+            write_to_do(printer, at->kind,
+                        "records: add to the file what is to stay; the rest is "
+                        "deleted, but no vhost");
         }
         told[at->kind] = true;
     }
@@ -379,9 +416,7 @@ enum lq_status lq_diff_text_render(const struct lq_diff_document *about,
         write_records(&printer, false);
         lq_write_text(&printer.writer, "\n");
     }
-    if (shown.diff.findings.count + about->records.count > 0 &&
-        !about->since_review) {
-        write_heading(&printer, "What to do");
+    if (!about->since_review) {
         write_advice(&printer);
         write_records(&printer, true);
     }

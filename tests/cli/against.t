@@ -97,20 +97,17 @@ is "$out" "orders.created
   - binding from exchange 'orders.retry.v2' to queue 'orders.created.retry.v2.4000ms' with key 'orders.created.retry.4000ms': orphaned
 
 What to do
-  - 1 queue: messages in the bucket still return when their delay is over; once no consumer of the old plan runs, run 'lilyq prune'
-  - 1 binding: apply never unbinds: the binding is deleted with its queue" \
+  - 1 queue: messages in a bucket still return when their delay is over; sync once no consumer of the old plan runs" \
     'a bucket that is no longer planned is an orphan, and its messages are explained'
 is "$err" 'lilyq: a change: 2 left behind, compared with old.ini
-lilyq: to delete what former plans left: lilyq prune --against old.ini new.ini' \
+lilyq: to delete what is left over: lilyq prune --against old.ini --expect 1 --max-steps 3 new.ini
+lilyq: to bring the broker in sync: lilyq sync --against old.ini --yes --max-deletions 2 new.ini' \
     'and the summary counts it, and ends with the command that takes it away'
 old 's/retry_attempts = 2/retry_attempts = 1/'
 exits 3 'a new bucket is a change'
 is "$out" "orders.created
   + queue 'orders.created.retry.v2.2000ms': created
-  + binding from exchange 'orders.retry.v2' to queue 'orders.created.retry.v2.2000ms' with key 'orders.created.retry.2000ms': created
-
-What to do
-  + 1 queue, 1 binding: declare with 'lilyq apply'" 'and is reported as created'
+  + binding from exchange 'orders.retry.v2' to queue 'orders.created.retry.v2.2000ms' with key 'orders.created.retry.2000ms': created" 'and is reported as created'
 old 's/retry_attempts = 2/retry_attempts = 1/' -v
 has "$out" "  + queue 'orders.created.retry.v2.2000ms': created; classic, x-max-length 100, x-max-length-bytes 100000 (97.66 KiB), x-overflow reject-publish, x-message-ttl 2000
 " 'and -v says how it is declared'
@@ -119,13 +116,12 @@ exits 3 'another argument is a change'
 is "$(grep '~' <<<"$out")" "  ~ queue 'billing': x-queue-type was 'classic', becomes 'quorum'
   ~ queue 'billing.dlq.v2': x-queue-type was 'classic', becomes 'quorum'
   ~ queue 'billing': x-message-ttl was 5, is no longer set
-  ~ 2 queues: apply ends with a conflict, exit status 4, and writes nothing: keep the old value, or replace the queue with 'lilyq migrate', which keeps its messages" \
-    'and apply would refuse it'
+  ~ 2 queues: a queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first" \
+    'and the queues are to be replaced'
 old 's/^routing_key = billing/routing_key = bills/'
 is "$(grep '^  [-+]' <<<"$out")" "  + binding from exchange 'billing' to queue 'billing' with key 'billing': created
   - binding from exchange 'billing' to queue 'billing' with key 'bills': left behind
-  + 1 binding: declare with 'lilyq apply'
-  - 1 binding: apply never unbinds, so messages with this routing key still reach the queue; to unbind, run 'lilyq prune --against FILE' with the file that had the binding" \
+  - 1 binding: messages with this routing key reach the queue until it is unbound" \
     'a binding that apply never removes is reported'
 old 's/^exchange_name = orders/exchange_name = shop/' -o json
 is "$(codes "$out_file" | sort | uniq -c | sed 's/^ *//')" \

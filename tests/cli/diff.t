@@ -54,10 +54,10 @@ is "$out" "orders.created
   + binding from exchange 'orders.retry.v2' to queue 'orders.created.retry.v2.2000ms' with key 'orders.created.retry.2000ms'
 
 What to do
-  ~ 1 queue: a queue cannot be changed in place: change the file to match, or replace the queue with 'lilyq migrate', which keeps its messages
-  + 2 queues, 3 bindings: declare with 'lilyq apply'" 'the text has every difference, by logical queue'
+  ~ 1 queue: a queue cannot be changed in place, so it is replaced, and keeps its messages: stop its consumers first" \
+    'the text has every difference, by logical queue'
 is "$err" "lilyq: drift: 5 missing, 2 different; compared with changed.json vhost '/'; policies were not compared ('--policies')
-lilyq: to migrate the queues: lilyq migrate" \
+lilyq: to bring the broker in sync: lilyq sync --yes --max-deletions 0" \
     'and the summary counts them'
 
 changed '.exchanges = [] | .queues = [] | .bindings = []'
@@ -380,8 +380,7 @@ exits 0 'a resource without a virtual host belongs to any'
 run "$lilyq" diff --definitions all.json many.ini
 exits 3 'thousands of findings are printed'
 is "$(grep -c '^  + 9 queues' <<<"$out")" 300 'in a line or two for each logical queue'
-is "$(grep '^  +.*: declare with' <<<"$out")" \
-    "  + 3 exchanges, 2700 queues, 2700 bindings: declare with 'lilyq apply'" 'with the advice only once'
+is "$(grep -c 'lilyq \(apply\|sync\)' <<<"$out"$'\n'"$err")" 1 'with the command only once'
 "$lilyq" plan -q -o definitions many.ini |
     jq '.policies = [] | .parameters = []' >many.json
 run "$lilyq" diff --definitions many.json many.ini

@@ -69,12 +69,9 @@ changed '.policies = []'
 exits 3 'missing policies are drift'
 is "$out" "policies
   + policy 'lilyq-shop-at-least-once'
-  + policy 'lilyq-shop-dlq'
-
-What to do
-  + 2 policies: set with 'lilyq apply --policies'" 'each of them is reported'
+  + policy 'lilyq-shop-dlq'" 'each of them is reported'
 is "$err" "lilyq: drift: 2 missing; compared with changed.json vhost '/'
-lilyq: to set the policies and declare what is missing: lilyq apply --policies --priority 3 --dlq-retention 7d --policy-name shop" \
+lilyq: to bring the broker in sync: lilyq sync --policies --priority 3 --dlq-retention 7d --policy-name shop --yes --max-deletions 0" \
     'and counted, and the summary ends with the command that sets them'
 changed '.policies[1] |= (.pattern = "^x$" | ."apply-to" = "all" | .priority = 0
     | .definition = {"delivery-limit": 7, "max-length": 9})'
@@ -85,10 +82,7 @@ is "$out" "policies
   ~ policy 'lilyq-shop-dlq': priority is 0, plan says 3
   ~ policy 'lilyq-shop-dlq': delivery-limit is 7, plan says -1
   ~ policy 'lilyq-shop-dlq': message-ttl is not set, plan says 604800000 (7 d)
-  ~ policy 'lilyq-shop-dlq': max-length is 9, plan does not set it
-
-What to do
-  ~ 1 policy: update with 'lilyq apply --policies'" 'in each field and key'
+  ~ policy 'lilyq-shop-dlq': max-length is 9, plan does not set it" 'in each field and key'
 changed '.policies[1].definition["delivery-limit"] = 7' -o json
 is "$(findings)" 'different own-policy-different lilyq-shop-dlq delivery-limit -1 7' \
     'which the document has as well'
@@ -163,6 +157,7 @@ run "$lilyq" diff --against old.ini --policies
 exits 3 'a change of plans changes policies'
 has "$out" "policies
   ~ policy 'lilyq-at-least-once': pattern was '" 'and each is reported'
+run "$lilyq" diff --against old.ini --policies -o json
 has "$out" "which keeps former retry buckets in the policy until they are pruned" \
     'and what that means'
 run "$lilyq" diff --against old.ini

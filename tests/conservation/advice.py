@@ -213,12 +213,6 @@ class Operator:
             broker.wait_until(lambda: not self.has_consumers(queue), "the consumer has left")
         return result
 
-    def agree_and_run(self, command):
-        """Run a command, and again with the count that prune wants without a terminal."""
-        result = self.run(*command)
-        count = command[0] == "prune" and re.search(r"use '(--expect) (\d+)'", result.stderr)
-        return self.run(*command, *count.groups()) if count and result.status > 0 else result
-
     def end_drift(self):
         """Return the last result: that of a diff, or of a command that did not succeed."""
         options = [] if self.scenario.has_neighbour else ["--owns-vhost"]
@@ -226,7 +220,7 @@ class Operator:
             if not advised(result):
                 return result
             consumer = self.consumer
-            result = self.agree_and_run(advised(result)[0])
+            result = self.run(*advised(result)[-1])
             if consumer != self.consumer and result.status in (REFUSED, PARTLY):
                 continue  # it has left again
             if result.status == REFUSED and "once it has statistics" in result.stderr:
@@ -239,11 +233,10 @@ class Operator:
 
     def prune_former(self):
         """On a shared virtual host, only the former file shows what is left over."""
-        for command in advised(self.run("diff", "--against", "old.json", "new.json")):
-            result = None
-            while command[0] == "prune" and (not result or result.status == KILLED):
-                result = self.agree_and_run(command)
-            if result and result.status != DONE:
+        for command in advised(self.run("diff", "--against", "old.json", "new.json"))[-1:]:
+            while (result := self.run(*command)).status == KILLED:
+                pass
+            if result.status != DONE:
                 return result
         return self.run("diff", "new.json")
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# What diff says about temporary queues, and about an exchange that differs.
+# What diff says about temporary queues, and whether its advice works when it is followed.
 
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"
@@ -57,21 +57,129 @@ temporary "${queues[@]}"
 compare lilyq.ini
 is "$status $(named)" "3 $((${#queues[@]} + 2))" "an entry's own are drift, each with its name"
 
-deploy "$(policy dead '^b$' 0 '"dead-letter-exchange": "in"')
-    | $(policy rest '^by-policy$' 0 '"alternate-exchange": "in"')"'
-    | .queues += [{name: "delay", arguments: {"x-dead-letter-exchange": "in"}}]
-    | .exchanges += [{name: "by-policy", type: "topic"},
-                     {name: "by-argument", type: "topic", arguments: {"alternate-exchange": "in"}}]'
-api POST "bindings/$vhost/e/in/q/b" '{"routing_key": "theirs"}'
-jq '.exchanges[0].type = "topic"' before.json >d.json
-for command in diff apply; do
-    run "$lilyq" "$command" --url "$url" "${managed[@]}" d.json
-    for risk in "dead letters of queue '"{b,delay}"'" \
-        "unroutable messages of exchange 'by-"{policy,argument}"'" "with key 'theirs'"; do
-        has "$out $err" "$risk" "$command names what an exchange's deletion risks: $risk"
-    done
-    unlike "$out $err" "of queue 'a'|delete the exchange" 'but no other queue, and no recipe'
+# commands: those of the last run, without the broker
+commands() {
+    sed -En 's/ --(management-)?url [^ ]*//g; s/^lilyq: to [^:]*: lilyq //p' <<<"$err"
+}
+
+# ready QUEUE: how many messages it has
+ready() {
+    pika "print(channel.queue_declare('$1', passive=True).method.message_count)"
+}
+
+deploy .
+api POST "bindings/$vhost/e/in/q/b" '{"routing_key": "stray"}'
+compare base.json
+is "$(commands)" 'prune --expect 0 --max-steps 1 base.json
+sync --yes --max-deletions 1 base.json' 'a stray binding gets two bounded commands'
+write '.bindings = []'
+err=${err//base.json/d.json} paste_commands
+is "$(grep -o 'nothing was changed' <<<"$failures" | wc -l) $(contents | jq '.bindings | length')" \
+    '2 2' 'and neither deletes more, later'
+
+write '.exchanges[0].type = "topic" | .queues[0].arguments["x-max-length"] = 9 |
+    .queues += [{name: "c"}] | .bindings += [{source: "in", destination: "c"}]'
+apply d.json "${managed[@]}"
+is "$status $(commands)" '4 migrate --publishers-stopped d.json' \
+    'after a conflict, apply advises a command that deletes nothing'
+compare d.json
+is "$(commands)" 'sync --publishers-stopped --yes --max-deletions 1 d.json' \
+    'one command replaces an exchange and a queue, declares and unbinds'
+hasnt "$out" "'lilyq " 'and no finding names another'
+follow d.json
+is "$status $failures" '0 ' 'it ends the drift'
+
+# a renamed queue
+renamed='.queues[0].name = "a=2" | .bindings[0].destination = "a=2"'
+for option in --against=before.json --owns-vhost; do
+    deploy .
+    pika 'channel.basic_publish("in", "a", "kept")'
+    write "$renamed"
+    if [[ $option == --against* ]]; then
+        run "$lilyq" diff "$option" d.json
+    else
+        compare "$option" d.json
+    fi
+    like "$(commands)" '^sync [^=]* --rename a=a=2 --yes --max-deletions 0 d.json$' \
+        "diff $option suggests the rename"
+    LILYQ_URL=$url LILYQ_MANAGEMENT_URL=${managed[1]} paste_commands
+    compare --owns-vhost d.json
+    is "$status $failures$(ready a=2)" '0 1' 'which moves the backlog'
 done
+deploy .
+compare d.json
+has "$out" '--rename a=a=2' "a queue that may be another team's is mentioned"
+hasnt "$(commands)" --rename 'but not taken'
+apply d.json "${managed[@]}"
+compare --owns-vhost d.json
+has "$out" '--rename a=a=2' 'so is a queue whose successor exists, as that may be a second subscriber'
+hasnt "$(commands)" --rename 'which would get its messages twice'
+write "$renamed"' | .bindings += [{source: "in", destination: "c", routing_key: "a"}] |
+    .queues += [{name: "c"}]'
+run "$lilyq" diff --against base.json d.json
+hasnt "$out$err" --rename 'of two new queues that fit, neither is chosen'
+write "$renamed"' | .bindings[0].routing_key = "other"'
+run "$lilyq" diff --against base.json d.json
+hasnt "$out$err" --rename 'nor is a queue with another binding'
+
+new_vhost
+queue mail 'retry_attempts = 1' >old.ini
+sed 's/:mail]/:post]/' old.ini >new.ini
+apply old.ini
+pika 'channel.basic_publish("", "mail", "kept")'
+run "$lilyq" diff --against old.ini new.ini
+LILYQ_URL=$url LILYQ_MANAGEMENT_URL=${managed[1]} paste_commands
+compare --owns-vhost new.ini
+is "$status $failures$(ready post)" '0 1' 'an entry is renamed in the same way'
+
+# the retention of a stream
+deploy '.queues += [{name: "log", arguments: {"x-queue-type": "stream", "x-max-age": "1D"}}]'
+jq '.queues[2].arguments["x-max-age"] = "7D"' before.json >d.json
+for command in diff apply migrate; do
+    on_broker "$command" d.json
+    like "$out $err" "the stream's policy, whose max-age" "$command points to a policy"
+    unlike "$out $err" 'delete it|deleting it' 'and not to a deletion'
+done
+jq "$(policy keep '^log$' 0 '"max-age": "7D"')" before.json >d.json
+follow d.json
+is "$status $failures$out" '0 ' 'with which diff is content'
+
+# input from a pipe
+deploy .
+write '.queues += [{name: "c"}]'
+run "$lilyq" diff --against - d.json <before.json
+is "$(commands)" 'sync --yes --max-deletions 0 d.json' 'a piped file that is not needed is left out'
+write '.queues -= [{name: "b"}]'
+run "$lilyq" diff --against <(cat before.json) - <d.json
+like "$err" 'first save its input.*: lilyq sync --against piped-against .* piped-file1$' \
+    'other pipes become files, which the user is told to save'
+cp before.json piped-against
+cp d.json piped-file1
+LILYQ_URL=$url LILYQ_MANAGEMENT_URL=${managed[1]} paste_commands
+compare --owns-vhost d.json
+is "$status $failures" '0 ' 'and then the commands work'
+compare --password-file <(echo "$BROKER_PASSWORD") before.json
+like "$err" 'LILYQ_PASSWORD\): lilyq sync' 'a piped password is asked for in the environment'
+hasnt "$err" --password-file 'in place of the option'
+
+printf '[broker:prod]\nurl = %s\nmanagement_url = %s\n' "$url" "${managed[1]}" >brokers.ini
+run "$lilyq" diff --env prod before.json brokers.ini
+paste_commands
+compare before.json
+is "$status $failures" '0 ' "the command keeps '--env'"
+
+run script -qec "stty cols 30; $(printf %q "$lilyq") diff --no-color --against before.json d.json" /dev/null
+like "$out" $'\n  lilyq sync --against before.json d.json\r$' \
+    'at a narrow terminal, the command has a line of its own, and will ask'
+hasnt "$out" 'lilyq prune' 'and it is the only one'
+
+deploy '.queues += [{name: "log", arguments: {"x-queue-type": "stream"}}]'
+for key in {1..12}; do
+    api POST "bindings/$vhost/e/in/q/log" "{\"routing_key\": \"theirs$key\"}"
+done
+write '.queues += [{name: "log"}]'
+apply d.json "${managed[@]}"
+is "$(grep -o "key 'theirs" <<<"$err" | wc -l)" 12 'every binding that a deletion would lose is named'
 
 no_password_shown
 done_testing

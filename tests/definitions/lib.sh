@@ -21,6 +21,28 @@ deploy() {
     ((status == 0)) || bail_out "$err"
 }
 
+# on_broker COMMAND [ARGUMENT...]
+on_broker() {
+    run "$lilyq" "$1" --url "$url" "${managed[@]}" "${@:2}"
+}
+
+# paste_commands: runs each command that the last run printed, in a shell; sets $failures
+paste_commands() {
+    local line result
+    said=$out$err failures=''
+    while IFS= read -r line; do
+        result=$(PATH=${lilyq%/*}:$PATH bash -c "$line" </dev/null 2>&1) ||
+            failures+="$line: $result; "
+    done < <(sed -n 's/^lilyq: to [^:]*: lilyq /lilyq /p' <<<"$err")
+}
+
+# follow [OPTION...]: runs diff, each command that it prints, and diff again
+follow() {
+    on_broker diff "$@"
+    paste_commands
+    on_broker diff "$@"
+}
+
 contents() {
     api GET "definitions/$vhost" | jq -S 'map_values(arrays | sort)'
 }

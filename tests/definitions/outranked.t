@@ -80,7 +80,7 @@ is "$status $out" '0 ' "a policy of migrate's that outranks nothing is no drift"
 keep a '^a$'
 compare before.json
 like "$status $out" "^3 .*'lilyq.migrate.a' of priority 99 is in force instead" 'one that does is drift'
-has "$err" 'to migrate the queues: lilyq migrate' 'which migrate mends'
+has "$err" ': lilyq sync' 'which sync mends'
 unlike "$out $err" 'raise|exclude|prune|another topology' 'and nothing else'
 apply before.json "${managed[@]}"
 like "$err" "instead for queue 'a'; a migration is unfinished" 'apply says the same'

@@ -110,8 +110,8 @@ api PUT queues/shop/old '{"durable": true}'
 api PUT queues/mail/old '{"durable": true}'
 api POST bindings/mail/e/amq.topic/q/work '{"routing_key": "x"}'
 whole diff base.json --owns-vhost
-like "$err" 'lilyq prune .*--vhost shop' 'diff prints a prune for each vhost'
-unlike "$err" 'prune .*--whole-file' 'without an option that it would refuse'
+like "$err" 'lilyq sync --whole-file .* --max-deletions [0-9]+ base.json$' \
+    'diff prints one sync for all vhosts and records'
 whole prune base.json --owns-vhost --dry-run -o json
 echo "$out" >steps.json
 is "$status $(jq -c '[.steps[] | [.kind, .vhost]] | sort' steps.json)" \
@@ -124,6 +124,9 @@ before=$(everything)
 whole prune base.json --owns-vhost --expect 2
 like "$status $err" "^4 .*'mail'.*queue 'old' has 1 message" 'a conflict in one vhost'
 is "$(everything)" "$before" 'keeps the records and the other vhost'
+whole diff base.json --owns-vhost
+like "$err" 'lilyq sync .*--vhost shop' 'diff then prints a sync for the other vhost'
+unlike "$err" 'sync .*(--whole-file|--only old)' 'and none that would be refused'
 api DELETE queues/mail/old/contents
 add_user late administrator
 whole prune base.json --owns-vhost --steps steps.json

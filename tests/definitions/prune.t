@@ -20,10 +20,6 @@ cat >base.json <<'END'
  "policies": [{"name": "all", "pattern": "^work$", "definition": {"max-length": 1}}]}
 END
 
-on_broker() {
-    run "$lilyq" "$1" --url "$url" "${managed[@]}" "${@:2}"
-}
-
 names() {
     contents | jq -r ".$1 | map(.name) | sort | join(\" \")"
 }
@@ -101,17 +97,6 @@ deploy .
 write '.bindings[0].routing_key = "us.#"'
 on_broker prune d.json --expect 0
 like "$status $err" '^4 .*not as planned yet' 'a route goes only once its successor is there'
-
-# follow [OPTION...]: runs diff, and then each command that it prints, in a shell
-follow() {
-    local line
-    on_broker diff "$@"
-    said=$out$err failures=''
-    while IFS= read -r line; do
-        PATH=${lilyq%/*}:$PATH bash -c "$line" </dev/null >/dev/null 2>&1 || failures+="$line; "
-    done < <(sed -n 's/^lilyq: to [^:]*: lilyq /lilyq /p' <<<"$err")
-    on_broker diff "$@"
-}
 
 deploy '.queues += [{name: "retired"}, {name: "by name"}] | '"$(policy old old 0 '"max-length": 5')"
 write '.queues += [{name: "by name", arguments: {"x-max-length": 5}}] |

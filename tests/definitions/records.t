@@ -142,6 +142,7 @@ api PUT parameters/shovel/shop/s "$(jq ".parameters[0] | .value += {\"reconnect-
 whole diff
 like "$status $out" "^3 .*'app': has another password.*'s': has another password" \
     'rotated passwords are drift'
+like "$err" 'passwords too: lilyq sync .* --update-passwords' 'for which the command has its option'
 whole apply --update
 is "$status $(api GET users/app | jq -c .tags)" '0 ["management","x"]' '--update sets the tags'
 ok 'and keeps the rotated password' logs_in app:hunter5

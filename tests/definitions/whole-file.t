@@ -115,7 +115,8 @@ is "$status $(grep -c '<failure' "$out_file") $(grep -c '<testsuite' "$out_file"
 write ".permissions[0].write = \".*\" | .queues += [{vhost: \"$b\", name: \"more\"}] |
     .bindings += [{vhost: \"$b\", source: \"in\", destination: \"more\", routing_key: \"\"}]"
 whole diff
-has "$err" ' --update d.json' 'diff advises the option that a changed record needs'
+like "$err" $'compared[^\n]*\nlilyq: [^:]*: lilyq sync --whole-file [^\n]*$' \
+    'diff advises one command for a changed record and a queue'
 whole apply --update
 exits 0 "'--update' changes a record, and a vhost without a permission gets a queue"
 whole diff

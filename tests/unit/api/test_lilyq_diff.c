@@ -292,12 +292,14 @@ static void refuses_what_it_does_not_know(void **state)
     lilyq_free(run);
 }
 
-/* An exchange conflicts, so the advice names the queue that apply can add. */
+/* A stream conflicts, so the advice names the queue that can be added. */
 static void gives_its_advice_as_vectors_and_as_text(void **state)
 {
     static const char wanted[] =
-        "{\"exchanges\":[{\"name\":\"orders\",\"type\":\"topic\"}],"
-        "\"queues\":[{\"name\":\"bob's queue\"}]}";
+        "{\"queues\":[{\"name\":\"bob's queue\"},{\"name\":\"log\"}]}";
+    static const char exported[] =
+        "{\"exchanges\":[],\"queues\":[{\"name\":\"log\",\"durable\":true,"
+        "\"auto_delete\":false,\"arguments\":{\"x-queue-type\":\"stream\"}}]}";
     struct lilyq *const run = lilyq_new();
     const struct lilyq_command *command = NULL;
     const char *lines = NULL;
@@ -309,19 +311,21 @@ static void gives_its_advice_as_vectors_and_as_text(void **state)
                      LILYQ_OK);
     assert_int_equal(lilyq_plan(run), LILYQ_OK);
     assert_null(lilyq_command_at(run, 0));
-    assert_int_equal(diff_text(run, EXPORTED, &drift), LILYQ_OK);
+    assert_int_equal(diff_text(run, exported, &drift), LILYQ_OK);
     command = lilyq_command_at(run, 0);
     assert_non_null(command);
-    assert_string_equal(command->name, "apply");
+    assert_string_equal(command->name, "sync");
     assert_string_equal(command->arguments[0], "--only");
     assert_string_equal(command->arguments[1], "bob's queue");
     assert_null(command->arguments[2]);
-    assert_null(command->agreement);
+    assert_string_equal(command->agreement[0], "--yes");
+    assert_null(command->agreement[3]);
     assert_null(lilyq_command_at(run, 1));
     assert_int_equal(lilyq_get_info_text(run, LILYQ_INFO_COMMANDS, &lines),
                      LILYQ_OK);
-    assert_string_equal(lines, "to declare what is missing\tapply\t --only "
-                               "'bob'\\''s queue'\t\n");
+    assert_string_equal(lines,
+                        "to sync the part that nothing blocks\tsync\t --only "
+                        "'bob'\\''s queue'\t --yes --max-deletions 0\n");
     lilyq_free(run);
 }
 

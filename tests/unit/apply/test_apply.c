@@ -92,9 +92,9 @@ static void lists_every_conflict_and_writes_nothing(void **state)
     };
     static const char *const lines[] = {
         "exchange 'orders': type is 'topic' there, plan says 'direct'; an "
-        "exchange cannot be changed in place, and deleting it loses its "
-        "bindings and the messages sent to it meanwhile: plan another "
-        "exchange_name",
+        "exchange cannot be changed in place: change the file to match, or "
+        "stop its publishers and replace it with 'lilyq migrate "
+        "--publishers-stopped', which keeps its bindings",
         "queue 'q': x-max-length is 1 there, plan says 100000; a queue "
         "cannot be changed in place: change the file to match, or replace the "
         "queue with 'lilyq migrate', which keeps its messages",

@@ -135,10 +135,9 @@ static void lists_every_difference_of_every_conflict(void **state)
     static const char *const lines[] = {
         "lilyq.ini:1: exchange 'orders': type is 'topic' there, plan says "
         "'direct'; an "
-        "exchange cannot be changed in place, and deleting it loses its "
-        "bindings and the messages sent to it meanwhile: plan another "
-        "exchange_name; deleting it would put at risk the dead letters of "
-        "queue 'q.retry.v2.1000ms'",
+        "exchange cannot be changed in place: change the file to match, or "
+        "stop its publishers and replace it with 'lilyq migrate "
+        "--publishers-stopped', which keeps its bindings",
         "lilyq.ini:1: queue 'q': durable is false there, plan says true; "
         "x-max-length is "
         "7 there, plan says 100000; x-overflow is 1 (integer) there, plan "

@@ -133,9 +133,9 @@ static void says(struct fixture *fixture, const struct saying *wanted)
     "a queue cannot be changed in place: change the file to match, or "        \
     "replace the queue with 'lilyq migrate', which keeps its messages"
 #define EXCHANGE_ADVICE                                                        \
-    "an exchange cannot be changed in place, and deleting it loses its "       \
-    "bindings and the messages sent to it meanwhile: plan another "            \
-    "exchange_name"
+    "an exchange cannot be changed in place: change the file to match, or "    \
+    "stop its publishers and replace it with 'lilyq migrate "                  \
+    "--publishers-stopped', which keeps its bindings"
 #define DIFFERS "PRECONDITION_FAILED - inequivalent arg "
 #define REFUSED " in vhost '/' refused for user 'u'"
 
