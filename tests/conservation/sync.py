@@ -6,6 +6,7 @@ run changes nothing, and after status 0 `diff` finds nothing.
 """
 
 import random
+import re
 from pathlib import Path
 
 import advice
@@ -131,7 +132,18 @@ class Operator(advice.Operator):
                 break
         if result.status == DONE:
             self.confirm(options)
+        elif result.status == REFUSED:
+            self.problems += self.further_reasons(result)
         return result
+
+    def further_reasons(self, result):
+        """Yield the refusals of the rename and of the exchange that no risk explains."""
+        scenario = self.scenario
+        reason = scenario.refusal or scenario.obstacle
+        for line in result.stderr.splitlines():
+            if reason and "warning: " not in line and not re.search(reason, line) and any(
+                    f"'{name}'" in line for name in ("events", *scenario.renames.values())):
+                yield "refusal", line
 
     def confirm(self, options):
         """Check that nothing is left to do. Another team's bindings follow a renamed queue."""
