@@ -71,7 +71,7 @@ help: ## list the targets
 deps: ## install the packages that the build needs
 	@.mk/packages $(BUILD_PACKAGES)
 
-demo: ## build, then plan, apply and diff on a throwaway RabbitMQ
+demo: ## build, then plan, apply, diff and sync on a throwaway RabbitMQ
 	@.mk/packages $(DEMO_PACKAGES)
 	@echo 'Building lilyq'
 	@$(MAKE) -s -j$(JOBS) all >/dev/null

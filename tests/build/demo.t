@@ -11,8 +11,10 @@ mkdir scratch
 run env TMPDIR="$tmp/scratch" LILYQ_ENV=production \
     sh -c '"$@" 2>&1' - "$root/.mk/demo" "$lilyq"
 exits 0 "the demo succeeds, whatever the user's settings are"
-like "$out" 'lilyq plan.*lilyq apply.*lilyq diff.*in sync.*lilyq diff.*drift: 2 missing' \
-    'it plans, applies, and compares before and after a change'
+like "$out" 'lilyq plan.*lilyq apply.*lilyq diff.*drift: 1 different' \
+    'it plans, applies, and compares after a change of the file'
+like "$out" 'lilyq sync.*replace queue.*3 messages moved.*in sync.*holds order-1 order-2 order-3' \
+    'sync replaces the queue, which keeps its messages'
 ok 'in two screens' test "$(wc -l <"$out_file")" -le 48
 is "$(ls -A scratch)" '' 'it leaves no file'
 port=$(grep -m 1 -oE '127\.0\.0\.1:[0-9]+' "$out_file" | head -n 1)
