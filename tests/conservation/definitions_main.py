@@ -16,7 +16,7 @@ from main import comment, counts, parse_arguments, report, seed_range, summarize
 
 # How a drift is ended: the classes of the scenario and of the operator, and the default seeds.
 WAYS = {"advice": (risks.Scenario, advice.Operator, "1-9 11"),
-        "sync": (sync.Scenario, sync.Operator, "")}
+        "sync": (sync.Scenario, sync.Operator, "8 10 21 28")}
 
 
 def main():
