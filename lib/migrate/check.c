@@ -285,6 +285,7 @@ void lq_migration_check(const struct lq_migration_input *about,
                                      .publishers_stopped =
                                          about->publishers_stopped,
                                      .lacks_tag = about->lacks_tag,
+                                     .tag_advice = about->tag_advice,
                                      .arena = diags->arena};
     const struct checker checker = {about, migration, diags, &query};
     struct lq_replaced *const *const items = migration->replaced.items;

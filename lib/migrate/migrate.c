@@ -79,6 +79,7 @@ static enum lq_status read_tags(struct migrate_job *own)
             : LQ_OK;
 
     own->input.lacks_tag = lack != NULL;
+    own->input.tag_advice = lack && *lack ? lack : NULL;
     return status;
 }
 

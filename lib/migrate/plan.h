@@ -12,6 +12,7 @@ struct lq_migration_input {
     const struct lq_policies
         *policies;           /* the file's too; NULL: those of `live` */
     bool lacks_tag;          /* the user may set no policy */
+    const char *tag_advice;  /* how to change that; NULL: not known */
     bool limited;            /* the virtual host has max-queues */
     size_t free_queues;      /* how many more it then takes */
     bool no_lock;            /* no queues are declared as locks */

@@ -220,12 +220,17 @@ static struct lq_setting federation_of(const struct lq_queue_facts *facts)
 static void check_temporary(struct replacement *it, bool expires_anyway)
 {
     const char *const argument = deleting_setting(it);
+    const char *tag_advice = "";
     struct lq_setting setting;
 
     if (!argument || (expires_anyway && lq_str_equal(argument, "x-expires"))) {
         return;
     }
     setting = lq_setting_of(&it->temporary, argument);
+    if (setting.source == LQ_SET_BY_POLICY && it->query->tag_advice) {
+        tag_advice = lq_format(it->arena, "; with the pattern as it is, %s",
+                               it->query->tag_advice);
+    }
     refuse(
         it, LQ_OBSTACLE_TEMPORARY_POLICY,
         lq_format(it->arena,
@@ -235,11 +240,12 @@ static void check_temporary(struct replacement *it, bool expires_anyway)
                   setting.value->text),
         lq_format(it->arena,
                   "%sexclude that queue with the pattern "
-                  "'^(?!.*[.]%s$).*(?:%s)'" EVERYWHERE,
+                  "'^(?!.*[.]%s$).*(?:%s)'" EVERYWHERE "%s",
                   setting.source == LQ_SET_BY_POLICY
                       ? "migrate as a user with the tag policymaker, or "
                       : "",
-                  &LQ_TEMPORARY_SUFFIX[1], setting.policy->pattern));
+                  &LQ_TEMPORARY_SUFFIX[1], setting.policy->pattern,
+                  tag_advice));
 }
 
 static bool is_core_exchange(const char *type)

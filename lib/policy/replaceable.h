@@ -40,6 +40,7 @@ struct lq_replace_query {
     const struct lq_policies *before; /* now; NULL: none */
     const struct lq_policies *after;  /* for the new queues; NULL: none */
     bool lacks_tag; /* the user may not set the policies of policy/during.h */
+    const char *tag_advice;  /* how to change that; NULL: not known */
     bool publishers_stopped; /* the user says so */
     struct lq_arena *arena;
     /* Private and zero at first: who dead-letters to a queue by its name. */

@@ -204,13 +204,21 @@ for option in --dry-run --no-confirm; do
 done
 is "$(api GET "policies/$vhost" | jq length),$(api GET "queues/$vhost" | jq length)" 0,0 \
     'and nothing is written'
-api PUT "policies/$vhost/old" '{"pattern": "^none$", "definition": {"max-length": 1}}'
+api PUT "policies/$vhost/old" '{"pattern": "^none", "definition": {"message-ttl": 60000}}'
 echo '{"exchanges": [{"name": "kept", "type": "topic"}]}' >kept.json
 as_deployer apply kept.json
 exits 0 'a file without policies needs no such tag'
 as_deployer prune --dry-run --owns-vhost kept.json
 like "$status $err" '^4 .*cannot delete policies' 'but deleting a policy does'
+jq '.queues = [{name: "none"}] | .bindings = [{source: "kept", destination: "none"}]' kept.json >queue.json
+as_deployer apply queue.json
+jq '.queues[0].arguments["x-max-priority"] = 3' queue.json >ranked.json
+as_deployer migrate --dry-run ranked.json
+like "$status $err" '^4 .*needs a temporary queue.*rabbitmqctl set_user_tags' \
+    'as does outranking a policy for a temporary queue'
 is "$(follow_remedy)" 'management policymaker shop team' 'this remedy keeps the other tags too'
+as_deployer migrate --dry-run ranked.json
+exits 3 'and lifts the refusal'
 as_deployer apply --policies "$input"
 exits 0 'a policymaker may set policies'
 isnt "$(api GET "policies/$vhost" | jq length)" 1 'and they are there'

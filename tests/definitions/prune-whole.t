@@ -104,6 +104,7 @@ whole diff base.json --owns-vhost
 PATH=${lilyq%/*}:$PATH run bash -c "$(sed -n 's/^lilyq: to [^:]*: lilyq /lilyq /p' <<<"$err")"
 like "$status $err" '^0 .*pruned http.*: 11 steps' 'the command that diff prints deletes them'
 is "$(everything)" "$wanted" 'and nothing else'
+is "$(grep -c '^lilyq: deleted ' <<<"$err")" 11 'and names each'
 
 add_user root administrator shop
 api PUT queues/shop/old '{"durable": true}'
