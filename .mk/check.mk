@@ -98,7 +98,7 @@ SLOW_SAN := $(patsubst %,tests/cli/%.t,alerts lint completion completion-names c
 QUICK_SAN := $(filter-out $(SLOW_SAN),$(SAN_TESTS))
 # The scripts whose results depend most on the broker's version, and a cluster.
 VERSION_SCRIPTS := $(patsubst %,tests/%.t,broker/behaviours dlq/reading dlq/discard dlq/origins \
-	dlq/incident definitions/oracle migrate/migrate mcp/tools broker/apply \
+	broker/guide definitions/oracle migrate/migrate mcp/tools broker/apply \
 	definitions/violations definitions/drift definitions/routes \
 	definitions/migrate definitions/migrate-counts definitions/prune definitions/prune-routes \
 	definitions/records definitions/records-backlog definitions/oracle-whole \

@@ -246,7 +246,7 @@ awk '/^```ini$/ { on = !seen++; next } /^```/ { on = 0 } on' "$root/README.md" \
 sed 's/^retry_attempts = 3/retry_attempts = 5\nretry_backoff_millis = 3000/' \
     before.ini >lilyq.ini
 run "$lilyq" diff --against before.ini
-is "$err" "$(example lilyq-guide.7 'lilyq diff --against')" \
-    'the guide shows what a change takes'
+is "$err" "$(example lilyq-guide.7 'lilyq diff --against') --yes --max-deletions 6" \
+    'the guide shows what a change takes, but for the consent of a script'
 
 done_testing

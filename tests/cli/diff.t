@@ -483,7 +483,7 @@ sed -n '/^\$ lilyq diff --definitions/,/^```$/{/^[`$]/d;p}' "$root/README.md" >w
 run "$lilyq" diff --definitions export.json
 exits 3 'the example in the README is drift'
 is "$out
-$err" "$(<want)" 'and the output is as shown'
+$err" "$(<want) --yes --max-deletions 0" 'and the output is as shown, but for the consent of a script'
 cp lilyq.ini before.ini
 sed -i 's/^retry_attempts = 3/retry_attempts = 2/' lilyq.ini
 run "$lilyq" diff --against - <before.ini

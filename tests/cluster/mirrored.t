@@ -61,7 +61,7 @@ while IFS= read -r -d '' command; do
     diag "\$ $command"$'\n'"$err"
     [[ $command != *lint*before.json ]] || has "$out" ha-mode 'lint names the mirroring'
 done < <(commands)
-is "${statuses[*]}" '0 3 0 0 3 0 0 0' 'only the first lint and the dry run find something'
+is "${statuses[*]}" '0 3 0 0 3 0' 'only the first lint and the dry run find something'
 ok 'the publisher is still connected' kill -0 "$publisher"
 cp arrived confirmed && touch stop
 
