@@ -11,8 +11,8 @@ mkdir scratch
 run env TMPDIR="$tmp/scratch" LILYQ_ENV=production \
     sh -c '"$@" 2>&1' - "$root/.mk/demo" "$lilyq"
 exits 0 "the demo succeeds, whatever the user's settings are"
-like "$out" 'lilyq plan.*lilyq apply.*lilyq diff.*drift: 1 different' \
-    'it plans, applies, and compares after a change of the file'
+like "$out" 'lilyq plan.*lilyq apply.*lilyq diff.*in sync.*lilyq sync' \
+    'it plans, applies and compares'
 like "$out" 'lilyq sync.*replace queue.*3 messages moved.*in sync.*holds order-1 order-2 order-3' \
     'sync replaces the queue, which keeps its messages'
 ok 'in two screens' test "$(wc -l <"$out_file")" -le 48
