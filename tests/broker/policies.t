@@ -204,7 +204,7 @@ for option in --dry-run --no-confirm; do
 done
 is "$(api GET "policies/$vhost" | jq length),$(api GET "queues/$vhost" | jq length)" 0,0 \
     'and nothing is written'
-api PUT "policies/$vhost/old" '{"pattern": "^none", "definition": {"message-ttl": 60000}}'
+api PUT "policies/$vhost/old" '{"pattern": "^none.", "definition": {"message-ttl": 500}}'
 echo '{"exchanges": [{"name": "kept", "type": "topic"}]}' >kept.json
 as_deployer apply kept.json
 exits 0 'a file without policies needs no such tag'
