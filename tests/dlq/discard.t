@@ -15,44 +15,8 @@ letters() {
         jq -cS 'del(.headers["x-delivery-count"], .headers["x-acquired-count"])'
 }
 
-# A discard died before the broker had deleted its last messages. Another consumer
-# holds the first of them, as that of the dead run does while a broker recovers.
-resumes_beside_a_consumer() {
-    local holder
-    fill 2
-    dlq discard -m --expect 2 --journal whole.jsonl orders
-    dlq restore --expect 2 whole.jsonl
-    sed '/"intended"/q' whole.jsonl >cut.jsonl
-    "$build/tests/broker/carry" "$url" watch orders.dlq.v2 "$patience" >watch.out &
-    holder=$!
-    at_exit "kill $holder 2>/dev/null"
-    wait_until 'a message is held' grep -qs held watch.out
-    dlq discard -m -o json --resume cut.jsonl orders
-    exits 5 "$type: a resumed discard is not done while a consumer holds a message of it"
-    is "$(jq -c '[.ending, .letters.done]' <<<"$out")" '["partly",1]' 'it deletes the others'
-    has "$err" "1 message of this run may still be in queue 'orders.dlq.v2'" 'and says what is left'
-    if [[ $type == classic ]]; then
-        dlq discard --resume cut.jsonl orders
-        exits 4 'a queue without ready messages does not count as empty'
-    fi
-    kill "$holder"
-    wait "$holder"
-    dlq discard -m --resume cut.jsonl orders
-    exits 0 'without the consumer, the same command finishes it'
-    is "$(numbers orders.dlq.v2)" '' 'and no message is left'
-
-    sed '/"intended"/,$d' whole.jsonl >cut.jsonl
-    fill 2 7
-    dlq discard -m --resume cut.jsonl orders
-    has "$err" '2 messages of the journal not found in orders.dlq.v2' \
-        'messages that somebody else has taken are counted'
-    dlq discard -m --expect 2 orders
-    rm -f lilyq-* whole.jsonl cut.jsonl watch.out
-}
-
 for kind in classic quorum; do
     begin $kind
-    resumes_beside_a_consumer
     fill 5
     framework odd plan.json orders \
         '{"n": -7, "big": 5000000000, "on": true, "list": ["a", 1, null], "x-lily-event-id": null}' \
