@@ -1,5 +1,6 @@
 #include "render/steps.h"
 
+#include "base/buffer.h"
 #include "base/text.h"
 #include "explain/figure.h"
 #include "migrate/exchange_change.h"
@@ -180,7 +181,7 @@ static const struct risk risks[] = {
 
 #define RISK_COUNT (sizeof(risks) / sizeof(risks[0]))
 
-/* How many names a line says before it only counts. */
+/* How many names a line says before it only counts, if it may. */
 #define MOST_NAMED 2
 
 /* From this number on, neighbours that are alike share a line. */
@@ -188,34 +189,35 @@ static const struct risk risks[] = {
 
 /* Names while they are listed. */
 struct names {
-    struct lq_arena *arena;
-    const char *named[MOST_NAMED]; /* printable, in quotes */
+    struct lq_buffer text; /* of those that are named, but the last */
+    const char *last;      /* printable, in quotes */
     size_t count;
+    size_t most; /* that are named; SIZE_MAX if the user must know each */
 };
 
 static void add_name(struct names *names, const char *name, size_t length)
 {
-    if (names->count < MOST_NAMED) {
-        names->named[names->count] = lq_format(
-            names->arena, "'%s'", lq_printable(names->arena, name, length));
+    struct lq_arena *const arena = names->text.arena;
+
+    if (names->count > 0 && names->count <= names->most) {
+        lq_buffer_add(&names->text, lq_format(arena, ", %s", names->last));
     }
-    ++names->count;
+    names->last =
+        ++names->count > names->most
+            ? lq_format(arena, "%zu more", names->count - names->most)
+            : lq_format(arena, "'%s'", lq_printable(arena, name, length));
 }
 
 /* "queue 'a'", "2 queues, 'a' and 'b'", "5 queues, 'a', 'b' and 3 more" */
 static const char *names_text(const struct names *names, const char *noun)
 {
-    const char *const *const named = names->named;
-    const char *const counted = lq_counted(names->arena, names->count, noun);
+    struct lq_arena *const arena = names->text.arena;
 
-    if (names->count == 1) {
-        return lq_format(names->arena, "%s %s", noun, named[0]);
-    }
-    return names->count == 2
-               ? lq_format(names->arena, "%s, %s and %s", counted, named[0],
-                           named[1])
-               : lq_format(names->arena, "%s, %s, %s and %zu more", counted,
-                           named[0], named[1], names->count - MOST_NAMED);
+    return names->count == 1
+               ? lq_format(arena, "%s %s", noun, names->last)
+               : lq_format(arena, "%s%s and %s",
+                           lq_counted(arena, names->count, noun),
+                           lq_buffer_text(&names->text), names->last);
 }
 
 /* A risk and the queues that have it; NULL: there are none. */
@@ -224,7 +226,7 @@ static const char *risk_text(const struct risk *risk,
                              struct lq_arena *arena)
 {
     const struct lq_steps *const steps = &about->steps;
-    struct names names = {.arena = arena};
+    struct names names = {.text.arena = arena, .most = SIZE_MAX};
 
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
@@ -329,7 +331,11 @@ static const char *together_text(const struct lq_step *first, size_t count,
     const enum lq_step_kind kind = first->kind;
     const bool exchanges =
         kind == LQ_STEP_DECLARE_EXCHANGE || kind == LQ_STEP_DELETE_EXCHANGE;
-    struct names names = {.arena = arena};
+    /* a queue that a migration deletes comes back */
+    const bool deletes = (kind == LQ_STEP_DELETE_QUEUE && !first->planned) ||
+                         kind == LQ_STEP_DELETE_EXCHANGE;
+    struct names names = {.text.arena = arena,
+                          .most = deletes ? SIZE_MAX : MOST_NAMED};
     uint64_t messages = 0;
     uint64_t millis = 0;
 

@@ -163,7 +163,8 @@ static void joins_neighbours_that_are_alike(void **state)
         "least 8 s)\n",
         "\n  ! a retry is duplicated if it arrives while both a bucket and its "
         "temporary queue are bound: 4 "
-        "queues, 'q.retry.v2.1000ms', 'q.retry.v2.2000ms' and 2 more\n"};
+        "queues, 'q.retry.v2.1000ms', 'q.retry.v2.2000ms', "
+        "'q.retry.v2.4000ms' and 'q.retry.v2.8000ms'\n"};
     struct fixture *const fixture = *state;
     struct lq_entry entries[] = {entry_at(1, "q"), entry_at(1, "q")};
     struct lq_migration migration;
