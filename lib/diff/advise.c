@@ -254,7 +254,7 @@ static bool find_busy(struct adviser *it, const struct lq_live *live)
     for (size_t i = 0; i < it->steps.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&it->steps, i);
         const struct lq_live_queue *const queue =
-            step->kind == LQ_STEP_DELETE_QUEUE && !step->logical
+            step->kind == LQ_STEP_DELETE_QUEUE && step->role != LQ_ROLE_RETRY
                 ? lq_live_queue(live, step->name)
                 : NULL;
 
