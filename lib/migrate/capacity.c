@@ -106,7 +106,8 @@ static uint64_t most_bytes(const struct lq_backlog *backlog)
     if (backlog->property_bytes > 0 || queue->messages == 0) {
         return queue->bytes + backlog->property_bytes;
     }
-    return queue->bytes > 0
+    /* no first move of a rename would show that the estimate is too low */
+    return queue->bytes > 0 && !(backlog->grows && backlog->old_max_bytes == 0)
                ? queue->bytes + queue->messages * (backlog->grows
                                                        ? MAX_PROPERTY_BYTES
                                                        : LQ_EMPTY_TABLE_BYTES)
@@ -157,6 +158,8 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
         } else if (backlog && backlog->is_moved && item->renames &&
                    item->limits[LQ_ORIGINAL].drops_head) {
             /* no temporary queue measures the backlog, and none comes back */
+            backlog->grows = item->limits[LQ_ORIGINAL].counts_headers &&
+                             may_grow(flows, queue->name);
             backlog->new_max_bytes = item->limits[LQ_ORIGINAL].bytes;
             backlog->old_max_bytes = 0;
         }

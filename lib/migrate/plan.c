@@ -396,19 +396,25 @@ static void declare_missing_exchanges(const struct planner *planner)
     }
 }
 
+/* A policy or a new queue may dead-letter to a rename's new queue at once. */
 static void declare_if_missing(struct planner *planner,
                                struct queue_state *state)
 {
     const struct lq_queue *const queue = &state->queue;
+    const struct lq_replaced *const item = state->item;
 
     planner->out->needed_queues += state->missing;
-    if (state->missing && !state->item) {
-        add_step(planner, (struct lq_step){.kind = LQ_STEP_DECLARE_QUEUE,
-                                           .name = queue->name,
-                                           .queue = queue,
-                                           .planned = queue,
-                                           .logical = queue->logical,
-                                           .role = queue->role});
+    if (state->missing && (!item || item->renames)) {
+        add_step(planner,
+                 (struct lq_step){
+                     .kind = LQ_STEP_DECLARE_QUEUE,
+                     .name = queue->name,
+                     .queue = queue,
+                     .planned = queue,
+                     .partner = item ? item->planned[LQ_TEMPORARY]->name : NULL,
+                     .replaced = item,
+                     .logical = queue->logical,
+                     .role = queue->role});
     }
 }
 
@@ -556,6 +562,11 @@ static void replace_queues(const struct planner *planner)
         }
         lq_replace(items + first, end - first, planner->arena, &out->steps);
         spare += end - first - declared; /* those of an earlier run are gone */
+    }
+    /* a run may have failed because somebody still uses the old name */
+    if (!input->rollback) {
+        lq_delete_renamed(items, out->replaced.count, planner->arena,
+                          &out->steps);
     }
     lq_insert_policy_deletions(out, start, planner->arena);
 }

@@ -163,7 +163,21 @@ void lq_rename_check(const struct lq_migration_input *input,
     const char *const old_name = lq_old_queue(item)->name;
     const char *const source =
         dead_letter_source(input, migration, old_name, diags->arena);
+    const struct lq_queue_facts old =
+        lq_facts_of_live(lq_old_queue(item), &migration->future, diags->arena);
+    const struct lq_queue_facts new =
+        lq_facts_of_planned(queue, &migration->future, diags->arena);
+    const struct lq_live_policy *const route =
+        lq_setting_of(&old, "x-dead-letter-exchange").policy;
 
+    if (route && !lq_setting_of(&new, "x-dead-letter-exchange").text) {
+        (void)lq_error(
+            diags, queue->place,
+            "policy '%s' gives queue '%s' its dead-letter exchange, but is not "
+            "in force for '%s': "
+            "make its pattern match the new name, or delete it first",
+            route->name, old_name, queue->name);
+    }
     if (source) {
         (void)lq_error(diags, queue->place,
                        "queue '%s' would still dead-letter to queue '%s' by "

@@ -16,6 +16,7 @@ struct group {
     enum lq_holder from;
     struct lq_arena *arena;
     struct lq_steps *steps;
+    bool deletes_renamed; /* old queues of renames, and no others */
 };
 
 static enum lq_holder other(enum lq_holder holder)
@@ -69,7 +70,8 @@ static void declare_target(const struct group *group, struct lq_replaced *item)
     const enum lq_holder to = other(group->from);
     struct lq_step step = step_of(item, to, LQ_STEP_DECLARE_QUEUE);
 
-    if (!is_declared(item, to)) {
+    /* the new queue of a rename is declared with the missing queues */
+    if (!is_declared(item, to) || (item->renames && !item->reverted)) {
         return;
     }
     step.queue = item->planned[to];
@@ -199,8 +201,7 @@ static void delete_source(const struct group *group, struct lq_replaced *item)
         step.why = lq_format(group->arena, "it is renamed to '%s'",
                              lq_shown(group->arena, step.partner));
     }
-    /* the run may have failed because somebody still uses the old name */
-    if (!(item->renames && item->reverted)) {
+    if (item->renames == group->deletes_renamed) {
         lq_steps_add(group->steps, &step, group->arena);
     }
 }
@@ -238,7 +239,7 @@ static void replace_group(struct group group,
 void lq_replace(struct lq_replaced *const *items, size_t count,
                 struct lq_arena *arena, struct lq_steps *steps)
 {
-    const struct group all = {items, count, LQ_TEMPORARY, arena, steps};
+    const struct group all = {items, count, LQ_TEMPORARY, arena, steps, false};
     size_t moved = 0;
 
     while (moved < count &&
@@ -248,4 +249,11 @@ void lq_replace(struct lq_replaced *const *items, size_t count,
     replace_group(slice(all, 0, moved), empty_by_moving);
     replace_group(slice(all, moved, count), empty_by_expiry);
     for_each(&all, delete_source);
+}
+
+void lq_delete_renamed(struct lq_replaced *const *items, size_t count,
+                       struct lq_arena *arena, struct lq_steps *steps)
+{
+    for_each(&(struct group){items, count, LQ_TEMPORARY, arena, steps, true},
+             delete_source);
 }

@@ -84,4 +84,11 @@ static inline bool lq_has_lowest_size(const struct lq_replaced *item)
 void lq_replace(struct lq_replaced *const *items, size_t count,
                 struct lq_arena *arena, struct lq_steps *steps);
 
+/*
+ * Appends the deletions of the old queues of renames, which lq_replace() leaves
+ * out: a queue may dead-letter to an old name until it is replaced itself.
+ */
+void lq_delete_renamed(struct lq_replaced *const *items, size_t count,
+                       struct lq_arena *arena, struct lq_steps *steps);
+
 #endif

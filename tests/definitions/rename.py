@@ -220,7 +220,7 @@ def refuses_to_lose_a_policy_with_a_route(test):
     run(test, definitions(queue("jobs"), queue("dead"), policies=route("^jobs$")), "apply")
     test.vhost.channel.basic_publish("shop", "jobs", "0", pika.BasicProperties(expiration="600000"))
     said = refused(test, renamed(queue("dead"), policies=route("^jobs$")))
-    assert "would lose its dead-letter exchange" in said, said
+    assert "make its pattern match the new name" in said, said
 
 
 def moves_a_policy_to_the_new_name(test):
@@ -251,7 +251,9 @@ def begins_no_rename_in_a_rollback(test):
     interrupt(test, renamed(queue("mail", max_length=9)), signal.SIGTERM,
               (UNBIND, "mail", "shop", "mail"), *RENAME)
     test.assert_in_service()
-    assert "work" not in test.vhost.topology().queues and test.take() == list(range(5))
+    assert (test.vhost.ready("work"), test.vhost.ready("jobs")) == (0, 5)
+    run(test, renamed(queue("mail", max_length=9)), "migrate", *RENAME)
+    assert test.take("work") == list(range(5))
 
 
 def keeps_a_binding_that_appears_meanwhile(test):
@@ -355,7 +357,38 @@ def reports_all_bad_pairs(test):
         assert [fault in line for line in lines] == ([True] if fault else []), (pair, result)
 
 
+def refuses_a_limit_that_the_headers_exceed(test):
+    """The backlog is too long to be read as a matter of course."""
+    run(test, definitions(queue("jobs")), "apply")
+    channel = test.vhost.channel.connection.channel()
+    for _ in range(5100):
+        channel.basic_publish("shop", "jobs", "x", pika.BasicProperties(headers={"a": "b" * 5000}))
+    broker.wait_until(lambda: test.vhost.ready("jobs") == 5100, "the backlog has arrived")
+    new = renamed(queue_type="quorum", max_length_bytes=22_000_000)
+    if broker.version() >= (4, 3):  # where headers count
+        assert "with headers" in refused(test, new)
+    else:
+        run(test, new, "migrate", *RENAME)
+        assert test.vhost.ready("work") == 5100
+
+
+def keeps_both_names_while_dead_letters_may_need_them(test):
+    """With room for one temporary queue, each queue is a batch by itself."""
+    def source(name, target):
+        return queue(name, dead_letter_exchange="", dead_letter_routing_key=target)
+
+    run(test, definitions(queue("jobs"), source("first", "jobs")), "apply")
+    broker.api("PUT", f"vhost-limits/{test.vhost.name}/max-queues", {"value": 8})
+    steps = [(step["kind"], step["name"]) for step in steps_of(
+        test, renamed(source("first", "work"), source("second", "work")), *RENAME,
+        "--publishers-stopped")]
+    assert steps.index(("declare-queue", "work")) < steps.index(("bind", "second")), steps
+    assert steps[-1] == ("delete-queue", "jobs"), steps
+
+
 CASES = [
+    (refuses_a_limit_that_the_headers_exceed,),
+    (keeps_both_names_while_dead_letters_may_need_them,),
     (keeps_the_order_under_a_publisher, "classic", "quorum"),
     (keeps_the_order_under_a_publisher, "quorum", "classic"),
     (takes_reviewed_steps_and_keeps_every_binding,),
