@@ -568,6 +568,7 @@ enum lq_status lq_apply(const struct lq_apply_request *request,
     struct apply_run run = {.request = request,
                             .diags = diags,
                             .report = out,
+                            .dropped = request->dropped,
                             .survey.records = request->records};
     enum lq_status status = begin(&run);
 

@@ -23,6 +23,8 @@ struct lq_apply_request {
      * It gets only the checks that migrate lacks, and no write.
      */
     const struct lq_map *migrated;
+    uint64_t
+        dropped; /* messages that migrate's policies drop in those vhosts */
     /* Sees the outcomes after the checks. Only LQ_OK lets the writes begin. */
     enum lq_status (*review)(void *reviewer,
                              const struct lq_apply_report *report,

@@ -98,6 +98,7 @@ static enum lq_status compare_policies(struct migrate_job *own,
                                .client = job->session.client};
     status = lq_drop_consent_read(own->request->expect_dropped, job->diags,
                                   &own->policies.consent);
+    own->policies.consent.counted = own->request->dropped;
     return status == LQ_OK ? lq_policy_job_compare(&own->policies, plan,
                                                    own->request->policies, live)
                            : status;
@@ -513,6 +514,7 @@ static void roll_back(struct migrate_job *own,
         const struct lq_step *const step = lq_step_at(&document->steps, i);
 
         if (lq_step_renames(step) && !step->queue &&
+            execution->done < document->steps.items.count &&
             !lq_map_get(&rollback.renames, step->planned->name)) {
             const char *const old_name = lq_old_queue(step->replaced)->name;
 

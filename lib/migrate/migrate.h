@@ -9,6 +9,7 @@
 struct lq_migrate_request {
     const struct lq_policy_wants *policies; /* lilyq's own; NULL: none */
     const char *expect_dropped;             /* see lq_drop_consent_read() */
+    uint64_t *dropped; /* `counted` of struct lq_drop_consent */
     bool publishers_stopped;
     bool updates_policies; /* of definitions, even without `policies` */
     /* Of lq_renames_read(); those that apply to the plan are carried out. */

@@ -685,6 +685,10 @@ static void write_step(struct lq_json *json, const struct lq_step *step,
     if (step->vhost) {
         write_name(json, "vhost", step->vhost, arena);
     }
+    /* so that the review of a replacement does not allow a final deletion */
+    if (step->prunes) {
+        lq_json_bool(json, "prunes", true);
+    }
     if (step->record) {
         lq_json_value(json, "record",
                       json_incref(lq_record_json(step->record, arena)));

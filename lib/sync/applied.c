@@ -11,10 +11,15 @@ static void add_if_pending(const struct write_list *list,
                            const struct lq_outcome *outcome,
                            struct lq_step step)
 {
-    if (outcome->result == LQ_NOT_DONE || outcome->result == LQ_PENDING) {
+    const enum lq_result result = outcome->result;
+
+    /* what is refused is listed too, as by migrate */
+    if (result == LQ_NOT_DONE || result == LQ_PENDING ||
+        result == LQ_CONFLICT || result == LQ_FAILED ||
+        result == LQ_UNCERTAIN) {
         step.vhost = list->vhost;
         step.why = outcome->text;
-        step.updates |= outcome->text != NULL;
+        step.updates |= step.policy && outcome->text;
         lq_steps_add(list->steps, &step, list->arena);
     }
 }

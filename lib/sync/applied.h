@@ -6,9 +6,9 @@
 #include "migrate/step.h"
 
 /*
- * Appends the writes of a request whose checks are done, but none for the
- * topologies that it leaves to migrate. `records` has no `steps` without the
- * whole file. A lack of memory is noted in the arena.
+ * Appends the writes that a request has left to do after its checks, but none
+ * for the topologies that it leaves to migrate. `records` has no `steps`
+ * without the whole file. A lack of memory is noted in the arena.
  */
 void lq_list_applied(const struct lq_apply_request *request,
                      const struct lq_apply_report *report,

@@ -18,8 +18,9 @@ struct sync_run {
     bool prunes;             /* something may be left over */
     /* The list as JSON, from the moment that the parts run for real. */
     struct lilyq_earlier list;
-    size_t applied; /* steps that apply has begun to take */
-    bool refused;   /* the dry run of a part has found something in the way */
+    struct lq_records_job records; /* of apply, once it writes */
+    size_t applied;                /* steps that apply has begun to take */
+    bool refused; /* the dry run of a part has found something in the way */
 };
 
 static size_t count_drift(const struct lq_diff_document *drift)
@@ -38,14 +39,29 @@ static enum lq_status compare(const struct sync_run *run,
 {
     struct lq_diags *const diags = run->job->diags;
     const struct lq_diags before = *diags;
-    struct lq_array commands = {.item_size = sizeof(struct lilyq_command)};
     const enum lq_status status =
-        lq_find_drift(&run->request.diff, diags, out, &commands);
+        lq_find_drift(&run->request.diff, diags, out, NULL);
 
     if (status == LQ_OK) {
         lq_diags_rewind(diags, &before);
     }
     return status;
+}
+
+/* Whether the broker lacks a vhost of the whole file. */
+static bool is_new(const struct lq_diff_document *drift,
+                   const struct lq_vhost *vhost)
+{
+    const struct lq_record_finding *const findings = drift->records.items;
+
+    for (size_t i = 0; i < drift->records.count; ++i) {
+        if (findings[i].kind == LILYQ_MISSING &&
+            findings[i].record->kind == LQ_RECORD_VHOST &&
+            lq_str_equal(findings[i].record->vhost, vhost->name)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Decides which vhosts need migrate, and whether prune has anything to do. */
@@ -65,7 +81,7 @@ static void choose_parts(struct sync_run *run,
         }
     }
     for (const struct lq_vhost *at = &run->wanted.first; at; at = at->next) {
-        for (size_t i = 0; i < renames->count; ++i) {
+        for (size_t i = 0; i < renames->count && !is_new(drift, at); ++i) {
             if (lq_rename_applies((const struct lq_rename *)renames->items + i,
                                   at->plan)) {
                 (void)lq_map_keep(&run->migrated, at->name ? at->name : "",
@@ -74,7 +90,8 @@ static void choose_parts(struct sync_run *run,
         }
     }
     run->prunes = drift->diff.counts[LILYQ_UNEXPECTED] > 0 ||
-                  run->request.prune.against || run->request.prune.only;
+                  renames->count > 0 || run->request.prune.against ||
+                  run->request.prune.only;
 }
 
 /* Lists the steps of a dry run; refuses those of a real run unless listed. */
@@ -120,6 +137,7 @@ static enum lq_status review_writes(void *data,
     if (status == LQ_OK && run->list.text && steps.items.count > 0) {
         lq_steps_job_publish(run->job);
         run->job->document.report.ending = LILYQ_STEPS_PARTLY;
+        run->records = *records;
         run->applied = steps.items.count;
     }
     return status;
@@ -193,8 +211,12 @@ static enum lq_status run_apply(struct sync_run *run)
     options.mode = run->list.text ? LILYQ_PREFLIGHT : LILYQ_DRY_RUN;
     request.options = &options;
     status = lq_apply(&request, run->job->diags, &report);
-    if (status == LQ_OK) {
-        run->job->document.report.done += run->applied;
+    if (run->applied > 0) {
+        struct lq_steps rest = {.items.item_size = sizeof(struct lq_step)};
+
+        lq_list_applied(&request, &report, &run->records,
+                        run->job->diags->arena, &rest);
+        run->job->document.report.done += run->applied - rest.items.count;
     }
     return go_on(run, status, report.ending == LILYQ_ENDED_CONFLICT);
 }
@@ -208,6 +230,7 @@ static enum lq_status run_parts(struct sync_run *run)
 {
     enum lq_status status = LQ_OK;
 
+    run->request.apply.dropped = 0;
     for (const struct lq_vhost *at = &run->wanted.first; at && status == LQ_OK;
          at = at->next) {
         if (lq_is_migrated(&run->request.apply, at)) {
@@ -248,6 +271,7 @@ static enum lq_status begin(struct sync_run *run)
 
     job->wanted = request->diff.wanted = request->apply.wanted = &run->wanted;
     request->migrate.updates_policies = request->apply.updates_policies = true;
+    request->migrate.dropped = &request->apply.dropped;
     request->apply.records.update = true;
     request->apply.migrated = &run->migrated;
     request->apply.review = review_writes;

@@ -16,7 +16,7 @@ from migrate_counts import Before
 import broker
 import relay
 import states
-from fixture import entry
+from fixture import entry, publish
 
 SCHEMA = json.loads(
     (pathlib.Path(__file__).parents[2] / "man/schema/lilyq-steps.schema.json").read_text())
@@ -105,6 +105,13 @@ def refuses_what_was_not_reviewed(test, change):
     assert test.vhost.topology() == before
 
 
+def takes_no_reviewed_replacement_as_a_deletion(test):
+    before = deploy(test, definitions(queue("jobs")))
+    review(test, definitions(queue("jobs", max_length=5)), "--owns-vhost")
+    run(test, definitions(), "sync", "--steps", "steps.json", "--owns-vhost", status=4)
+    assert test.vhost.topology() == before
+
+
 def deletes_nothing_that_appears_after_the_review(test):
     document = definitions(queue("jobs"), queue("new"))
     deploy(test)
@@ -138,7 +145,8 @@ def guards_messages_against_a_changed_policy(test):
     document = {**BEFORE, "policies": [policy("cap", "^jobs$", max_length=4)]}
     before = deploy(test)
     test.fill(range(10))
-    assert "--expect 6" in run(test, document, "sync", "--yes", status=4).stderr
+    refusal = run(test, document, "sync", "--yes", *AGAINST, status=4).stderr
+    assert "--expect 6" in refusal, refusal
     assert test.vhost.topology() == before
     run(test, document, "sync", "--yes", "--expect", "6")
 
@@ -227,6 +235,37 @@ def syncs_a_whole_file(test):
         broker.api("DELETE", f"users/{other}")
 
 
+def counts_the_dropped_messages_of_all_vhosts(test):
+    def document(limit, **arguments):
+        one = definitions(queue("jobs"), queue("other", **arguments),
+                          policies=[policy("cap", "^jobs$", max_length=limit)])
+        return {key: [{**item, "vhost": name} for item in one[key]
+                      for name in (test.vhost.name, second.name)] for key in one}
+
+    with broker.Vhost("sync") as second:
+        run(test, document(99), "sync", "--whole-file", "--yes")
+        test.fill(range(10))
+        for number in range(7):
+            publish(second.channel, number)
+        arguments = (document(4, max_length=5), "sync", "--whole-file", "--yes")
+        assert "'--expect 9'" in run(test, *arguments, status=4).stderr
+        run(test, *arguments, "--expect", "6", status=4)
+        run(test, *arguments, "--expect", "9")
+
+
+def renames_beside_a_new_vhost(test):
+    other = test.vhost.name + "-2"
+    deploy(test, definitions(queue("jobs")))
+    test.fill(range(5))
+    one = definitions(queue("tasks"), bindings=[binding("shop", "tasks", "jobs")])
+    document = {key: [{**item, "vhost": name} for item in one[key]
+                      for name in (test.vhost.name, other)] for key in one}
+    run(test, {**document, "vhosts": [{"name": other}]}, "sync", "--whole-file", "--yes",
+        "--rename", "jobs=tasks")
+    broker.api("DELETE", f"vhosts/{other}")
+    assert test.take("tasks") == list(range(5))
+
+
 def replaces_a_user_of_a_whole_file(test):
     def document(user):
         return {"users": [{"name": user, "password": "secret", "tags": []}],
@@ -251,6 +290,11 @@ def renames_a_queue_and_drops_a_binding(test):
     run(test, document, "sync", "--steps", "steps.json", "--rename", "jobs=tasks", *AGAINST)
     run(test, document, "diff", "--owns-vhost")
     assert test.take("tasks") == list(range(10))
+
+
+def renames_a_queue_and_its_key(test):
+    deploy(test, definitions(queue("jobs")))
+    run(test, definitions(queue("tasks")), "sync", "--yes", "--rename", "jobs=tasks")
 
 
 def replaces_an_exchange_and_its_queue(test):
@@ -294,6 +338,7 @@ CASES = [
     (gives_the_reasons_of_all_parts_and_writes_nothing,),
     *((refuses_what_was_not_reviewed, change)
       for change in ({}, {"kind": "fanout"}, {"limit": 3000}, {"length": 6})),
+    (takes_no_reviewed_replacement_as_a_deletion,),
     (deletes_nothing_that_appears_after_the_review,),
     (deletes_only_what_prune_would,),
     (takes_only_what_is_named,),
@@ -304,8 +349,11 @@ CASES = [
     (resumes_after_a_kill,),
     (follows_the_default_queue_type,),
     (syncs_a_whole_file,),
+    (counts_the_dropped_messages_of_all_vhosts,),
+    (renames_beside_a_new_vhost,),
     (replaces_a_user_of_a_whole_file,),
     (renames_a_queue_and_drops_a_binding,),
+    (renames_a_queue_and_its_key,),
     (replaces_an_exchange_and_its_queue,),
     (asks_once_at_a_terminal, "yes", 0),
     (asks_once_at_a_terminal, "no", 4),
