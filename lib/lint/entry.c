@@ -247,7 +247,7 @@ static void check_transient(struct lq_lint_run *run,
     lq_lint_found(run, LQ_LINT_TRANSIENT_DEPRECATED, logical, LQ_DURABLE,
                   "'%s' is neither durable nor exclusive, which is deprecated: "
                   "%s; a broker that is set to refuse it closes the connection "
-                  "with 541, and 4.3 then does not start while it has one",
+                  "with 541, and from 4.2 on does not start while it has one",
                   logical->entry->name, transient_verdict(run));
 }
 

@@ -412,7 +412,7 @@ $base
 END
 for version in 4.0 4.3; do
     run "$lilyq" lint --broker-version $version transient.ini
-    has "$out" 'a broker that is set to refuse it closes the connection with 541, and 4.3 then does not start while it has one' \
+    has "$out" 'a broker that is set to refuse it closes the connection with 541, and from 4.2 on does not start while it has one' \
         "a transient queue on $version"
 done
 run "$lilyq" lint -o json --broker-version 3.10 transient.ini

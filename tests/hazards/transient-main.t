@@ -3,7 +3,7 @@
 # A main queue that is not durable is not there after a restart of the broker, and
 # what its durable buckets return then is dropped. From 4.0 a broker can be set to
 # refuse such queues: the connection then ends, and one that has such a queue
-# does not even start (4.3).
+# does not even start (from 4.2).
 
 unset BROKER_PORT # a node of its own, to be restarted
 . "${BASH_SOURCE[0]%/*}/lib.sh"
@@ -52,7 +52,7 @@ evidence "$((5 - $(sum "$left"))) of 5 retries lost after a restart; of those of
 
 if at_least 4.0; then
     echo "$setting = false" >>"$BROKER_DIR/rabbitmq.conf"
-    if at_least 4.3; then
+    if at_least 4.2; then
         not_ok 'set to permit none, a broker that has one does not start' restart
         like "$(<boot)" 'failed_to_deny_deprecated_features' 'and says why'
         evidence "$(grep -ho 'failed_to_deny.*transient_nonexcl_queues' boot)"
