@@ -48,16 +48,22 @@ void lq_arena_init(struct lq_arena *arena)
     *arena = (struct lq_arena){.limit = SIZE_MAX};
 }
 
+/* Frees the blocks from `from` up to `to`. */
+static void free_blocks(struct lq_arena_block *from,
+                        const struct lq_arena_block *to)
+{
+    while (from != to) {
+        struct lq_arena_block *const next = from->next;
+
+        free(from);
+        from = next;
+    }
+}
+
 void lq_arena_free(struct lq_arena *arena)
 {
-    struct lq_arena_block *block = arena->blocks;
-
     clean_up(arena, NULL);
-    while (block) {
-        struct lq_arena_block *const next = block->next;
-        free(block);
-        block = next;
-    }
+    free_blocks(arena->blocks, NULL);
     arena->blocks = NULL;
 }
 
@@ -138,18 +144,6 @@ struct lq_arena_mark lq_arena_mark(const struct lq_arena *arena)
     return block ? (struct lq_arena_mark){block, block->next, block->used,
                                           arena->cleanups}
                  : (struct lq_arena_mark){0};
-}
-
-/* Frees the blocks from `from` up to `to`. */
-static void free_blocks(struct lq_arena_block *from,
-                        const struct lq_arena_block *to)
-{
-    while (from != to) {
-        struct lq_arena_block *const next = from->next;
-
-        free(from);
-        from = next;
-    }
 }
 
 void lq_arena_release(struct lq_arena *arena, const struct lq_arena_mark *mark)

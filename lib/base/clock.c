@@ -3,7 +3,9 @@
 
 #include "base/clock.h"
 
+#include <ctype.h>
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 uint64_t lq_now_millis(void)
@@ -57,107 +59,77 @@ bool lq_time_text(int64_t unix_millis, char out[LQ_TIME_TEXT])
     return true;
 }
 
-/* Reads exactly `digits` decimal digits; -1 when there are others. */
-static int take_number(const char **text, int digits)
+/*
+ * Reads a text of a shape such as "00:00", in which '0' is any digit, into one
+ * of the zeroed `numbers` for each run of digits.
+ */
+static bool take_numbers(const char **text, const char *shape, int *numbers)
 {
-    int value = 0;
-
-    for (; digits > 0; --digits, ++*text) {
-        if (**text < '0' || **text > '9') {
-            return -1;
+    for (; *shape; ++shape, ++*text) {
+        if (*shape == '0' && isdigit((unsigned char)**text)) {
+            *numbers = *numbers * 10 + (**text - '0');
+        } else if (*shape == **text) {
+            ++numbers;
+        } else {
+            return false;
         }
-        value = value * 10 + (**text - '0');
     }
-    return value;
-}
-
-static bool take_mark(const char **text, char mark)
-{
-    const bool there = **text == mark;
-
-    *text += there;
-    return there;
+    return true;
 }
 
 /* Reads a date as the seconds from 1970 to its midnight in UTC. */
 static bool take_date(const char **text, int64_t *midnight)
 {
-    const int year = take_number(text, 4);
-    const bool first = year >= 0 && take_mark(text, '-');
-    const int month = first ? take_number(text, 2) : -1;
-    const bool second = month >= 1 && month <= 12 && take_mark(text, '-');
-    const int number = second ? take_number(text, 2) : -1;
-    struct tm date = {
-        .tm_year = year - TM_YEAR_BASE, .tm_mon = month - 1, .tm_mday = number};
+    int numbers[3] = {0};
+    const bool has_shape = take_numbers(text, "0000-00-00", numbers);
+    struct tm date = {.tm_year = numbers[0] - TM_YEAR_BASE,
+                      .tm_mon = numbers[1] - 1,
+                      .tm_mday = numbers[2]};
 
-    *midnight = number < 1 ? -1 : timegm(&date);
-    /* timegm() moves a day that the month lacks into a later month */
-    return *midnight != -1 && date.tm_mon == month - 1;
+    *midnight = timegm(&date);
+    /* timegm() moves a month or day that does not exist into another month */
+    return has_shape && *midnight != -1 && date.tm_mon == numbers[1] - 1;
 }
 
-/* "hh:mm" in minutes, or -1. */
-static int take_minutes(const char **text)
-{
-    const int hours = take_number(text, 2);
-    const bool more = hours >= 0 && hours < 24 && take_mark(text, ':');
-    const int minutes = more ? take_number(text, 2) : -1;
-
-    return minutes >= 0 && minutes < 60 ? hours * 60 + minutes : -1;
-}
-
-/* A fraction of a second in milliseconds, further digits cut; or -1. */
+/* A fraction of a second in milliseconds, further digits cut. */
 static int take_fraction(const char **text)
 {
     int millis = 0;
     int unit = 100;
 
-    if (!take_mark(text, '.')) {
-        return 0;
-    }
-    if (**text < '0' || **text > '9') {
-        return -1;
-    }
-    for (; **text >= '0' && **text <= '9'; ++*text, unit /= 10) {
-        millis += (**text - '0') * unit;
+    if (**text == '.' && isdigit((unsigned char)(*text)[1])) {
+        for (++*text; isdigit((unsigned char)**text); ++*text, unit /= 10) {
+            millis += (**text - '0') * unit;
+        }
     }
     return millis;
 }
 
-/* "Z", or "+hh:mm" or "-hh:mm": minutes ahead of UTC. */
-static bool take_offset(const char **text, int *minutes)
+/* Reads what follows the date as milliseconds from its midnight in UTC. */
+static bool read_clock(const char *text, int64_t *millis)
 {
-    const bool minus = **text == '-';
-
-    *minutes = 0;
-    if (take_mark(text, 'Z') || take_mark(text, 'z')) {
-        return true;
-    }
-    if (!take_mark(text, '+') && !take_mark(text, '-')) {
-        return false;
-    }
-    *minutes = take_minutes(text);
-    if (*minutes < 0) {
-        return false;
-    }
-    *minutes = minus ? -*minutes : *minutes;
-    return true;
-}
-
-/* What follows the date: milliseconds from its midnight in UTC. */
-static bool take_clock(const char **text, int64_t *millis)
-{
-    const int minutes = take_minutes(text);
-    const bool more = minutes >= 0 && take_mark(text, ':');
-    const int seconds = more ? take_number(text, 2) : -1;
-    const int fraction = seconds >= 0 ? take_fraction(text) : -1;
-    int offset = 0;
+    int clock[3] = {0};  /* hours, minutes, seconds */
+    int offset[2] = {0}; /* hours, minutes */
+    int64_t minutes = 0;
+    char zone = 0;
 
     /* a leap second is the first one of the next minute */
-    if (seconds > 60 || fraction < 0 || !take_offset(text, &offset)) {
+    if (!strchr("Tt ", *text++) || !take_numbers(&text, "00:00:00", clock) ||
+        clock[0] > 23 || clock[1] > 59 || clock[2] > 60) {
         return false;
     }
-    *millis = ((int64_t)(minutes - offset) * 60 + seconds) * 1000 + fraction;
-    return true;
+    *millis = clock[2] * 1000 + take_fraction(&text);
+    zone = *text++;
+    if (zone != 'Z' && zone != 'z' &&
+        !((zone == '+' || zone == '-') &&
+          take_numbers(&text, "00:00", offset) && offset[0] <= 23 &&
+          offset[1] <= 59)) {
+        return false;
+    }
+    minutes = offset[0] * 60 + offset[1];
+    *millis +=
+        (clock[0] * 60 + clock[1] + (zone == '-' ? minutes : -minutes)) * 60000;
+    return !*text;
 }
 
 bool lq_time_parse(const char *text, int64_t *unix_millis)
@@ -165,18 +137,9 @@ bool lq_time_parse(const char *text, int64_t *unix_millis)
     int64_t midnight = 0;
     int64_t millis = 0;
 
-    if (!take_date(&text, &midnight)) {
+    if (!take_date(&text, &midnight) || (*text && !read_clock(text, &millis))) {
         return false;
     }
-    if (*text) {
-        if (!take_mark(&text, 'T') && !take_mark(&text, 't') &&
-            !take_mark(&text, ' ')) {
-            return false;
-        }
-        if (!take_clock(&text, &millis)) {
-            return false;
-        }
-    }
     *unix_millis = midnight * 1000 + millis;
-    return !*text;
+    return true;
 }

@@ -1,5 +1,6 @@
 #include "base/diag.h"
 
+#include "base/ascii.h"
 #include "base/base64.h"
 #include "base/buffer.h"
 #include "base/map.h"
@@ -9,6 +10,7 @@
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -33,14 +35,6 @@ static const char *encode(struct lq_arena *arena, const struct lq_login *login)
     return lq_strndup(arena, encoded, strcspn(encoded, "="));
 }
 
-static int hex_value(char c)
-{
-    static const char digits[] = "0123456789abcdef";
-    const char *const at = c ? strchr(digits, tolower((unsigned char)c)) : NULL;
-
-    return at ? (int)(at - digits) : -1;
-}
-
 /*
  * The length of a byte that is written at a position as %XX, or as \xXX by
  * lq_printable(); 0 when it is not.
@@ -52,11 +46,13 @@ static size_t escape_at(const struct secret *search, size_t at, char byte)
     const bool begins =
         search->length - at >= lead + 2 &&
         (lead == 1 || (text[at] == '\\' && text[at + 1] == 'x'));
-    const int high = begins ? hex_value(text[at + lead]) : -1;
-    const int low = begins ? hex_value(text[at + lead + 1]) : -1;
+    char digits[3];
 
-    return high >= 0 && low >= 0 && (char)(high * 16 + low) == byte ? lead + 2
-                                                                    : 0;
+    if (!begins) {
+        return 0;
+    }
+    (void)snprintf(digits, sizeof(digits), "%02x", (unsigned char)byte);
+    return lq_ascii_is_word(text + at + lead, 2, digits) ? lead + 2 : 0;
 }
 
 /* The length of a byte at a position, escaped or not; 0: it is another. */
@@ -257,12 +253,8 @@ const char *lq_diags_shown(const struct lq_diags *diags, const char *text,
 }
 
 /* Quoted input may contain anything; the result is one line, safe to show. */
-static const char *make_text(const struct lq_diags *diags, const char *format,
-                             va_list args)
-    __attribute__((format(printf, 2, 0)));
-
-static const char *make_text(const struct lq_diags *diags, const char *format,
-                             va_list args)
+__attribute__((format(printf, 2, 0))) static const char *
+make_text(const struct lq_diags *diags, const char *format, va_list args)
 {
     const char *const text = lq_vformat(diags->arena, format, args);
 

@@ -95,29 +95,20 @@ enum lq_status lq_map_reserve(struct lq_map *map, size_t count)
     return capacity == map->capacity ? LQ_OK : grow(map, capacity);
 }
 
-enum lq_status lq_map_add(struct lq_map *map, const char *key, void *value,
-                          void **out)
+void *lq_map_keep(struct lq_map *map, const char *key, const void *value)
 {
     const size_t hash = hash_text(key);
     struct lq_map_slot *slot = NULL;
 
     if (map->count >= map->capacity / 2 &&
         lq_map_reserve(map, map->count + 1) != LQ_OK) {
-        return LQ_NOMEM;
+        return NULL;
     }
     slot = find_slot(map->slots, map->capacity, key, hash);
     if (!slot->key) {
-        *slot = (struct lq_map_slot){key, value, hash};
+        *slot = (struct lq_map_slot){.key = key, .hash = hash};
+        memcpy(&slot->value, &value, sizeof(value)); /* drops the const */
         ++map->count;
     }
-    *out = slot->value;
-    return LQ_OK;
-}
-
-void *lq_map_keep(struct lq_map *map, const char *key, const void *value)
-{
-    void *held = NULL;
-
-    memcpy(&held, &value, sizeof(held));
-    return lq_map_add(map, key, held, &held) == LQ_OK ? held : NULL;
+    return slot->value;
 }

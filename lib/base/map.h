@@ -26,16 +26,10 @@ enum lq_status lq_map_reserve(struct lq_map *map, size_t count) LQ_CHECK;
 void *lq_map_get(const struct lq_map *map, const char *key);
 
 /*
- * Stores a non-NULL value unless the key is there already. `*out` is the value
- * the map now holds: `value` itself when it was stored. The key's bytes stay
- * the caller's and must live as long as the map.
- */
-enum lq_status lq_map_add(struct lq_map *map, const char *key, void *value,
-                          void **out) LQ_CHECK;
-
-/*
- * The same, but returns what the map now holds; NULL when out of memory. As
- * with strchr(), the caller must not change a value that was const.
+ * Stores a non-NULL value unless the key is there already, and returns what the
+ * map now holds; NULL when out of memory. The key's bytes stay the caller's and
+ * must live as long as the map. As with strchr(), the caller must not change a
+ * value that was const.
  */
 void *lq_map_keep(struct lq_map *map, const char *key, const void *value);
 

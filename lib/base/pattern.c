@@ -185,12 +185,10 @@ static struct branch *branch_with(struct builder *builder, struct fork *fork,
     struct branch *const fresh = lq_alloc(builder->arena, sizeof(*fresh));
     const char *const key =
         lq_format(builder->arena, "%zu %s", fork->serial, tail);
-    void *held = NULL;
+    struct branch *const held =
+        fresh ? lq_map_keep(&builder->branches, key, fresh) : NULL;
 
-    if (!fresh || lq_map_add(&builder->branches, key, fresh, &held) != LQ_OK) {
-        return NULL;
-    }
-    if (held == fresh) {
+    if (held && held == fresh) {
         lq_array_init(&fresh->heads, sizeof(const char *));
         fresh->tail = tail;
         *(fork->last ? &fork->last->next : &fork->first) = fresh;
@@ -211,7 +209,6 @@ static enum lq_status add_way(struct builder *builder, size_t to,
     const size_t length = lq_token_length(way, builder->how->grain);
     const char *const head = lq_strndup(builder->arena, way, length);
     struct branch *branch = NULL;
-    const char **slot = NULL;
     struct lq_buffer tail;
 
     if (length == 0) {
@@ -222,12 +219,9 @@ static enum lq_status add_way(struct builder *builder, size_t to,
     lq_token_escape(&tail, way + length, to - fork->at - length);
     lq_buffer_add(&tail, rest);
     branch = branch_with(builder, fork, lq_buffer_text(&tail));
-    slot = branch ? lq_array_push(&branch->heads, builder->arena) : NULL;
-    if (!slot) {
-        return LQ_NOMEM;
-    }
-    *slot = head;
-    return LQ_OK;
+    return branch && lq_array_add(&branch->heads, &head, builder->arena)
+               ? LQ_OK
+               : LQ_NOMEM;
 }
 
 static void add_branch(const struct builder *builder, struct lq_buffer *buffer,

@@ -1,4 +1,5 @@
 #include "base/text.h"
+#include "base/ascii.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -370,8 +371,7 @@ static size_t min_size(size_t a, size_t b)
 
 static bool is_same_letter(char a, char b)
 {
-    return a == b ||
-           ((a ^ b) == ('a' ^ 'A') && (a | b) >= 'a' && (a | b) <= 'z');
+    return lq_ascii_lower(a) == lq_ascii_lower(b);
 }
 
 /*

@@ -66,55 +66,46 @@ static enum lq_status add(const struct lq_live *live, struct lq_array *items,
     return lq_array_add(items, &item, live->arena) ? LQ_OK : LQ_NOMEM;
 }
 
-/* Notes an item under its name. */
-static enum lq_status note(struct lq_map *index, const char *name, void *item)
+/* Adds an item to a list and its index; LQ_INVALID if its name is taken. */
+static enum lq_status add_named(const struct lq_live *live,
+                                struct lq_array *items, struct lq_map *index,
+                                const char *name, void *item)
 {
-    void *held = NULL;
-
-    if (lq_map_add(index, name, item, &held) != LQ_OK) {
-        return LQ_NOMEM;
-    }
-    return held == item ? LQ_OK : LQ_INVALID;
+    return lq_map_keep(index, name, item) == item
+               ? add(live, items, item)
+               : lq_arena_status(live->arena, LQ_INVALID);
 }
 
 enum lq_status lq_live_add_exchange(struct lq_live *live,
                                     struct lq_live_exchange *item)
 {
-    const enum lq_status status = note(&live->exchange_index, item->name, item);
-
     lq_live_order(&item->arguments);
-    return status == LQ_OK ? add(live, &live->exchanges, item) : status;
+    return add_named(live, &live->exchanges, &live->exchange_index, item->name,
+                     item);
 }
 
 enum lq_status lq_live_add_queue(struct lq_live *live,
                                  struct lq_live_queue *item)
 {
-    const enum lq_status status = note(&live->queue_index, item->name, item);
-
     lq_live_order(&item->arguments);
-    return status == LQ_OK ? add(live, &live->queues, item) : status;
+    return add_named(live, &live->queues, &live->queue_index, item->name, item);
 }
 
 enum lq_status lq_live_add_binding(struct lq_live *live,
                                    struct lq_live_binding *item)
 {
-    void *held = item;
+    struct lq_live_binding *const first =
+        item->to_exchange
+            ? NULL
+            : lq_map_keep(&live->binding_index, item->destination, item);
 
     lq_live_order(&item->arguments);
-    if (!item->to_exchange &&
-        lq_map_add(&live->binding_index, item->destination, item, &held)) {
-        return LQ_NOMEM;
-    }
-    if (held != item) {
-        struct lq_live_binding *const first = held;
-
+    if (first && first != item) {
         item->next = first->next;
         first->next = item;
     }
-    if (lq_map_add(&live->source_index, item->source, item, &held)) {
-        return LQ_NOMEM;
-    }
-    return add(live, &live->bindings, item);
+    (void)lq_map_keep(&live->source_index, item->source, item);
+    return lq_arena_status(live->arena, add(live, &live->bindings, item));
 }
 
 bool lq_binding_has_exchange(const struct lq_live_binding *binding,

@@ -307,10 +307,7 @@ static void read_window(struct lq_json_check *check, const json_t *object,
 static void note(struct plan_reader *reader, struct lq_map *index,
                  const json_t *object, const char *name, void *item)
 {
-    void *held = item;
-
-    if (lq_check_ok(&reader->check) &&
-        lq_map_add(index, name, item, &held) == LQ_OK && held != item) {
+    if (lq_check_ok(&reader->check) && lq_map_keep(index, name, item) != item) {
         lq_check_fail_duplicate(&reader->check, object);
     }
 }

@@ -106,12 +106,10 @@ static void note_queues(struct scene *scene)
     lq_map_init(&scene->kinds, &scene->arena);
     for (size_t i = 0; i < scene->plan->queue_count; ++i) {
         const struct lq_queue *const queue = &scene->plan->queues[i];
-        void *held = NULL;
 
         if (kind_of(queue)) {
-            assert_int_equal(
-                lq_map_add(&scene->kinds, queue->name, kind_of(queue), &held),
-                LQ_OK);
+            assert_non_null(
+                lq_map_keep(&scene->kinds, queue->name, kind_of(queue)));
         }
     }
 }

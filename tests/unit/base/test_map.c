@@ -38,12 +38,9 @@ static void finds_what_was_added(void **state)
 {
     int one = 1;
     int two = 2;
-    void *held = NULL;
 
-    assert_int_equal(lq_map_add(*state, "one", &one, &held), LQ_OK);
-    assert_ptr_equal(held, &one);
-    assert_int_equal(lq_map_add(*state, "", &two, &held), LQ_OK);
-    assert_ptr_equal(held, &two);
+    assert_ptr_equal(lq_map_keep(*state, "one", &one), &one);
+    assert_ptr_equal(lq_map_keep(*state, "", &two), &two);
     assert_ptr_equal(lq_map_get(*state, "one"), &one);
     assert_ptr_equal(lq_map_get(*state, ""), &two);
     assert_null(lq_map_get(*state, "on"));
@@ -56,11 +53,9 @@ static void keeps_the_first_value_of_a_key(void **state)
     int one = 1;
     int two = 2;
     char same[] = "key";
-    void *held = NULL;
 
-    assert_int_equal(lq_map_add(*state, "key", &one, &held), LQ_OK);
-    assert_int_equal(lq_map_add(*state, same, &two, &held), LQ_OK);
-    assert_ptr_equal(held, &one);
+    assert_ptr_equal(lq_map_keep(*state, "key", &one), &one);
+    assert_ptr_equal(lq_map_keep(*state, same, &two), &one);
     assert_ptr_equal(lq_map_get(map, "key"), &one);
     assert_int_equal(map->count, 1);
 }
@@ -68,15 +63,12 @@ static void keeps_the_first_value_of_a_key(void **state)
 static void add_numbers(struct lq_map *map, char **keys, size_t count)
 {
     for (size_t i = 0; i < count; ++i) {
-        void *held = NULL;
-
         char text[32];
 
         (void)snprintf(text, sizeof(text), "key-%zu", i);
         keys[i] = lq_copy(&arena, text, strlen(text));
         assert_non_null(keys[i]);
-        assert_int_equal(lq_map_add(map, keys[i], keys[i], &held), LQ_OK);
-        assert_ptr_equal(held, keys[i]);
+        assert_ptr_equal(lq_map_keep(map, keys[i], keys[i]), keys[i]);
     }
 }
 
@@ -126,12 +118,11 @@ static void makes_no_room_that_is_there(void **state)
 
 static void reports_a_lack_of_memory(void **state)
 {
-    void *held = NULL;
     int one = 1;
 
     assert_int_equal(lq_map_reserve(*state, SIZE_MAX), LQ_NOMEM);
     limit_memory(&arena, 0);
-    assert_int_equal(lq_map_add(*state, "a", &one, &held), LQ_NOMEM);
+    assert_null(lq_map_keep(*state, "a", &one));
     assert_int_equal(lq_map_reserve(*state, 1), LQ_NOMEM);
     assert_null(lq_map_get(*state, "a"));
 }
