@@ -52,10 +52,8 @@ bool mcp_mark_truncated(json_t *result, const char *member)
 {
     json_t *const names = json_object_get(result, "truncated");
 
-    for (size_t i = 0; i < json_array_size(names); ++i) {
-        if (lq_str_equal(json_string_value(json_array_get(names, i)), member)) {
-            return true;
-        }
+    if (lq_has_word(names, member)) {
+        return true;
     }
     return (names ? json_array_append_new(names, json_string(member))
                   : json_object_set_new(result, "truncated",

@@ -382,17 +382,13 @@ void lq_json_load(struct lq_config *config, const char *file, const char *text,
                   size_t length, struct lq_diags *diags)
 {
     struct queue_list list = {diags, file, json_array(), 0};
-    struct lq_json_stream *const stream = lq_json_stream_open(
-        file,
+    json_t *const document = lq_json_stream_text(
+        &(struct lq_json_source){file, text, length},
         LQ_JSON_EXACT | LQ_JSON_BINARY |
             (lq_may_hold_secret(text, length) ? LQ_JSON_SECRET : 0),
         (struct lq_json_handler){collect_queue, &list}, diags);
-    json_t *document = NULL;
 
-    if (stream) {
-        lq_json_stream_feed(stream, text, length);
-    }
-    if (stream && lq_json_stream_close(stream, &document) == LQ_OK) {
+    if (document) {
         if (list.values > 0 &&
             json_object_set(document, "queues", list.items)) {
             lq_arena_note(diags->arena, LQ_NOMEM);

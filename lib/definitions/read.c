@@ -425,16 +425,11 @@ void lq_objects_read(const struct lq_json_source *file, struct lq_diags *diags,
                                  .intake.live = &live,
                                  .scan =
                                      lq_json_scan_of(file->text, file->length)};
-    struct lq_json_stream *const stream = lq_json_stream_open(
-        file->file, LQ_JSON_EXACT | LQ_JSON_SECRET,
+    json_t *const document = lq_json_stream_text(
+        file, LQ_JSON_EXACT | LQ_JSON_SECRET,
         (struct lq_json_handler){take_element, &reader}, diags);
-    json_t *document = NULL;
 
-    if (!stream) {
-        return;
-    }
-    lq_json_stream_feed(stream, file->text, file->length);
-    if (lq_json_stream_close(stream, &document) == LQ_OK) {
+    if (document) {
         finish(&reader, document, *first);
     } else {
         *first = NULL; /* half a file would cause misleading problems */

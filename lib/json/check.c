@@ -12,11 +12,6 @@ static const char *container_name(json_type type)
     return type == JSON_ARRAY ? "an array" : "an object";
 }
 
-static const char *printable(const char *text, struct lq_arena *arena)
-{
-    return lq_shown(arena, text);
-}
-
 const char *lq_json_describe(const json_t *value, struct lq_arena *arena)
 {
     const char *const text = lq_json_as_text(value);
@@ -28,7 +23,7 @@ const char *lq_json_describe(const json_t *value, struct lq_arena *arena)
     if (text && lq_may_hold_secret(text, strlen(text))) {
         return "a string";
     }
-    return text ? lq_format(arena, "'%s'", printable(text, arena))
+    return text ? lq_format(arena, "'%s'", lq_shown(arena, text))
                 : lq_json_canonical(value, arena);
 }
 
@@ -76,7 +71,7 @@ const char *lq_check_path(const struct lq_json_check *check,
         path = lq_format(arena, json_is_array(value) ? "%s[%s]" : "%s.%s", path,
                          key);
     }
-    return printable(path + (*path == '.'), arena);
+    return lq_shown(arena, path + (*path == '.'));
 }
 
 void lq_check_fail(struct lq_json_check *check, const json_t *value,
@@ -99,7 +94,7 @@ void lq_check_fail_duplicate(struct lq_json_check *check, const json_t *object)
 
     lq_check_fail(check, object, NULL,
                   lq_format(arena, "has the name '%s', which is there already",
-                            printable(name, arena)));
+                            lq_shown(arena, name)));
 }
 
 bool lq_check_expect(struct lq_json_check *check, bool good,

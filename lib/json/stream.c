@@ -260,3 +260,18 @@ enum lq_status lq_json_stream_close(struct lq_json_stream *stream, json_t **out)
     lq_arena_note(arena, stream->status);
     return lq_arena_status(arena, stream->status);
 }
+
+json_t *lq_json_stream_text(const struct lq_json_source *source, unsigned flags,
+                            struct lq_json_handler handler,
+                            struct lq_diags *diags)
+{
+    struct lq_json_stream *const stream =
+        lq_json_stream_open(source->file, flags, handler, diags);
+    json_t *document = NULL;
+
+    if (!stream) {
+        return NULL;
+    }
+    lq_json_stream_feed(stream, source->text, source->length);
+    return lq_json_stream_close(stream, &document) == LQ_OK ? document : NULL;
+}

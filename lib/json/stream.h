@@ -42,4 +42,9 @@ struct lilyq_sink lq_json_stream_sink(struct lq_json_stream *stream);
 enum lq_status lq_json_stream_close(struct lq_json_stream *stream,
                                     json_t **out) LQ_CHECK;
 
+/* Streams a whole text, and returns the document; NULL after any failure. */
+json_t *lq_json_stream_text(const struct lq_json_source *source, unsigned flags,
+                            struct lq_json_handler handler,
+                            struct lq_diags *diags);
+
 #endif

@@ -164,6 +164,17 @@ const char *lq_json_get_text(const json_t *object, const char *key,
     return text ? text : fallback;
 }
 
+bool lq_has_word(const json_t *list, const char *word)
+{
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        if (lq_str_equal_or_null(json_string_value(json_array_get(list, i)),
+                                 word)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): jansson limits the depth */
 json_t *lq_json_map(json_t *value, json_t *(*map)(json_t *scalar, void *data),
                     void *data)

@@ -61,6 +61,9 @@ json_t *lq_json_optional(const json_t *object, const char *key);
 const char *lq_json_get_text(const json_t *object, const char *key,
                              const char *fallback);
 
+/* Whether a JSON array has that string. */
+bool lq_has_word(const json_t *list, const char *word);
+
 /*
  * Replaces each scalar in a value by the new reference that `map` returns for
  * it. Takes the reference to `value` and returns the result; NULL if `map`

@@ -81,26 +81,15 @@ static enum lq_status read_nodes(struct cluster_reader *reader)
         &cluster->partition);
 }
 
-static bool contains(const json_t *list, const json_t *value)
-{
-    for (size_t i = 0; i < json_array_size(list); ++i) {
-        if (json_equal(json_array_get(list, i), value)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The first of `nodes` that is down or not in `online`, or NULL. */
 static const char *first_offline(const struct cluster_reader *reader,
                                  const json_t *nodes, const json_t *online)
 {
     for (size_t i = 0; i < json_array_size(nodes); ++i) {
-        const json_t *const node = json_array_get(nodes, i);
-        const char *const name = json_string_value(node);
+        const char *const name = json_string_value(json_array_get(nodes, i));
 
         if (name &&
-            (lq_map_get(&reader->down, name) || !contains(online, node))) {
+            (lq_map_get(&reader->down, name) || !lq_has_word(online, name))) {
             return lq_shown(reader->diags->arena, name);
         }
     }

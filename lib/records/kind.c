@@ -126,17 +126,6 @@ const char *lq_record_label(const struct lq_record *record,
     return lq_shown(arena, label);
 }
 
-bool lq_has_word(const json_t *list, const char *word)
-{
-    for (size_t i = 0; i < json_array_size(list); ++i) {
-        if (lq_str_equal_or_null(json_string_value(json_array_get(list, i)),
-                                 word)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void lq_set_member(json_t *object, const char *key, json_t *value,
                    struct lq_arena *arena)
 {

@@ -39,9 +39,6 @@ const struct lq_record *lq_records_find(const struct lq_records *records,
 /* The user that a record is, or is of; NULL: none. */
 const char *lq_record_user(const struct lq_record *record);
 
-/* Whether a JSON array has that string. */
-bool lq_has_word(const json_t *list, const char *word);
-
 /* check.c: sets `user`; LQ_REFUSED with an error unless `live` has all kinds.
  */
 enum lq_status

@@ -278,7 +278,6 @@ static void read_file(struct record_reader *reader,
     const unsigned duplicates =
         reader->input->source == LQ_RECORDS_EXPORT ? LQ_JSON_DUPLICATES : 0;
     struct lq_diags syntax;
-    struct lq_json_stream *stream = NULL;
     json_t *document = NULL;
     json_t *value = NULL;
     const char *key = NULL;
@@ -286,13 +285,10 @@ static void read_file(struct record_reader *reader,
     lq_diags_init(&syntax, reader->arena);
     reader->scan = lq_json_scan_of(file->text, file->length);
     reader->place.file = file->file;
-    stream = lq_json_stream_open(file->file, LQ_JSON_SECRET | duplicates,
-                                 (struct lq_json_handler){take_element, reader},
-                                 &syntax);
-    if (stream) {
-        lq_json_stream_feed(stream, file->text, file->length);
-    }
-    if (!stream || lq_json_stream_close(stream, &document) != LQ_OK) {
+    document = lq_json_stream_text(
+        file, LQ_JSON_SECRET | duplicates,
+        (struct lq_json_handler){take_element, reader}, &syntax);
+    if (!document) {
         reader->records->items.count = first;
         return;
     }

@@ -5,6 +5,7 @@
 #include "base/base64.h"
 #include "live/object.h"
 #include "live/planned.h"
+#include "model/arguments.h"
 #include "model/violations.h"
 #include "policy/pcre.h"
 
@@ -104,19 +105,6 @@ static const char *next_word(const char **list, struct lq_arena *arena)
     return length > 0 ? lq_strndup(arena, word, length) : NULL;
 }
 
-static bool is_listed(const char *list, const char *word)
-{
-    const size_t length = strlen(word);
-
-    for (; *list; list += strspn(list, ", ")) {
-        if (strcspn(list, ",") == length && strncmp(list, word, length) == 0) {
-            return true;
-        }
-        list += strcspn(list, ",");
-    }
-    return false;
-}
-
 static bool is_pattern(const char *text, struct lq_arena *arena)
 {
     const struct lq_matcher *const matcher = lq_pcre_matcher(arena);
@@ -173,7 +161,7 @@ static bool fits(const struct member_rule *rule, const json_t *value,
 
     switch (rule->type) {
     case TEXT:
-        return text && (!rule->words || is_listed(rule->words, text));
+        return text && (!rule->words || lq_is_listed(rule->words, text));
     case NUMBER:
         return json_is_integer(value);
     case FLAG:
@@ -202,7 +190,7 @@ static void check_members(struct record_problems *problems, const char *of,
 
     for (const struct member_rule *rule = rules;
          rule < rules + sizeof(rules) / sizeof(*rules); ++rule) {
-        const char *list = is_listed(rule->of, of) ? rule->members : "";
+        const char *list = lq_is_listed(rule->of, of) ? rule->members : "";
 
         for (const char *key; (key = next_word(&list, arena));) {
             const json_t *const value = lq_json_optional(object, key);
@@ -283,7 +271,7 @@ static void check_policy(struct record_problems *problems,
     for (size_t i = 0; i < policy.key_count; ++i) {
         const char *const key = policy.keys[i].key;
 
-        if (!is_listed(operator_keys, key)) {
+        if (!lq_is_listed(operator_keys, key)) {
             add(problems,
                 lq_format(arena, "an operator policy cannot have '%s'",
                           lq_shown(arena, key)));

@@ -159,7 +159,6 @@ bool lq_is_saved_plan(const char *path, struct lq_arena *arena)
 {
     struct lq_diags unheard;
     struct lq_file_text text;
-    struct lq_json_stream *stream = NULL;
     json_t *root = NULL;
     struct stat about;
 
@@ -171,12 +170,8 @@ bool lq_is_saved_plan(const char *path, struct lq_arena *arena)
         lq_looks_like_definitions(text.bytes, text.length)) {
         return false;
     }
-    stream = lq_json_stream_open(path, 0, (struct lq_json_handler){skip, NULL},
-                                 &unheard);
-    if (!stream) {
-        return false;
-    }
-    lq_json_stream_feed(stream, text.bytes, text.length);
-    return lq_json_stream_close(stream, &root) == LQ_OK &&
-           lq_plan_is_saved(root);
+    root = lq_json_stream_text(
+        &(struct lq_json_source){path, text.bytes, text.length}, 0,
+        (struct lq_json_handler){skip, NULL}, &unheard);
+    return root && lq_plan_is_saved(root);
 }
