@@ -428,22 +428,18 @@ void lq_take_consumer(struct lq_intake *intake, const json_t *object)
     }
 }
 
-/* Whether a document has such a count. One below 0 is the API's own fault. */
-static bool has_count(const json_t *document, const char *key, uint64_t *out)
-{
-    return lq_json_as_count(json_object_get(document, key), out);
-}
-
 void lq_take_sums(struct lq_intake *intake, const json_t *document)
 {
     struct lq_live *const live = intake->live;
     uint64_t queues = 0;
 
     lq_check_type(&intake->check, document, JSON_OBJECT);
-    if (has_count(document, "messages", &live->messages)) {
+    /* a count below 0 is the API's own fault */
+    if (lq_json_as_count(json_object_get(document, "messages"),
+                         &live->messages)) {
         live->parts |= LQ_LIVE_HAS_SUMS;
     }
-    if (has_count(document, "total_count", &queues)) {
+    if (lq_json_as_count(json_object_get(document, "total_count"), &queues)) {
         live->has_unlisted = queues > live->queues.count;
     }
 }

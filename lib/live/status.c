@@ -4,6 +4,7 @@
 #include "base/version.h"
 #include "broker/url.h"
 #include "live/shovel.h"
+#include "json/parse.h"
 #include "json/value.h"
 
 /*
@@ -13,62 +14,14 @@
  */
 #define ASK_EACH_MAX 100
 
-/* Takes one element of a list that the API returned. */
-typedef void visit_fn(const json_t *element, void *data);
-
-/* Visits the elements of an answer that is a list. LQ_OK or LQ_NOMEM. */
-static enum lq_status visit_answer(const struct lq_response *response,
-                                   visit_fn *visit, void *data)
-{
-    struct lq_arena scratch;
-    struct lq_diags ignored;
-    json_t *list = NULL;
-    enum lq_status status = LQ_OK;
-
-    lq_arena_init(&scratch);
-    lq_diags_init(&ignored, &scratch);
-    status = lq_response_json(response, &ignored, &list);
-    for (size_t i = 0; i < json_array_size(list); ++i) {
-        visit(json_array_get(list, i), data);
-    }
-    lq_arena_free(&scratch);
-    return status == LQ_NOMEM ? LQ_NOMEM : LQ_OK;
-}
-
-/* Visits the elements of the list at a path; none for any other answer. */
-static enum lq_status visit_list(struct lq_management *management,
-                                 const char *path, visit_fn *visit, void *data)
-{
-    struct lq_response response;
-    const enum lq_status status =
-        lq_management_get(management, path, &response);
-
-    return status == LQ_OK && response.status == 200
-               ? visit_answer(&response, visit, data)
-               : status;
-}
-
 static bool member_is(const json_t *object, const char *key, const char *text)
 {
     return lq_str_equal(lq_json_get_text(object, key, ""), text);
 }
 
-/* A negative limit means that there is none. */
-static void visit_limits(const json_t *element, void *data)
-{
-    struct lq_live *const live = data;
-    const json_t *const value = json_object_get(element, "value");
-
-    if (lq_json_as_count(json_object_get(value, "max-queues"),
-                         &live->max_queues)) {
-        live->has_max_queues = true;
-    }
-}
-
 /* RabbitMQ 4.0 has no "state", and its configuration can override the phase. */
-static void visit_feature(const json_t *element, void *data)
+static void take_feature(const json_t *element, struct lq_live *live)
 {
-    struct lq_live *const live = data;
     enum lq_live_flag permitted = LQ_LIVE_UNKNOWN;
 
     if (member_is(element, "state", "permitted")) {
@@ -88,10 +41,18 @@ enum lq_status lq_live_ask_limits(struct lq_management *management,
 {
     const char *const path = lq_format(live->arena, "vhost-limits/%s",
                                        lq_url_encode(live->arena, live->vhost));
-    const enum lq_status status =
-        live->arena->failed ? LQ_NOMEM
-                            : visit_list(management, path, visit_limits, live);
+    json_t *list = NULL;
+    enum lq_status status =
+        lq_management_json(management, path, LQ_JSON_IF_ANY, &list);
 
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        const json_t *const value =
+            json_object_get(json_array_get(list, i), "value");
+
+        /* a negative limit means that there is none */
+        live->has_max_queues |= lq_json_as_count(
+            json_object_get(value, "max-queues"), &live->max_queues);
+    }
     if (status != LQ_OK) {
         return status;
     }
@@ -100,12 +61,12 @@ enum lq_status lq_live_ask_limits(struct lq_management *management,
         live->permits_transient = LQ_LIVE_YES;
         return LQ_OK;
     }
-    return visit_list(management, "deprecated-features", visit_feature, live);
-}
-
-static void visit_shovel(const json_t *element, void *data)
-{
-    lq_live_add_shovel(data, element);
+    status = lq_management_json(management, "deprecated-features",
+                                LQ_JSON_IF_ANY, &list);
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        take_feature(json_array_get(list, i), live);
+    }
+    return status;
 }
 
 /* Without the plugin, the answer is 404 and there are none. */
@@ -115,6 +76,7 @@ enum lq_status lq_live_ask_shovels(struct lq_management *management,
     struct lq_response response;
     const enum lq_status status =
         lq_management_get(management, "parameters/shovel", &response);
+    const json_t *list = NULL;
 
     if (status != LQ_OK || response.status != 200 || response.is_foreign) {
         live->shovels_denied =
@@ -123,7 +85,12 @@ enum lq_status lq_live_ask_shovels(struct lq_management *management,
     }
     lq_array_init(&live->shovels, sizeof(struct lq_live_shovel));
     lq_map_init(&live->shovels_by_queue, live->arena);
-    return visit_answer(&response, visit_shovel, live);
+    list = lq_json_try(response.body, response.length, LQ_JSON_DUPLICATES,
+                       live->arena);
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        lq_live_add_shovel(live, json_array_get(list, i));
+    }
+    return lq_arena_status(live->arena, LQ_OK);
 }
 
 enum lq_status lq_live_ask_report(struct lq_management *management,
@@ -163,16 +130,6 @@ bool lq_live_has_quorum(const struct lq_live *live,
     return false;
 }
 
-static void visit_member(const json_t *element, void *data)
-{
-    enum lq_live_flag *const has_leader = data;
-
-    if (*has_leader != LQ_LIVE_YES && json_object_get(element, "Raft State")) {
-        *has_leader = member_is(element, "Raft State", "leader") ? LQ_LIVE_YES
-                                                                 : LQ_LIVE_NO;
-    }
-}
-
 /* Asks the members of a quorum queue whether one of them is its leader. */
 static enum lq_status ask_members(struct lq_management *management,
                                   const struct lq_live *live, const char *queue,
@@ -182,9 +139,20 @@ static enum lq_status ask_members(struct lq_management *management,
     const char *const vhost = lq_url_encode(arena, live->vhost);
     const char *const path = lq_format(arena, "queues/quorum/%s/%s/status",
                                        vhost, lq_url_encode(arena, queue));
+    json_t *members = NULL;
+    const enum lq_status status =
+        lq_management_json(management, path, LQ_JSON_IF_ANY, &members);
 
-    return arena->failed ? LQ_NOMEM
-                         : visit_list(management, path, visit_member, out);
+    for (size_t i = 0; i < json_array_size(members) && *out != LQ_LIVE_YES;
+         ++i) {
+        const json_t *const member = json_array_get(members, i);
+
+        if (json_object_get(member, "Raft State")) {
+            *out = member_is(member, "Raft State", "leader") ? LQ_LIVE_YES
+                                                             : LQ_LIVE_NO;
+        }
+    }
+    return status;
 }
 
 static void warn_unknown(const char *first, size_t count,
