@@ -75,10 +75,8 @@ static const char *label(struct document *document)
 }
 
 /* Adds the error "[SECTION] text" at the line being read. */
-static void report(struct document *document, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static void report(struct document *document, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void
+report(struct document *document, const char *format, ...)
 {
     const struct lq_place place = {
         .file = document->file,
@@ -161,15 +159,14 @@ static unsigned *line_slot(struct document *document, const struct lq_key *key)
 /* Keeps a "# lilyq:ignore" that follows a number or a fixed word. */
 static void take_value_remark(struct document *document, const char *comment)
 {
-    const unsigned number = document->line.number;
-    const struct lq_remark remark = {
-        .place = {.file = document->file, .line = number}, .line = number};
-    const struct lq_line line = {.text = comment, .length = strlen(comment)};
-    struct lq_slice text;
+    const struct lq_line line = {.text = comment,
+                                 .length = strlen(comment),
+                                 .number = document->line.number};
+    struct lq_remark *const remark = lq_config_add_remark(
+        document->config, document->file, &line, document->diags->arena);
 
-    if (lq_line_remark(&line, &text)) {
-        lq_config_add_remark(document->config, &remark, &text,
-                             document->diags->arena);
+    if (remark) {
+        remark->line = line.number;
         document->open_remarks = document->config->remarks.count;
     }
 }
@@ -450,9 +447,7 @@ static void take_unreadable(struct document *document, const char *why)
            line->text[length] != ':') {
         ++length;
     }
-    while (length > 0 && lq_is_blank(line->text[length - 1])) {
-        --length;
-    }
+    length = lq_trimmed(line->text, length).length;
     key = entry ? find_key(document, lq_strndup(document->diags->arena,
                                                 line->text, length))
                 : NULL;
@@ -479,12 +474,7 @@ static void take_former_dlq(struct document *document, struct lq_slice name)
     struct lq_arena *const arena = document->diags->arena;
     const char *kept = NULL;
 
-    for (; name.length > 0 && lq_is_blank(*name.text); --name.length) {
-        ++name.text;
-    }
-    while (name.length > 0 && lq_is_blank(name.text[name.length - 1])) {
-        --name.length;
-    }
+    name = lq_trimmed(name.text, name.length);
     if (name.length == 0 || name.length > UINT8_MAX ||
         !lq_utf8_valid(name.text, name.length)) {
         report(document, "'lilyq:dlq' needs a queue name of 1 to 255 bytes");
@@ -510,13 +500,8 @@ static void take_remark(struct document *document)
     if (lq_line_directive(line, "lilyq:dlq", &text)) {
         take_former_dlq(document, text);
     }
-    if (lq_line_remark(line, &text)) {
-        const struct lq_remark remark = {
-            .place = {.file = document->file, .line = line->number}};
-
-        lq_config_add_remark(document->config, &remark, &text,
-                             document->diags->arena);
-    }
+    lq_config_add_remark(document->config, document->file, line,
+                         document->diags->arena);
     if (lq_line_is_comment(line)) {
         return;
     }
@@ -555,8 +540,8 @@ static int hear(void *user, const char *section, const char *name,
     struct document *const document = user;
     const char *const text = document->line.text;
     char copy[LQ_LINE_MAX_BYTES + 1];
+    struct lq_slice rest;
     size_t at = 0;
-    size_t length = 0;
 
     (void)section;
     (void)name; /* without a byte order mark that does not belong there */
@@ -565,12 +550,10 @@ static int hear(void *user, const char *section, const char *name,
     }
     document->heard = true;
     at = (size_t)(value - document->given);
-    while (at < document->content && lq_is_blank(text[at])) {
-        ++at;
-    }
-    length = at < document->content ? document->content - at : 0;
-    memcpy(copy, text + at, length);
-    copy[length] = '\0';
+    rest = lq_trimmed(text + at,
+                      at < document->content ? document->content - at : 0);
+    memcpy(copy, rest.text, rest.length);
+    copy[rest.length] = '\0';
     take_key(document, document->given, copy);
     return 1;
 }

@@ -66,21 +66,22 @@ static void check(struct lq_line *line)
     }
 }
 
-static void trim(struct lq_line *line)
+struct lq_slice lq_trimmed(const char *text, size_t length)
 {
-    while (line->length > 0 && lq_is_blank(line->text[0])) {
-        ++line->text;
-        --line->length;
+    for (; length > 0 && lq_is_blank(*text); --length) {
+        ++text;
     }
-    while (line->length > 0 && lq_is_blank(line->text[line->length - 1])) {
-        --line->length;
+    while (length > 0 && lq_is_blank(text[length - 1])) {
+        --length;
     }
+    return (struct lq_slice){text, length};
 }
 
 bool lq_lines_next(struct lq_lines *lines, struct lq_line *out)
 {
     const size_t left = (size_t)(lines->end - lines->at);
     const char *const feed = left ? memchr(lines->at, '\n', left) : NULL;
+    struct lq_slice content;
 
     if (left == 0) {
         return false;
@@ -93,7 +94,9 @@ bool lq_lines_next(struct lq_lines *lines, struct lq_line *out)
         --out->length;
     }
     check(out);
-    trim(out);
+    content = lq_trimmed(out->text, out->length);
+    out->text = content.text;
+    out->length = content.length;
     return true;
 }
 
@@ -119,12 +122,10 @@ const char *lq_line_fault_text(struct lq_arena *arena,
 /* Whether a header may end in front of this: blanks, then a comment or none. */
 static bool is_tail(const char *text, size_t length)
 {
-    size_t at = 0;
+    const struct lq_slice rest = lq_trimmed(text, length);
 
-    while (at < length && lq_is_blank(text[at])) {
-        ++at;
-    }
-    return at == length || (at > 0 && (text[at] == ';' || text[at] == '#'));
+    return rest.length == 0 ||
+           (rest.text > text && (*rest.text == ';' || *rest.text == '#'));
 }
 
 /* Where the bracket stands that ends the title; the length when none does. */
@@ -174,21 +175,6 @@ static void classify(struct lq_header *header)
     }
 }
 
-static void find_junk(const struct lq_line *line, size_t end,
-                      struct lq_slice *out)
-{
-    size_t at = end + 1;
-
-    if (is_tail(line->text + at, line->length - at)) {
-        return;
-    }
-    while (lq_is_blank(line->text[at])) {
-        ++at;
-    }
-    out->text = line->text + at;
-    out->length = line->length - at;
-}
-
 void lq_header_read(const struct lq_line *line, struct lq_header *out)
 {
     const size_t end = find_end(line);
@@ -196,8 +182,8 @@ void lq_header_read(const struct lq_line *line, struct lq_header *out)
     *out = (struct lq_header){.closed = end < line->length};
     out->title.text = line->text + 1;
     out->title.length = end - 1;
-    if (out->closed) {
-        find_junk(line, end, &out->junk);
+    if (out->closed && !is_tail(line->text + end + 1, line->length - end - 1)) {
+        out->junk = lq_trimmed(line->text + end + 1, line->length - end - 1);
     }
     classify(out);
 }
@@ -256,8 +242,6 @@ const char *lq_header_suggest(const struct lq_header *header,
                                  : "NAME");
 }
 
-static const char ignore_word[] = "lilyq:ignore";
-
 static bool is_mark(char c)
 {
     return c == ';' || c == '#';
@@ -302,17 +286,7 @@ static size_t find_comment(const struct lq_line *line)
 
 size_t lq_line_content(const struct lq_line *line)
 {
-    size_t length = find_comment(line);
-
-    while (length > 0 && lq_is_blank(line->text[length - 1])) {
-        --length;
-    }
-    return length;
-}
-
-bool lq_line_remark(const struct lq_line *line, struct lq_slice *out)
-{
-    return lq_line_directive(line, ignore_word, out);
+    return lq_trimmed(line->text, find_comment(line)).length;
 }
 
 bool lq_line_directive(const struct lq_line *line, const char *directive,

@@ -61,6 +61,9 @@ struct lq_slice {
     size_t length; /* bytes */
 };
 
+/* A text without the blanks at its ends. */
+struct lq_slice lq_trimmed(const char *text, size_t length);
+
 /* A section header: "[broker]", "[broker:NAME]", "[defaults]", "[queue:NAME]".
  */
 struct lq_header {
@@ -93,12 +96,9 @@ bool lq_line_is_comment(const struct lq_line *line);
 size_t lq_line_content(const struct lq_line *line);
 
 /*
- * Whether a line that is not empty has a comment that begins with
- * "lilyq:ignore"; `out` is what follows these words.
+ * Whether a line that is not empty has a comment that begins with a directive
+ * such as "lilyq:ignore"; `out` is what follows it.
  */
-bool lq_line_remark(const struct lq_line *line, struct lq_slice *out);
-
-/* The same for another directive, such as "lilyq:dlq". */
 bool lq_line_directive(const struct lq_line *line, const char *directive,
                        struct lq_slice *out);
 

@@ -62,24 +62,27 @@ struct lq_broker_settings *lq_config_broker(struct lq_config *config,
     return text && last->next ? last->next : &config->broker;
 }
 
-void lq_config_add_remark(struct lq_config *config,
-                          const struct lq_remark *remark,
-                          const struct lq_slice *text, struct lq_arena *arena)
+struct lq_remark *lq_config_add_remark(struct lq_config *config,
+                                       const char *file,
+                                       const struct lq_line *line,
+                                       struct lq_arena *arena)
 {
-    char *const copy = lq_copy(arena, text->text, text->length);
-    struct lq_remark *const added =
-        copy ? lq_array_add(&config->remarks, remark, arena) : NULL;
+    struct lq_remark remark = {.place = {.file = file, .line = line->number}};
+    struct lq_slice text;
+    char *const copy = lq_line_directive(line, "lilyq:ignore", &text)
+                           ? lq_copy(arena, text.text, text.length)
+                           : NULL;
 
-    if (!added) {
-        return;
+    if (!copy) {
+        return NULL;
     }
-    for (size_t i = 0; i < text->length; ++i) {
+    for (size_t i = 0; i < text.length; ++i) {
         if (lq_is_blank(copy[i])) {
             copy[i] = ' ';
         }
     }
-
-    added->text = lq_printable(arena, copy, text->length);
+    remark.text = lq_printable(arena, copy, text.length);
+    return lq_array_add(&config->remarks, &remark, arena);
 }
 
 static bool is_json(const struct lq_document *document)

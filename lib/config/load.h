@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+struct lq_line;
 struct lq_slice;
 
 /* What all files of a run say together. */
@@ -56,10 +57,14 @@ struct lq_broker_settings *lq_config_broker(struct lq_config *config,
                                             const struct lq_slice *name,
                                             struct lq_arena *arena);
 
-/* Adds a copy of the remark that has `text`, with every blank as a space. */
-void lq_config_add_remark(struct lq_config *config,
-                          const struct lq_remark *remark,
-                          const struct lq_slice *text, struct lq_arena *arena);
+/*
+ * Adds the remark in a line of `file` that is not empty, with every blank as a
+ * space. Returns it; NULL if the line has no "lilyq:ignore".
+ */
+struct lq_remark *lq_config_add_remark(struct lq_config *config,
+                                       const char *file,
+                                       const struct lq_line *line,
+                                       struct lq_arena *arena);
 
 /* A document in memory. */
 struct lq_document {

@@ -53,16 +53,11 @@ static void take_place(void *data, unsigned line, const char *path)
 static void take_comment(void *data, unsigned line, const char *text)
 {
     const struct toml_reader *const reader = data;
-    const struct lq_remark remark = {
-        .place = {.file = reader->file, .line = line}};
-    const struct lq_line comment = {.text = text,
-                                    .length = strcspn(text, "\r")};
-    struct lq_slice words;
+    const struct lq_line comment = {
+        .text = text, .length = strcspn(text, "\r"), .number = line};
 
-    if (lq_line_remark(&comment, &words)) {
-        lq_config_add_remark(reader->config, &remark, &words,
-                             reader->diags->arena);
-    }
+    lq_config_add_remark(reader->config, reader->file, &comment,
+                         reader->diags->arena);
 }
 
 /* A parser may quote the value at fault, which may be a password. */
