@@ -183,12 +183,17 @@ static enum lq_status plan_exchange(struct lq_exchange_changes *changes,
     }
     change->planned = planned;
     change->backup_name = lq_backup_name(planned->name, arena);
-    change->why = difference(live, planned,
-                             changes->input->publishers_stopped && !obstacle);
+    change->why =
+        difference(live, planned, changes->removes_extras && !obstacle);
     change->former_type = old ? old->type : NULL;
     change->lacks_bindings = lq_live_exchange(live, change->backup_name);
     if (!change->why && !change->lacks_bindings) {
         return LQ_OK;
+    }
+    if (!changes->former.live &&
+        lq_queue_graph_build(live, policies->matcher, arena,
+                             &changes->former) != LQ_OK) {
+        return LQ_NOMEM;
     }
     lq_array_add(&changes->items, &change, arena);
     add_steps(change, change->why && !obstacle, live, out);

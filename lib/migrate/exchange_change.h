@@ -9,6 +9,7 @@
 #ifndef LQ_MIGRATE_EXCHANGE_CHANGE_H
 #define LQ_MIGRATE_EXCHANGE_CHANGE_H
 
+#include "graph/graph.h"
 #include "migrate/plan.h"
 #include "transfer/depth.h"
 
@@ -28,7 +29,9 @@ struct lq_exchange_changes {
     /* Set by the caller, who zeroes the rest. */
     struct lq_session *session;
     const struct lq_migration_input *input;
+    bool removes_extras;   /* as in struct lq_migrate_request */
     struct lq_array items; /* struct lq_exchange_change * */
+    struct lq_queue_graph former; /* before the first change; or zeroed */
 };
 
 /*

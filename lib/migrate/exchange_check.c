@@ -10,6 +10,7 @@
 #include "model/violations.h"
 #include "policy/exchange.h"
 #include "policy/replaceable.h"
+#include "policy/transition.h"
 
 #include <string.h>
 
@@ -176,6 +177,72 @@ static void find_sources(struct exchange_checker *checker)
     }
 }
 
+/* `live` once all that the plan manages is as planned. LQ_OK or LQ_NOMEM. */
+static enum lq_status find_future(const struct lq_topology *plan,
+                                  const struct lq_live *live,
+                                  struct lq_live *out)
+{
+    struct lq_arena *const arena = live->arena;
+    const struct lq_live model =
+        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
+    struct lq_live planned;
+
+    if (lq_live_of(plan, arena, &planned) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    lq_live_init_like(out, &model, arena);
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        if (plan->exchanges[i].ownership != LQ_EXTERNAL) {
+            lq_live_add_planned_exchange(out, &plan->exchanges[i]);
+        }
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        if (plan->queues[i].ownership != LQ_EXTERNAL) {
+            lq_arena_note(
+                arena, lq_live_add_queue(
+                           out, lq_live_queue(&planned, plan->queues[i].name)));
+        }
+    }
+    /* the plan does not know the types and arguments of external objects */
+    lq_live_add_missing(out, live);
+    lq_live_add_missing(out, &planned);
+    return lq_arena_status(arena, LQ_OK);
+}
+
+/* Refuses if the plan leaves the dead letters of a source without a route. */
+static enum lq_status
+check_dead_letter_routes(const struct exchange_checker *checker,
+                         const struct lq_exchange_changes *changes,
+                         const struct lq_matcher *matcher)
+{
+    const struct lq_array *const sources = &checker->change->sources;
+    const struct lq_depth *const depths = sources->items;
+    struct lq_arena *const arena = checker->arena;
+    struct lq_live future;
+    struct lq_queue_graph graph;
+    enum lq_status status =
+        find_future(changes->input->plan, &checker->session->live, &future);
+
+    if (status == LQ_OK) {
+        status = lq_queue_graph_build(&future, matcher, arena, &graph);
+    }
+    for (size_t i = 0; i < sources->count && status == LQ_OK; ++i) {
+        const char *const queue = depths[i].queue;
+        const struct lq_queue_node *const node = lq_graph_node(&graph, queue);
+
+        if (node->exchange && node->routed == LQ_MATCH_NO &&
+            lq_graph_node(&changes->former, queue)->routed != LQ_MATCH_NO) {
+            refuse(checker,
+                   lq_format(arena,
+                             "the dead letters of queue '%s' with key '%s' "
+                             "would then reach no queue: add a binding for "
+                             "them to the file",
+                             queue, node->worst_key.text));
+        }
+    }
+    return status;
+}
+
 static void check_shovels(const struct exchange_checker *checker)
 {
     const struct lq_array *const shovels = &checker->session->live.shovels;
@@ -339,7 +406,10 @@ enum lq_status lq_exchange_check(const struct lq_exchange_changes *changes,
     check_publishers(&checker, changes->input->publishers_stopped, policies);
     check_shovels(&checker);
     check_bindings(&checker, lq_whole(changes->input->plan));
-    status = check_topic_permissions(&checker);
+    status = check_dead_letter_routes(&checker, changes, policies->matcher);
+    if (status == LQ_OK) {
+        status = check_topic_permissions(&checker);
+    }
     if (status == LQ_OK) {
         status =
             lq_depth_wait(session, change->sources.items, change->sources.count,

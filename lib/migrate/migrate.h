@@ -11,6 +11,12 @@ struct lq_migrate_request {
     const char *expect_dropped;             /* see lq_drop_consent_read() */
     uint64_t *dropped; /* `counted` of struct lq_drop_consent */
     bool publishers_stopped;
+    /*
+     * Replaces an exchange for a further argument that is in nobody's way too.
+     * Not for the command migrate: in such a job, which releases have run,
+     * `publishers_stopped` has not meant the publishers of exchanges.
+     */
+    bool removes_extras;
     bool updates_policies; /* of definitions, even without `policies` */
     /* Of lq_renames_read(); those that apply to the plan are carried out. */
     struct lq_array renames;

@@ -73,6 +73,8 @@ static void choose_parts(struct sync_run *run,
     for (size_t i = 0; i < drift->diff.findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(&drift->diff, i);
 
+        /* the bindings that it gets back may not be in the file */
+        run->prunes |= finding->code == LQ_EXCHANGE_UNFINISHED;
         /* migrate also says why it cannot replace something */
         if (lq_finding_mender(finding) == LILYQ_MENDS_MIGRATE ||
             finding->irreplaceable) {
@@ -89,9 +91,11 @@ static void choose_parts(struct sync_run *run,
             }
         }
     }
-    run->prunes = drift->diff.counts[LILYQ_UNEXPECTED] > 0 ||
-                  renames->count > 0 || run->request.prune.against ||
-                  run->request.prune.only;
+    run->request.migrate.removes_extras =
+        run->request.migrate.publishers_stopped;
+    run->prunes |= drift->diff.counts[LILYQ_UNEXPECTED] > 0 ||
+                   renames->count > 0 || run->request.prune.against ||
+                   run->request.prune.only;
 }
 
 /* Lists the steps of a dry run; refuses those of a real run unless listed. */

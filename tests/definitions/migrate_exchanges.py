@@ -106,10 +106,32 @@ def needs_the_flag(test):
     assert "to 'theirs'" in result.stderr and "to 'audit'" not in result.stderr, result
 
 
-def leaves_an_extra_argument_without_the_flag(test):
-    before = deploy(test, shop(arguments={"x-note": 1}))
-    run(test, shop(), "migrate")
+def leaves_an_extra_argument_to_sync(test):
+    run(test, shop(arguments={"x-note": 1}), "apply")
+    before = state_of(test)
+    run(test, shop(), "migrate", STOPPED)
     assert state_of(test) == before
+    run(test, shop(), "sync", "--yes", STOPPED)
+    assert_replaced(test, before, shop())
+
+
+def keeps_a_route_for_dead_letters(test):
+    """A fanout exchange ignores the keys, which the other types compare."""
+    def document(kind, *keys):
+        return plus(shop(kind), bindings=[binding("shop", "jobs", key) for key in keys], queues=[
+            queue("work", dead_letter_exchange="shop", dead_letter_routing_key="ours")])
+
+    run(test, document("fanout"), "apply")
+    test.vhost.channel.queue_declare("theirs", durable=True, arguments={
+        "x-dead-letter-exchange": "shop", "x-dead-letter-routing-key": "far", "x-message-ttl": 0})
+    refused(test, document("topic"), STOPPED, text="queue 'work' with key 'ours' would then reach")
+    refused(test, document("direct", "ours"), STOPPED, text="queue 'theirs' with key 'far'")
+    test.vhost.channel.exchange_declare("all", "fanout", durable=True)
+    test.vhost.channel.queue_bind("jobs", "all")
+    run(test, plus(document("topic"), bindings=[binding("shop", "all", "#", "exchange")]),
+        "migrate", STOPPED)
+    test.fill([0], "", "theirs")
+    broker.wait_until(lambda: test.vhost.ready("jobs") == 1, "the dead letter has arrived")
 
 
 def holds_to_the_reviewed_type(test):
@@ -352,10 +374,10 @@ CASES = [
         ({}, {"internal": True}),
         ({"auto_delete": True}, {}),
         ({"durable": False}, {"auto_delete": True}),
-        ({}, {"arguments": {"alternate-exchange": "audit"}}),
-        ({"arguments": {"x-note": 1}}, {}))),
+        ({}, {"arguments": {"alternate-exchange": "audit"}}))),
     (needs_the_flag,),
-    (leaves_an_extra_argument_without_the_flag,),
+    (leaves_an_extra_argument_to_sync,),
+    (keeps_a_route_for_dead_letters,),
     (holds_to_the_reviewed_type,),
     *((resumes_after_a_kill, moment) for moment in MOMENTS),
     (is_named_and_kept_while_unfinished,),
