@@ -200,10 +200,11 @@ def blames_traffic_for_no_more_than_a_full_queue_drops(test):
             test.vhost.channel.basic_publish("shop", "jobs", f"{number:0100}")
 
     def purge_before_the_count(data):
-        if DECLARE + b"\x04jobs" in data and "jobs" in test.vhost.topology().queues \
-                and not test.vhost.ready(TEMPORARY):
-            test.vhost.channel.queue_purge("jobs")
+        """lilyq doubts a slow count and asks again, so only one is held up."""
+        if not purges and DECLARE + b"\x04jobs" in data and not test.vhost.ready(TEMPORARY):
+            purges.append(test.vhost.channel.queue_purge("jobs"))
 
+    purges = []
     run(test, document(), "apply")
     fill(range(20))
     interrupt(test, document(max_length=99), signal.SIGKILL, MOMENTS["first deletion"])
