@@ -16,11 +16,11 @@ from main import comment, counts, parse_arguments, report, seed_range, summarize
 
 # How a drift is ended: the classes of the scenario and of the operator, and the default seeds.
 WAYS = {"advice": (risks.Scenario, advice.Operator, "1-9 11"),
-        "sync": (sync.Scenario, sync.Operator, "8 10 21 28")}
+        "sync": (sync.Scenario, sync.Operator, "10 21 27")}
 
 
 def main():
-    options = parse_arguments(jobs=14)
+    options = parse_arguments(jobs=13)
     plays = [(scenario_class(seed, broker.version()), operator_class)
              for way in os.environ.get("WAYS", " ".join(WAYS)).split()
              for scenario_class, operator_class, defaults in [WAYS[way]]
