@@ -265,6 +265,19 @@ static bool find_busy(struct adviser *it, const struct lq_live *live)
     return found;
 }
 
+/* The names of a part's entries, up to a NULL. */
+static const char *const *entry_names(const struct lq_topology *part,
+                                      struct lq_arena *arena)
+{
+    const char **const names =
+        lq_alloc_array(arena, part->logical_count + 1, sizeof(*names));
+
+    for (size_t i = 0; names && i < part->logical_count; ++i) {
+        names[i] = part->logicals[i].entry->name;
+    }
+    return names;
+}
+
 /*
  * Derives prune's steps for the broker as it is once `plan` is deployed. False
  * if prune would refuse them.
@@ -274,15 +287,20 @@ static bool plan_prune(struct adviser *it, const struct lq_topology *plan,
 {
     const struct lq_rename *const renames = it->renames.items;
     struct lq_live deployed = {.arena = it->arena};
-    const struct lq_prune_case about = {.plan = plan,
-                                        .live = &deployed,
-                                        .before = it->advice->before,
-                                        .only = it->only,
-                                        .owns_vhost = it->advice->owns_vhost,
-                                        .predicts = true};
+    struct lq_prune_case about = {.plan = plan,
+                                  .live = &deployed,
+                                  .before = it->advice->before,
+                                  .only = it->only,
+                                  .owns_vhost = it->advice->owns_vhost,
+                                  .predicts = true};
     struct lq_diags unheard;
     enum lq_status status = lq_live_deployed(plan, live, &deployed);
 
+    /* without definitions, prune chooses by names and needs all entries */
+    if (plan->whole && !plan->entries) {
+        about.plan = plan->whole;
+        about.only = entry_names(plan, it->arena);
+    }
     lq_diags_init(&unheard, it->arena);
     /* first, the steps of migrate that leave fewer queues */
     lq_array_init(&it->steps.items, sizeof(struct lq_step));

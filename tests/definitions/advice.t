@@ -132,6 +132,15 @@ LILYQ_URL=$url LILYQ_MANAGEMENT_URL=${managed[1]} paste_commands
 compare --owns-vhost new.ini
 is "$status $failures$(ready post)" '0 1' 'an entry is renamed in the same way'
 
+new_vhost
+for name in one two; do queue "$name" 'retry_attempts = 2'; done >old.ini
+sed 's/attempts = 2/attempts = 1/' old.ini >new.ini
+apply old.ini
+run "$lilyq" diff --against old.ini --only one new.ini
+like "$(commands)" 'sync .*--only one --yes --max-deletions 2 ' "'--only' also narrows the bound"
+follow --only one new.ini
+is "$status $failures" '0 ' 'and the commands end that part of the drift'
+
 # the retention of a stream
 deploy '.queues += [{name: "log", arguments: {"x-queue-type": "stream", "x-max-age": "1D"}}]'
 jq '.queues[2].arguments["x-max-age"] = "7D"' before.json >d.json
