@@ -82,7 +82,7 @@ own-policy-different lilyq-dlq-classic priority' 'those that were changed'
 run "$lilyq" diff --management-url "$management" --url "$url" "${options[@]}" lilyq.ini
 has "$out" "  ~ policy 'lilyq-dlq': message-ttl is 5000, plan says 604800000 (7 d)
   ~ policy 'lilyq-dlq-classic': apply-to is 'all', plan says 'queues'" 'in words'
-has "$out" "update with 'lilyq apply --policies'" 'with what to do'
+like "$err" ': lilyq sync .*--policies' 'with what to do'
 mends 'what was changed'
 
 look --policies lilyq.ini

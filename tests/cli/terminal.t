@@ -85,7 +85,7 @@ is "$(joined "$seen")" "$(joined "$(cat lint.txt lint.err)")" \
 is "$(awk 'length > 60' <<<"$seen")" '' 'findings are wrapped at its width'
 isnt "$(grep -c '^    ' <<<"$seen")" "$(grep -c '^    ' lint.txt)" 'in more lines'
 in_columns 20 diff --color never --definitions export.json
-has "$seen" $'\n  + 5 queues:\n    declare with' \
+has "$seen" $'\n  ? to verify, use\n    the management' \
     'what to do after a diff is wrapped below itself'
 for file in bad.ini missing.ini; do
     in_columns 30 plan --no-color "$file"

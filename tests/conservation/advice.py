@@ -220,7 +220,10 @@ class Operator:
             if not advised(result):
                 return result
             consumer = self.consumer
-            result = self.run(*advised(result)[-1])
+            command = advised(result)[-1]
+            if edits.change_exchange in self.scenario.edits:
+                command.remove("--publishers-stopped")  # those of that exchange go on
+            result = self.run(*command)
             if consumer != self.consumer and result.status in (REFUSED, PARTLY):
                 continue  # it has left again
             if result.status == REFUSED and "once it has statistics" in result.stderr:
