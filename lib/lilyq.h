@@ -242,7 +242,7 @@ enum lilyq_info {
     /* number: those that conflict, or that the broker would refuse */
     LILYQ_INFO_RECORD_CONFLICT_COUNT,
     /*
-     * Text: the program's commands that end the drift of definitions, after a
+     * Text: the program's commands that end the drift, or what they can, after a
      * diff or an apply with conflicts, in order. Each is a line with tabs
      * between its purpose, its name, further options, and those that agree.
      */
@@ -267,8 +267,8 @@ enum lilyq_info {
 
 /* A command of the program that ends drift. The run owns it. */
 struct lilyq_command {
-    const char *purpose; /* "to migrate the queues", printable */
-    const char *name;    /* "apply", "migrate" or "prune" */
+    const char *purpose; /* "to replace what differs", printable */
+    const char *name;    /* "sync", "apply", "migrate" or "prune" */
     /* Options to give beside the input and the broker, up to a NULL. */
     const char *const *arguments;
     /* The same for those that agree in place of a question; or NULL. */
