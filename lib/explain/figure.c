@@ -22,26 +22,6 @@ static void append(struct lq_duration *duration, uint64_t count,
     }
 }
 
-/* Appends under a minute as seconds with as many decimals as it takes. */
-static void append_seconds(struct lq_duration *duration, uint64_t millis)
-{
-    const size_t length = strlen(duration->text);
-    char digits[16];
-    size_t end = 0;
-
-    if (millis % SECOND == 0) {
-        append(duration, millis / SECOND, "s");
-        return;
-    }
-    end = (size_t)snprintf(digits, sizeof(digits), "%" PRIu64 ".%03" PRIu64,
-                           millis / SECOND, millis % SECOND);
-    while (digits[end - 1] == '0') {
-        digits[--end] = '\0';
-    }
-    (void)snprintf(duration->text + length, sizeof(duration->text) - length,
-                   "%s%s s", length ? " " : "", digits);
-}
-
 struct lq_duration lq_duration_of(uint64_t millis)
 {
     struct lq_duration duration = {""};
@@ -56,7 +36,14 @@ struct lq_duration lq_duration_of(uint64_t millis)
     append(&duration, millis / DAY, "d");
     append(&duration, millis % DAY / HOUR, "h");
     append(&duration, millis % HOUR / MINUTE, "min");
-    append_seconds(&duration, millis % MINUTE);
+    if (millis % MINUTE > 0) {
+        const size_t length = strlen(duration.text);
+
+        (void)snprintf(
+            duration.text + length, sizeof(duration.text) - length, "%s%s s",
+            length ? " " : "",
+            lq_decimal_of((double)(millis % MINUTE) / SECOND, 3).text);
+    }
     return duration;
 }
 
@@ -102,13 +89,10 @@ struct lq_decimal lq_decimal_of(double number, unsigned decimals)
     whole = (uint64_t)round(scaled);
     end = snprintf(decimal.text, sizeof(decimal.text), "%" PRIu64 ".%0*" PRIu64,
                    whole / scale, (int)decimals, whole % scale);
-    while (decimal.text[end - 1] == '0' && end > 1 && whole % scale != 0) {
-        decimal.text[--end] = '\0';
+    while (decimal.text[end - 1] == '0') {
+        --end;
     }
-    if (whole % scale == 0) {
-        (void)snprintf(decimal.text, sizeof(decimal.text), "%" PRIu64,
-                       whole / scale);
-    }
+    decimal.text[end - (decimal.text[end - 1] == '.')] = '\0';
     return decimal;
 }
 

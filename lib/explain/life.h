@@ -44,7 +44,7 @@ enum lq_status lq_life_build(const struct lq_logical *logical,
                              const char *event_id, struct lq_arena *arena,
                              struct lq_life *out) LQ_CHECK;
 
-/* The index of the bucket that has this delay; there must be one. */
+/* The index of the first bucket with this delay or more, else of the last. */
 size_t lq_bucket_index(const struct lq_logical *logical, uint64_t delay_millis);
 
 /* Where a header of a hand-off gets its value. */
@@ -67,17 +67,5 @@ struct lq_hand_off_header {
 
 /* All of them; those that the runtime sets come first. */
 extern const struct lq_hand_off_header lq_headers[LQ_HEADER_COUNT];
-
-/* The numbers of one hand-off. */
-struct lq_hand_off {
-    uint64_t retry_count;
-    uint64_t delivery_attempt;
-};
-
-/* Of the hand-off to retry `number`, from 1. */
-struct lq_hand_off lq_hand_off_retry(uint64_t number);
-
-/* Of the hand-off to the dead letters after that many retries. */
-struct lq_hand_off lq_hand_off_dead(uint64_t retries);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "base/arena.h"
 #include "base/status.h"
+#include "explain/figure.h"
 #include "explain/flow.h"
 #include "model/topology.h"
 
@@ -29,9 +30,12 @@ enum lq_bound {
 /* How one queue fills. Numbers count messages, and are means. */
 struct lq_level {
     enum lq_role role;
+    const char *queue;
     const struct lq_bucket *bucket; /* of LQ_ROLE_RETRY */
     uint64_t max_messages;
     uint64_t max_bytes;
+    enum lq_bound bound; /* that it reaches first */
+    double capacity;     /* what it may hold by that bound */
     double normal; /* before the outage; dead letters: 0, as if all were
                       removed */
     double growth; /* per second, in normal time; dead letters only */
@@ -51,11 +55,9 @@ struct lq_level {
 /* The first bound that an endless outage reaches, and what follows. */
 struct lq_break {
     const struct lq_level *level; /* NULL: none ever */
-    enum lq_bound bound;
     double millis;
     /* when the main queue is full, since its consumer stops at the break */
     double main_millis;
-    enum lq_bound main_bound;
 };
 
 /*
@@ -64,10 +66,8 @@ struct lq_break {
  */
 struct lq_course {
     const struct lq_level *level; /* the first full queue; NULL: none is full */
-    enum lq_bound bound;
     double stop_millis; /* it refuses a hand-off, and the consumer stops */
     double main_millis; /* the main queue is full, and refuses publishers */
-    enum lq_bound main_bound;
     double start_millis; /* the outage is over, and the consumer starts again;
                             INFINITY: it was over when the consumer stopped */
     double backlog;      /* in the main queue then */
@@ -102,6 +102,11 @@ struct lq_timeline {
 
 struct lq_load {
     struct lq_load_case given;
+    /* The bound in bytes to compare with: for the given size of messages, or
+       else for the largest. */
+    enum lq_bound bytes_bound;
+    /* What a message counts for by each bound: 1, or its bytes; 0: unknown. */
+    double sizes[LQ_BOUND_COUNT];
     const struct lq_level *levels; /* main, the buckets, dead letters */
     size_t level_count;
     struct lq_break first;
@@ -114,28 +119,11 @@ struct lq_load {
     struct lq_timeline timeline;
 };
 
-/* The size of a message for a bound in bytes; 0 for the bound in messages. */
-uint64_t lq_load_bytes(const struct lq_load *load,
-                       const struct lq_logical *logical, enum lq_bound bound);
+/* "main queue", "dead letters", or the delay of a bucket. */
+struct lq_duration lq_level_label(const struct lq_level *level);
 
-/*
- * The bound in bytes to compare with: for the given size of messages, or else
- * for the largest.
- */
-enum lq_bound lq_load_bytes_bound(const struct lq_load *load);
-
-/*
- * How many messages a queue may hold by a bound; INFINITY if their size is
- * unknown.
- */
-double lq_load_allowed(const struct lq_load *load,
-                       const struct lq_logical *logical,
-                       const struct lq_level *level, enum lq_bound bound);
-
-/* The same by the bound that is reached first. */
-double lq_load_capacity(const struct lq_load *load,
-                        const struct lq_logical *logical,
-                        const struct lq_level *level, enum lq_bound *out);
+/* "messages" or "bytes" */
+const char *lq_bound_word(enum lq_bound bound);
 
 /* Computes how the queues fill under the load. LQ_OK or LQ_NOMEM. */
 enum lq_status lq_load_build(const struct lq_logical *logical,
@@ -156,23 +144,11 @@ struct lq_load_job {
     double share;
 };
 
-/*
- * Allocates the memory, and fills in what each queue may hold, and holds in
- * normal time. LQ_OK or LQ_NOMEM.
- */
-enum lq_status lq_load_start(struct lq_load_job *job,
-                             const struct lq_logical *logical,
-                             struct lq_load *load,
-                             struct lq_arena *arena) LQ_CHECK;
-
-/* Gives the attempts another jitter; their buckets then mean nothing. */
+/* Sets the attempts for a jitter; only the entry's own has true buckets. */
 void lq_load_jitter(struct lq_load_job *job, double ratio);
 
 /* The load in an endless outage that nothing stops. */
 struct lq_flow_case lq_load_flow_case(const struct lq_load *load);
-
-/* Computes the flows. */
-void lq_load_run(struct lq_load_job *job, const struct lq_flow_case *given);
 
 /*
  * Computes what happens in the given outage; the endless one must be computed.

@@ -25,26 +25,6 @@ static double end_of(const struct lq_load_job *job)
     return (double)job->load->given.outage_millis;
 }
 
-/* The outage, in which nothing stops before that time. */
-static struct lq_flow_case case_until(const struct lq_load_job *job,
-                                      double stop)
-{
-    struct lq_flow_case given = lq_load_flow_case(job->load);
-
-    given.rate *= job->share;
-    given.outage_millis = end_of(job);
-    given.stop_millis = stop;
-    return given;
-}
-
-static double capacity(const struct lq_load_job *job, size_t index)
-{
-    enum lq_bound bound = LQ_BOUND_MESSAGES;
-
-    return lq_load_capacity(job->load, job->logical, &job->levels[index],
-                            &bound);
-}
-
 /* What a bucket or the dead letters hold before the outage. */
 static double start_of(const struct lq_load_job *job, size_t index)
 {
@@ -101,7 +81,7 @@ static double recovered(const struct lq_load_job *job)
 static double dead_at(const struct lq_load_job *job, double time)
 {
     return fmin(lq_ramp_at(&job->flow.dead, 0, time),
-                capacity(job, job->load->level_count - 1));
+                job->levels[job->load->level_count - 1].capacity);
 }
 
 static void find_peaks(struct lq_load_job *job)
@@ -117,7 +97,7 @@ static void find_peaks(struct lq_load_job *job)
         struct lq_level *const level = &job->levels[i];
 
         peak = lq_ramp_peak(slope_of(job, i), start_of(job, i));
-        level->peak = fmin(peak.level, capacity(job, i));
+        level->peak = fmin(peak.level, level->capacity);
         level->peak_millis = peak.time;
         normal += start_of(job, i);
         sum += level->peak;
@@ -134,27 +114,24 @@ static void find_peaks(struct lq_load_job *job)
     job->levels[0].peak_millis = 0;
 }
 
-/* Finds what is full first while the queues recover from the outage. */
-static void find_late_stop(struct lq_load_job *job)
+/* Finds what is full first while the queues recover; false if none is. */
+static bool find_late_stop(struct lq_load_job *job)
 {
     struct lq_course *const course = &job->load->course;
     double first = recovered(job);
 
     for (size_t i = 1; i < job->load->level_count; ++i) {
         const struct lq_level *const level = &job->levels[i];
-        enum lq_bound bound = LQ_BOUND_MESSAGES;
-        const double most =
-            lq_load_capacity(job->load, job->logical, level, &bound);
         const double time =
-            lq_ramp_reach(slope_of(job, i), start_of(job, i), most);
+            lq_ramp_reach(slope_of(job, i), start_of(job, i), level->capacity);
 
         if (time < first) {
             first = time;
             course->level = level;
-            course->bound = bound;
             course->stop_millis = time;
         }
     }
+    return course->level != NULL;
 }
 
 /* Finds the queue that stops the consumer, in this outage or after it. */
@@ -169,7 +146,6 @@ static void find_stop(struct lq_load_job *job)
                                  .drained_millis = INFINITY};
     if (first->millis <= end_of(job)) {
         course->level = first->level;
-        course->bound = first->bound;
         course->stop_millis = first->millis;
         course->start_millis = end_of(job);
     }
@@ -182,12 +158,10 @@ static void fill_main(struct lq_load_job *job)
     struct lq_level *const level = &job->levels[0];
     const struct lq_curve *const wave = &job->flow.wave;
     const double rate = job->load->given.rate_per_second / MILLIS;
-    const double most =
-        lq_load_capacity(job->load, job->logical, level, &course->main_bound);
     double full = 0;
 
     lq_curve_cut(wave, course->stop_millis, rate, &job->slope);
-    full = lq_ramp_reach(&job->slope, 0, most);
+    full = lq_ramp_reach(&job->slope, 0, level->capacity);
     course->drained_millis = last_time(wave, course->stop_millis);
     if (full < course->start_millis) {
         const double until =
@@ -197,7 +171,7 @@ static void fill_main(struct lq_load_job *job)
         course->surplus =
             lq_ramp_at(wave, 0, until) - lq_ramp_at(wave, 0, full);
         course->refused = rate * (course->start_millis - full);
-        course->backlog = most;
+        course->backlog = level->capacity;
     } else {
         course->backlog = lq_ramp_at(&job->slope, 0, course->start_millis);
     }
@@ -215,21 +189,7 @@ static double level_at(const struct lq_load_job *job, size_t index, double time)
     } else if (course->level && time < course->start_millis) {
         messages = lq_ramp_at(&job->slope, 0, time);
     }
-    return fmax(fmin(messages, capacity(job, index)), 0);
-}
-
-static void sample(struct lq_load_job *job, double *samples)
-{
-    const struct lq_timeline *const timeline = &job->load->timeline;
-
-    for (size_t i = 0; i < job->load->level_count; ++i) {
-        for (size_t k = 0; k < timeline->count; ++k) {
-            samples[i * timeline->count + k] =
-                level_at(job, i,
-                         (double)timeline->first_millis +
-                             (double)k * (double)timeline->step_millis);
-        }
-    }
+    return fmax(fmin(messages, job->levels[index].capacity), 0);
 }
 
 /* When the last thing worth seeing happens. */
@@ -277,19 +237,31 @@ static enum lq_status run_timeline(struct lq_load_job *job,
         .messages = samples,
         .ends_early = ends_early,
     };
-    sample(job, samples);
+    for (size_t i = 0; i < job->load->level_count; ++i) {
+        for (size_t k = 0; k < SAMPLES; ++k) {
+            samples[i * SAMPLES + k] =
+                level_at(job, i,
+                         (double)job->load->timeline.first_millis +
+                             (double)k * (double)step);
+        }
+    }
     return LQ_OK;
 }
 
-/* `curve` is what comes back after the outage. */
-static void describe_wave(struct lq_load_job *job, const struct lq_curve *curve,
-                          struct lq_wave *wave)
+/* What comes back after the outage. */
+static void find_wave(struct lq_load_job *job, double jitter,
+                      struct lq_wave *wave)
 {
     const double end = end_of(job);
+    struct lq_curve *const curve = &job->slope;
+
+    lq_curve_cut(&job->flow.wave, end, 0, curve);
+
     const struct lq_peak peak = lq_curve_peak(curve);
     const double last = fmax(last_time(curve, end), end);
     const double messages = lq_ramp_at(curve, 0, last);
 
+    *wave = (struct lq_wave){.jitter_ratio = jitter};
     if (curve->count == 0 || messages <= 0) {
         return;
     }
@@ -300,37 +272,23 @@ static void describe_wave(struct lq_load_job *job, const struct lq_curve *curve,
     wave->all_millis = last - end;
 }
 
-/* What comes back after the outage. */
-static void find_wave(struct lq_load_job *job, double jitter,
-                      struct lq_wave *wave)
+/* Computes the flows of the given outage; see struct lq_flow_case. */
+static void run_until(struct lq_load_job *job, double stop, bool halts)
 {
-    *wave = (struct lq_wave){.jitter_ratio = jitter};
-    lq_curve_cut(&job->flow.wave, end_of(job), 0, &job->slope);
-    describe_wave(job, &job->slope, wave);
+    struct lq_flow_case given = lq_load_flow_case(job->load);
+
+    given.rate *= job->share;
+    given.outage_millis = end_of(job);
+    given.stop_millis = stop;
+    given.halts = halts;
+    lq_flow_run(&job->flow, &job->plan, &given);
 }
 
 /* Runs the outage to its end, and halts it where the consumer stops. */
 static void run_halting(struct lq_load_job *job)
 {
-    const double stop = fmin(job->load->course.stop_millis, end_of(job));
-    struct lq_flow_case given = case_until(job, stop);
-
-    given.halts = !isinf(job->load->course.start_millis);
-    lq_load_run(job, &given);
-}
-
-/* Finds whether the consumer stops after the outage. */
-static void run_late_stop(struct lq_load_job *job)
-{
-    struct lq_flow_case given;
-
-    find_late_stop(job);
-    if (job->load->course.level) {
-        given = case_until(job, job->load->course.stop_millis);
-        given.halts = true;
-        lq_load_run(job, &given);
-        find_peaks(job);
-    }
+    run_until(job, fmin(job->load->course.stop_millis, end_of(job)),
+              !isinf(job->load->course.start_millis));
 }
 
 enum lq_status lq_load_run_outage(struct lq_load_job *job,
@@ -345,8 +303,9 @@ enum lq_status lq_load_run_outage(struct lq_load_job *job,
     run_halting(job);
     find_peaks(job);
     find_wave(job, own, &load->waves[0]);
-    if (!load->course.level) {
-        run_late_stop(job);
+    if (!load->course.level && find_late_stop(job)) {
+        run_until(job, load->course.stop_millis, true);
+        find_peaks(job);
     }
     if (load->course.level) {
         fill_main(job);

@@ -9,15 +9,9 @@
 #include <math.h>
 #include <stdbool.h>
 
-static void write_queue(struct lq_json *json, const struct lq_entry *entry)
-{
-    lq_json_object_begin(json, "queue");
-    lq_json_main_queue(json, entry);
-    lq_json_object_end(json);
-}
-
+/* Of the hand-off after delivery `attempt`, with `retries` as its count. */
 static void write_headers(struct lq_json *json, const struct lq_life *life,
-                          struct lq_hand_off hand_off)
+                          uint64_t retries, uint64_t attempt)
 {
     lq_json_object_begin(json, "headers");
     for (size_t i = 0; i < LQ_HEADER_COUNT; ++i) {
@@ -25,10 +19,10 @@ static void write_headers(struct lq_json *json, const struct lq_life *life,
 
         switch (lq_headers[i].value) {
         case LQ_HEADER_RETRY_COUNT:
-            lq_json_count(json, name, hand_off.retry_count);
+            lq_json_count(json, name, retries);
             break;
         case LQ_HEADER_DELIVERY_ATTEMPT:
-            lq_json_count(json, name, hand_off.delivery_attempt);
+            lq_json_count(json, name, attempt);
             break;
         case LQ_HEADER_EVENT_ID:
             lq_json_text_or_null(json, name, life->event_id);
@@ -78,7 +72,7 @@ static void write_retries(struct lq_json *json, const struct lq_life *life)
         lq_json_array_end(json);
         write_elapsed(json, retry->min_elapsed_millis,
                       retry->max_elapsed_millis);
-        write_headers(json, life, lq_hand_off_retry(retry->number));
+        write_headers(json, life, retry->number, retry->number);
         lq_json_object_end(json);
     }
     lq_json_lines_end(json);
@@ -93,7 +87,7 @@ static void write_dead_letter(struct lq_json *json, const struct lq_life *life)
     lq_json_text(json, "routing_key", logical->dead_letter_routing_key);
     lq_json_text(json, "queue", logical->dead_letter_queue);
     write_elapsed(json, life->min_elapsed_millis, life->max_elapsed_millis);
-    write_headers(json, life, lq_hand_off_dead(life->retry_count));
+    write_headers(json, life, life->retry_count, life->retry_count + 1);
     lq_json_count(json, "over_bytes", logical->entry->max_message_size_bytes);
     lq_json_count_or_null(json, "expires_after_millis",
                           logical->entry->message_ttl_ms);
@@ -153,69 +147,28 @@ static void write_given(struct lq_json *json, const struct lq_load_case *given)
     lq_json_object_end(json);
 }
 
-static const char *queue_of(const struct lq_level *level,
-                            const struct lq_logical *logical)
-{
-    switch (level->role) {
-    case LQ_ROLE_MAIN:
-        return logical->entry->name;
-    case LQ_ROLE_RETRY:
-        return level->bucket->queue_name;
-    case LQ_ROLE_DEAD_LETTER:
-        break;
-    }
-    return logical->dead_letter_queue;
-}
-
-static void write_full(struct lq_json *json, const struct lq_level *level)
-{
-    lq_json_object_begin(json, "full_after_millis");
-    write_whole(json, "by_messages", level->full_millis[LQ_BOUND_MESSAGES]);
-    write_whole(json, "by_largest_bytes", level->full_millis[LQ_BOUND_LARGEST]);
-    write_whole(json, "by_message_bytes", level->full_millis[LQ_BOUND_BYTES]);
-    lq_json_object_end(json);
-}
-
 /*
  * What a queue holds, if each message has `size` bytes; the peak is known only
  * for the size that bounds are compared with.
  */
 static void write_bytes(struct lq_json *json, const char *key,
-                        const struct lq_level *level, uint64_t size,
-                        bool counts)
+                        const struct lq_level *level, double size, bool counts)
 {
     const bool bucket = level->role == LQ_ROLE_RETRY;
     const bool peaks = counts && !isinf(level->peak_millis);
-    const double each = (double)size;
 
     if (size == 0) {
         lq_json_null(json, key);
         return;
     }
     lq_json_object_begin(json, key);
-    write_whole(json, "normal", bucket ? level->normal * each : INFINITY);
-    write_whole(json, "peak", peaks ? level->peak * each : INFINITY);
-    write_whole(json, "limit", level->most * each);
+    write_whole(json, "normal", bucket ? level->normal * size : INFINITY);
+    write_whole(json, "peak", peaks ? level->peak * size : INFINITY);
+    write_whole(json, "limit", level->most * size);
     lq_json_object_end(json);
 }
 
-/* What a queue holds. */
-static void write_content(struct lq_json *json, const struct lq_level *level)
-{
-    if (level->role == LQ_ROLE_RETRY) {
-        lq_json_count(json, "delay_millis", level->bucket->delay_millis);
-        write_messages(json, "normal_messages", level->normal);
-        write_messages(json, "limit_messages", level->most);
-    } else if (level->role == LQ_ROLE_DEAD_LETTER) {
-        write_decimal(json, "normal_per_second", level->growth, RATE_DECIMALS);
-    }
-    write_messages(json, "peak_messages",
-                   isinf(level->peak_millis) ? INFINITY : level->peak);
-    write_whole(json, "peak_after_millis", level->peak_millis);
-}
-
-static void write_levels(struct lq_json *json, const struct lq_logical *logical,
-                         const struct lq_load *load)
+static void write_levels(struct lq_json *json, const struct lq_load *load)
 {
     lq_json_lines_begin(json, "levels");
     for (size_t i = 0; i < load->level_count; ++i) {
@@ -223,28 +176,37 @@ static void write_levels(struct lq_json *json, const struct lq_logical *logical,
 
         lq_json_object_begin(json, NULL);
         lq_json_text(json, "role", lq_queue_role_word(level->role));
-        lq_json_text(json, "queue", queue_of(level, logical));
+        lq_json_text(json, "queue", level->queue);
         lq_json_count(json, "max_messages", level->max_messages);
         lq_json_count(json, "max_bytes", level->max_bytes);
-        write_content(json, level);
-        write_bytes(json, "largest_bytes", level,
-                    lq_load_bytes(load, logical, LQ_BOUND_LARGEST),
-                    lq_load_bytes_bound(load) == LQ_BOUND_LARGEST);
-        write_bytes(json, "message_bytes", level,
-                    lq_load_bytes(load, logical, LQ_BOUND_BYTES), true);
-        write_full(json, level);
+        if (level->role == LQ_ROLE_RETRY) {
+            lq_json_count(json, "delay_millis", level->bucket->delay_millis);
+            write_messages(json, "normal_messages", level->normal);
+            write_messages(json, "limit_messages", level->most);
+        } else if (level->role == LQ_ROLE_DEAD_LETTER) {
+            write_decimal(json, "normal_per_second", level->growth,
+                          RATE_DECIMALS);
+        }
+        write_messages(json, "peak_messages",
+                       isinf(level->peak_millis) ? INFINITY : level->peak);
+        write_whole(json, "peak_after_millis", level->peak_millis);
+        write_bytes(json, "largest_bytes", level, load->sizes[LQ_BOUND_LARGEST],
+                    load->bytes_bound == LQ_BOUND_LARGEST);
+        write_bytes(json, "message_bytes", level, load->sizes[LQ_BOUND_BYTES],
+                    true);
+        lq_json_object_begin(json, "full_after_millis");
+        write_whole(json, "by_messages", level->full_millis[LQ_BOUND_MESSAGES]);
+        write_whole(json, "by_largest_bytes",
+                    level->full_millis[LQ_BOUND_LARGEST]);
+        write_whole(json, "by_message_bytes",
+                    level->full_millis[LQ_BOUND_BYTES]);
+        lq_json_object_end(json);
         lq_json_object_end(json);
     }
     lq_json_lines_end(json);
 }
 
-static const char *bound_word(enum lq_bound bound)
-{
-    return bound == LQ_BOUND_MESSAGES ? "messages" : "bytes";
-}
-
-static void write_first(struct lq_json *json, const struct lq_logical *logical,
-                        const struct lq_load *load)
+static void write_first(struct lq_json *json, const struct lq_load *load)
 {
     const struct lq_break *const first = &load->first;
 
@@ -253,8 +215,8 @@ static void write_first(struct lq_json *json, const struct lq_logical *logical,
         return;
     }
     lq_json_object_begin(json, "first_full");
-    lq_json_text(json, "queue", queue_of(first->level, logical));
-    lq_json_text(json, "bound", bound_word(first->bound));
+    lq_json_text(json, "queue", first->level->queue);
+    lq_json_text(json, "bound", lq_bound_word(first->level->bound));
     write_whole(json, "after_millis", first->millis);
     write_whole(json, "main_after_millis", first->main_millis);
     lq_json_object_end(json);
@@ -282,12 +244,12 @@ static void write_course(struct lq_json *json, const struct lq_logical *logical,
         return;
     }
     lq_json_object_begin(json, "course");
-    lq_json_text(json, "full_queue", queue_of(course->level, logical));
-    lq_json_text(json, "bound", bound_word(course->bound));
+    lq_json_text(json, "full_queue", course->level->queue);
+    lq_json_text(json, "bound", lq_bound_word(course->level->bound));
     write_whole(json, "consumer_stops_after_millis", course->stop_millis);
     write_whole(json, "main_full_after_millis", course->main_millis);
     lq_json_text_or_null(json, "main_bound",
-                         full ? bound_word(course->main_bound) : NULL);
+                         full ? lq_bound_word(load->levels[0].bound) : NULL);
     write_decimal(json, "refused_per_second",
                   full ? load->given.rate_per_second : 0, RATE_DECIMALS);
     write_messages(json, "refused_messages", course->refused);
@@ -319,9 +281,7 @@ static void write_waves(struct lq_json *json, const struct lq_load *load)
     lq_json_lines_end(json);
 }
 
-static void write_timeline(struct lq_json *json,
-                           const struct lq_logical *logical,
-                           const struct lq_load *load)
+static void write_timeline(struct lq_json *json, const struct lq_load *load)
 {
     const struct lq_timeline *const timeline = &load->timeline;
 
@@ -334,7 +294,7 @@ static void write_timeline(struct lq_json *json,
     lq_json_lines_begin(json, "occupancy");
     for (size_t i = 0; i < load->level_count; ++i) {
         lq_json_object_begin(json, NULL);
-        lq_json_text(json, "queue", queue_of(&load->levels[i], logical));
+        lq_json_text(json, "queue", load->levels[i].queue);
         lq_json_array_begin(json, "messages");
         for (size_t k = 0; k < timeline->count; ++k) {
             write_messages(json, NULL,
@@ -346,38 +306,35 @@ static void write_timeline(struct lq_json *json,
     lq_json_lines_end(json);
 }
 
-static void write_load(struct lq_json *json, const struct lq_logical *logical,
-                       const struct lq_load *load)
-{
-    write_given(json, &load->given);
-    write_levels(json, logical, load);
-    write_first(json, logical, load);
-    lq_json_capacity(json, "worst_case", &logical->capacity);
-    if (load->given.outage_millis > 0) {
-        write_outage(json, load);
-        write_course(json, logical, load);
-        write_waves(json, load);
-        write_timeline(json, logical, load);
-    }
-}
-
 enum lq_status lq_explain_json_render(const struct lq_explanation *explanation,
                                       const struct lilyq_sink *sink)
 {
     const struct lq_life *const life = &explanation->life;
+    const struct lq_load *const load = explanation->load;
     struct lq_json json;
 
     lq_json_begin_format(&json, sink, "lilyq-explain");
     lq_json_text(&json, "topology_version", "v2");
-    write_queue(&json, life->logical->entry);
+    lq_json_object_begin(&json, "queue");
+    lq_json_main_queue(&json, life->logical->entry);
+    lq_json_object_end(&json);
     lq_json_text_or_null(&json, "event_id", life->event_id);
     lq_json_text_or_null(&json, "retry_exchange",
                          life->logical->retry_exchange);
     write_retries(&json, life);
     write_dead_letter(&json, life);
     write_header_types(&json);
-    if (explanation->load) {
-        write_load(&json, life->logical, explanation->load);
+    if (load) {
+        write_given(&json, &load->given);
+        write_levels(&json, load);
+        write_first(&json, load);
+        lq_json_capacity(&json, "worst_case", &life->logical->capacity);
+    }
+    if (load && load->given.outage_millis > 0) {
+        write_outage(&json, load);
+        write_course(&json, life->logical, load);
+        write_waves(&json, load);
+        write_timeline(&json, load);
     }
     return lq_json_end(&json);
 }

@@ -4,8 +4,8 @@
 #include "render/explain.h"
 #include "render/explain_chart.h"
 #include "render/svg.h"
+#include "render/text.h"
 
-#include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -65,23 +65,6 @@ static struct lq_scale scale_of(double amount, bool bytes)
     return scales[i];
 }
 
-/* "120 MiB", or a number of messages. */
-static void write_amount(const struct lq_chart *chart, double messages,
-                         char *out, size_t size)
-{
-    (void)snprintf(out, size, "%s",
-                   chart->bytes ? lq_size_about(messages * chart->size).text
-                                : lq_decimal_about(messages).text);
-}
-
-static double capacity(const struct lq_chart *chart, size_t index)
-{
-    enum lq_bound bound = LQ_BOUND_MESSAGES;
-
-    return lq_load_capacity(chart->load, chart->logical,
-                            &chart->load->levels[index], &bound);
-}
-
 static const double *samples_of(const struct lq_chart *chart, size_t index)
 {
     return chart->load->timeline.messages + index * chart->load->timeline.count;
@@ -120,8 +103,10 @@ static void fit(struct lq_chart *chart, struct lq_panel *panel)
         }
     }
     for (size_t i = 0; i < chart->load->level_count; ++i) {
-        if (panel_of(chart, i) == panel && capacity(chart, i) <= 1.5 * most) {
-            most = fmax(most, capacity(chart, i));
+        const double capacity = chart->load->levels[i].capacity;
+
+        if (panel_of(chart, i) == panel && capacity <= 1.5 * most) {
+            most = fmax(most, capacity);
         }
     }
     most *= chart->size;
@@ -147,41 +132,24 @@ static size_t count_characters(const char *text)
     return count;
 }
 
-/* The name, in letters small enough to fit. */
-static void draw_title(const struct lq_chart *chart, const char *name)
-{
-    struct lq_writer *const writer = chart->writer;
-    const double size =
-        fmin(TITLE_SIZE, (WIDTH - 64) / (double)count_characters(name));
-
-    lq_write_text(writer, "<text x=\"32\" y=\"36\" style=\"font-size: ");
-    lq_svg_number(writer, size);
-    lq_write_text(writer, "px\">");
-    lq_svg_text(writer, name);
-    lq_write_text(writer, "</text>\n");
-}
-
 static void draw_given(const struct lq_chart *chart)
 {
     const struct lq_load_case *const given = &chart->load->given;
     const double bytes =
         chart->bytes ? chart->size : (double)given->message_bytes;
     char size[80] = "";
-    char text[sizeof(size) + 2 * sizeof(struct lq_decimal) +
-              sizeof(struct lq_duration) + 80];
 
     if (bytes > 0) {
         (void)snprintf(size, sizeof(size), " with messages of %.0f byte%s%s",
                        bytes, bytes == 1 ? "" : "s",
                        given->message_bytes > 0 ? "" : " (the largest)");
     }
-    (void)snprintf(text, sizeof(text),
-                   "queue depth at %s/s%s; failure rate %s %%, and 100 %% "
-                   "during an outage of %s",
-                   lq_decimal_of(given->rate_per_second, 6).text, size,
-                   lq_decimal_of(given->failure_ratio * 100, 4).text,
-                   lq_duration_of(given->outage_millis).text);
-    lq_svg_label(chart->writer, "given", (struct lq_point){32, 60}, text);
+    lq_svg_label(chart->writer, "given", (struct lq_point){32, 60},
+                 "queue depth at %s/s%s; failure rate %s %%, and 100 %% "
+                 "during an outage of %s",
+                 lq_decimal_of(given->rate_per_second, 6).text, size,
+                 lq_decimal_of(given->failure_ratio * 100, 4).text,
+                 lq_duration_of(given->outage_millis).text);
 }
 
 /* A band of time through both panels. */
@@ -201,19 +169,16 @@ static void draw_outage(const struct lq_chart *chart)
     const double end = (double)chart->load->given.outage_millis;
     const double seen = fmin(end, lq_chart_last(chart));
     const double middle = (lq_chart_x(chart, 0) + lq_chart_x(chart, seen)) / 2;
-    char text[128];
 
     draw_band(chart, "outage", 0, seen);
-    (void)snprintf(
-        text, sizeof(text), "outage%s%s",
-        end > seen ? ", which lasts until " : "",
-        end > seen ? lq_duration_about(chart->load->given.outage_millis).text
-                   : "");
     lq_svg_label(chart->writer, "band",
                  (struct lq_point){fmax(fmin(middle, LQ_CHART_RIGHT - 100),
                                         LQ_CHART_LEFT + 40),
                                    LQ_CHART_TOP - 36},
-                 text);
+                 "outage%s%s", end > seen ? ", which lasts until " : "",
+                 end > seen
+                     ? lq_duration_about(chart->load->given.outage_millis).text
+                     : "");
 }
 
 /* The time in which the consumer stands still. */
@@ -239,14 +204,13 @@ static void draw_messages_axis(const struct lq_chart *chart,
         lq_svg_line(chart->writer, "grid", (struct lq_point){LQ_CHART_LEFT, y},
                     (struct lq_point){LQ_CHART_RIGHT, y});
         lq_svg_label(chart->writer, panel->marks,
-                     (struct lq_point){LQ_CHART_LEFT - 8, y + 4},
+                     (struct lq_point){LQ_CHART_LEFT - 8, y + 4}, "%s",
                      lq_decimal_of(i * panel->step, 6).text);
     }
-    lq_write_text(chart->writer, "<text class=\"axis\" x=\"32\" y=\"");
-    lq_svg_number(chart->writer,
-                  panel->top - (panel->top == LQ_CHART_TOP ? 58 : 12));
-    lq_write_texts(chart->writer, "\">", panel->name, ", in ", panel->unit_name,
-                   "</text>\n", NULL);
+    lq_svg_label(chart->writer, "axis",
+                 (struct lq_point){
+                     32, panel->top - (panel->top == LQ_CHART_TOP ? 58 : 12)},
+                 "%s, in %s", panel->name, panel->unit_name);
 }
 
 static void draw_time_axis(const struct lq_chart *chart)
@@ -260,7 +224,7 @@ static void draw_time_axis(const struct lq_chart *chart)
         lq_svg_line(chart->writer, "grid", (struct lq_point){x, chart->axis},
                     (struct lq_point){x, chart->axis + 6});
         lq_svg_label(chart->writer, "middle",
-                     (struct lq_point){x, chart->axis + 22},
+                     (struct lq_point){x, chart->axis + 22}, "%s",
                      lq_duration_of(time).text);
     }
     lq_svg_label(chart->writer, "middle",
@@ -307,19 +271,6 @@ static void draw_line(const struct lq_chart *chart, const char *class_name,
     lq_write_text(chart->writer, "</g>\n");
 }
 
-static const char *queue_of(const struct lq_chart *chart, size_t index)
-{
-    switch (chart->load->levels[index].role) {
-    case LQ_ROLE_MAIN:
-        return chart->logical->entry->name;
-    case LQ_ROLE_RETRY:
-        return chart->load->levels[index].bucket->queue_name;
-    case LQ_ROLE_DEAD_LETTER:
-        break;
-    }
-    return chart->logical->dead_letter_queue;
-}
-
 static void draw_curve(const struct lq_chart *chart, size_t index)
 {
     struct lq_writer *const writer = chart->writer;
@@ -334,22 +285,8 @@ static void draw_curve(const struct lq_chart *chart, size_t index)
         lq_svg_number(writer, y_of(chart, panel, samples_of(chart, index)[k]));
     }
     lq_write_text(writer, "\"><title>");
-    lq_svg_text(writer, queue_of(chart, index));
+    lq_svg_text(writer, chart->load->levels[index].queue);
     lq_write_text(writer, "</title></polyline>\n");
-}
-
-/* All buckets share a line, in a colour of its own. */
-static void draw_bound_line(const struct lq_chart *chart, size_t index,
-                            double y)
-{
-    const struct lq_point from = {LQ_CHART_LEFT, y};
-    const struct lq_point to = {LQ_CHART_RIGHT, y};
-
-    if (chart->load->levels[index].role == LQ_ROLE_RETRY) {
-        lq_svg_line(chart->writer, "shared", from, to);
-    } else {
-        draw_line(chart, "bound", index, from, to);
-    }
 }
 
 /* Names a bound, and draws its line if that is in the panel. */
@@ -357,57 +294,42 @@ static void draw_bound(const struct lq_chart *chart, size_t index, double row)
 {
     const struct lq_level *const level = &chart->load->levels[index];
     const struct lq_panel *const panel = panel_of(chart, index);
-    enum lq_bound bound = LQ_BOUND_MESSAGES;
-    const double y =
-        y_of(chart, panel,
-             lq_load_capacity(chart->load, chart->logical, level, &bound));
-    const uint64_t most =
-        bound == LQ_BOUND_MESSAGES ? level->max_messages : level->max_bytes;
+    const double y = y_of(chart, panel, level->capacity);
+    const struct lq_point from = {LQ_CHART_LEFT, y};
+    const struct lq_point to = {LQ_CHART_RIGHT, y};
+    const uint64_t most = level->bound == LQ_BOUND_MESSAGES
+                              ? level->max_messages
+                              : level->max_bytes;
     const bool seen = y >= panel->top - 0.01;
-    char digits[32] = "2^63-1";
-    char text[160];
+    char digits[LQ_DIGITS_BYTES];
 
-    if (most != INT64_MAX) {
-        (void)snprintf(digits, sizeof(digits), "%" PRIu64, most);
-    }
-    (void)snprintf(text, sizeof(text), "bound %s %s%s", digits,
-                   bound == LQ_BOUND_MESSAGES ? "messages" : "bytes",
-                   seen ? "" : ", higher up");
     lq_svg_label(chart->writer, "limit", (struct lq_point){LEGEND, row + 4},
-                 text);
-    if (seen) {
-        draw_bound_line(chart, index, y);
+                 "bound %s %s%s",
+                 most == INT64_MAX ? "2^63-1" : lq_digits(most, digits),
+                 lq_bound_word(level->bound), seen ? "" : ", higher up");
+    if (seen && level->bucket) {
+        /* all buckets share a line, in a colour of its own */
+        lq_svg_line(chart->writer, "shared", from, to);
+    } else if (seen) {
+        draw_line(chart, "bound", index, from, to);
     }
-}
-
-/* Dead letters may rise above their peak after the outage, which is drawn. */
-static double most_of(const struct lq_chart *chart, size_t index)
-{
-    double most = chart->load->levels[index].peak;
-
-    for (size_t k = 0; k < chart->load->timeline.count; ++k) {
-        most = fmax(most, samples_of(chart, index)[k]);
-    }
-    return most;
 }
 
 static void draw_legend(const struct lq_chart *chart, size_t index, double y)
 {
     const struct lq_level *const level = &chart->load->levels[index];
-    char amount[64];
-    char text[160];
+    double most = level->peak;
 
+    /* dead letters may rise above their peak after the outage */
+    for (size_t k = 0; k < chart->load->timeline.count; ++k) {
+        most = fmax(most, samples_of(chart, index)[k]);
+    }
     draw_line(chart, "curve", index, (struct lq_point){LEGEND, y},
               (struct lq_point){LEGEND + 20, y});
-    write_amount(chart, most_of(chart, index), amount, sizeof(amount));
-    (void)snprintf(text, sizeof(text), "%s: up to %s",
-                   level->role == LQ_ROLE_MAIN ? "main queue"
-                   : level->role == LQ_ROLE_RETRY
-                       ? lq_duration_of(level->bucket->delay_millis).text
-                       : "dead letters",
-                   amount);
     lq_svg_label(chart->writer, "legend", (struct lq_point){LEGEND + 28, y + 4},
-                 text);
+                 "%s: up to %s", lq_level_label(level).text,
+                 chart->bytes ? lq_size_about(most * chart->size).text
+                              : lq_decimal_about(most).text);
 }
 
 /* The legend, and the bounds, which the curves then cover. */
@@ -436,18 +358,23 @@ static void draw_legends(const struct lq_chart *chart)
 
 static void draw_head(const struct lq_chart *chart, const char *name)
 {
-    char text[160];
+    struct lq_writer *const writer = chart->writer;
 
-    (void)snprintf(text, sizeof(text),
-                   "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%.0f\" "
-                   "height=\"%.0f\" viewBox=\"0 0 %.0f %.0f\">\n",
-                   WIDTH, chart->height, WIDTH, chart->height);
-    lq_write_texts(chart->writer, text, head, "<title>", NULL);
-    lq_svg_text(chart->writer, name);
-    lq_write_text(chart->writer, "</title>\n");
-    lq_svg_box(chart->writer, "paper", (struct lq_point){0, 0},
+    lq_write_format(writer,
+                    "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%.0f\" "
+                    "height=\"%.0f\" viewBox=\"0 0 %.0f %.0f\">\n%s<title>",
+                    WIDTH, chart->height, WIDTH, chart->height, head);
+    lq_svg_text(writer, name);
+    lq_write_text(writer, "</title>\n");
+    lq_svg_box(writer, "paper", (struct lq_point){0, 0},
                (struct lq_point){WIDTH, chart->height});
-    draw_title(chart, name);
+    /* the name, in letters small enough to fit */
+    lq_write_text(writer, "<text x=\"32\" y=\"36\" style=\"font-size: ");
+    lq_svg_number(writer, fmin(TITLE_SIZE,
+                               (WIDTH - 64) / (double)count_characters(name)));
+    lq_write_text(writer, "px\">");
+    lq_svg_text(writer, name);
+    lq_write_text(writer, "</text>\n");
     draw_given(chart);
 }
 
@@ -501,18 +428,15 @@ enum lq_status lq_explain_svg_render(const struct lq_explanation *explanation,
                                      const struct lilyq_sink *sink)
 {
     const struct lq_load *const load = explanation->load;
-    const struct lq_logical *const logical = explanation->life.logical;
-    const bool bytes =
-        load->course.level && load->course.bound != LQ_BOUND_MESSAGES;
+    const enum lq_bound bound =
+        load->course.level ? load->course.level->bound : LQ_BOUND_MESSAGES;
     struct lq_writer writer;
     struct lq_chart chart = {
         .writer = &writer,
-        .logical = logical,
+        .logical = explanation->life.logical,
         .load = load,
-        .bytes = bytes,
-        .size = bytes ? (double)lq_load_bytes(load, logical,
-                                              lq_load_bytes_bound(load))
-                      : 1,
+        .bytes = bound != LQ_BOUND_MESSAGES,
+        .size = load->sizes[bound],
     };
 
     lq_writer_init(&writer, sink);

@@ -31,21 +31,19 @@ void lq_svg_text(struct lq_writer *writer, const char *text)
 static void write_attribute(struct lq_writer *writer, const char *name,
                             double number)
 {
-    lq_write_texts(writer, " ", name, "=\"", NULL);
-    lq_svg_number(writer, number);
-    lq_write_text(writer, "\"");
-}
-
-static void begin(struct lq_writer *writer, const char *element,
-                  const char *class_name)
-{
-    lq_write_texts(writer, "<", element, " class=\"", class_name, "\"", NULL);
+    lq_write_format(writer, " %s=\"%s\"", name, lq_decimal_of(number, 2).text);
 }
 
 void lq_svg_label(struct lq_writer *writer, const char *class_name,
-                  struct lq_point at, const char *text)
+                  struct lq_point at, const char *format, ...)
 {
-    begin(writer, "text", class_name);
+    char text[LQ_SVG_LABEL_BYTES];
+    va_list args;
+
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof(text), format, args);
+    va_end(args);
+    lq_write_format(writer, "<text class=\"%s\"", class_name);
     write_attribute(writer, "x", at.x);
     write_attribute(writer, "y", at.y);
     lq_write_text(writer, ">");
@@ -56,7 +54,7 @@ void lq_svg_label(struct lq_writer *writer, const char *class_name,
 void lq_svg_line(struct lq_writer *writer, const char *class_name,
                  struct lq_point from, struct lq_point to)
 {
-    begin(writer, "line", class_name);
+    lq_write_format(writer, "<line class=\"%s\"", class_name);
     write_attribute(writer, "x1", from.x);
     write_attribute(writer, "y1", from.y);
     write_attribute(writer, "x2", to.x);
@@ -67,7 +65,7 @@ void lq_svg_line(struct lq_writer *writer, const char *class_name,
 void lq_svg_box(struct lq_writer *writer, const char *class_name,
                 struct lq_point from, struct lq_point to)
 {
-    begin(writer, "rect", class_name);
+    lq_write_format(writer, "<rect class=\"%s\"", class_name);
     write_attribute(writer, "x", from.x);
     write_attribute(writer, "y", from.y);
     write_attribute(writer, "width", to.x - from.x);
@@ -89,9 +87,7 @@ void lq_svg_stroke(struct lq_writer *writer, size_t index, size_t count)
     /* from blue by green to red */
     const double hue =
         count > 1 ? 3.6 - 3.6 * (double)index / (double)(count - 1) : 3.6;
-    char text[24];
 
-    (void)snprintf(text, sizeof(text), " stroke=\"#%02x%02x%02x\"",
-                   part_of(hue, 2), part_of(hue, 0), part_of(hue, 4));
-    lq_write_text(writer, text);
+    lq_write_format(writer, " stroke=\"#%02x%02x%02x\"", part_of(hue, 2),
+                    part_of(hue, 0), part_of(hue, 4));
 }

@@ -15,9 +15,12 @@ void lq_svg_number(struct lq_writer *writer, double number);
 /* A text of any characters, escaped for XML. */
 void lq_svg_text(struct lq_writer *writer, const char *text);
 
-/* <text class="..." x="..." y="...">...</text> */
+#define LQ_SVG_LABEL_BYTES 512 /* a longer label is cut */
+
+/* <text class="..." x="..." y="...">, with a formatted and escaped text. */
 void lq_svg_label(struct lq_writer *writer, const char *class_name,
-                  struct lq_point at, const char *text);
+                  struct lq_point at, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
 
 /* <line class="..." .../> */
 void lq_svg_line(struct lq_writer *writer, const char *class_name,

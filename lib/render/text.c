@@ -23,10 +23,7 @@ void lq_write_hanging(struct lq_writer *writer, const char *text, size_t taken,
         text += length;
         text += strspn(text, " ");
         if (*text) {
-            lq_write_text(writer, "\n");
-            for (size_t i = 0; i < indent; ++i) {
-                lq_write_text(writer, " ");
-            }
+            lq_write_format(writer, "\n%*s", (int)indent, "");
         }
     }
     lq_write_texts(writer, text, "\n", NULL);
@@ -36,11 +33,7 @@ void lq_write_hex(struct lq_writer *writer, const char *bytes, size_t length,
                   const char *backslash)
 {
     for (size_t i = 0; i < length; ++i) {
-        char hex[8];
-
-        (void)snprintf(hex, sizeof(hex), "x%02x",
-                       (unsigned)(unsigned char)bytes[i]);
-        lq_write_texts(writer, backslash, hex, NULL);
+        lq_write_format(writer, "%sx%02x", backslash, (unsigned char)bytes[i]);
     }
 }
 
@@ -75,6 +68,28 @@ static const char *replace_none(uint32_t code)
 void lq_write_shown(struct lq_writer *writer, const char *text)
 {
     lq_write_escaped(writer, text, replace_none);
+}
+
+void lq_write_between(struct lq_writer *writer, const char *before,
+                      const char *text, const char *after)
+{
+    lq_write_text(writer, before);
+    lq_write_shown(writer, text);
+    lq_write_text(writer, after);
+}
+
+void lq_write_format(struct lq_writer *writer, const char *format, ...)
+{
+    char text[LQ_WRITER_BYTES];
+    va_list args;
+
+    va_start(args, format);
+    if ((size_t)vsnprintf(text, sizeof(text), format, args) < sizeof(text)) {
+        lq_write_text(writer, text);
+    } else {
+        lq_writer_fail(writer, LQ_NOMEM);
+    }
+    va_end(args);
 }
 
 const char *lq_xml_entity(uint32_t code)

@@ -37,6 +37,17 @@ void lq_write_hex(struct lq_writer *writer, const char *bytes, size_t length,
 /* Writes a text of any bytes as lq_printable() makes it. */
 void lq_write_shown(struct lq_writer *writer, const char *text);
 
+/* The same between two texts of lilyq's own, which are written as they are. */
+void lq_write_between(struct lq_writer *writer, const char *before,
+                      const char *text, const char *after);
+
+/*
+ * Writes as printf() does, and escapes nothing. A result of LQ_WRITER_BYTES or
+ * more makes the writer fail with LQ_NOMEM.
+ */
+void lq_write_format(struct lq_writer *writer, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
 /* The entity of a character that is always markup in XML, or NULL. */
 const char *lq_xml_entity(uint32_t code);
 

@@ -99,7 +99,7 @@ static void counts_bytes_by_the_size_of_a_message(void **state)
     assert_close(load.levels[4].full_millis[LQ_BOUND_LARGEST], 7000 + 1000);
     assert_close(load.levels[4].full_millis[LQ_BOUND_BYTES], 7000 + 4000);
     assert_ptr_equal(load.first.level, &load.levels[4]);
-    assert_int_equal(load.first.bound, LQ_BOUND_BYTES);
+    assert_int_equal(load.first.level->bound, LQ_BOUND_BYTES);
     assert_close(load.first.millis, 11000);
 }
 
@@ -234,10 +234,10 @@ static void stops_the_consumer_and_fills_the_main_queue(void **state)
     load = load_of(*state, &entry, minute());
     /* as above; nothing enters a bucket after 6 s */
     assert_ptr_equal(load.course.level, &load.levels[3]);
-    assert_int_equal(load.course.bound, LQ_BOUND_MESSAGES);
+    assert_int_equal(load.course.level->bound, LQ_BOUND_MESSAGES);
     assert_close(load.course.stop_millis, 6000);
     assert_close(load.course.main_millis, 14000);
-    assert_int_equal(load.course.main_bound, LQ_BOUND_MESSAGES);
+    assert_int_equal(load.levels[0].bound, LQ_BOUND_MESSAGES);
     assert_close(load.course.start_millis, 60000);
     assert_close(load.course.backlog, 700);
     assert_close(load.course.refused, 46 * 50);
