@@ -79,17 +79,14 @@ render_declarations(struct lilyq *run, enum lilyq_format format,
 static enum lq_status render_defined_tree(struct lilyq *run,
                                           const struct lilyq_sink *sink)
 {
-    const enum lq_status status =
-        lq_defined_tree_render(lq_session_plan(run), &run->arena, sink);
     struct lq_writer writer;
 
-    if (status != LQ_OK || !run->wanted.records ||
-        run->wanted.records->items.count == 0) {
-        return status;
-    }
     lq_writer_init(&writer, sink);
-    lq_write_text(&writer, "\n");
-    lq_records_list(run->wanted.records, &run->arena, &writer);
+    lq_write_defined_trees(&writer, lq_session_plan(run), &run->arena);
+    if (run->wanted.records && run->wanted.records->items.count > 0) {
+        lq_write_text(&writer, "\n");
+        lq_records_list(run->wanted.records, &run->arena, &writer);
+    }
     return lq_writer_end(&writer);
 }
 

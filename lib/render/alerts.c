@@ -15,14 +15,10 @@
 
 #define NEXT_LINE "\n          " /* of an expression */
 
-struct alert_bounds {
-    uint64_t messages;
-    uint64_t bytes;
-};
-
 /* Queues of one role that have the same bounds. */
 struct bunch {
-    struct alert_bounds bounds;
+    uint64_t messages;
+    uint64_t bytes;
     struct lq_array names; /* const char * */
     bool may_hold;         /* one of them can dead-letter at least once */
     struct bunch *next;
@@ -122,14 +118,14 @@ static void write_ready_and_held(struct rules *rules,
 static void write_bunch(struct rules *rules, const struct bunch *bunch)
 {
     write_metric(rules, "messages_ready", &bunch->names);
-    write_threshold(rules, bunch->bounds.messages);
+    write_threshold(rules, bunch->messages);
     lq_write_text(&rules->writer, NEXT_LINE "or ");
     write_metric(rules, "messages_ready_bytes", &bunch->names);
-    write_threshold(rules, bunch->bounds.bytes);
+    write_threshold(rules, bunch->bytes);
     if (bunch->may_hold) {
         lq_write_text(&rules->writer, NEXT_LINE "or ");
         write_ready_and_held(rules, &bunch->names);
-        write_threshold(rules, bunch->bounds.messages);
+        write_threshold(rules, bunch->messages);
     }
 }
 
@@ -141,7 +137,7 @@ static void write_nearly_full(struct rules *rules, const struct alert *alert,
         first->next ? "limit of messages or bytes"
                     : lq_format(rules->arena,
                                 "%" PRIu64 " messages or %" PRIu64 " bytes",
-                                first->bounds.messages, first->bounds.bytes);
+                                first->messages, first->bytes);
     struct alert full = *alert;
 
     full.summary =
@@ -162,35 +158,6 @@ static bool may_hold(const struct lq_queue *queue)
            queue->logical->entry->queue_type == LQ_QUORUM;
 }
 
-static struct alert_bounds bounds_of(const struct lq_queue *queue)
-{
-    const struct lq_entry *const entry = queue->logical->entry;
-
-    switch (queue->role) {
-    case LQ_ROLE_MAIN:
-        return (struct alert_bounds){entry->main_max_messages,
-                                     entry->main_max_bytes};
-    case LQ_ROLE_RETRY:
-        return (struct alert_bounds){entry->retry_bucket_max_messages,
-                                     entry->retry_bucket_max_bytes};
-    case LQ_ROLE_DEAD_LETTER:
-        break;
-    }
-    return (struct alert_bounds){entry->dead_letter_max_messages,
-                                 entry->dead_letter_max_bytes};
-}
-
-/* Notes the name of a queue; a failure sticks to the arena. */
-static void note(struct lq_arena *arena, struct lq_array *names,
-                 const char *name)
-{
-    const char **const item = lq_array_push(names, arena);
-
-    if (item) {
-        *item = name;
-    }
-}
-
 /* All queues of a role, external ones too. */
 static struct lq_array names_of(struct lq_arena *arena,
                                 const struct lq_topology *topology,
@@ -201,32 +168,18 @@ static struct lq_array names_of(struct lq_arena *arena,
     lq_array_init(&names, sizeof(const char *));
     for (size_t i = 0; i < topology->queue_count; ++i) {
         if (topology->queues[i].role == role) {
-            note(arena, &names, topology->queues[i].name);
+            lq_array_add(&names, &topology->queues[i].name, arena);
         }
     }
     return names;
 }
 
-/* The bunch of a queue's bounds, which is put behind `*last` if it is new. */
-static struct bunch *bunch_of(struct lq_map *bunches,
-                              struct alert_bounds bounds, struct bunch ***last)
+/* A bound that every queue of an entry has. */
+static uint64_t bound_of(const struct lq_queue *queue, const char *key)
 {
-    const char *const key = lq_format(bunches->arena, "%" PRIu64 " %" PRIu64,
-                                      bounds.messages, bounds.bytes);
-    struct bunch *bunch = lq_map_get(bunches, key);
-
-    if (bunch) {
-        return bunch;
-    }
-    bunch = lq_alloc(bunches->arena, sizeof(*bunch));
-    if (!bunch || !lq_map_keep(bunches, key, bunch)) {
-        return NULL;
-    }
-    bunch->bounds = bounds;
-    lq_array_init(&bunch->names, sizeof(const char *));
-    **last = bunch;
-    *last = &bunch->next;
-    return bunch;
+    return (uint64_t)lq_argument_find(queue->arguments, queue->argument_count,
+                                      key)
+        ->number;
 }
 
 /* Who declares an external queue decides on its bounds. */
@@ -241,17 +194,30 @@ static const struct bunch *bunches_of(struct lq_arena *arena,
     lq_map_init(&bunches, arena);
     for (size_t i = 0; i < topology->queue_count; ++i) {
         const struct lq_queue *const queue = &topology->queues[i];
+        const uint64_t messages = bound_of(queue, "x-max-length");
+        const uint64_t bytes = bound_of(queue, "x-max-length-bytes");
 
-        if (queue->role == role && queue->ownership != LQ_EXTERNAL) {
-            struct bunch *const bunch =
-                bunch_of(&bunches, bounds_of(queue), &last);
+        if (queue->role != role || queue->ownership == LQ_EXTERNAL) {
+            continue;
+        }
 
-            if (!bunch) {
+        const char *const key =
+            lq_format(arena, "%" PRIu64 " %" PRIu64, messages, bytes);
+        struct bunch *bunch = lq_map_get(&bunches, key);
+
+        if (!bunch) {
+            bunch = lq_alloc(arena, sizeof(*bunch));
+            if (!bunch || !lq_map_keep(&bunches, key, bunch)) {
                 return NULL;
             }
-            note(arena, &bunch->names, queue->name);
-            bunch->may_hold |= may_hold(queue);
+            bunch->messages = messages;
+            bunch->bytes = bytes;
+            lq_array_init(&bunch->names, sizeof(const char *));
+            *last = bunch;
+            last = &bunch->next;
         }
+        lq_array_add(&bunch->names, &queue->name, arena);
+        bunch->may_hold |= may_hold(queue);
     }
     return first;
 }
@@ -331,7 +297,7 @@ static void write_held(struct rules *rules, const struct lq_topology *topology)
     lq_array_init(&queues, sizeof(const char *));
     for (size_t i = 0; i < topology->queue_count; ++i) {
         if (may_hold(&topology->queues[i])) {
-            note(rules->arena, &queues, topology->queues[i].name);
+            lq_array_add(&queues, &topology->queues[i].name, rules->arena);
         }
     }
     if (queues.count > 0) {

@@ -8,7 +8,6 @@
 #include "json/write.h"
 
 #include <stdbool.h>
-#include <stdio.h>
 #include <string.h>
 
 /* The rows of the summary. */
@@ -106,8 +105,6 @@ static const char *heading(enum lq_result result)
 static void write_table(struct lq_writer *writer, struct tallies tallies,
                         enum lilyq_apply_mode mode)
 {
-    char cell[32];
-
     tallies.occurs[LQ_CREATED] |= mode == LILYQ_PREFLIGHT;
     tallies.occurs[LQ_EXISTING] |= mode != LILYQ_NO_PREFLIGHT;
     tallies.occurs[LQ_DECLARED] |= mode == LILYQ_NO_PREFLIGHT;
@@ -122,14 +119,12 @@ static void write_table(struct lq_writer *writer, struct tallies tallies,
         if (!tallies.has_row[row]) {
             continue;
         }
-        (void)snprintf(cell, sizeof(cell), "\n%-9s", row_names[row]);
-        lq_write_text(writer, cell);
+        lq_write_format(writer, "\n%-9s", row_names[row]);
         for (size_t i = 0; i < LQ_RESULT_COUNT; ++i) {
             if (tallies.occurs[order[i]]) {
-                (void)snprintf(cell, sizeof(cell), "  %*zu",
-                               (int)strlen(heading(order[i])),
-                               tallies.of[row][order[i]]);
-                lq_write_text(writer, cell);
+                lq_write_format(writer, "  %*zu",
+                                (int)strlen(heading(order[i])),
+                                tallies.of[row][order[i]]);
             }
         }
     }
@@ -167,9 +162,7 @@ static void begin_line(struct apply_printer *printer, enum lq_result result)
                        ": ", NULL);
     }
     if (printer->vhost) {
-        lq_write_text(&printer->writer, "vhost '");
-        lq_write_shown(&printer->writer, printer->vhost);
-        lq_write_text(&printer->writer, "': ");
+        lq_write_between(&printer->writer, "vhost '", printer->vhost, "': ");
     }
 }
 
@@ -180,9 +173,8 @@ static void write_named(struct apply_printer *printer,
 {
     if (is_listed(printer, outcome->result)) {
         begin_line(printer, outcome->result);
-        lq_write_texts(&printer->writer, kind, " '", NULL);
-        lq_write_shown(&printer->writer, name);
-        lq_write_text(&printer->writer, "'");
+        lq_write_text(&printer->writer, kind);
+        lq_write_between(&printer->writer, " '", name, "'");
         if (queue && printer->whole && outcome->result == LQ_PENDING) {
             lq_write_text(&printer->writer, ": ");
             lq_write_declaration(&printer->writer, queue);
@@ -199,14 +191,12 @@ static void write_binding(struct apply_printer *printer,
 
     if (is_listed(printer, outcome->result)) {
         begin_line(printer, outcome->result);
-        lq_write_text(writer, "binding from exchange '");
-        lq_write_shown(writer, binding->source);
-        lq_write_text(writer, binding->to_exchange ? "' to exchange '"
-                                                   : "' to queue '");
-        lq_write_shown(writer, binding->destination);
-        lq_write_text(writer, "' with key '");
-        lq_write_shown(writer, binding->routing_key);
-        lq_write_text(writer, "'");
+        lq_write_between(writer, "binding from exchange '", binding->source,
+                         "' to ");
+        lq_write_between(writer,
+                         binding->to_exchange ? "exchange '" : "queue '",
+                         binding->destination, "'");
+        lq_write_between(writer, " with key '", binding->routing_key, "'");
         write_reason(printer, outcome);
     }
 }

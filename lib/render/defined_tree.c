@@ -4,22 +4,6 @@
 #include "render/plan.h"
 #include "render/text.h"
 
-static void write_node(struct lq_writer *writer,
-                       const struct lq_graph_node *node, const char *name)
-{
-    lq_write_text(writer, node->is_queue ? "queue " : "exchange ");
-    lq_write_shown(writer, name);
-}
-
-static void write_edge(struct lq_writer *writer, const struct lq_edge *edge)
-{
-    lq_write_text(writer, "  -> ");
-    write_node(writer, edge->to, edge->to->name);
-    lq_write_text(writer, ": ");
-    lq_write_shown(writer, edge->key ? edge->key : "(dead letters)");
-    lq_write_text(writer, "\n");
-}
-
 static void write_graph(struct lq_writer *writer, const struct lq_graph *graph,
                         struct lq_arena *arena)
 {
@@ -43,60 +27,43 @@ static void write_graph(struct lq_writer *writer, const struct lq_graph *graph,
         const struct lq_graph_node *const node = &graph->nodes[i];
 
         if (node->label || first[i]) {
-            write_node(writer, node, node->label ? node->label : node->name);
-            lq_write_text(writer, node->external ? " (external)\n" : "\n");
+            lq_write_between(writer, node->is_queue ? "queue " : "exchange ",
+                             node->label ? node->label : node->name,
+                             node->external ? " (external)\n" : "\n");
         }
         for (size_t at = first[i]; at; at = next[at]) {
-            write_edge(writer, &graph->edges[at - 1]);
+            const struct lq_edge *const edge = &graph->edges[at - 1];
+
+            lq_write_between(
+                writer, edge->to->is_queue ? "  -> queue " : "  -> exchange ",
+                edge->to->name, "");
+            lq_write_between(writer, ": ",
+                             edge->key ? edge->key : "(dead letters)", "\n");
         }
     }
 }
 
-static enum lq_status write_vhost(const struct lq_topology *topology,
-                                  struct lq_arena *arena,
-                                  const struct lilyq_sink *sink)
+void lq_write_defined_trees(struct lq_writer *writer,
+                            const struct lq_topology *topology,
+                            struct lq_arena *arena)
 {
-    struct lq_graph graph;
-    struct lq_writer writer;
-    enum lq_status status = lq_graph_build(topology, arena, &graph);
+    for (const struct lq_topology *at = topology; at; at = at->next) {
+        struct lq_graph graph;
 
-    if (status == LQ_OK) {
-        status = lq_tree_render(topology->entries, sink);
-    }
-    if (status != LQ_OK) {
-        return status;
-    }
-    lq_writer_init(&writer, sink);
-    write_graph(&writer, &graph, arena);
-    for (size_t i = 0; i < topology->policy_count; ++i) {
-        lq_write_text(&writer, "policy ");
-        lq_write_shown(&writer, topology->policies[i].name);
-        lq_write_texts(&writer, " (", topology->policies[i].apply_to,
-                       "): ", NULL);
-        lq_write_shown(&writer, topology->policies[i].pattern);
-        lq_write_text(&writer, "\n");
-    }
-    return lq_arena_status(arena, lq_writer_end(&writer));
-}
-
-enum lq_status lq_defined_tree_render(const struct lq_topology *topology,
-                                      struct lq_arena *arena,
-                                      const struct lilyq_sink *sink)
-{
-    enum lq_status status = LQ_OK;
-
-    for (const struct lq_topology *at = topology; at && status == LQ_OK;
-         at = at->next) {
-        struct lq_writer writer;
-
-        lq_writer_init(&writer, sink);
+        if (lq_graph_build(at, arena, &graph) != LQ_OK) {
+            break;
+        }
         if (at->listed) {
-            lq_write_text(&writer, at == topology ? "vhost " : "\nvhost ");
-            lq_write_shown(&writer, at->vhost);
-            lq_write_text(&writer, "\n");
+            lq_write_between(writer, at == topology ? "vhost " : "\nvhost ",
+                             at->vhost, "\n");
         }
-        status = lq_writer_end(&writer);
-        status = status == LQ_OK ? write_vhost(at, arena, sink) : status;
+        lq_write_trees(writer, at->entries);
+        write_graph(writer, &graph, arena);
+        for (size_t i = 0; i < at->policy_count; ++i) {
+            lq_write_between(writer, "policy ", at->policies[i].name, " (");
+            lq_write_text(writer, at->policies[i].apply_to);
+            lq_write_between(writer, "): ", at->policies[i].pattern, "\n");
+        }
     }
-    return status;
+    lq_writer_fail(writer, lq_arena_status(arena, LQ_OK));
 }

@@ -386,44 +386,20 @@ static enum lq_status write_json(const struct lq_stock_list *list,
     return lq_json_end(&json);
 }
 
-/* A metric, and where its value is in a row. */
 struct metric {
     const char *name;
     const char *help;
-    struct lq_count (*of)(const struct lq_stock *row);
 };
 
-static struct lq_count ready_of(const struct lq_stock *row)
-{
-    return row->ready;
-}
-
-static struct lq_count unacked_of(const struct lq_stock *row)
-{
-    return row->unacked;
-}
-
-static struct lq_count bytes_of(const struct lq_stock *row)
-{
-    return row->bytes;
-}
-
-static struct lq_count missing_of(const struct lq_stock *row)
-{
-    return (struct lq_count){true, row->missing};
-}
-
 static const struct metric metrics[] = {
-    {"lilyq_dead_letters", "Messages that wait in a dead-letter queue.",
-     ready_of},
+    {"lilyq_dead_letters", "Messages that wait in a dead-letter queue."},
     {"lilyq_dead_letters_unacknowledged",
-     "Messages that were delivered and not acknowledged.", unacked_of},
+     "Messages that were delivered and not acknowledged."},
     {"lilyq_dead_letter_bytes",
-     "Bytes in a dead-letter queue, as the broker counts them.", bytes_of},
-    {"lilyq_dead_letters_max", "Messages that a dead-letter queue may hold.",
-     bound_of},
+     "Bytes in a dead-letter queue, as the broker counts them."},
+    {"lilyq_dead_letters_max", "Messages that a dead-letter queue may hold."},
     {"lilyq_dead_letter_queue_missing",
-     "1 if the broker does not have the dead-letter queue.", missing_of},
+     "1 if the broker does not have the dead-letter queue."},
 };
 
 /* A label's value: a backslash, a quote or a line feed needs a backslash. */
@@ -454,7 +430,14 @@ static enum lq_status write_metrics(const struct lq_stock_list *list,
         bool begun = false;
 
         for (size_t i = 0; i < list->count; ++i) {
-            const struct lq_count figure = metrics[m].of(&list->rows[i]);
+            const struct lq_stock *const row = &list->rows[i];
+            /* in the order of the metrics */
+            const struct lq_count figures[] = {row->ready,
+                                               row->unacked,
+                                               row->bytes,
+                                               bound_of(row),
+                                               {true, row->missing}};
+            const struct lq_count figure = figures[m];
 
             if (!figure.known) {
                 continue;
@@ -467,9 +450,8 @@ static enum lq_status write_metrics(const struct lq_stock_list *list,
             }
             lq_write_text(&writer, metrics[m].name);
             write_label(&writer, "{vhost", list->vhost);
-            write_label(&writer, ",queue", name_of(&list->rows[i]));
-            write_label(&writer, ",dead_letter_queue",
-                        lq_stock_queue(&list->rows[i]));
+            write_label(&writer, ",queue", name_of(row));
+            write_label(&writer, ",dead_letter_queue", lq_stock_queue(row));
             lq_write_text(&writer, "} ");
             lq_write_number(&writer, figure.value);
             lq_write_text(&writer, "\n");

@@ -1,16 +1,13 @@
 #include "render/grid.h"
 
+#include "base/text.h"
+
 #include <string.h>
 
 /* Characters on a terminal, as far as code points tell. */
 static size_t width_of(const char *text)
 {
-    size_t width = 0;
-
-    for (; *text; ++text) {
-        width += ((unsigned char)*text & 0xc0) != 0x80;
-    }
-    return width;
+    return lq_columns(text, strlen(text));
 }
 
 struct lq_grid lq_grid_of(const struct lq_column *columns, size_t count)

@@ -73,146 +73,104 @@ enum lq_status lq_lint_json_render(const struct lq_lint_report *report,
     "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/"      \
     "sarif-schema-2.1.0.json"
 
-struct lint_document {
-    struct lq_json json;
-    struct lq_arena *arena;
-    const struct lq_lint_report *report;
-};
-
-/* {"text": ...} */
-static void write_message(struct lint_document *document, const char *key,
-                          const char *text)
+/* The name of a file as a URI, with all special bytes escaped. */
+static const char *uri_of(const char *file, struct lq_arena *arena)
 {
-    lq_json_object_begin(&document->json, key);
-    lq_json_text(&document->json, "text", text);
-    lq_json_object_end(&document->json);
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~/";
+    struct lq_buffer uri;
+
+    lq_buffer_init(&uri, arena);
+    lq_buffer_add(&uri, *file == '/' ? "file://" : "");
+    for (; *file; ++file) {
+        if (strchr(plain, *file)) {
+            lq_buffer_add_bytes(&uri, file, 1);
+        } else {
+            lq_buffer_add(&uri,
+                          lq_format(arena, "%%%02X", (unsigned char)*file));
+        }
+    }
+    return lq_buffer_text(&uri);
 }
 
-static void write_rule(struct lint_document *document,
-                       const struct lq_lint_rule *rule)
+/* Returns the new list of locations of a result; NULL when out of memory. */
+static json_t *pack_locations(const char *group, const struct lq_place *place,
+                              struct lq_arena *arena)
 {
-    struct lq_json *const json = &document->json;
+    json_t *physical = json_pack("{s{ss}}", "artifactLocation", "uri",
+                                 uri_of(place->file, arena));
+    json_t *location = NULL;
+
+    if (place->line > 0) {
+        physical = lq_json_with(
+            physical, "region",
+            json_pack("{sI}", "startLine", (json_int_t)place->line));
+    }
+    location = json_pack("{so}", "physicalLocation", physical);
+    if (group) {
+        json_t *logical = json_pack("{so}", "name", lq_json_string(group));
+
+        if (place->path) {
+            logical = lq_json_with(logical, "fullyQualifiedName",
+                                   lq_json_string(place->path));
+        }
+        location = lq_json_with(location, "logicalLocations",
+                                json_pack("[o]", logical));
+    }
+    return json_pack("[o]", location);
+}
+
+static void write_result(struct lq_json *json,
+                         const struct lq_lint_report *report,
+                         const struct lq_lint_finding *finding,
+                         struct lq_arena *arena)
+{
+    const struct lq_lint_rule *const rule = lq_lint_rule(finding->code);
+    /* code scanning refuses a log with a result that has no place */
+    const struct lq_place place = finding->place.file
+                                      ? finding->place
+                                      : (struct lq_place){.file = report->file};
 
     lq_json_object_begin(json, NULL);
-    lq_json_text(json, "id", rule->code);
-    lq_json_text(json, "name", rule->slug);
-    write_message(document, "shortDescription", rule->happens);
-    write_message(document, "help", rule->advice);
-    lq_json_object_begin(json, "defaultConfiguration");
+    lq_json_text(json, "ruleId", rule->code);
+    lq_json_count(json, "ruleIndex", finding->code);
     lq_json_text(json, "level", lq_lint_severity_word(rule->severity));
+    lq_json_object_begin(json, "message");
+    lq_json_text(json, "text", lq_lint_advised(report, finding, arena));
     lq_json_object_end(json);
+    if (place.file) {
+        lq_json_value(json, "locations",
+                      pack_locations(finding->group, &place, arena));
+    }
+    if (finding->reason) {
+        lq_json_value(json, "suppressions",
+                      json_pack("[{ss so}]", "kind",
+                                report->graph ? "external" : "inSource",
+                                "justification",
+                                lq_json_string(finding->reason)));
+    }
     lq_json_object_end(json);
 }
 
-static void write_tool(struct lint_document *document)
+static void write_tool(struct lq_json *json)
 {
-    struct lq_json *const json = &document->json;
-
     lq_json_object_begin(json, "tool");
     lq_json_object_begin(json, "driver");
     lq_json_text(json, "name", "lilyq");
     lq_json_text(json, "version", LILYQ_VERSION);
     lq_json_array_begin(json, "rules");
     for (unsigned code = 0; code < LQ_LINT_CODE_COUNT; ++code) {
-        write_rule(document, lq_lint_rule(code));
+        const struct lq_lint_rule *const rule = lq_lint_rule(code);
+
+        lq_json_value(json, NULL,
+                      json_pack("{ss ss s{ss} s{ss} s{ss}}", "id", rule->code,
+                                "name", rule->slug, "shortDescription", "text",
+                                rule->happens, "help", "text", rule->advice,
+                                "defaultConfiguration", "level",
+                                lq_lint_severity_word(rule->severity)));
     }
     lq_json_array_end(json);
     lq_json_object_end(json);
-    lq_json_object_end(json);
-}
-
-static bool is_plain(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-           (c >= '0' && c <= '9') || (c != '\0' && strchr("-._~/", c));
-}
-
-/* The name of a file as a URI, with all special bytes escaped. */
-static const char *uri_of(const char *file, struct lq_arena *arena)
-{
-    static const char digits[] = "0123456789ABCDEF";
-    const char *const scheme = file[0] == '/' ? "file://" : "";
-    char *const uri = lq_alloc(arena, strlen(scheme) + 3 * strlen(file) + 1);
-    char *at = uri;
-
-    if (!uri) {
-        return "";
-    }
-    for (const char *from = scheme; *from; ++from) {
-        *at++ = *from;
-    }
-    for (; *file; ++file) {
-        if (is_plain(*file)) {
-            *at++ = *file;
-        } else {
-            *at++ = '%';
-            *at++ = digits[(unsigned char)*file >> 4];
-            *at++ = digits[(unsigned char)*file & 0xf];
-        }
-    }
-    return uri;
-}
-
-static void write_locations(struct lint_document *document,
-                            const struct lq_lint_finding *finding,
-                            const struct lq_place *place)
-{
-    struct lq_json *const json = &document->json;
-
-    lq_json_array_begin(json, "locations");
-    lq_json_object_begin(json, NULL);
-    lq_json_object_begin(json, "physicalLocation");
-    lq_json_object_begin(json, "artifactLocation");
-    lq_json_text(json, "uri", uri_of(place->file, document->arena));
-    lq_json_object_end(json);
-    if (place->line > 0) {
-        lq_json_object_begin(json, "region");
-        lq_json_count(json, "startLine", place->line);
-        lq_json_object_end(json);
-    }
-    lq_json_object_end(json);
-    if (finding->group) {
-        lq_json_array_begin(json, "logicalLocations");
-        lq_json_object_begin(json, NULL);
-        lq_json_text(json, "name", finding->group);
-        if (place->path) {
-            lq_json_text(json, "fullyQualifiedName", place->path);
-        }
-        lq_json_object_end(json);
-        lq_json_array_end(json);
-    }
-    lq_json_object_end(json);
-    lq_json_array_end(json);
-}
-
-static void write_result(struct lint_document *document,
-                         const struct lq_lint_finding *finding)
-{
-    struct lq_json *const json = &document->json;
-    const struct lq_lint_rule *const rule = lq_lint_rule(finding->code);
-    /* code scanning refuses a log with a result that has no place */
-    const struct lq_place place =
-        finding->place.file ? finding->place
-                            : (struct lq_place){.file = document->report->file};
-
-    lq_json_object_begin(json, NULL);
-    lq_json_text(json, "ruleId", rule->code);
-    lq_json_count(json, "ruleIndex", finding->code);
-    lq_json_text(json, "level", lq_lint_severity_word(rule->severity));
-    write_message(document, "message",
-                  lq_lint_advised(document->report, finding, document->arena));
-    if (place.file) {
-        write_locations(document, finding, &place);
-    }
-    if (finding->reason) {
-        lq_json_array_begin(json, "suppressions");
-        lq_json_object_begin(json, NULL);
-        lq_json_text(json, "kind",
-                     document->report->graph ? "external" : "inSource");
-        lq_json_text(json, "justification", finding->reason);
-        lq_json_object_end(json);
-        lq_json_array_end(json);
-    }
     lq_json_object_end(json);
 }
 
@@ -220,21 +178,20 @@ enum lq_status lq_lint_sarif_render(const struct lq_lint_report *report,
                                     struct lq_arena *arena,
                                     const struct lilyq_sink *sink)
 {
-    struct lint_document document = {.arena = arena, .report = report};
-    struct lq_json *const json = &document.json;
+    struct lq_json json;
 
-    lq_json_begin(json, sink);
-    lq_json_text(json, "$schema", SCHEMA);
-    lq_json_text(json, "version", "2.1.0");
-    lq_json_array_begin(json, "runs");
-    lq_json_object_begin(json, NULL);
-    write_tool(&document);
-    lq_json_array_begin(json, "results");
+    lq_json_begin(&json, sink);
+    lq_json_text(&json, "$schema", SCHEMA);
+    lq_json_text(&json, "version", "2.1.0");
+    lq_json_array_begin(&json, "runs");
+    lq_json_object_begin(&json, NULL);
+    write_tool(&json);
+    lq_json_array_begin(&json, "results");
     for (size_t i = 0; i < report->findings.count; ++i) {
-        write_result(&document, lq_lint_at(report, i));
+        write_result(&json, report, lq_lint_at(report, i), arena);
     }
-    lq_json_array_end(json);
-    lq_json_object_end(json);
-    lq_json_array_end(json);
-    return lq_json_end(json);
+    lq_json_array_end(&json);
+    lq_json_object_end(&json);
+    lq_json_array_end(&json);
+    return lq_json_end(&json);
 }

@@ -1,11 +1,8 @@
 #include "render/plan.h"
 
 #include "base/text.h"
-#include "explain/figure.h"
 #include "render/text.h"
 #include "json/write.h"
-
-#include <string.h>
 
 static void write_sum(struct lq_json *json, const char *key,
                       const struct lq_sum *sum)
@@ -276,11 +273,12 @@ static void write_warnings(struct lq_json *json, const struct lq_diags *diags)
 /* Writes each list of an object, which may be NULL, as a member. */
 static void write_records(struct lq_json *json, json_t *records)
 {
-    for (void *at = json_object_iter(records); at;
-         at = json_object_iter_next(records, at)) {
-        const json_t *const list = json_object_iter_value(at);
+    const char *key = NULL;
+    json_t *list = NULL;
 
-        lq_json_lines_begin(json, json_object_iter_key(at));
+    json_object_foreach(records, key, list)
+    {
+        lq_json_lines_begin(json, key);
         for (size_t i = 0; i < json_array_size(list); ++i) {
             lq_json_value(json, NULL, json_incref(json_array_get(list, i)));
         }
@@ -361,15 +359,13 @@ enum lq_status lq_whole_definitions_render(const struct lq_topology *topology,
     return lq_json_end(&json);
 }
 
-/* " x-message-ttl 60000 (1 min)" */
+/* ", x-message-ttl 60000 (1 min)" */
 static void write_argument(struct lq_writer *writer,
                            const struct lq_argument *argument)
 {
     const uint64_t number = (uint64_t)argument->number;
 
-    lq_write_text(writer, " ");
-    lq_write_shown(writer, argument->key);
-    lq_write_text(writer, " ");
+    lq_write_between(writer, ", ", argument->key, " ");
     if (argument->text &&
         (argument->type != LQ_INT64 || argument->number < 0)) {
         lq_write_shown(writer, argument->text);
@@ -382,7 +378,6 @@ static void write_argument(struct lq_writer *writer,
 void lq_write_declaration(struct lq_writer *writer,
                           const struct lq_queue *queue)
 {
-    static const char leads[] = "x-dead-letter-";
     const char *const type = lq_queue_type_name(queue);
 
     lq_write_text(writer, type ? type : "default type");
@@ -393,49 +388,35 @@ void lq_write_declaration(struct lq_writer *writer,
 
         if (!lq_str_equal(argument->key, "x-queue-type") &&
             (!queue->logical ||
-             strncmp(argument->key, leads, sizeof(leads) - 1) != 0)) {
-            lq_write_text(writer, ",");
+             !lq_has_prefix(argument->key, "x-dead-letter-"))) {
             write_argument(writer, argument);
         }
     }
 }
 
-static void write_line(struct lq_writer *writer, const char *lead,
-                       const char *name, const char *rest)
+void lq_write_trees(struct lq_writer *writer,
+                    const struct lq_topology *topology)
 {
-    lq_write_text(writer, lead);
-    lq_write_shown(writer, name);
-    lq_write_texts(writer, rest, "\n", NULL);
-}
+    for (size_t i = 0; i < topology->logical_count; ++i) {
+        const struct lq_logical *const logical = &topology->logicals[i];
 
-/* From a minute on, milliseconds are hard to read. */
-static void write_bucket(struct lq_writer *writer,
-                         const struct lq_bucket *bucket)
-{
-    const struct lq_duration delay = lq_duration_of(bucket->delay_millis);
-
-    lq_write_text(writer, "     -> ");
-    lq_write_shown(writer, bucket->queue_name);
-    if (bucket->delay_millis >= 60000) {
-        lq_write_texts(writer, " (", delay.text, ")", NULL);
-    }
-    lq_write_text(writer, "\n");
-}
-
-static void write_tree(struct lq_writer *writer,
-                       const struct lq_logical *logical)
-{
-    const bool external = lq_owner(logical) == LQ_EXTERNAL;
-
-    write_line(writer, "", logical->entry->name, external ? " (external)" : "");
-    if (logical->retry_exchange) {
-        write_line(writer, "  -> ", logical->retry_exchange, "");
-        for (size_t i = 0; i < logical->bucket_count; ++i) {
-            write_bucket(writer, &logical->buckets[i]);
+        lq_write_between(writer, "", logical->entry->name,
+                         lq_owner(logical) == LQ_EXTERNAL ? " (external)\n"
+                                                          : "\n");
+        if (logical->retry_exchange) {
+            lq_write_between(writer, "  -> ", logical->retry_exchange, "\n");
         }
+        for (size_t k = 0; k < logical->bucket_count; ++k) {
+            const struct lq_bucket *const bucket = &logical->buckets[k];
+
+            lq_write_between(
+                writer, "     -> ", bucket->queue_name,
+                lq_aside_of("x-message-ttl", bucket->delay_millis).text);
+            lq_write_text(writer, "\n");
+        }
+        lq_write_between(writer, "  -> ", logical->dead_letter_exchange, "\n");
+        lq_write_between(writer, "     -> ", logical->dead_letter_queue, "\n");
     }
-    write_line(writer, "  -> ", logical->dead_letter_exchange, "");
-    write_line(writer, "     -> ", logical->dead_letter_queue, "");
 }
 
 enum lq_status lq_tree_render(const struct lq_topology *topology,
@@ -444,8 +425,6 @@ enum lq_status lq_tree_render(const struct lq_topology *topology,
     struct lq_writer writer;
 
     lq_writer_init(&writer, sink);
-    for (size_t i = 0; i < topology->logical_count; ++i) {
-        write_tree(&writer, &topology->logicals[i]);
-    }
+    lq_write_trees(&writer, topology);
     return lq_writer_end(&writer);
 }

@@ -45,10 +45,14 @@ void lq_write_declaration(struct lq_writer *writer,
 enum lq_status lq_tree_render(const struct lq_topology *topology,
                               const struct lilyq_sink *sink) LQ_CHECK;
 
-/* The same, followed by the objects of definitions files. Also LQ_NOMEM. */
-enum lq_status lq_defined_tree_render(const struct lq_topology *topology,
-                                      struct lq_arena *arena,
-                                      const struct lilyq_sink *sink) LQ_CHECK;
+/* The same for a writer. */
+void lq_write_trees(struct lq_writer *writer,
+                    const struct lq_topology *topology);
+
+/* The same for each vhost, followed by the objects of definitions files. */
+void lq_write_defined_trees(struct lq_writer *writer,
+                            const struct lq_topology *topology,
+                            struct lq_arena *arena);
 
 /*
  * A definitions file for rabbitmqctl import_definitions and the HTTP API: all

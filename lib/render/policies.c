@@ -1,6 +1,7 @@
 #include "render/policies.h"
 
 #include "base/buffer.h"
+#include "base/text.h"
 #include "render/plan.h"
 #include "render/text.h"
 #include "json/write.h"
@@ -20,22 +21,15 @@ static const struct lq_policy *policy_at(const struct lq_policy_set *set,
                           : &set->own.list[index];
 }
 
-/* The members that a policy has in a definitions file. */
-static void write_policy(struct lq_json *json,
-                         const struct lq_policy *policy, const char *vhost)
-{
-    lq_json_object_begin(json, NULL);
-    lq_json_text(json, "vhost", vhost);
-    lq_json_text(json, "name", policy->name);
-    lq_json_own_policy(json, policy);
-    lq_json_object_end(json);
-}
-
 void lq_json_policies(struct lq_json *json, const struct lq_policy_set *set)
 {
     lq_json_lines_begin(json, "policies");
     for (size_t i = 0; i < count_of(set); ++i) {
-        write_policy(json, policy_at(set, i), set->vhost);
+        lq_json_object_begin(json, NULL);
+        lq_json_text(json, "vhost", set->vhost);
+        lq_json_text(json, "name", policy_at(set, i)->name);
+        lq_json_own_policy(json, policy_at(set, i));
+        lq_json_object_end(json);
     }
     lq_json_lines_end(json);
 }
@@ -58,17 +52,6 @@ static void write_attempt(struct lq_json *json,
     lq_json_object_end(json);
 }
 
-/* The arguments to declare the queue with, which no policy can set. */
-static void write_arguments(struct lq_json *json, const struct lq_entry *entry)
-{
-    lq_json_object_begin(json, "arguments");
-    lq_json_text(json, "x-queue-type", "quorum");
-    if (entry->single_active_consumer) {
-        lq_json_bool(json, "x-single-active-consumer", true);
-    }
-    lq_json_object_end(json);
-}
-
 static void write_retry(struct lq_json *json,
                         const struct lq_native_retry *retry)
 {
@@ -77,7 +60,13 @@ static void write_retry(struct lq_json *json,
     lq_json_object_begin(json, NULL);
     lq_json_text(json, "logical_queue", logical->entry->name);
     lq_json_text(json, "queue", retry->queue);
-    write_arguments(json, logical->entry);
+    /* to declare the queue with: no policy can set them */
+    lq_json_object_begin(json, "arguments");
+    lq_json_text(json, "x-queue-type", "quorum");
+    if (logical->entry->single_active_consumer) {
+        lq_json_bool(json, "x-single-active-consumer", true);
+    }
+    lq_json_object_end(json);
     lq_json_text(json, "exchange", logical->entry->exchange_name);
     lq_json_text(json, "routing_key", logical->entry->routing_key);
     lq_json_text(json, "policy", retry->policy.name);
@@ -92,16 +81,6 @@ static void write_retry(struct lq_json *json,
     lq_json_object_end(json);
 }
 
-static void write_retries(struct lq_json *json,
-                          const struct lq_native_retries *retries)
-{
-    lq_json_lines_begin(json, "native_retry");
-    for (size_t i = 0; i < retries->count; ++i) {
-        write_retry(json, &retries->list[i]);
-    }
-    lq_json_lines_end(json);
-}
-
 enum lq_status lq_policies_json_render(const struct lq_policy_set *set,
                                        const struct lilyq_sink *sink)
 {
@@ -111,7 +90,11 @@ enum lq_status lq_policies_json_render(const struct lq_policy_set *set,
     lq_json_text(&json, "topology_version", "v2");
     lq_json_policies(&json, set);
     if (set->is_native) {
-        write_retries(&json, &set->native);
+        lq_json_lines_begin(&json, "native_retry");
+        for (size_t i = 0; i < set->native.count; ++i) {
+            write_retry(&json, &set->native.list[i]);
+        }
+        lq_json_lines_end(&json);
     }
     return lq_json_end(&json);
 }
@@ -129,74 +112,40 @@ static const char *purpose_of(enum lq_policy_kind kind)
     return purposes[kind];
 }
 
-#define CELL_BYTES 48
-
-/* "800 to 1200", or one number */
-static void format_range(uint64_t least, uint64_t most, char *out)
-{
-    if (least == most) {
-        (void)snprintf(out, CELL_BYTES, "%" PRIu64, least);
-    } else {
-        (void)snprintf(out, CELL_BYTES, "%" PRIu64 " to %" PRIu64, least, most);
-    }
-}
-
+/* A row of delays: those of v2 as "800 to 1200" or one number, and the
+ * broker's. */
 static void write_row(struct lq_writer *writer, const char *margin,
-                      const char *const *cells)
+                      const char *label, uint64_t least, uint64_t most,
+                      uint64_t native)
 {
-    /* two blanks between the cells, a line feed and the end */
-    char line[3 * CELL_BYTES + 4];
+    char range[2 * LQ_DIGITS_BYTES + 4];
 
-    (void)snprintf(line, sizeof(line), "%-9s %-20s %s\n", cells[0], cells[1],
-                   cells[2]);
-    lq_write_texts(writer, margin, line, NULL);
+    (void)snprintf(range, sizeof(range),
+                   least == most ? "%" PRIu64 : "%" PRIu64 " to %" PRIu64,
+                   least, most);
+    lq_write_format(writer, "%s%-9s %-20s %" PRIu64 "\n", margin, label, range,
+                    native);
 }
 
-static void write_numbers(struct lq_writer *writer, const char *margin,
-                          const char *label, const uint64_t *numbers)
+/*
+ * The queue that takes the place of the main queue, and the retries of both
+ * ways, attempt by attempt. Each line begins with `margin`.
+ */
+static void write_native(struct lq_writer *writer,
+                         const struct lq_native_retry *retry,
+                         const char *margin)
 {
-    char range[CELL_BYTES];
-    char native[CELL_BYTES];
-    const char *const cells[] = {label, range, native};
+    const struct lq_logical *const logical = retry->logical;
+    const struct lq_entry *const entry = logical->entry;
+    char digits[LQ_DIGITS_BYTES];
 
-    format_range(numbers[0], numbers[1], range);
-    format_range(numbers[2], numbers[2], native);
-    write_row(writer, margin, cells);
-}
-
-static void write_delays(struct lq_writer *writer, const char *margin,
-                         const struct lq_logical *logical)
-{
-    char label[CELL_BYTES];
-
-    for (size_t i = 0; i < logical->attempt_count; ++i) {
-        const struct lq_attempt *const attempt = &logical->attempts[i];
-        const uint64_t numbers[] = {
-            attempt->delays_millis[0],
-            attempt->delays_millis[attempt->count - 1],
-            lq_native_delay(logical, i + 1),
-        };
-
-        (void)snprintf(label, sizeof(label), "%zu", i + 1);
-        write_numbers(writer, margin, label, numbers);
-    }
-}
-
-/* The queue that takes the place of the main queue. */
-static void write_native_queue(struct lq_writer *writer, const char *margin,
-                               const struct lq_native_retry *retry)
-{
-    const struct lq_entry *const entry = retry->logical->entry;
-
-    lq_write_texts(writer, margin, "the queue '", NULL);
-    lq_write_shown(writer, retry->queue);
-    lq_write_text(writer, "' in place of '");
-    lq_write_shown(writer, entry->name);
-    lq_write_texts(writer, "':\n", margin, "  bind it to '", NULL);
-    lq_write_shown(writer, entry->exchange_name);
-    lq_write_text(writer, "' with key '");
-    lq_write_shown(writer, entry->routing_key);
-    lq_write_texts(writer, "'\n", margin,
+    lq_write_text(writer, margin);
+    lq_write_between(writer, "the queue '", retry->queue, "'");
+    lq_write_between(writer, " in place of '", entry->name, "':\n");
+    lq_write_text(writer, margin);
+    lq_write_between(writer, "  bind it to '", entry->exchange_name, "'");
+    lq_write_between(writer, " with key '", entry->routing_key, "'\n");
+    lq_write_texts(writer, margin,
                    "  declare it as durable, with these arguments and no "
                    "other:\n",
                    margin, "    x-queue-type = quorum\n", NULL);
@@ -210,25 +159,18 @@ static void write_native_queue(struct lq_writer *writer, const char *margin,
                        "quorum queue has it\n",
                        NULL);
     }
-}
+    lq_write_texts(writer, margin,
+                   "attempt   v2, ms               broker, ms\n", NULL);
+    for (size_t i = 0; i < logical->attempt_count; ++i) {
+        const struct lq_attempt *const attempt = &logical->attempts[i];
 
-/*
- * The retries of both ways, attempt by attempt; each line begins with `margin`.
- */
-static void write_native(struct lq_writer *writer,
-                         const struct lq_native_retry *retry,
-                         const char *margin)
-{
-    static const char *const heads[] = {"attempt", "v2, ms", "broker, ms"};
-    const struct lq_logical *const logical = retry->logical;
-    const uint64_t totals[] = {logical->min_wait_millis,
-                               logical->max_wait_millis,
-                               lq_native_wait(logical)};
-
-    write_native_queue(writer, margin, retry);
-    write_row(writer, margin, heads);
-    write_delays(writer, margin, logical);
-    write_numbers(writer, margin, "all", totals);
+        write_row(writer, margin, lq_digits(i + 1, digits),
+                  attempt->delays_millis[0],
+                  attempt->delays_millis[attempt->count - 1],
+                  lq_native_delay(logical, i + 1));
+    }
+    write_row(writer, margin, "all", logical->min_wait_millis,
+              logical->max_wait_millis, lq_native_wait(logical));
 }
 
 /* What the broker's way lacks, and what it adds. */
@@ -288,19 +230,6 @@ static void shell_policy(struct lq_writer *writer,
     write_definition(writer, policy);
 }
 
-/* Comments are lines of their own: names have no line breaks. */
-static void write_comments(struct lq_writer *writer,
-                           const struct lq_policy_set *set, size_t index)
-{
-    const struct lq_policy *const policy = policy_at(set, index);
-
-    if (set->is_native) {
-        write_native(writer, &set->native.list[index], "# ");
-        return;
-    }
-    lq_write_texts(writer, "# ", purpose_of(policy->kind), "\n", NULL);
-}
-
 enum lq_status lq_policies_shell_render(const struct lq_policy_set *set,
                                         const struct lilyq_sink *sink)
 {
@@ -309,7 +238,13 @@ enum lq_status lq_policies_shell_render(const struct lq_policy_set *set,
     lq_writer_init(&writer, sink);
     for (size_t i = 0; i < count_of(set); ++i) {
         lq_write_text(&writer, i > 0 ? "\n" : "");
-        write_comments(&writer, set, i);
+        /* comments are lines of their own: names have no line breaks */
+        if (set->is_native) {
+            write_native(&writer, &set->native.list[i], "# ");
+        } else {
+            lq_write_texts(&writer, "# ", purpose_of(policy_at(set, i)->kind),
+                           "\n", NULL);
+        }
         shell_policy(&writer, policy_at(set, i), set->vhost);
     }
     if (set->is_native && set->native.count > 0) {
@@ -319,43 +254,23 @@ enum lq_status lq_policies_shell_render(const struct lq_policy_set *set,
     return lq_writer_end(&writer);
 }
 
-static void write_value(struct lq_writer *writer, const struct lq_argument *key)
-{
-    char digits[24];
-
-    (void)snprintf(digits, sizeof(digits), "%" PRId64, key->number);
-    lq_write_texts(writer, "  ", key->key, " = ", NULL);
-    lq_write_shown(writer, key->type == LQ_LONGSTR ? key->text : digits);
-    lq_write_text(writer, "\n");
-}
-
 static void write_head(struct lq_writer *writer,
                        const struct lq_policy *policy)
 {
     lq_write_shown(writer, policy->name);
-    lq_write_text(writer, " (priority ");
-    lq_write_number(writer, (uint64_t)policy->priority);
-    lq_write_texts(writer, "): ", purpose_of(policy->kind), "\n", NULL);
+    lq_write_format(writer, " (priority %" PRIu64 "): %s\n",
+                    (uint64_t)policy->priority, purpose_of(policy->kind));
     for (size_t i = 0; i < policy->key_count; ++i) {
-        write_value(writer, &policy->keys[i]);
-    }
-    lq_write_text(writer, "  pattern ");
-    lq_write_shown(writer, policy->pattern);
-    lq_write_text(writer, "\n");
-}
+        const struct lq_argument *const key = &policy->keys[i];
 
-static void write_queues(struct lq_writer *writer,
-                         const struct lq_policy *policy)
-{
-    lq_write_text(writer, "  for ");
-    lq_write_number(writer, policy->queue_count);
-    lq_write_text(writer,
-                  policy->queue_count == 1 ? " queue:\n" : " queues:\n");
-    for (size_t i = 0; i < policy->queue_count; ++i) {
-        lq_write_text(writer, "    ");
-        lq_write_shown(writer, policy->queues[i]->name);
-        lq_write_text(writer, "\n");
+        lq_write_texts(writer, "  ", key->key, NULL);
+        if (key->type == LQ_LONGSTR) {
+            lq_write_between(writer, " = ", key->text, "\n");
+        } else {
+            lq_write_format(writer, " = %" PRId64 "\n", key->number);
+        }
     }
+    lq_write_between(writer, "  pattern ", policy->pattern, "\n");
 }
 
 enum lq_status lq_policies_text_render(const struct lq_policy_set *set,
@@ -371,8 +286,12 @@ enum lq_status lq_policies_text_render(const struct lq_policy_set *set,
         write_head(&writer, policy);
         if (set->is_native) {
             write_native(&writer, &set->native.list[i], "  ");
-        } else {
-            write_queues(&writer, policy);
+            continue;
+        }
+        lq_write_format(&writer, "  for %zu queue%s:\n", policy->queue_count,
+                        policy->queue_count == 1 ? "" : "s");
+        for (size_t k = 0; k < policy->queue_count; ++k) {
+            lq_write_between(&writer, "    ", policy->queues[k]->name, "\n");
         }
     }
     if (set->is_native && set->native.count > 0) {

@@ -1,6 +1,8 @@
 #include "render/tool.h"
 
+#include "base/ascii.h"
 #include "base/sha256.h"
+#include "base/text.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -13,103 +15,43 @@
 /* The largest integer up to which a double holds each one. */
 #define EXACT_MAX (UINT64_C(1) << 53)
 
-/* A label in the making. */
-struct draft {
-    char *text;
-    size_t length;
-    bool exact; /* it shows what the name is */
-};
-
-/* What stands for `count` characters between two words. */
-static char bridge(const struct lq_label_rule *rule, const char *gap,
-                   size_t count)
+/*
+ * Writes the words of a name with one character between them, which takes no
+ * more room than the name. Returns whether that shows what the name is.
+ */
+static bool join_words(const struct lq_label_rule *rule, const char *name,
+                       char *out)
 {
-    if (count == 1 && *gap == '.') {
-        return rule->dot;
-    }
-    if (count == 1 && *gap == '-') {
-        return '-';
-    }
-    return rule->other;
-}
+    const char *const start = out;
+    bool exact = true;
 
-static void add_gap(struct draft *draft, const struct lq_label_rule *rule,
-                    const char *gap, size_t count)
-{
-    const bool within = draft->length > 0 && gap[count] != '\0';
-
-    draft->exact &= within && count == 1 && strchr(".-", *gap);
-    if (within) {
-        draft->text[draft->length++] = bridge(rule, gap, count);
-    }
-}
-
-static void add_words(struct draft *draft, const struct lq_label_rule *rule,
-                      const char *name)
-{
-    while (*name) {
-        const size_t word = strspn(name, WORDS);
-        const size_t gap = strcspn(name + word, WORDS);
-
-        memcpy(draft->text + draft->length, name, word);
-        draft->length += word;
-        if (gap > 0) {
-            add_gap(draft, rule, name + word, gap);
-        }
-        name += word + gap;
-    }
-}
-
-static void lower_capitals(struct draft *draft)
-{
-    for (size_t i = 0; i < draft->length; ++i) {
-        if (draft->text[i] >= 'A' && draft->text[i] <= 'Z') {
-            draft->text[i] = (char)(draft->text[i] - 'A' + 'a');
-            draft->exact = false;
+    for (size_t gap = 0; *name; name += gap ? gap : 1) {
+        gap = strcspn(name, WORDS);
+        if (gap == 0) {
+            *out++ = rule->lower ? lq_ascii_lower(*name) : *name;
+            exact &= out[-1] == *name;
+        } else if (out == start || name[gap] == '\0') {
+            exact = false; /* a gap at an end is left out */
+        } else if (gap == 1 && strchr(".-", *name)) {
+            *out++ = *name == '.' ? rule->dot : '-';
+        } else {
+            *out++ = rule->other;
+            exact = false;
         }
     }
+    *out = '\0';
+    return exact;
 }
 
-static bool begins_well(const struct draft *draft,
-                        const struct lq_label_rule *rule)
+/* Whether a label looks as if it ended in a hash. */
+static bool seems_marked(const char *label, const char *mark)
 {
-    return draft->length > 0 &&
-           (!rule->is_word || strchr(LETTERS, draft->text[0]));
-}
+    const size_t length = strlen(label);
+    const size_t tail = strlen(mark) + HASH_DIGITS;
 
-/* Whether it looks as if it ended in a hash. */
-static bool seems_marked(const struct draft *draft,
-                         const struct lq_label_rule *rule)
-{
-    const size_t length = strlen(rule->mark);
-    const char *const end = draft->text + draft->length;
-
-    return draft->length > length + HASH_DIGITS &&
-           strncmp(end - HASH_DIGITS - length, rule->mark, length) == 0 &&
-           strspn(end - HASH_DIGITS, "0123456789abcdef") == HASH_DIGITS;
-}
-
-/* Shortens the label, which still ends in a word. */
-static void shorten(struct draft *draft, size_t most)
-{
-    if (draft->length > most) {
-        draft->length = most;
-    }
-    while (draft->length > 0 &&
-           !strchr(WORDS, draft->text[draft->length - 1])) {
-        --draft->length;
-    }
-}
-
-static const char *mark(struct lq_arena *arena, struct draft *draft,
-                        const struct lq_label_rule *rule, const char *hash)
-{
-    const char *const first = begins_well(draft, rule) ? "" : "x";
-
-    shorten(draft,
-            rule->most - strlen(first) - strlen(rule->mark) - HASH_DIGITS);
-    return lq_format(arena, "%s%.*s%s%.*s", first, (int)draft->length,
-                     draft->text, rule->mark, (int)HASH_DIGITS, hash);
+    return length > tail && lq_has_prefix(label + length - tail, mark) &&
+           strspn(label + length - HASH_DIGITS, "0123456789abcdef") ==
+               HASH_DIGITS;
 }
 
 const char *lq_label(struct lq_arena *arena, const struct lq_label_rule *rule,
@@ -117,24 +59,32 @@ const char *lq_label(struct lq_arena *arena, const struct lq_label_rule *rule,
 {
     const struct lq_bytes identity[] = {lq_bytes_of(name), lq_bytes_of("\n"),
                                         lq_bytes_of(detail ? detail : "")};
-    struct draft draft = {.text = lq_copy(arena, name, strlen(name)),
-                          .exact = !detail};
+    char *const label = lq_copy(arena, name, strlen(name));
     char hash[LQ_SHA256_TEXT];
 
-    if (!draft.text) {
+    if (!label) {
         return "";
     }
-    add_words(&draft, rule, name);
-    draft.text[draft.length] = '\0';
-    if (rule->lower) {
-        lower_capitals(&draft);
+
+    const bool exact = join_words(rule, name, label) && !detail;
+    const bool begins_well =
+        *label && (!rule->is_word || strchr(LETTERS, *label));
+    const char *const first = begins_well ? "" : "x";
+    const size_t room =
+        rule->most - strlen(first) - strlen(rule->mark) - HASH_DIGITS;
+    size_t length = strlen(label);
+
+    if (exact && begins_well && length <= rule->most &&
+        !seems_marked(label, rule->mark)) {
+        return label;
     }
-    if (draft.exact && draft.length <= rule->most &&
-        begins_well(&draft, rule) && !seems_marked(&draft, rule)) {
-        return draft.text;
+    /* what precedes the hash ends in a word */
+    while (length > 0 && (length > room || !strchr(WORDS, label[length - 1]))) {
+        --length;
     }
     lq_sha256(identity, 3, hash);
-    return mark(arena, &draft, rule, hash);
+    return lq_format(arena, "%s%.*s%s%.*s", first, (int)length, label,
+                     rule->mark, (int)HASH_DIGITS, hash);
 }
 
 void lq_tool_write(const struct lq_tool_format *format, void *to,
