@@ -12,12 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct foreign_finder {
-    struct lq_import *import;
-    struct lq_queue_graph graph;
-    struct lq_stations stations;
-};
-
 /* Names beyond these are only counted. */
 #define NAMED_MOST 8
 
@@ -30,7 +24,7 @@ static const char *name_queues(struct lq_import *import,
     struct lq_buffer buffer;
 
     for (size_t i = 0; i < stations->count; ++i) {
-        ((struct lq_station *const *)stations->items)[i]->told = true;
+        lq_station_at(stations, i)->told = true;
     }
     lq_buffer_init(&buffer, import->arena);
     for (size_t i = 0; i < named; ++i) {
@@ -38,7 +32,7 @@ static const char *name_queues(struct lq_import *import,
         const bool last = i + 1 == stations->count;
 
         lq_buffer_add(&buffer, i == 0 ? "'" : last ? " and '" : ", '");
-        lq_buffer_add(&buffer, station->queue->name);
+        lq_buffer_add(&buffer, station->name);
         lq_buffer_add(&buffer, "'");
         if (delays && station->delay > 0) {
             lq_buffer_add(&buffer, lq_format(import->arena, " (%" PRIu64 " ms)",
@@ -58,7 +52,7 @@ static int compare_stations(const void *left, const void *right)
     const struct lq_station *const a = *(struct lq_station *const *)left;
     const struct lq_station *const b = *(struct lq_station *const *)right;
 
-    return a->delay == b->delay ? strcmp(a->queue->name, b->queue->name)
+    return a->delay == b->delay ? strcmp(a->name, b->name)
                                 : (a->delay > b->delay) - (a->delay < b->delay);
 }
 
@@ -178,8 +172,7 @@ static void tell_dead(struct lq_import *import, struct lq_import_entry *entry,
         /* after a migration, nothing on the broker ties them to the entry */
         lq_array_init(&entry->dlqs, sizeof(const char *));
         for (size_t i = 0; i < station->dead->count; ++i) {
-            const char *const name =
-                lq_station_at(station->dead, i)->queue->name;
+            const char *const name = lq_station_at(station->dead, i)->name;
 
             if (name[strspn(name, " ")] && strlen(name) <= UINT8_MAX &&
                 lq_str_equal(lq_shown(arena, name), name)) {
@@ -190,14 +183,15 @@ static void tell_dead(struct lq_import *import, struct lq_import_entry *entry,
                          "its dead letters are in %s; new ones will be in "
                          "'%s" LQ_DEAD_LETTER_QUEUE_SUFFIX "'",
                          name_queues(import, station->dead, false),
-                         station->queue->name);
-    } else if (station->exchange && station->to->count == 0) {
-        lq_import_remark(&entry->remarks, arena,
-                         "its dead letters are lost: they reach no queue "
-                         "through %s",
-                         *station->exchange ? lq_format(arena, "exchange '%s'",
-                                                        station->exchange)
-                                            : "the default exchange");
+                         station->name);
+    } else if (station->node->exchange && station->to->count == 0) {
+        lq_import_remark(
+            &entry->remarks, arena,
+            "its dead letters are lost: they reach no queue "
+            "through %s",
+            *station->node->exchange
+                ? lq_format(arena, "exchange '%s'", station->node->exchange)
+                : "the default exchange");
     }
 }
 
@@ -226,8 +220,8 @@ static bool is_return(const struct lq_station *station, const char *exchange,
     for (size_t i = 0; i < station->waits->count; ++i) {
         const struct lq_station *const wait = lq_station_at(station->waits, i);
 
-        if (lq_str_equal(wait->exchange, exchange) &&
-            (!key || lq_str_equal_or_null(wait->key, key))) {
+        if (lq_str_equal(wait->node->exchange, exchange) &&
+            (!key || lq_str_equal_or_null(wait->node->key, key))) {
             return true;
         }
     }
@@ -263,7 +257,7 @@ static const struct lq_live_binding *
 find_binding(const struct lq_import *import, const struct lq_station *station)
 {
     const struct lq_live_binding *at =
-        lq_live_bindings_to(import->live, station->queue->name);
+        lq_live_bindings_to(import->live, station->name);
     const struct lq_live_binding *best = NULL;
 
     for (; at; at = at->next) {
@@ -336,7 +330,7 @@ static void tell_others(struct lq_import *import, struct lq_import_entry *entry,
                         const struct lq_live_binding *chosen)
 {
     const struct lq_live_binding *at =
-        lq_live_bindings_to(import->live, station->queue->name);
+        lq_live_bindings_to(import->live, station->name);
     const struct lq_live_binding *first = NULL;
     size_t count = 0;
 
@@ -361,7 +355,7 @@ static void set_source(struct lq_import *import, struct lq_import_entry *entry,
                        const struct lq_station *station)
 {
     const struct lq_live_binding *const binding = find_binding(import, station);
-    const char *const name = station->queue->name;
+    const char *const name = station->name;
 
     tell_others(import, entry, station, binding);
     if (binding && is_fit(import, binding)) {
@@ -381,8 +375,7 @@ static void set_source(struct lq_import *import, struct lq_import_entry *entry,
 }
 
 /* Sets what only policies say so far. */
-static void set_by_policy(const struct foreign_finder *finder,
-                          struct lq_import_entry *entry,
+static void set_by_policy(struct lq_import_entry *entry,
                           const struct lq_station *station)
 {
     static const struct {
@@ -391,12 +384,10 @@ static void set_by_policy(const struct foreign_finder *finder,
     } keys[] = {{LQ_MESSAGE_TTL_MS, "x-message-ttl"},
                 {LQ_MAIN_MAX_MESSAGES, "x-max-length"},
                 {LQ_MAIN_MAX_BYTES, "x-max-length-bytes"}};
-    const struct lq_queue_node *const node =
-        lq_graph_node(&finder->graph, station->queue->name);
 
     for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); ++i) {
         const struct lq_live_argument *const value =
-            lq_setting_of(&node->facts, keys[i].key).value;
+            lq_setting_of(&station->node->facts, keys[i].key).value;
 
         if (value && value->text != entry->values[keys[i].field].text) {
             lq_import_set(entry, keys[i].field, value->text,
@@ -405,26 +396,24 @@ static void set_by_policy(const struct foreign_finder *finder,
     }
 }
 
-static void add_entry(struct foreign_finder *finder,
+static void add_entry(struct lq_import *import,
                       const struct lq_station *station)
 {
-    struct lq_import *const import = finder->import;
-    struct lq_import_entry *const entry =
-        lq_import_add(import, station->queue->name);
+    struct lq_import_entry *const entry = lq_import_add(import, station->name);
 
     if (!entry) {
         return;
     }
     set_source(import, entry, station);
-    lq_import_set_main(entry, station->queue);
-    set_by_policy(finder, entry, station);
+    lq_import_set_main(entry, station->node->queue);
+    set_by_policy(entry, station);
     lq_import_set_limits(entry, LQ_RETRY_BUCKET_MAX_MESSAGES,
                          station->waits->count > 0
-                             ? lq_station_at(station->waits, 0)->queue
+                             ? lq_station_at(station->waits, 0)->node->queue
                              : NULL);
     lq_import_set_limits(entry, LQ_DEAD_LETTER_MAX_MESSAGES,
                          station->dead->count > 0
-                             ? lq_station_at(station->dead, 0)->queue
+                             ? lq_station_at(station->dead, 0)->node->queue
                              : NULL);
     if (station->waits->count > 0) {
         set_waits(import, entry, station);
@@ -438,20 +427,19 @@ static bool has_entry(const struct lq_station *station)
 {
     return station->use == LQ_USE_WORK &&
            (station->waits->count > 0 || station->dead->count > 0 ||
-            station->exchange || station->stepper);
+            station->node->exchange || station->stepper);
 }
 
 /* Names the queues of one use without an entry; idle work queues count as dead.
  */
-static void tell(struct foreign_finder *finder, enum lq_use use,
-                 const char *what)
+static void tell(struct lq_import *import, const struct lq_stations *stations,
+                 enum lq_use use, const char *what)
 {
-    struct lq_import *const import = finder->import;
     struct lq_array found;
 
     lq_array_init(&found, sizeof(void *));
-    for (size_t i = 0; i < finder->stations.count; ++i) {
-        struct lq_station *const station = &finder->stations.items[i];
+    for (size_t i = 0; i < stations->graph->count; ++i) {
+        struct lq_station *const station = &stations->items[i];
         const bool is_idle = station->use == LQ_USE_WORK && !has_entry(station);
 
         if ((station->use == use && (use == LQ_USE_LEFT || !station->told)) ||
@@ -471,23 +459,25 @@ enum lq_status lq_import_foreign(struct lq_import *import,
                                  const struct lq_map *taken,
                                  const struct lq_matcher *matcher)
 {
-    struct foreign_finder finder = {.import = import};
-    enum lq_status status = lq_queue_graph_build(import->live, matcher,
-                                                 import->arena, &finder.graph);
+    struct lq_queue_graph graph;
+    struct lq_stations stations;
+    enum lq_status status =
+        lq_queue_graph_build(import->live, matcher, import->arena, &graph);
 
     if (status == LQ_OK) {
-        status = lq_stations_init(&finder.stations, &finder.graph, taken);
+        status = lq_stations_init(&stations, &graph, taken);
     }
     if (status != LQ_OK) {
         return status;
     }
-    for (size_t i = 0; i < finder.stations.count; ++i) {
-        if (has_entry(&finder.stations.items[i])) {
-            add_entry(&finder, &finder.stations.items[i]);
+    for (size_t i = 0; i < graph.count; ++i) {
+        if (has_entry(&stations.items[i])) {
+            add_entry(import, &stations.items[i]);
         }
     }
-    tell(&finder, LQ_USE_LEFT, "whose dead letters go to queues of v2");
-    tell(&finder, LQ_USE_WAIT, "that only pass messages on");
-    tell(&finder, LQ_USE_DEAD, "without retries and dead letters");
+    tell(import, &stations, LQ_USE_LEFT,
+         "whose dead letters go to queues of v2");
+    tell(import, &stations, LQ_USE_WAIT, "that only pass messages on");
+    tell(import, &stations, LQ_USE_DEAD, "without retries and dead letters");
     return LQ_OK;
 }

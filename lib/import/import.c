@@ -39,9 +39,8 @@ static bool is_faithful(const struct lq_config *config,
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); ++i) {
         const char *const text = wanted->values[names[i].field].text;
-        const char *const read = names[i].text;
 
-        if (text && read ? !lq_str_equal(text, read) : text != read) {
+        if (!lq_str_equal_or_null(text, names[i].text)) {
             return false;
         }
     }

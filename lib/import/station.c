@@ -3,7 +3,6 @@
 #include "base/text.h"
 #include "model/names.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* More queues are not followed from one queue. */
@@ -27,37 +26,15 @@ static const struct lq_stepper *find_stepper(const char *name)
     return NULL;
 }
 
-static int compare_names(const void *left, const void *right)
+static struct lq_station *station_of(const struct lq_stations *stations,
+                                     const struct lq_queue_node *node)
 {
-    const struct lq_station *const a = left;
-    const struct lq_station *const b = right;
-
-    return strcmp(a->queue->name, b->queue->name);
+    return &stations->items[node - stations->graph->nodes];
 }
 
-/* The station of a queue, or NULL. */
-static struct lq_station *find(const struct lq_stations *stations,
-                               const char *name)
-{
-    const struct lq_live_queue queue = {.name = name};
-    const struct lq_station wanted = {.queue = &queue};
-
-    return stations->count > 0
-               ? bsearch(&wanted, stations->items, stations->count,
-                         sizeof(wanted), compare_names)
-               : NULL;
-}
-
-const struct lq_station *lq_station_at(const struct lq_array *stations,
-                                       size_t index)
+struct lq_station *lq_station_at(const struct lq_array *stations, size_t index)
 {
     return ((struct lq_station *const *)stations->items)[index];
-}
-
-static const struct lq_live_queue *reached(const struct lq_station *station,
-                                           size_t index)
-{
-    return ((const struct lq_live_queue *const *)station->to->items)[index];
 }
 
 static struct lq_array *new_array(struct lq_arena *arena)
@@ -98,26 +75,25 @@ static bool holds(const struct lq_array *array, const void *item)
 /* Adds a queue to those that get the dead letters, unless it is there. */
 static void add_target(const struct lq_stations *stations,
                        struct lq_station *station,
-                       const struct lq_live_queue *queue)
+                       const struct lq_queue_node *node)
 {
-    if (station->to->count < TARGETS_MAX && !holds(station->to, queue)) {
-        keep(stations, &station->to, queue);
+    const struct lq_station *const target = station_of(stations, node);
+
+    if (station->to->count < TARGETS_MAX && !holds(station->to, target)) {
+        keep(stations, &station->to, target);
     }
 }
 
 static void follow(const struct lq_stations *stations,
                    struct lq_station *station)
 {
-    const struct lq_queue_node *const node =
-        lq_graph_node(stations->graph, station->queue->name);
+    const struct lq_queue_node *const node = station->node;
     struct lq_routing any = {.count = 0};
 
     station->delay = node->ttl > 0 ? (uint64_t)node->ttl : 0;
-    station->exchange = node->exchange;
-    station->key = node->key;
     for (const struct lq_queue_edge *edge = node->out; edge;
          edge = edge->next_out) {
-        add_target(stations, station, edge->to->queue);
+        add_target(stations, station, edge->to);
     }
     /* A CC header gives a message keys that the bindings do not show. */
     if (node->exchange && !node->key && !node->out) {
@@ -125,7 +101,8 @@ static void follow(const struct lq_stations *stations,
                               LQ_ANY_KEY);
     }
     for (size_t i = 0; i < any.count; ++i) {
-        add_target(stations, station, any.items[i].queue);
+        add_target(stations, station,
+                   lq_graph_node(stations->graph, any.items[i].queue->name));
     }
 }
 
@@ -133,7 +110,7 @@ static bool is_bound(const struct lq_stations *stations,
                      const struct lq_station *station, const char *exchange)
 {
     const struct lq_live_binding *at =
-        lq_live_bindings_to(stations->graph->live, station->queue->name);
+        lq_live_bindings_to(stations->graph->live, station->name);
 
     while (at && !lq_str_equal(at->source, exchange)) {
         at = at->next;
@@ -149,11 +126,10 @@ static void find_circles(const struct lq_stations *stations,
                          struct lq_station *origin)
 {
     for (size_t i = 0; i < origin->to->count; ++i) {
-        struct lq_station *const back =
-            find(stations, reached(origin, i)->name);
+        struct lq_station *const back = lq_station_at(origin->to, i);
 
-        if (back && back != origin && back->use == LQ_USE_WAIT && !back->key &&
-            is_bound(stations, origin, back->exchange)) {
+        if (back != origin && back->use == LQ_USE_WAIT && !back->node->key &&
+            is_bound(stations, origin, back->node->exchange)) {
             back->returns = true;
             keep(stations, &origin->waits, back);
         }
@@ -167,10 +143,9 @@ static void find_waiting(const struct lq_stations *stations,
     const bool open = station->use == LQ_USE_WAIT && !station->returns;
 
     for (size_t i = 0; i < station->to->count && open; ++i) {
-        struct lq_station *const next =
-            find(stations, reached(station, i)->name);
+        struct lq_station *const next = lq_station_at(station->to, i);
 
-        if (next && next != station) {
+        if (next != station && next->use != LQ_USE_NONE) {
             keep(stations, &next->waits, station);
         }
     }
@@ -182,7 +157,7 @@ static void find_others(const struct lq_stations *stations,
 {
     for (size_t i = 0; i < station->to->count && station->use != LQ_USE_DEAD;
          ++i) {
-        if (lq_map_get(stations->taken, reached(station, i)->name)) {
+        if (lq_map_get(stations->taken, lq_station_at(station->to, i)->name)) {
             station->use = LQ_USE_LEFT;
         }
     }
@@ -212,10 +187,10 @@ static void find_dead(const struct lq_stations *stations,
 {
     for (size_t i = 0; i < station->to->count && station->use == LQ_USE_WORK;
          ++i) {
-        struct lq_station *const next =
-            find(stations, reached(station, i)->name);
+        struct lq_station *const next = lq_station_at(station->to, i);
 
-        if (next && next != station && next->use != LQ_USE_WAIT) {
+        if (next != station && next->use != LQ_USE_NONE &&
+            next->use != LQ_USE_WAIT) {
             keep(stations, &station->dead, next);
         }
     }
@@ -225,46 +200,12 @@ static void find_dead(const struct lq_stations *stations,
 static void find_by_name(const struct lq_stations *stations,
                          struct lq_station *station)
 {
-    const struct lq_queue_node *const origin =
-        lq_graph_node(stations->graph, station->queue->name)->named_after;
+    const struct lq_queue_node *const origin = station->node->named_after;
     struct lq_station *const stem =
-        origin ? find(stations, origin->queue->name) : NULL;
+        origin ? station_of(stations, origin) : NULL;
 
     if (stem && stem->use == LQ_USE_WORK && !holds(stem->dead, station)) {
         keep(stations, &stem->dead, station);
-    }
-}
-
-/* Whether it is one that lilyq needs for a while. */
-static bool is_helper(const char *name)
-{
-    size_t length = 0;
-
-    return lq_has_prefix(name, LQ_LOCK_PREFIX) ||
-           lq_name_ends(name, LQ_TEMPORARY_SUFFIX, &length);
-}
-
-static void list(struct lq_stations *stations)
-{
-    static const enum lq_use uses[] = {[LQ_PURPOSE_WORK] = LQ_USE_WORK,
-                                       [LQ_PURPOSE_WAITING] = LQ_USE_WAIT,
-                                       [LQ_PURPOSE_DLQ] = LQ_USE_DEAD};
-
-    for (size_t i = 0; i < stations->graph->count; ++i) {
-        const struct lq_queue_node *const node = &stations->graph->nodes[i];
-        const struct lq_live_queue *const queue = node->queue;
-        struct lq_station *const station = &stations->items[stations->count];
-
-        if (queue->exclusive != LQ_LIVE_YES && !is_helper(queue->name) &&
-            !lq_map_get(stations->taken, queue->name)) {
-            station->queue = queue;
-            station->stepper = find_stepper(queue->name);
-            station->use = station->stepper ? LQ_USE_STEP : uses[node->purpose];
-            station->to = stations->none;
-            station->waits = stations->none;
-            station->dead = stations->none;
-            ++stations->count;
-        }
     }
 }
 
@@ -272,11 +213,11 @@ static void list(struct lq_stations *stations)
 static void find_stepped(const struct lq_stations *stations,
                          struct lq_station *station)
 {
+    follow(stations, station);
     for (size_t i = 0; i < station->to->count; ++i) {
-        struct lq_station *const next =
-            find(stations, reached(station, i)->name);
+        struct lq_station *const next = lq_station_at(station->to, i);
 
-        if (next && next->use == LQ_USE_WORK) {
+        if (next->use == LQ_USE_WORK) {
             next->stepper = station->stepper;
         }
     }
@@ -287,8 +228,10 @@ static void for_each(const struct lq_stations *stations, bool steps,
                      void (*visit)(const struct lq_stations *stations,
                                    struct lq_station *station))
 {
-    for (size_t i = 0; i < stations->count; ++i) {
-        if ((stations->items[i].use == LQ_USE_STEP) == steps) {
+    for (size_t i = 0; i < stations->graph->count; ++i) {
+        const enum lq_use use = stations->items[i].use;
+
+        if (use != LQ_USE_NONE && (use == LQ_USE_STEP) == steps) {
             visit(stations, &stations->items[i]);
         }
     }
@@ -298,16 +241,38 @@ enum lq_status lq_stations_init(struct lq_stations *stations,
                                 const struct lq_queue_graph *graph,
                                 const struct lq_map *taken)
 {
-    *stations = (struct lq_stations){
-        .graph = graph,
-        .taken = taken,
-        .items = lq_alloc_array(graph->arena, graph->live->queues.count,
-                                sizeof(*stations->items)),
-        .none = new_array(graph->arena)};
+    static const enum lq_use uses[] = {[LQ_PURPOSE_WORK] = LQ_USE_WORK,
+                                       [LQ_PURPOSE_WAITING] = LQ_USE_WAIT,
+                                       [LQ_PURPOSE_DLQ] = LQ_USE_DEAD};
+
+    *stations =
+        (struct lq_stations){.graph = graph,
+                             .taken = taken,
+                             .items = lq_alloc_array(graph->arena, graph->count,
+                                                     sizeof(*stations->items)),
+                             .none = new_array(graph->arena)};
     if (!stations->items || !stations->none) {
         return LQ_NOMEM;
     }
-    list(stations);
+    for (size_t i = 0; i < graph->count; ++i) {
+        const struct lq_queue_node *const node = &graph->nodes[i];
+        const char *const name = node->queue->name;
+        struct lq_station *const station = &stations->items[i];
+        size_t length = 0;
+
+        *station = (struct lq_station){.node = node,
+                                       .name = name,
+                                       .stepper = find_stepper(name),
+                                       .to = stations->none,
+                                       .waits = stations->none,
+                                       .dead = stations->none};
+        if (node->queue->exclusive != LQ_LIVE_YES &&
+            !lq_has_prefix(name, LQ_LOCK_PREFIX) &&
+            !lq_name_ends(name, LQ_TEMPORARY_SUFFIX, &length) &&
+            !lq_map_get(taken, name)) {
+            station->use = station->stepper ? LQ_USE_STEP : uses[node->purpose];
+        }
+    }
     for_each(stations, false, follow);
     for_each(stations, false, find_circles);
     for_each(stations, false, find_waiting);
@@ -315,7 +280,6 @@ enum lq_status lq_stations_init(struct lq_stations *stations,
     for_each(stations, false, find_earlier);
     for_each(stations, false, find_dead);
     for_each(stations, false, find_by_name);
-    for_each(stations, true, follow);
     for_each(stations, true, find_stepped);
     return lq_arena_status(graph->arena, LQ_OK);
 }

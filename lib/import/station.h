@@ -5,6 +5,7 @@
 #include "graph/graph.h"
 
 enum lq_use {
+    LQ_USE_NONE, /* exclusive, lilyq's own for a while, or taken: left out */
     LQ_USE_WORK, /* or any other */
     LQ_USE_WAIT, /* messages wait there, and then return to another queue */
     LQ_USE_DEAD, /* gets another queue's dead letters */
@@ -31,16 +32,15 @@ struct lq_stepper {
 
 /* A queue, and those that serve it. */
 struct lq_station {
-    const struct lq_live_queue *queue;
+    const struct lq_queue_node *node;
+    const char *name;
     enum lq_use use;
     bool told;            /* some text names it */
     bool returns;         /* each message to the queue that it came from */
     uint64_t delay;       /* its message-ttl in millis; 0: none */
-    const char *exchange; /* gets its dead letters; NULL: none does */
-    const char *key;      /* with this routing key; NULL: with their own */
     const struct lq_stepper *stepper; /* delays its messages; or NULL */
     /* What is empty is shared, as most are, and a broker may have millions. */
-    struct lq_array *to; /* const struct lq_live_queue *: where they arrive */
+    struct lq_array *to;    /* struct lq_station *: get its dead letters */
     struct lq_array *waits; /* struct lq_station *: those that return to it */
     struct lq_array *dead; /* struct lq_station *: those for its dead letters */
 };
@@ -48,20 +48,18 @@ struct lq_station {
 struct lq_stations {
     const struct lq_queue_graph *graph;
     const struct lq_map *taken;
-    struct lq_station *items; /* by name */
-    size_t count;
+    struct lq_station *items; /* one for each node of the graph */
     struct lq_array *none; /* what is empty */
 };
 
 /*
  * Relates each queue to those that serve it, by the purposes in the graph.
- * Leaves out exclusive queues and those in `taken`. LQ_OK or LQ_NOMEM.
+ * Exclusive queues and those in `taken` get LQ_USE_NONE. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_stations_init(struct lq_stations *stations,
                                 const struct lq_queue_graph *graph,
                                 const struct lq_map *taken) LQ_CHECK;
 
-const struct lq_station *lq_station_at(const struct lq_array *stations,
-                                       size_t index);
+struct lq_station *lq_station_at(const struct lq_array *stations, size_t index);
 
 #endif
