@@ -164,8 +164,7 @@ static void read_argument(struct lq_json_check *check, const json_t *table,
     if (lq_json_as_text(node)) {
         out->type = LQ_LONGSTR;
         out->text = lq_json_as_text(node);
-        good = good && lq_utf8_valid(lq_json_as_text(node),
-                                     strlen(lq_json_as_text(node)));
+        good = good && lq_utf8_valid(out->text, strlen(out->text));
     } else if (json_is_boolean(node)) {
         out->type = LQ_BOOL;
         out->number = json_is_true(node);
@@ -220,10 +219,8 @@ static struct lq_capacity take_capacity(struct lq_json_check *check,
         lq_check_typed(check, object, "worst_case", JSON_OBJECT);
     struct lq_capacity capacity = {{0}, {0}};
 
-    if (table) {
-        capacity.messages = take_sum(check, table, "messages");
-        capacity.bytes = take_sum(check, table, "bytes");
-    }
+    capacity.messages = take_sum(check, table, "messages");
+    capacity.bytes = take_sum(check, table, "bytes");
     return capacity;
 }
 
@@ -265,44 +262,6 @@ static enum lq_ownership take_owner(struct lq_json_check *check,
                                                          : LQ_FRAMEWORK_MANAGED;
 }
 
-static void read_entry(struct lq_json_check *check, const json_t *object,
-                       struct lq_entry *out)
-{
-    static const char *const types[] = {"classic", "quorum"};
-
-    out->name = take_name(check, object, "name");
-    out->topology_ownership = take_owner(check, object);
-    out->queue_type =
-        take_word(check, object, "queue_type", types) ? LQ_QUORUM : LQ_CLASSIC;
-    out->exchange_name = take_name(check, object, "exchange");
-    out->routing_key = take_name(check, object, "routing_key");
-}
-
-static void read_dead_letter(struct lq_json_check *check, const json_t *object,
-                             struct lq_logical *out)
-{
-    const json_t *const table =
-        lq_check_typed(check, object, "dead_letter", JSON_OBJECT);
-
-    if (table) {
-        out->dead_letter_exchange = take_name(check, table, "exchange");
-        out->dead_letter_queue = take_name(check, table, "queue");
-        out->dead_letter_routing_key = take_name(check, table, "routing_key");
-    }
-}
-
-static void read_window(struct lq_json_check *check, const json_t *object,
-                        struct lq_logical *out)
-{
-    const json_t *const table =
-        lq_check_typed(check, object, "retry_window", JSON_OBJECT);
-
-    if (table) {
-        out->min_wait_millis = take_count(check, table, "min_wait_millis");
-        out->max_wait_millis = take_count(check, table, "max_wait_millis");
-    }
-}
-
 /* Notes an item by its name, which no other may have. */
 static void note(struct plan_reader *reader, struct lq_map *index,
                  const json_t *object, const char *name, void *item)
@@ -319,10 +278,12 @@ static void read_logical(struct plan_reader *reader, const json_t *object,
         JSON_ARRAY, sizeof(struct lq_attempt), read_attempt};
     static const struct element bucket = {JSON_OBJECT, sizeof(struct lq_bucket),
                                           read_bucket};
+    static const char *const types[] = {"classic", "quorum"};
     struct lq_json_check *const check = &reader->check;
     struct lq_arena *const arena = check->diags->arena;
     struct lq_entry *const entry = lq_alloc(arena, sizeof(*entry));
     struct lq_logical *const out = item;
+    const json_t *part = NULL;
 
     if (!entry) {
         return;
@@ -331,14 +292,24 @@ static void read_logical(struct plan_reader *reader, const json_t *object,
     entry->place.path =
         lq_format(arena, "logical_queues[%zu]", reader->logicals.count);
     out->entry = entry;
-    read_entry(check, object, entry);
+    entry->name = take_name(check, object, "name");
+    entry->topology_ownership = take_owner(check, object);
+    entry->queue_type =
+        take_word(check, object, "queue_type", types) ? LQ_QUORUM : LQ_CLASSIC;
+    entry->exchange_name = take_name(check, object, "exchange");
+    entry->routing_key = take_name(check, object, "routing_key");
     out->retry_exchange = take_nullable(check, object, "retry_exchange");
     out->attempts = read_list(reader, object, "delays_millis", &attempt,
                               &out->attempt_count);
     out->buckets =
         read_list(reader, object, "buckets", &bucket, &out->bucket_count);
-    read_window(check, object, out);
-    read_dead_letter(check, object, out);
+    part = lq_check_typed(check, object, "retry_window", JSON_OBJECT);
+    out->min_wait_millis = take_count(check, part, "min_wait_millis");
+    out->max_wait_millis = take_count(check, part, "max_wait_millis");
+    part = lq_check_typed(check, object, "dead_letter", JSON_OBJECT);
+    out->dead_letter_exchange = take_name(check, part, "exchange");
+    out->dead_letter_queue = take_name(check, part, "queue");
+    out->dead_letter_routing_key = take_name(check, part, "routing_key");
     out->capacity = take_capacity(check, object);
     note(reader, &reader->logicals, object, entry->name, out);
     reader->plan->bucket_count += out->bucket_count;
@@ -358,10 +329,8 @@ static const struct lq_logical *take_logical(struct plan_reader *reader,
     const struct lq_logical *const logical =
         name ? lq_map_get(&reader->logicals, name) : NULL;
 
-    if (name) {
-        lq_check_expect(check, logical, object, "logical_queue",
-                        "one of 'logical_queues'");
-    }
+    lq_check_expect(check, logical, object, "logical_queue",
+                    "one of 'logical_queues'");
     return logical;
 }
 
@@ -370,10 +339,9 @@ static enum lq_role take_role(struct plan_reader *reader, const json_t *object,
                               const char *retry)
 {
     struct lq_json_check *const check = &reader->check;
-    const json_t *const node = json_object_get(object, "role");
     const char *const words[] = {"main", "dead_letter"};
 
-    if (lq_json_as_text(node) && lq_str_equal(lq_json_as_text(node), retry)) {
+    if (lq_str_equal(lq_json_get_text(object, "role", ""), retry)) {
         return LQ_ROLE_RETRY;
     }
     return take_word(check, object, "role", words) ? LQ_ROLE_DEAD_LETTER
@@ -444,7 +412,7 @@ static void read_warning(struct plan_reader *reader, const json_t *object,
     }
 }
 
-static void read_lists(struct plan_reader *reader, const json_t *document)
+static void read_document(struct plan_reader *reader, const json_t *document)
 {
     static const struct element elements[] = {
         {JSON_OBJECT, sizeof(struct lq_logical), read_logical},
@@ -452,9 +420,16 @@ static void read_lists(struct plan_reader *reader, const json_t *document)
         {JSON_OBJECT, sizeof(struct lq_queue), read_queue},
         {JSON_OBJECT, sizeof(struct lq_binding), read_binding},
         {JSON_OBJECT, 0, read_warning}};
+    struct lq_json_check *const check = &reader->check;
     struct lq_topology *const plan = reader->plan;
     size_t warnings = 0;
 
+    /* in a later version, all members may mean something else */
+    lq_check_expect(check, take_count(check, document, "format_version") == 1,
+                    document, "format_version",
+                    "1, the only version known here");
+    plan->capacity = take_capacity(
+        check, lq_check_typed(check, document, "summary", JSON_OBJECT));
     plan->logicals = read_list(reader, document, "logical_queues", &elements[0],
                                &plan->logical_count);
     plan->exchanges = read_list(reader, document, "exchanges", &elements[1],
@@ -464,18 +439,6 @@ static void read_lists(struct plan_reader *reader, const json_t *document)
     plan->bindings = read_list(reader, document, "bindings", &elements[3],
                                &plan->binding_count);
     (void)read_list(reader, document, "warnings", &elements[4], &warnings);
-}
-
-/* In a later version, all members may mean something else. */
-static void check_version(struct plan_reader *reader, const json_t *document)
-{
-    struct lq_json_check *const check = &reader->check;
-    const uint64_t version = take_count(check, document, "format_version");
-
-    if (lq_check_ok(check)) {
-        lq_check_expect(check, version == 1, document, "format_version",
-                        "1, the only version known here");
-    }
 }
 
 /* Fails unless something that a logical queue is made of is in the plan. */
@@ -529,20 +492,6 @@ static void expect_all_parts(struct plan_reader *reader, const json_t *document)
     }
 }
 
-static void read_all(struct plan_reader *reader, const json_t *document)
-{
-    struct lq_json_check *const check = &reader->check;
-    const json_t *summary = NULL;
-
-    check_version(reader, document);
-    summary = lq_check_typed(check, document, "summary", JSON_OBJECT);
-    if (summary) {
-        reader->plan->capacity = take_capacity(check, summary);
-    }
-    read_lists(reader, document);
-    expect_all_parts(reader, document);
-}
-
 enum lq_status lq_plan_read(const struct lq_saved_plan *saved,
                             struct lq_diags *diags, struct lq_diags *warnings,
                             const struct lq_topology **out)
@@ -560,7 +509,8 @@ enum lq_status lq_plan_read(const struct lq_saved_plan *saved,
     lq_map_init(&reader.logicals, arena);
     lq_map_init(&reader.exchanges, arena);
     lq_map_init(&reader.queues, arena);
-    read_all(&reader, saved->document);
+    read_document(&reader, saved->document);
+    expect_all_parts(&reader, saved->document);
     if (lq_check_ok(&reader.check)) {
         lq_plan_verify(&reader.check, saved, reader.plan, warnings);
     }
