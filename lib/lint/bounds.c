@@ -86,13 +86,6 @@ static void check_dead_letters(struct lq_lint_run *run,
 
 #define HEADER_BYTES 8192 /* of a value, as the framework takes it */
 
-static size_t death_bytes(const struct lq_logical *logical,
-                          const struct lq_bucket *bucket)
-{
-    return DEATH_BYTES + strlen(bucket->queue_name) +
-           strlen(logical->retry_exchange) + strlen(bucket->routing_key);
-}
-
 static bool may_take(const struct lq_attempt *attempt, uint64_t delay)
 {
     for (size_t i = 0; i < attempt->count; ++i) {
@@ -121,7 +114,9 @@ static size_t longest_history(const struct lq_logical *logical)
         }
         if (left > 0 &&
             may_take(&logical->attempts[left - 1], bucket->delay_millis)) {
-            bytes += death_bytes(logical, bucket);
+            bytes += DEATH_BYTES + strlen(bucket->queue_name) +
+                     strlen(logical->retry_exchange) +
+                     strlen(bucket->routing_key);
             --left;
         }
     }
@@ -203,26 +198,19 @@ static void check_buckets(struct lq_lint_run *run)
     }
 }
 
-/* Where the entries of a file end; they follow each other. */
-static size_t end_of_file(const struct lq_topology *topology, size_t start)
-{
-    const char *const file = topology->logicals[start].entry->place.file;
-    size_t end = start;
-
-    while (end < topology->logical_count &&
-           topology->logicals[end].entry->place.file == file) {
-        ++end;
-    }
-    return end;
-}
-
 static void check_entries(struct lq_lint_run *run)
 {
     const struct lq_topology *const topology = run->topology;
     size_t end = 0;
 
     for (size_t i = 0; i < topology->logical_count; i = end) {
-        end = end_of_file(topology, i);
+        const char *const file = topology->logicals[i].entry->place.file;
+
+        /* the entries of a file follow each other */
+        while (end < topology->logical_count &&
+               topology->logicals[end].entry->place.file == file) {
+            ++end;
+        }
         if (end - i > CONSUMER_MAX_ENTRIES) {
             lq_lint_found(run, LQ_LINT_CONSUMER_ENTRIES,
                           &topology->logicals[i + CONSUMER_MAX_ENTRIES],
@@ -234,49 +222,32 @@ static void check_entries(struct lq_lint_run *run)
     }
 }
 
-/* Adds to a sum; false if that would pass the limit. */
-static bool add_up(uint64_t *sum, const struct lq_sum *part, uint64_t limit)
-{
-    if (!part->known || part->value > limit - *sum) {
-        return false;
-    }
-    *sum += part->value;
-    return true;
-}
-
-static void report_disk(struct lq_lint_run *run,
-                        const struct lq_logical *logical)
-{
-    const struct lq_sum all = run->topology->capacity.bytes;
-    const uint64_t limit = run->settings->max_disk_bytes;
-
-    if (all.known) {
-        lq_lint_found(run, LQ_LINT_DISK_BUDGET, logical, LQ_FIELD_COUNT,
-                      "all queues together may hold %" PRIu64
-                      " bytes, more than the %" PRIu64
-                      " of the disk; those of the entries before this one fit",
-                      all.value, limit);
-    } else {
-        lq_lint_found(
-            run, LQ_LINT_DISK_BUDGET, logical, LQ_FIELD_COUNT,
-            "all queues together may hold more than the %" PRIu64
-            " bytes of the disk; those of the entries before this one fit",
-            limit);
-    }
-}
-
 /* Reports the first entry that the disk is too small for. */
 static void check_disk(struct lq_lint_run *run)
 {
     const struct lq_topology *const topology = run->topology;
+    const struct lq_sum all = topology->capacity.bytes;
     const uint64_t limit = run->settings->max_disk_bytes;
-    uint64_t sum = 0;
+    uint64_t left = limit;
 
     for (size_t i = 0; limit > 0 && i < topology->logical_count; ++i) {
-        if (!add_up(&sum, &topology->logicals[i].capacity.bytes, limit)) {
-            report_disk(run, &topology->logicals[i]);
-            return;
+        const struct lq_logical *const logical = &topology->logicals[i];
+        const struct lq_sum part = logical->capacity.bytes;
+
+        if (part.known && part.value <= left) {
+            left -= part.value;
+            continue;
         }
+        lq_lint_found(
+            run, LQ_LINT_DISK_BUDGET, logical, LQ_FIELD_COUNT,
+            "all queues together may hold %s of the disk; those of the entries "
+            "before this one fit",
+            all.known ? lq_format(run->arena,
+                                  "%" PRIu64 " bytes, more than the %" PRIu64,
+                                  all.value, limit)
+                      : lq_format(run->arena, "more than the %" PRIu64 " bytes",
+                                  limit));
+        return;
     }
 }
 

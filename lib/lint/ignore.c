@@ -8,40 +8,6 @@
 #include <stddef.h>
 #include <string.h>
 
-/* The words of a comment "lilyq:ignore LQ001,LQ002 reason". */
-struct words {
-    struct lq_array codes; /* const char *, as written */
-    const char *reason;    /* "" when there is none */
-};
-
-/*
- * Splits what follows "lilyq:ignore" into codes, with commas between them, and
- * the reason. Blanks around commas do not matter.
- */
-static void read_words(const char *text, struct lq_arena *arena,
-                       struct words *out)
-{
-    bool more = true;
-
-    lq_array_init(&out->codes, sizeof(const char *));
-    while (more) {
-        size_t length = 0;
-
-        text += strspn(text, " ");
-        length = strcspn(text, ", ");
-        if (length > 0) {
-            const char *const code = lq_strndup(arena, text, length);
-
-            lq_array_add(&out->codes, &code, arena);
-        }
-        text += length;
-        text += strspn(text, " ");
-        more = *text == ',';
-        text += more;
-    }
-    out->reason = text;
-}
-
 /* The line of an ignore that is for a whole file. */
 #define WHOLE_FILE UINT_MAX
 
@@ -67,7 +33,7 @@ static const char *key_of(const struct lq_ignores *ignores, unsigned line,
     return lq_format(ignores->arena, "%u %u %s", (unsigned)code, line, file);
 }
 
-/* Keeps an ignore so that look_up() finds it. */
+/* Keeps an ignore so that lq_ignores_reason() finds it. */
 static void add(struct lq_ignores *ignores, const struct lq_remark *remark,
                 enum lq_lint_code code, const char *reason)
 {
@@ -84,44 +50,44 @@ static void add(struct lq_ignores *ignores, const struct lq_remark *remark,
     }
 }
 
-/* Reports what is wrong with a comment. */
-static void judge(struct lq_lint_run *run, const struct lq_remark *remark,
-                  const struct words *words)
-{
-    const char *const *const codes = words->codes.items;
-
-    if (words->codes.count == 0) {
-        lq_lint_found_at(run, LQ_LINT_IGNORE_UNKNOWN_CODE, &remark->place,
-                         "the comment names no code to ignore");
-    } else if (!*words->reason) {
-        lq_lint_found_at(run, LQ_LINT_IGNORE_WITHOUT_REASON, &remark->place,
-                         "no reason is given, so nothing is ignored");
-    }
-    for (size_t i = 0; i < words->codes.count; ++i) {
-        if (lq_lint_code_of(codes[i]) == LQ_LINT_CODE_COUNT) {
-            lq_lint_found_at(run, LQ_LINT_IGNORE_UNKNOWN_CODE, &remark->place,
-                             "there is no code '%s'", codes[i]);
-        }
-    }
-}
-
-/* `run` is where to report what is wrong, or NULL. */
+/*
+ * Reads a comment "lilyq:ignore LQ001,LQ002 reason"; blanks around its commas
+ * do not matter. `run` is where to report what is wrong, or NULL.
+ */
 static void read_remark(struct lq_ignores *ignores, struct lq_lint_run *run,
                         const struct lq_remark *remark)
 {
-    struct words words;
-    const char *const *codes = NULL;
+    struct lq_arena *const arena = ignores->arena;
+    struct lq_array words = {.item_size = sizeof(const char *)};
+    const char *reason = remark->text; /* once the codes are skipped */
 
-    read_words(remark->text, ignores->arena, &words);
-    codes = words.codes.items;
-    if (run) {
-        judge(run, remark, &words);
+    for (bool more = true; more; reason += more) {
+        const char *const start = reason + strspn(reason, " ");
+        const size_t length = strcspn(start, ", ");
+        const char *const word = lq_strndup(arena, start, length);
+
+        if (length > 0) {
+            lq_array_add(&words, &word, arena);
+        }
+        reason = start + length + strspn(start + length, " ");
+        more = *reason == ',';
     }
-    for (size_t i = 0; i < words.codes.count && *words.reason; ++i) {
-        const enum lq_lint_code code = lq_lint_code_of(codes[i]);
+    if (run && words.count == 0) {
+        lq_lint_found_at(run, LQ_LINT_IGNORE_UNKNOWN_CODE, &remark->place,
+                         "the comment names no code to ignore");
+    } else if (run && !*reason) {
+        lq_lint_found_at(run, LQ_LINT_IGNORE_WITHOUT_REASON, &remark->place,
+                         "no reason is given, so nothing is ignored");
+    }
+    for (size_t i = 0; i < words.count; ++i) {
+        const char *const word = ((const char *const *)words.items)[i];
+        const enum lq_lint_code code = lq_lint_code_of(word);
 
-        if (code != LQ_LINT_CODE_COUNT) {
-            add(ignores, remark, code, words.reason);
+        if (code != LQ_LINT_CODE_COUNT && *reason) {
+            add(ignores, remark, code, reason);
+        } else if (code == LQ_LINT_CODE_COUNT && run) {
+            lq_lint_found_at(run, LQ_LINT_IGNORE_UNKNOWN_CODE, &remark->place,
+                             "there is no code '%s'", word);
         }
     }
 }
@@ -148,20 +114,6 @@ struct lq_ignores *lq_ignores_read(const struct lq_remark *remarks,
     return ignores;
 }
 
-/* The reason for ignoring that code at that line, or NULL. */
-static const char *look_up(struct lq_ignores *ignores, unsigned line,
-                           const char *file, enum lq_lint_code code)
-{
-    const char *const key = key_of(ignores, line, file, code);
-    struct ignore *const ignore = lq_map_get(&ignores->places, key);
-
-    if (!ignore) {
-        return NULL;
-    }
-    ignore->used = true;
-    return ignore->reason;
-}
-
 /* The nearest comment gives the reason; all that match are used. */
 const char *lq_ignores_reason(struct lq_ignores *ignores,
                               const struct lq_entry *entry,
@@ -173,10 +125,15 @@ const char *lq_ignores_reason(struct lq_ignores *ignores,
     const char *nearest = NULL;
 
     for (size_t i = 0; file && i < sizeof(lines) / sizeof(lines[0]); ++i) {
-        const char *const reason =
-            lines[i] ? look_up(ignores, lines[i], file, code) : NULL;
+        struct ignore *const ignore =
+            lines[i] ? lq_map_get(&ignores->places,
+                                  key_of(ignores, lines[i], file, code))
+                     : NULL;
 
-        nearest = reason ? reason : nearest;
+        if (ignore) {
+            ignore->used = true;
+            nearest = ignore->reason;
+        }
     }
     return nearest;
 }
