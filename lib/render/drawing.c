@@ -182,14 +182,15 @@ static void write_dot_label(struct lq_writer *writer, const char *text)
     lq_write_text(writer, "\"");
 }
 
-static const char *node_fill(const struct lq_graph_node *node)
-{
-    static const char *const fills[] = {[LQ_ROLE_MAIN] = "#d5e8d4",
-                                        [LQ_ROLE_RETRY] = "#fff2cc",
-                                        [LQ_ROLE_DEAD_LETTER] = "#f8cecc"};
-
-    return fills[node->role];
-}
+/* How each role is drawn. Edges have colours so that those that cross differ.
+ */
+static const struct {
+    const char *fill;
+    const char *edge;
+    const char *mermaid_class;
+} styles[] = {[LQ_ROLE_MAIN] = {"#d5e8d4", "#3f7a3a", "main"},
+              [LQ_ROLE_RETRY] = {"#fff2cc", "#b07d00", "retry"},
+              [LQ_ROLE_DEAD_LETTER] = {"#f8cecc", "#b5433c", "deadLetter"}};
 
 static void write_dot_cell(struct lq_writer *writer,
                            const struct lq_graph_node *node, const char *text)
@@ -235,34 +236,17 @@ static void write_dot_node(struct lq_writer *writer,
     lq_write_text(writer, " [");
     write_dot_label(writer, node->label ? node->label : node->name);
     lq_write_texts(writer, ", shape=", node->is_queue ? "box" : "ellipse",
-                   ", fillcolor=\"", node_fill(node), "\"",
+                   ", fillcolor=\"", styles[node->role].fill, "\"",
                    node->external ? ", style=\"filled,dashed\"" : "", "]\n",
                    NULL);
-}
-
-/* Of what an edge is for, so that those that cross can be told apart. */
-static const char *edge_colour(const struct lq_edge *edge)
-{
-    static const char *const colours[] = {[LQ_ROLE_MAIN] = "#3f7a3a",
-                                          [LQ_ROLE_RETRY] = "#b07d00",
-                                          [LQ_ROLE_DEAD_LETTER] = "#b5433c"};
-
-    switch (edge->kind) {
-    case LQ_EDGE_RETURN:
-        return colours[LQ_ROLE_RETRY];
-    case LQ_EDGE_DEAD_LETTER:
-        return colours[LQ_ROLE_DEAD_LETTER];
-    case LQ_EDGE_BINDING:
-    case LQ_EDGE_RETRY:
-        break;
-    }
-    return colours[edge->to->role];
 }
 
 static void write_dot_edge(struct lq_writer *writer,
                            const struct lq_graph *graph,
                            const struct lq_edge *edge)
 {
+    enum lq_role role = edge->to->role; /* what the edge is for */
+
     lq_write_text(writer, "  ");
     write_dot_id(writer, graph, edge->from);
     lq_write_text(writer, " -> ");
@@ -276,23 +260,23 @@ static void write_dot_edge(struct lq_writer *writer,
         lq_write_text(writer, "label=\"retry\", style=bold");
         break;
     case LQ_EDGE_RETURN:
+        role = LQ_ROLE_RETRY;
         lq_write_text(writer, "label=\"after the delay\"");
         break;
     case LQ_EDGE_DEAD_LETTER:
+        role = LQ_ROLE_DEAD_LETTER;
         lq_write_text(writer, "label=\"");
         write_rejected(writer, edge->millis);
         lq_write_text(writer, "\", style=dashed");
         break;
     }
-    lq_write_texts(writer, ", color=\"", edge_colour(edge), "\"]\n", NULL);
+    lq_write_texts(writer, ", color=\"", styles[role].edge, "\"]\n", NULL);
 }
 
 static void begin_dot_group(struct lq_writer *writer, const char *name,
                             size_t number)
 {
-    lq_write_text(writer, "  subgraph cluster_");
-    lq_write_number(writer, number);
-    lq_write_text(writer, " {\n    ");
+    lq_write_format(writer, "  subgraph cluster_%zu {\n    ", number);
     write_dot_label(writer, name);
     lq_write_text(writer, "\n");
 }
@@ -401,25 +385,6 @@ static void write_mermaid_id(struct lq_writer *writer,
                     node->is_queue ? index - graph->exchange_count : index);
 }
 
-static const char *node_class(const struct lq_graph_node *node)
-{
-    static const char *const classes[] = {[LQ_ROLE_MAIN] = "main",
-                                          [LQ_ROLE_RETRY] = "retry",
-                                          [LQ_ROLE_DEAD_LETTER] = "deadLetter"};
-
-    return classes[node->role];
-}
-
-static void write_mermaid_bucket_id(struct lq_writer *writer,
-                                    const struct lq_graph *graph,
-                                    const struct lq_graph_node *node,
-                                    size_t index)
-{
-    write_mermaid_id(writer, graph, node);
-    lq_write_text(writer, "b");
-    lq_write_number(writer, index);
-}
-
 /* The buckets are a group in that of their logical queue. */
 static void write_mermaid_buckets(struct lq_writer *writer,
                                   const struct lq_graph *graph,
@@ -434,8 +399,8 @@ static void write_mermaid_buckets(struct lq_writer *writer,
         const struct lq_bucket *const bucket = &logical->buckets[i];
 
         lq_write_text(writer, "      ");
-        write_mermaid_bucket_id(writer, graph, node, i);
-        lq_write_text(writer, "[\"");
+        write_mermaid_id(writer, graph, node);
+        lq_write_format(writer, "b%zu[\"", i);
         write_mermaid_text(writer, bucket->queue_name);
         lq_write_text(writer, ", ");
         write_mermaid_text(writer, bucket->routing_key);
@@ -443,8 +408,8 @@ static void write_mermaid_buckets(struct lq_writer *writer,
                        "\"]:::retry\n", NULL);
         if (node->external) {
             lq_write_text(writer, "      class ");
-            write_mermaid_bucket_id(writer, graph, node, i);
-            lq_write_text(writer, " external\n");
+            write_mermaid_id(writer, graph, node);
+            lq_write_format(writer, "b%zu external\n", i);
         }
     }
     lq_write_text(writer, "    end\n");
@@ -462,8 +427,8 @@ static void write_mermaid_node(struct lq_writer *writer,
     write_mermaid_id(writer, graph, node);
     lq_write_text(writer, node->is_queue ? "[" : "([");
     write_mermaid_label(writer, node->label ? node->label : node->name);
-    lq_write_texts(writer, node->is_queue ? "]" : "])", ":::", node_class(node),
-                   "\n", NULL);
+    lq_write_texts(writer, node->is_queue ? "]" : "])",
+                   ":::", styles[node->role].mermaid_class, "\n", NULL);
     if (node->external) {
         lq_write_text(writer, "    class ");
         write_mermaid_id(writer, graph, node);
@@ -507,9 +472,7 @@ static void write_mermaid_edge(struct lq_writer *writer,
 static void begin_mermaid_group(struct lq_writer *writer, const char *name,
                                 size_t number)
 {
-    lq_write_text(writer, "  subgraph g");
-    lq_write_number(writer, number);
-    lq_write_text(writer, "[");
+    lq_write_format(writer, "  subgraph g%zu[", number);
     write_mermaid_label(writer, name);
     lq_write_text(writer, "]\n");
 }

@@ -4,7 +4,6 @@
 #include "model/schema.h"
 #include "json/write.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* Classes of a regular expression. The second has no control characters. */
@@ -17,8 +16,6 @@
     "[" CONTROL "]|^[" BLANK "]|[" BLANK "]$|"                                 \
     "^\\$\\{(secret|file):[^" BLANK "]([^\\n]*[^" BLANK "])?\\}$"
 
-#define REFERENCE_SIZE 96 /* more than any name of a key needs */
-
 /* The object of a queue that has keys of its own, and their prefix. */
 #define RETENTION "retention"
 #define RETENTION_PREFIX RETENTION "."
@@ -27,12 +24,8 @@
 static void write_reference(struct lq_json *json, const char *key,
                             const char *definition)
 {
-    char path[REFERENCE_SIZE];
-
-    (void)snprintf(path, sizeof(path), "#/definitions/%s", definition);
-    lq_json_object_begin(json, key);
-    lq_json_text(json, "$ref", path);
-    lq_json_object_end(json);
+    lq_json_value(json, key,
+                  json_pack("{ss+}", "$ref", "#/definitions/", definition));
 }
 
 /* An optional field may be null. */
@@ -44,34 +37,17 @@ static void write_type_name(struct lq_json *json, const struct lq_key *key,
                                 : json_pack("[s, s]", name, "null"));
 }
 
-static void write_identity(struct lq_json *json, const struct lq_key *key)
-{
-    write_type_name(json, key, "string");
-    lq_json_count(json, "minLength", 1);
-    lq_json_count(json, "maxLength", key->max);
-    lq_json_object_begin(json, "not");
-    lq_json_text(json, "type", "string");
-    lq_json_text(json, "pattern", NO_IDENTITY);
-    lq_json_object_end(json);
-}
-
-static void write_choices(struct lq_json *json, const struct lq_key *key)
-{
-    lq_json_array_begin(json, "enum");
-    for (size_t i = 0; key->choices[i]; ++i) {
-        lq_json_text(json, NULL, key->choices[i]);
-    }
-    if (!key->required) {
-        lq_json_null(json, NULL);
-    }
-    lq_json_array_end(json);
-}
-
 static void write_type(struct lq_json *json, const struct lq_key *key)
 {
     switch (key->type) {
     case LQ_KEY_IDENTITY:
-        write_identity(json, key);
+        write_type_name(json, key, "string");
+        lq_json_count(json, "minLength", 1);
+        lq_json_count(json, "maxLength", key->max);
+        lq_json_object_begin(json, "not");
+        lq_json_text(json, "type", "string");
+        lq_json_text(json, "pattern", NO_IDENTITY);
+        lq_json_object_end(json);
         break;
     case LQ_KEY_INTEGER:
         write_type_name(json, key, "integer");
@@ -87,7 +63,14 @@ static void write_type(struct lq_json *json, const struct lq_key *key)
         write_type_name(json, key, "boolean");
         break;
     case LQ_KEY_CHOICE:
-        write_choices(json, key);
+        lq_json_array_begin(json, "enum");
+        for (size_t i = 0; key->choices[i]; ++i) {
+            lq_json_text(json, NULL, key->choices[i]);
+        }
+        if (!key->required) {
+            lq_json_null(json, NULL);
+        }
+        lq_json_array_end(json);
         break;
     case LQ_KEY_TEXT:
         write_type_name(json, key, "string");
@@ -95,25 +78,19 @@ static void write_type(struct lq_json *json, const struct lq_key *key)
     }
 }
 
-/* The table may write it with a unit, which only INI has. */
-static void write_integer(struct lq_json *json, const char *member,
-                          const struct lq_key *key, const char *text)
-{
-    uint64_t number = 0;
-
-    if (lq_parse_u64(text, &number) != LQ_NUMBER_OK) {
-        (void)lq_unit_read(key->unit, text, &number);
-    }
-    lq_json_count(json, member, number);
-}
-
 /* A value of the key as the table has it. */
 static void write_value(struct lq_json *json, const char *member,
                         const struct lq_key *key, const char *text)
 {
+    uint64_t number = 0;
+
     switch (key->type) {
     case LQ_KEY_INTEGER:
-        write_integer(json, member, key, text);
+        /* the table may write it with a unit, which only INI has */
+        if (lq_parse_u64(text, &number) != LQ_NUMBER_OK) {
+            (void)lq_unit_read(key->unit, text, &number);
+        }
+        lq_json_count(json, member, number);
         break;
     case LQ_KEY_RATIO:
         lq_json_number(json, member, text);
@@ -146,72 +123,45 @@ static void write_key(struct lq_json *json, const struct lq_key *key)
 }
 
 /*
- * The name of a key as a member of the object whose keys have that prefix, or
- * NULL when it is in another one.
+ * Writes the members of an object's schema. Its properties are the keys with
+ * that prefix; a queue, which has none, also has two objects.
  */
-static const char *member_name(const struct lq_key *key, const char *prefix)
+static void write_object(struct lq_json *json, const char *prefix)
 {
     const size_t skip = strlen(prefix);
+    const struct lq_key *keys[LQ_FIELD_COUNT];
+    size_t count = 0;
 
-    return key->section == LQ_SECTION_QUEUE &&
-                   strncmp(key->name, prefix, skip) == 0 &&
-                   !strchr(key->name + skip, '.')
-               ? key->name + skip
-               : NULL;
-}
-
-static void write_members(struct lq_json *json, const char *prefix)
-{
     for (size_t i = 0; i < lq_key_count; ++i) {
-        const char *const name = member_name(&lq_keys[i], prefix);
+        const struct lq_key *const key = &lq_keys[i];
 
-        if (name) {
-            write_reference(json, name, lq_keys[i].name);
+        if (key->section == LQ_SECTION_QUEUE &&
+            lq_has_prefix(key->name, prefix) &&
+            !strchr(key->name + skip, '.')) {
+            keys[count++] = key;
         }
     }
-}
-
-static void write_required(struct lq_json *json, const char *prefix)
-{
-    for (size_t i = 0; i < lq_key_count; ++i) {
-        const char *const name = member_name(&lq_keys[i], prefix);
-
-        if (name && lq_keys[i].required) {
-            lq_json_text(json, NULL, name);
+    lq_json_text(json, "type", "object");
+    lq_json_object_begin(json, "properties");
+    for (size_t i = 0; i < count; ++i) {
+        write_reference(json, keys[i]->name + skip, keys[i]->name);
+    }
+    if (skip == 0) {
+        write_reference(json, RETENTION, RETENTION);
+        write_reference(json, "transactional_inbox", "transactional_inbox");
+    }
+    lq_json_object_end(json);
+    lq_json_array_begin(json, "required");
+    for (size_t i = 0; i < count; ++i) {
+        if (keys[i]->required) {
+            lq_json_text(json, NULL, keys[i]->name + skip);
         }
     }
-}
-
-static void write_retention(struct lq_json *json)
-{
-    lq_json_object_begin(json, RETENTION);
-    lq_json_text(json, "description", "how much each queue may hold");
-    lq_json_text(json, "type", "object");
-    lq_json_object_begin(json, "properties");
-    write_members(json, RETENTION_PREFIX);
-    lq_json_object_end(json);
-    lq_json_array_begin(json, "required");
-    write_required(json, RETENTION_PREFIX);
+    if (skip == 0) {
+        lq_json_text(json, NULL, RETENTION);
+    }
     lq_json_array_end(json);
     lq_json_bool(json, "additionalProperties", false);
-    lq_json_object_end(json);
-}
-
-static void write_queue(struct lq_json *json)
-{
-    lq_json_object_begin(json, "queue");
-    lq_json_text(json, "type", "object");
-    lq_json_object_begin(json, "properties");
-    write_members(json, "");
-    write_reference(json, RETENTION, RETENTION);
-    write_reference(json, "transactional_inbox", "transactional_inbox");
-    lq_json_object_end(json);
-    lq_json_array_begin(json, "required");
-    write_required(json, "");
-    lq_json_text(json, NULL, RETENTION);
-    lq_json_array_end(json);
-    lq_json_bool(json, "additionalProperties", false);
-    lq_json_object_end(json);
 }
 
 static void write_definitions(struct lq_json *json)
@@ -220,13 +170,18 @@ static void write_definitions(struct lq_json *json)
     lq_json_value(json, "queues",
                   json_pack("{s:[s, s], s:{s:s}}", "type", "array", "null",
                             "items", "$ref", "#/definitions/queue"));
-    write_queue(json);
+    lq_json_object_begin(json, "queue");
+    write_object(json, "");
+    lq_json_object_end(json);
     for (size_t i = 0; i < lq_key_count; ++i) {
         if (lq_keys[i].section == LQ_SECTION_QUEUE) {
             write_key(json, &lq_keys[i]);
         }
     }
-    write_retention(json);
+    lq_json_object_begin(json, RETENTION);
+    lq_json_text(json, "description", "how much each queue may hold");
+    write_object(json, RETENTION_PREFIX);
+    lq_json_object_end(json);
     lq_json_value(
         json, "transactional_inbox",
         json_pack("{s:s, s:[s, s]}", "description",
