@@ -15,7 +15,7 @@ from fixture import Relay, entry
 
 STOPPED = "--publishers-stopped"
 BACKUP = "lilyq.migrate.bindings." + hashlib.sha256(b"shop").hexdigest()[:16]
-DECLARE, DELETE, BIND_EXCHANGE = (struct.pack(">HHH", 40, method, 0) for method in (10, 20, 30))
+DELETE, BIND_EXCHANGE = (struct.pack(">HHH", 40, method, 0) for method in (20, 30))
 MOMENTS = {"first copy": (BIND, "jobs", BACKUP),
            "copy of a source": (BIND_EXCHANGE, BACKUP, "front"),
            "deletion": (DELETE, "shop"),
@@ -141,12 +141,17 @@ def holds_to_the_reviewed_type(test):
     refused(test, shop("fanout"), STOPPED, "--steps", "steps.json", text='type was "topic"')
 
 
+def kill(test, document, moment):
+    interrupt(test, document, signal.SIGKILL, MOMENTS[moment], STOPPED)
+    if moment == "deletion":  # a broker may drop the last request of a closed connection
+        test.vhost.channel.exchange_delete("shop")
+
+
 def resumes_after_a_kill(test, moment):
     before = deploy(test, shop(auto_delete=True))
     new = shop("topic", auto_delete=True, arguments={"alternate-exchange": "audit"})
-    interrupt(test, new, signal.SIGKILL, MOMENTS[moment], STOPPED)
+    kill(test, new, moment)
     if moment == "deletion":
-        broker.wait_until(lambda: "shop" not in exchanges_of(test), "the exchange is deleted")
         run(test, new, "migrate", "-n", status=3)
         assert "shop" not in exchanges_of(test)
     run(test, new, "migrate", *([STOPPED] if "copy" in moment else []))
@@ -155,8 +160,7 @@ def resumes_after_a_kill(test, moment):
 
 def is_named_and_kept_while_unfinished(test):
     before = deploy(test, shop())
-    interrupt(test, shop("topic"), signal.SIGKILL, MOMENTS["deletion"], STOPPED)
-    broker.wait_until(lambda: "shop" not in exchanges_of(test), "the exchange is deleted")
+    kill(test, shop("topic"), "deletion")
     assert "exchange 'shop' is unfinished" in run(test, shop(), "apply").stderr
     assert "exchange-unfinished" in run(test, shop(), "diff", "-o", "json", status=3).stdout
     other = {"queues": [queue("jobs")]}
@@ -220,7 +224,7 @@ def syncs(test):
     test.vhost.channel.queue_bind("theirs", "shop", "theirs")
     new = document("topic", "jobs.#")
     assert STOPPED in run(test, new, "sync", "--yes", status=4).stderr
-    interrupt(test, new, signal.SIGKILL, MOMENTS["deletion"], STOPPED)
+    kill(test, new, "deletion")
     run(test, new, "sync", "--yes")
     run(test, document("direct", "work"), "sync", "--yes", STOPPED)
     assert test.vhost.topology().bindings == {("shop", "work", "jobs"),
